@@ -1,4 +1,3 @@
-using System.Text;
 using ActorBroker.Client.Producing;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
@@ -41,14 +40,7 @@ internal sealed record ConsumedRecord(
         partition, record.Offset, record.TimestampMs, timestampType, record.HasKey ? record.Key.ToArray() : null,
         record.HasValue ? record.Value.ToArray() : null, HeadersOf(record));
 
-    public static RecordHeader[] HeadersOf(in RecordView record)
-    {
-        if (record.HeaderCount == 0) return [];
-        var headers = new List<RecordHeader>(record.HeaderCount);
-        foreach (var header in record.Headers)
-            headers.Add(new(Encoding.UTF8.GetString(header.Key), header.HasValue ? header.Value.ToArray() : null));
-        return [.. headers];
-    }
+    public static RecordHeader[] HeadersOf(in RecordView record) => record.HeaderCount == 0 ? [] : record.Headers.ToArray();
 
     /// <summary>C# would convert a null array to empty bytes.</summary>
     public static ReadOnlyMemory<byte>? Optional(byte[]? bytes) => bytes is null ? default(ReadOnlyMemory<byte>?) : bytes;

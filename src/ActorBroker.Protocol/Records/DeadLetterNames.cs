@@ -1,7 +1,7 @@
 namespace ActorBroker.Protocol.Records;
 
-/// <summary>The headers by which a record in a dead-letter topic says where it comes from and why it is there, with Kafka's names
-/// (KIP-1191). Their values are text.</summary>
+/// <summary>The headers of a dead letter. The first six are Kafka's (KIP-1191). All values are text, and only
+/// <see cref="DeadLetterInfo"/> writes them.</summary>
 internal static class DeadLetterNames
 {
     public const string Prefix = "__dlq.errors.";
@@ -10,10 +10,12 @@ internal static class DeadLetterNames
     public const string Partition = Prefix + "partition";
     public const string Offset = Prefix + "offset";
     public const string Group = Prefix + "group";
-
-    /// <summary>This header says how often the record was delivered.</summary>
     public const string DeliveryCount = Prefix + "delivery.count";
-
-    /// <summary>This header says why the record is a dead letter.</summary>
     public const string Message = Prefix + "message";
+
+    public const string Reason = Prefix + "reason";
+    public const string ExceptionType = Prefix + "exception.type";
+    public const string Timestamp = Prefix + "timestamp";
+    public const string Path = Prefix + "path";
+    public const string History = Prefix + "history";
 }

@@ -28,6 +28,14 @@ internal readonly ref struct RecordHeaders
 
     public Enumerator GetEnumerator() => new(_bytes, _count);
 
+    /// <summary>Copies the headers. It allocates, so it is not for the hot path.</summary>
+    public RecordHeader[] ToArray()
+    {
+        List<RecordHeader> headers = [];
+        foreach (var header in this) headers.Add(new(Encoding.UTF8.GetString(header.Key), header.HasValue ? header.Value.ToArray() : null));
+        return [.. headers];
+    }
+
     public ref struct Enumerator
     {
         private readonly ReadOnlySpan<byte> _bytes;

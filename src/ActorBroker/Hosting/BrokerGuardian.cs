@@ -7,6 +7,7 @@ using ActorBroker.Core.Controller;
 using ActorBroker.Core.Controller.Quorum;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Replicas;
+using ActorBroker.DeadLetters;
 using ActorBroker.Exchanges;
 using ActorBroker.Groups;
 using ActorBroker.Hosting.Options;
@@ -268,7 +269,7 @@ internal sealed class BrokerGuardian : ReceiveActor
 
     private static SharesEnvironment SharesOf(BrokerParts parts) => new(
         parts.Options.Id, parts.Options.Settings, parts.Replicas, parts.Metadata, parts.Appender, BrokersOf(parts, SharesName),
-        parts.Environment.Time, parts.LogOf<ShareCoordinators>());
+        parts.DeadLetters, parts.Environment.Time, parts.LogOf<ShareCoordinators>());
 
     /// <summary>Returns a lookup of the child with this name on any broker. It gives null if the broker's node is not known.</summary>
     private static Func<BrokerId, ICanTell?> BrokersOf(BrokerParts parts, string name)
@@ -287,7 +288,7 @@ internal sealed class BrokerGuardian : ReceiveActor
         parts.Queues, parts.Environment.Time, parts.LogOf<ExchangeForwarder>()));
 
     private static Props SinksOf(BrokerParts parts) => SinkRunner.Props(new SinksEnvironment(
-        parts.Options.Id, parts.Options.Settings, parts.Replicas, parts.Appender, BrokersOf(parts, CallsName), parts.Sinks,
+        parts.Options.Id, parts.Options.Settings, parts.Replicas, parts.DeadLetters, BrokersOf(parts, CallsName), parts.Sinks,
         parts.Environment.SinkFiles, parts.Environment.NewId, parts.Environment.Time, parts.Environment.ClientTime,
         parts.LogOf<SinkRunner>()));
 
@@ -342,6 +343,12 @@ internal sealed record BrokerParts(
     public ExchangeCounts Exchanges { get; } = new();
 
     public SinkMetrics Sinks { get; } = new();
+
+    public DeadLetterMetrics DeadLetterMetrics { get; } = new();
+
+    public DeadLetterEnvironment DeadLetters => new(
+        Options.Id, Options.Settings, Metadata, Appender, DeadLetterMetrics, Environment.Time, Environment.ClientTime,
+        LogOf<DeadLetterWriter>());
 
     public RepairMetrics Repairs { get; } = new();
 

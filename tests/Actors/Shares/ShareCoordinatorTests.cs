@@ -9,6 +9,7 @@ using ActorBroker.Protocol.Records;
 using ActorBroker.Replicas;
 using ActorBroker.Shares;
 using ActorBroker.Tests.Actors.Appending;
+using ActorBroker.Tests.Actors.DeadLetters;
 using ActorBroker.Tests.Actors.Groups;
 using Akka.Actor;
 using Akka.TestKit.Xunit2;
@@ -24,7 +25,7 @@ public sealed class ShareCoordinatorTests() : TestKit(ReplicaDispatchers.Config)
     private static readonly ShareKey Key = new("g", new TopicId(8), 0);
     internal static readonly SharesEnvironment Environment = new(
         new BrokerId(1), BrokerOptions.Load().Settings, new LocalReplicas(), Metadata(), TestAppender.Of(),
-        static _ => null, TimeProvider.System, NullLogger.Instance);
+        static _ => null, TestDeadLetters.Environment(Metadata()), TimeProvider.System, NullLogger.Instance);
 
     private readonly PartitionLog _log = FakeReplica.NewLog(new(TopicImage.ShareGroupState, 0));
 

@@ -3,6 +3,7 @@ using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Tests.Broker.Acceptance;
+using ActorBroker.Tests.Broker.Hosting;
 using ActorBroker.Tests.Broker.Shares;
 
 namespace ActorBroker.Tests.Broker.Appending;
@@ -81,8 +82,18 @@ public sealed class OneWayInTests : AcceptanceTest
     {
         await Client.CreateAsync("dead", 1, AcceptsLetters);
         await RejectAsync(TestBatch.Of("job"));
-        await RejectAsync("dead");
+        var member = await ShareMember.JoinAsync(Client, "m", "dead", group: "dead");
+        Assert.Single(await member.FetchAsync(LongMs));
+        Assert.Equal(ErrorCode.None, await member.AcknowledgeAsync(0, 0, AcknowledgeType.Reject));
+        await UntilAsync(() => Task.FromResult(
+            Measured.Of(Broker).Any(each => each is { Name: "actorbroker_dead_letter_failures_total", Value: > 0 })));
         Assert.Single(await Client.ReadAsync("dead", 0));
+
+        // The group has kept the record, so its letter is stored as soon as the loop is broken.
+        await Client.CreateAsync("last", 1, AcceptsLetters);
+        await Client.AskAsync(new IncrementalAlterConfigsRequest(
+            [new(ConfigResourceType.Group, "dead", [new("errors.deadletterqueue.topic.name", ConfigOperation.Set, "last")])]));
+        await UntilAsync(async () => (await Client.ReadValuesAsync("last", 0)).Contains("job"));
     }
 
     [Fact]

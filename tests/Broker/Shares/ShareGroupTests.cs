@@ -114,14 +114,16 @@ public sealed class ShareGroupTests : AcceptanceTest
     }
 
     [Fact]
-    public async Task Without_its_dead_letter_topic_a_group_goes_on()
+    public async Task Without_its_dead_letter_topic_a_group_keeps_the_rejected_record_and_goes_on()
     {
         Configs["group.errors.deadletterqueue.topic.name"] = "missing";
         await RestartAsync();
         var (a, _) = await TwoMembersAsync("1", "2");
         await a.FetchAsync();
         Assert.Equal(ErrorCode.None, await a.AcknowledgeAsync(0, 0, AcknowledgeType.Reject));
-        await UntilAsync(async () => await StartAsync() == 1);
+        await Client.ProduceAsync("t", 0, "3");
+        Assert.Contains("3", Values(await a.FetchAsync(LongMs)));
+        Assert.Equal(0, await StartAsync());
     }
 
     [Fact]

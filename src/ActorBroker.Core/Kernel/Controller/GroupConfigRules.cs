@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Metadata;
-using ActorBroker.Core.Shares;
 using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Controller;

@@ -33,11 +33,8 @@ internal sealed class ShareLeader(Epoch leaderEpoch)
     private ErrorCode _lastWriteError;
 
     /// <summary>The next dead letters, and the version of the state that must be stored before them.</summary>
-    private (DeadLetters Letters, long Version)? _deadLetters;
+    private (DeadLetterRange Letters, long Version)? _deadLetters;
     private bool _isWritingDeadLetters;
-
-    /// <summary>The last dead letters could not be written. The next ones get one attempt, or the group would stop for each.</summary>
-    private bool _lacksDeadLetterTopic;
 
     /// <summary>A member has asked that a new group starts at the oldest record. Null means that no request has arrived yet.</summary>
     private bool? _asksForOldest;
@@ -57,7 +54,7 @@ internal sealed class ShareLeader(Epoch leaderEpoch)
     public SharePartition Partition => _partition ?? throw new InvalidOperationException("The share partition is not loaded yet.");
 
     /// <summary>True if the leader has stored everything, and no dead letters wait.</summary>
-    public bool IsIdle => Phase == Phases.Stored && _deadLetters is null;
+    public bool IsIdle => Phase == Phases.Stored && _deadLetters is null && Partition.WaitingDeadLetters == 0;
 
     /// <summary>The tickets of the acknowledgements that are not answered yet.</summary>
     public IEnumerable<object> Unanswered => _unstored.Select(static each => each.Ticket);
@@ -125,10 +122,11 @@ internal sealed class ShareLeader(Epoch leaderEpoch)
         else Effects.Enqueue(new Answer(ticket, error));
     }
 
-    public void DeadLettersWritten(DeadLetters letters, bool hasFailed)
+    /// <summary>The caller has ended a <see cref="WriteDeadLetters"/>, and has recorded its results in the partition.</summary>
+    public void DeadLettersWritten()
     {
-        (_isWritingDeadLetters, _deadLetters, _lacksDeadLetterTopic) = (false, null, hasFailed);
-        Partition.DeadLettered(letters.First, letters.Last);
+        _isWritingDeadLetters = false;
+        _deadLetters = null;
     }
 
     /// <summary>Stores a changed state, and writes the dead letters of a stored state. The caller calls it after each change.</summary>
@@ -143,7 +141,7 @@ internal sealed class ShareLeader(Epoch leaderEpoch)
         if (_deadLetters is null && Partition.NextDeadLetters() is { } next) _deadLetters = (next, Partition.Version);
         if (_isWritingDeadLetters || _deadLetters is not var (letters, version) || version > _storedVersion) return;
         _isWritingDeadLetters = true;
-        Effects.Enqueue(new WriteDeadLetters(letters, IsPatient: !_lacksDeadLetterTopic));
+        Effects.Enqueue(new WriteDeadLetters(letters));
     }
 }
 
@@ -168,8 +166,8 @@ internal abstract record ShareEffect
 
     public sealed record Answer(object Ticket, ErrorCode Error) : ShareEffect;
 
-    /// <param name="IsPatient">True if the writer retries while the dead-letter topic is missing.</param>
-    public sealed record WriteDeadLetters(DeadLetters Letters, bool IsPatient) : ShareEffect;
+    /// <summary>Try to write the dead letters of some or all of these records, and then call DeadLettersWritten.</summary>
+    public sealed record WriteDeadLetters(DeadLetterRange Letters) : ShareEffect;
 
     /// <summary>Log that the coordinator can't store the state.</summary>
     public sealed record WriteFailed(ErrorCode Error) : ShareEffect;

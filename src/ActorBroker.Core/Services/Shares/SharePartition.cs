@@ -12,21 +12,34 @@ namespace ActorBroker.Core.Shares;
 /// <remarks>
 /// Invariants: a record has at most one holder. All records before <see cref="Start"/> are done, and none from <see cref="End"/> on was
 /// ever delivered. Neighbours with the same state, or that are done, are one range, so thousands of records need few objects; the number of
-/// ranges is limited by <see cref="ShareSettings.MaxLocks"/>. Times are positions of a clock that never jumps.
+/// ranges is limited by <see cref="ShareSettings.MaxLocks"/> and <see cref="MaxDeadLetterRanges"/>. Times are positions of a clock that
+/// never jumps.
 /// </remarks>
 internal sealed class SharePartition
 {
+    /// <summary>Limits the ranges that waiting dead letters add, with the finished ranges between them. Such records don't count as in
+    /// flight, but each range needs memory and is part of the stored state.</summary>
+    public const int MaxDeadLetterRanges = 10_000;
+
     /// <summary>The consecutive ranges from <see cref="Start"/> to <see cref="End"/>. The first range is not done.</summary>
     private readonly List<Range> _ranges = [];
 
     /// <summary>The log start offset. Acknowledgements of earlier records are ignored, because those records are deleted.</summary>
     private Offset _logStart = Offset.Zero;
 
+    /// <summary>The waiting dead letters that were deleted from the log since <see cref="TakeDeletedDeadLetters"/>.</summary>
+    private long _deletedDeadLetters;
+
+    /// <summary>True if the deferred dead letters get their next attempt as soon as no others wait.</summary>
+    private bool _isRetryDue;
+
     private SharePartition(Offset start, ShareSettings settings) => (Start, Settings) = (start, settings);
 
     /// <param name="Until">The end of the lock if the range is acquired, or the end of the back-off if it is available.</param>
+    /// <param name="IsDeferred">True if the dead-letter topic has rejected these records, so they wait for a retry. Not stored.</param>
     private record struct Range(
-        Offset First, Offset End, DeliveryState State, short Deliveries, string? Member, TimeSpan Until, DeadLetterCause Cause)
+        Offset First, Offset End, DeliveryState State, short Deliveries, string? Member, TimeSpan Until, DeadLetterCause Cause,
+        bool IsDeferred = false)
     {
         public readonly long Count => End - First;
 
@@ -34,7 +47,7 @@ internal sealed class SharePartition
 
         public readonly bool IsLike(in Range other) => (IsDone && other.IsDone)
             || (State == other.State && Deliveries == other.Deliveries && Until == other.Until && Cause == other.Cause
-                && Member == other.Member);
+                && Member == other.Member && IsDeferred == other.IsDeferred);
     }
 
     /// <summary>The settings, which can change at any time. Running locks and back-offs keep their ends.</summary>
@@ -46,8 +59,19 @@ internal sealed class SharePartition
     /// <summary>The first record that was never delivered.</summary>
     public Offset End => _ranges.Count == 0 ? Start : _ranges[^1].End;
 
-    /// <summary>The number of records between <see cref="Start"/> and <see cref="End"/> that are not done.</summary>
+    /// <summary>The number of records between <see cref="Start"/> and <see cref="End"/> that are available or acquired.</summary>
     public long InFlight { get; private set; }
+
+    /// <summary>The number of records that wait for the dead-letter topic. They are not done, so they hold <see cref="Start"/>
+    /// back.</summary>
+    public long WaitingDeadLetters { get; private set; }
+
+    /// <summary>True if records wait for the dead-letter topic, or <see cref="TakeDeletedDeadLetters"/> has some to report.</summary>
+    public bool HasDeadLetters => WaitingDeadLetters + _deletedDeadLetters > 0;
+
+    /// <summary>True if no new records are delivered until some dead letters are stored. A record in flight causes up to two
+    /// ranges.</summary>
+    public bool IsFullOfDeadLetters => _ranges.Count - (2 * InFlight) >= MaxDeadLetterRanges;
 
     /// <summary>A number that grows with each change that must be stored. An acquisition alone is not stored.</summary>
     public long Version { get; private set; }
@@ -100,7 +124,7 @@ internal sealed class SharePartition
     {
         foreach (var range in _ranges)
             if (range.State is DeliveryState.Available && range.Until <= now) return range.First;
-        return InFlight < Settings.MaxLocks ? End : Offset.None;
+        return InFlight < Settings.MaxLocks && !IsFullOfDeadLetters ? End : Offset.None;
     }
 
     /// <summary>Counts the offsets from <paramref name="first"/> to before <paramref name="end"/> that are not done.</summary>
@@ -200,13 +224,19 @@ internal sealed class SharePartition
         if (logStart >= End)
         {
             _ranges.Clear();
-            (Start, InFlight) = (logStart, 0);
+            Start = logStart;
+            InFlight = 0;
+            _deletedDeadLetters += WaitingDeadLetters;
+            WaitingDeadLetters = 0;
             Version++;
             return;
         }
         var to = Split(logStart);
         for (var i = 0; i < to; i++)
+        {
+            if (_ranges[i].State is DeliveryState.Archiving) _deletedDeadLetters += _ranges[i].Count;
             if (!_ranges[i].IsDone) Finish(i, DeliveryState.Archived);
+        }
         Tidy(0, to);
     }
 
@@ -217,7 +247,10 @@ internal sealed class SharePartition
         if (logEnd >= End) return;
         var kept = Split(logEnd);
         for (var i = kept; i < _ranges.Count; i++)
-            if (!_ranges[i].IsDone) InFlight -= _ranges[i].Count;
+        {
+            if (_ranges[i].State is DeliveryState.Archiving) _deletedDeadLetters += _ranges[i].Count;
+            Count(_ranges[i], sign: -1);
+        }
         _ranges.RemoveRange(kept, _ranges.Count - kept);
         Start = Offset.Min(Start, logEnd);
         Version++;
@@ -279,24 +312,59 @@ internal sealed class SharePartition
         return true;
     }
 
-    /// <returns>The first records that wait for the dead-letter topic. The caller writes them there, and calls
-    /// <see cref="DeadLettered"/>.</returns>
-    public DeadLetters? NextDeadLetters()
+    /// <summary>Returns the next records for the dead-letter topic. Deferred records come last, so they can't starve the others.</summary>
+    public DeadLetterRange? NextDeadLetters()
     {
+        if (WaitingDeadLetters == 0) return null;
         foreach (var range in _ranges)
-            if (range.State is DeliveryState.Archiving) return new(range.First, range.End + -1, range.Deliveries, range.Cause);
-        return null;
+            if (range is { State: DeliveryState.Archiving, IsDeferred: false })
+                return new(range.First, range.End + -1, range.Deliveries, range.Cause);
+        if (!_isRetryDue) return null;
+        _isRetryDue = false;
+        for (var i = 0; i < _ranges.Count; i++) _ranges[i] = _ranges[i] with { IsDeferred = false };
+        Tidy(0, _ranges.Count);
+        return NextDeadLetters();
     }
 
-    /// <summary>Finishes records that are in the dead-letter topic, or can't get there.</summary>
-    public void DeadLettered(Offset first, Offset last)
+    /// <summary>Finishes waiting records, because the dead-letter topic has their letters or the log no longer has them.</summary>
+    /// <returns>The number of records that were waiting.</returns>
+    public long DeadLettered(Offset first, Offset last)
     {
         first = Offset.Max(first, Start);
-        if (last < first) return; // The records were deleted from the log meanwhile.
+        if (last < first) return 0; // The records were deleted from the log meanwhile.
+        var waiting = WaitingDeadLetters;
         var (from, to) = (Split(first), Split(last + 1));
         for (var i = from; i < to; i++)
             if (_ranges[i].State is DeliveryState.Archiving) Finish(i, DeliveryState.Archived);
         Tidy(from, to);
+        return waiting - WaitingDeadLetters;
+    }
+
+    /// <summary>Keeps a record that the dead-letter topic has rejected out of <see cref="NextDeadLetters"/> until
+    /// <see cref="RetryDeadLetters"/>.</summary>
+    public void DeferDeadLetter(Offset offset)
+    {
+        if (offset < Start) return;
+        var (from, to) = (Split(offset), Split(offset + 1));
+        if (from < to && _ranges[from].State is DeliveryState.Archiving) _ranges[from] = _ranges[from] with { IsDeferred = true };
+        Tidy(from, to);
+    }
+
+    /// <summary>Gives the deferred records another attempt. The state is stored first, because only a write tells a leader without members
+    /// that an administrator has reset or deleted the group.</summary>
+    public void RetryDeadLetters()
+    {
+        _isRetryDue = true;
+        Version++;
+    }
+
+    /// <summary>Returns how many records were deleted from the log while they waited for the dead-letter topic, since the last
+    /// call.</summary>
+    public long TakeDeletedDeadLetters()
+    {
+        var deleted = _deletedDeadLetters;
+        _deletedDeadLetters = 0;
+        return deleted;
     }
 
     private bool Holds(string member, in AcknowledgementBatch each)
@@ -355,14 +423,16 @@ internal sealed class SharePartition
             Finish(index, DeliveryState.Archived);
             return;
         }
+        Count(_ranges[index], sign: -1);
         _ranges[index] = _ranges[index] with { State = DeliveryState.Archiving, Member = null, Until = TimeSpan.Zero, Cause = cause };
+        Count(_ranges[index], sign: 1);
         Version++;
     }
 
     private void Finish(int index, DeliveryState state)
     {
         var range = _ranges[index];
-        InFlight -= range.Count;
+        Count(range, sign: -1);
         _ranges[index] = new(range.First, range.End, state, 0, null, TimeSpan.Zero, default);
         Version++;
     }
@@ -372,6 +442,7 @@ internal sealed class SharePartition
     private Offset Extend(Offset end)
     {
         if (end <= End) return end;
+        if (IsFullOfDeadLetters) return End;
         end = Offset.Min(end, End + Math.Max(Settings.MaxLocks - InFlight, 0));
         if (end > End) Append(new(End, end, DeliveryState.Available, 0, null, TimeSpan.Zero, default));
         return end;
@@ -380,7 +451,13 @@ internal sealed class SharePartition
     private void Append(Range range)
     {
         _ranges.Add(range);
-        if (!range.IsDone) InFlight += range.Count;
+        Count(range, sign: 1);
+    }
+
+    private void Count(in Range range, int sign)
+    {
+        if (range.State is DeliveryState.Archiving) WaitingDeadLetters += sign * range.Count;
+        else if (!range.IsDone) InFlight += sign * range.Count;
     }
 
     /// <returns>The index of the range with the offset, or the number of ranges.</returns>

@@ -34,8 +34,9 @@ internal enum DeadLetterCause : sbyte
     Expired = 3,
 }
 
+/// <summary>Consecutive records that wait for the dead-letter topic for the same cause.</summary>
 /// <param name="Last">The last offset, inclusive.</param>
-internal readonly record struct DeadLetters(Offset First, Offset Last, short Deliveries, DeadLetterCause Cause);
+internal readonly record struct DeadLetterRange(Offset First, Offset Last, short Deliveries, DeadLetterCause Cause);
 
 /// <summary>The stored state of a <see cref="SharePartition"/>.</summary>
 /// <param name="Start">The offset before which all records are done.</param>

@@ -5,7 +5,6 @@ using ActorBroker.Client.Connections;
 using ActorBroker.Client.Consuming;
 using ActorBroker.Client.Producing;
 using ActorBroker.Core.Configs;
-using ActorBroker.Core.Shares;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
@@ -123,10 +122,8 @@ internal static class DlqRedrive
     /// key.</summary>
     private static byte[]? KeyOf(ConsumedRecord letter)
     {
-        var origin = DeadLetter.KeyOf(Header(DeadLetterNames.Topic), Header(DeadLetterNames.Partition), Header(DeadLetterNames.Offset));
+        var origin = DeadLetterInfo.Read(letter.Headers)?.OriginKey();
         return origin.AsSpan().SequenceEqual(letter.Key) ? null : letter.Key;
-
-        string? Header(string name) => DeadLetterTopics.HeaderOf(letter, name);
     }
 
     private static async Task<bool> HasAclsAsync(KafkaClient client, CancellationToken cancellation)

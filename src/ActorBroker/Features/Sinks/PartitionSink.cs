@@ -1,8 +1,11 @@
+using ActorBroker.Core.DeadLetters;
 using ActorBroker.Core.Sinks;
+using ActorBroker.DeadLetters;
 using ActorBroker.Leading;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Reading;
+using ActorBroker.Threads;
 using Akka.Actor;
 using static ActorBroker.Sinks.SinkMetrics;
 
@@ -36,6 +39,9 @@ internal sealed class PartitionSink : ReceiveActor, IWithTimers
     private readonly LogReader _reader;
     private readonly SinkRetries _retries;
     private readonly IActorRef _store;
+
+    /// <summary>Null if the sink has no dead-letter topic.</summary>
+    private readonly DeadLetterWriter? _deadLetters;
     private readonly CancellationTokenSource _stopped = new();
 
     /// <summary>The steps that follow the commits that are not answered yet. Only the first commit has been sent.</summary>
@@ -52,6 +58,9 @@ internal sealed class PartitionSink : ReceiveActor, IWithTimers
 
     /// <summary>Why the last attempt has failed, or null if it has succeeded.</summary>
     private string? _problem;
+
+    /// <summary>Why the target has rejected the record whose dead letter is being written.</summary>
+    private string _rejection = "";
 
     /// <summary>True until a sink without a committed offset has seen where the log starts. Earlier records are no loss.</summary>
     private bool _isNew;
@@ -76,6 +85,9 @@ internal sealed class PartitionSink : ReceiveActor, IWithTimers
         (_topic, _retries) = (topic, new(sink));
         _reader = new(partition, Self, environment.Log) { MaxBytes = ReadBytes, OnlyCommitted = true };
         _store = Context.Watch(Context.ActorOf(SinkPosition.Props(sink, topic, _source, counts, environment)));
+        if (sink.DeadLetterTopic is { } letters)
+            _deadLetters = DeadLetterWriter.ToTopic(
+                environment.DeadLetters, new("sink", sink.Name, _source), _source.Partition, letters, Self, LetterEnded);
         Receive<Terminated>(_ => Context.Stop(Self));
         Receive<SinkPosition.Loaded>(Begin);
         Receive<SinkPosition.Stored>(_ => Committed());
@@ -85,7 +97,7 @@ internal sealed class PartitionSink : ReceiveActor, IWithTimers
         });
         Receive<SinkRunner.Turn>(_ => Read(copies: true));
         Receive<Delivered>(delivered => Ended(delivered.Failure));
-        Receive<SinkDeadLetter.Ended>(LetterEnded);
+        Receive<ISignal>(signal => _deadLetters!.Receive(signal));
         Receive<Tick>(Ticked);
     }
 
@@ -97,6 +109,7 @@ internal sealed class PartitionSink : ReceiveActor, IWithTimers
     protected override void PostStop()
     {
         _reader.Dispose();
+        _deadLetters?.Dispose();
         _stopped.Cancel();
         _stopped.Dispose();
         SetProblem(null);
@@ -221,7 +234,10 @@ internal sealed class PartitionSink : ReceiveActor, IWithTimers
         {
             case SinkRetries.Step.Halve: Plan(records[_retries.MaxRecords - 1].Offset + 1); break;
             case SinkRetries.Step.DeadLetter:
-                Context.ActorOf(SinkDeadLetter.Props(_sink, _source, records[0], _retries.Failures + 1, failure.Problem, _environment));
+                _rejection = failure.Problem;
+                _deadLetters!.Write(DeadLetter.Of(
+                    records[0], _source, _sink.Group, _retries.Failures + 1, DeadLetterReason.Failed, $"The sink failed: {_rejection}."));
+                _deadLetters.Flush();
                 break;
             default:
                 Fail(failure.IsRefusal
@@ -231,14 +247,15 @@ internal sealed class PartitionSink : ReceiveActor, IWithTimers
         }
     }
 
-    private void LetterEnded(SinkDeadLetter.Ended letter)
+    /// <summary>A sink promises order, so it stays at a record whose letter is not stored, and repeats both attempts.</summary>
+    private void LetterEnded(DeadLetterResult letter)
     {
-        if (letter.Problem is not null)
+        if (letter.Failure is { Cause: var cause })
         {
-            Fail(new($"{letter.Cause} to offset {letter.Offset}, and {_sink.DeadLetterTopic} can't get the dead letter: {letter.Problem}"));
+            Fail(new($"{_rejection} to offset {letter.Offset}, and {_sink.DeadLetterTopic} can't get the dead letter: {cause}"));
             return;
         }
-        Log.DeadLetter(_environment.Log, _sink.Name, letter.Offset, _source, _sink.DeadLetterTopic!, letter.Cause);
+        Log.DeadLetter(_environment.Log, _sink.Name, letter.Offset, _source, _sink.DeadLetterTopic!, _rejection);
         _counts.Add(Count.DeadLetters, 1);
         Advance(isAccepted: false);
     }
@@ -250,6 +267,7 @@ internal sealed class PartitionSink : ReceiveActor, IWithTimers
         if (_problem is not null) Log.Recovered(_environment.Log, _sink.Name, _source);
         SetProblem(null);
         Release();
+        _deadLetters?.Waiting = 0; // The target may have accepted a record whose letter was waiting.
         _retries.Advanced(isAccepted);
         (_position, _end) = (Offset.Max(_position, _end), Offset.None);
         Commit(Continue);

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
-using ActorBroker.Appending;
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Sinks;
+using ActorBroker.DeadLetters;
 using ActorBroker.Journal.Files;
 using ActorBroker.Leading;
 using ActorBroker.Protocol;
@@ -95,5 +95,5 @@ internal interface ISinkTarget
 /// <param name="CallsAt">Returns the <see cref="Exchanges.CoordinatorCalls"/> of a broker, or null if its node is not known.</param>
 /// <param name="ClientTime">The clock for the timeouts of HTTP requests.</param>
 internal sealed record SinksEnvironment(
-    BrokerId Self, BrokerSettings Settings, LocalReplicas Replicas, LogAppender Appender, Func<BrokerId, ICanTell?> CallsAt,
+    BrokerId Self, BrokerSettings Settings, LocalReplicas Replicas, DeadLetterEnvironment DeadLetters, Func<BrokerId, ICanTell?> CallsAt,
     SinkMetrics Counts, ILogFileSystem Files, Func<UInt128> NewId, TimeProvider Time, TimeProvider ClientTime, ILogger Log);

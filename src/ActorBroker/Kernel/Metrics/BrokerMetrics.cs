@@ -33,6 +33,7 @@ internal sealed class BrokerMetrics : IDisposable
         ExchangeMetrics.AddTo(Meter, parts.Exchanges);
         parts.Queues.Gauges.AddTo(Meter, parts.Queues.Memory);
         parts.Sinks.AddTo(Meter);
+        parts.DeadLetterMetrics.AddTo(Meter);
         QueueMetrics.AddTo(Meter, parts.Replicas, parts.Disks, parts.Waiting);
     }
 

@@ -13,12 +13,10 @@ internal static partial class Log
     public static partial void WriteFailed(ILogger log, TopicPartition partition, string group, ErrorCode error);
 
     [LoggerMessage(3205, LogLevel.Warning,
-        "The records that share group {Group} gives up will be lost, because its dead-letter topic {Topic} can't be used: {Why}")]
+        "Share group '{Group}' can't use its dead-letter topic '{Topic}': {Why}. Discarded records are kept until it can")]
     public static partial void NoDeadLetterTopic(ILogger log, string group, string topic, string why);
 
-    [LoggerMessage(3204, LogLevel.Warning,
-        "The records {First} to {Last} of {Partition}, which share group {Group} has given up, are not in its dead-letter topic "
-        + "{Topic}: {Why}")]
-    public static partial void NoDeadLetters(
-        ILogger log, TopicPartition partition, Offset first, Offset last, string group, string topic, string why);
+    [LoggerMessage(3206, LogLevel.Error,
+        "Share group '{Group}' gets no new records from {Partition} until some of its {Count} waiting dead letters are stored")]
+    public static partial void TooManyDeadLetters(ILogger log, string group, TopicPartition partition, long count);
 }

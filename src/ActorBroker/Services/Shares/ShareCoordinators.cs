@@ -3,6 +3,7 @@ using ActorBroker.Appending;
 using ActorBroker.Coordinators;
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Metadata;
+using ActorBroker.DeadLetters;
 using ActorBroker.Leading;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;
@@ -48,7 +49,7 @@ internal sealed class ShareCoordinators : CoordinatorRunner
 /// <param name="BrokerAt">Returns the <see cref="ShareCoordinators"/> of a broker, or null if its node is not known.</param>
 internal sealed record SharesEnvironment(
     BrokerId Self, BrokerSettings Settings, LocalReplicas Replicas, MetadataCache Metadata, LogAppender Appender,
-    Func<BrokerId, ICanTell?> BrokerAt, TimeProvider Time, ILogger Log)
+    Func<BrokerId, ICanTell?> BrokerAt, DeadLetterEnvironment DeadLetters, TimeProvider Time, ILogger Log)
 {
     public int LoadBufferBytes { get; } = BrokerConfigs.ShareCoordinatorLoadBufferSize.Of(Settings);
 

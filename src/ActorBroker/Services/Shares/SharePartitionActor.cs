@@ -26,6 +26,9 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
     /// <summary>These requests have arrived during the start.</summary>
     private readonly List<ShareRequest> _early = [];
     private ShareReads? _reads;
+
+    /// <summary>Null until the partition has its first dead letter.</summary>
+    private ShareDeadLetters? _deadLetters;
     private (MetadataImage Image, ShareConfigValues Values)? _configs;
     private TimeSpan? _armedFor;
 
@@ -65,6 +68,7 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
     {
         foreach (var request in _early.Concat(_leader.Unanswered.Cast<ShareRequest>())) request.Refuse(ErrorCode.NotLeaderOrFollower);
         _reads?.Stop(ErrorCode.NotLeaderOrFollower);
+        _deadLetters?.Dispose();
     }
 
     private void Starting()
@@ -89,11 +93,11 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
     {
         Receive<LogReader.Request>(request =>
         {
-            if (reads.Receive(request, Configs.Values.OnlyCommitted)) Continue();
+            if (reads.Receive(request, Configs.Values.OnlyCommitted) || _deadLetters?.Receive(request) is true) Continue();
         });
         On<ShareRequest>(request => Apply(request, reads));
         On<StateWritten>(written => _leader.StateWritten(written.Error, written.Id));
-        On<DeadLetterWriter.Written>(written => _leader.DeadLettersWritten(written.Letters, written.HasFailed));
+        On<ISignal>(signal => _deadLetters?.Receive(signal));
         On<Retry>(_ => _leader.Retry());
         On<Wake>(_ => _armedFor = null);
         ReceiveAny(static _ => { }); // A repeated request of the start may be answered late.
@@ -144,6 +148,8 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
         partition.Settings = configs.Deliveries;
         partition.Expire(Now);
         _reads.Continue(configs.OnlyCommitted);
+        if (partition.HasDeadLetters) _deadLetters ??= new(_key.Group, _leadership, _leader, () => Configs.Values, _environment, Self);
+        _deadLetters?.Continue();
         _leader.Continue(Now);
         RunEffects();
         WakeAt(_reads.WakeAt);
@@ -160,9 +166,7 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
                 case ShareEffect.FindStart(var asksForOldest): FindStart(asksForOldest); break;
                 case ShareEffect.Started(var start): Serve(start); break;
                 case ShareEffect.Answer(AcknowledgeRecords request, var error): request.Complete(error); break;
-                case ShareEffect.WriteDeadLetters(var letters, var isPatient):
-                    Context.ActorOf(DeadLetterWriter.Props(_key, _leadership, letters, Configs.Values, _environment, isPatient));
-                    break;
+                case ShareEffect.WriteDeadLetters(var letters): _deadLetters!.Begin(letters); break;
                 case ShareEffect.Resign: Context.Parent.Tell(new SharePartitions.Outdated(_key)); break;
                 default: _store.Run(effect); break;
             }

@@ -42,6 +42,7 @@ public sealed class SharePartitionProperties
         {
             var argument = Math.Abs(random / 10 % 997);
             var member = Members[argument % Members.Length];
+            if (argument % 5 == 0) TryDeadLetters(argument);
             switch (Math.Abs(random % 10))
             {
                 case 0 or 1 or 2: Acquire(member, 1 + argument % 7); break;
@@ -63,12 +64,14 @@ public sealed class SharePartitionProperties
                 Pass(TimeSpan.FromSeconds(60));
                 Acquire("a", Records);
                 while (_held.Count > 0) Acknowledge(AcknowledgeType.Accept, 0);
+                _partition.RetryDeadLetters();
                 while (_partition.NextDeadLetters() is { } dead) DeadLetter(dead);
                 Check();
             }
             Assert.Equal(Records, _partition.Start.Value);
             Assert.Equal((0, 0), (_partition.InFlight, _partition.RangeCount));
             Assert.All(_done, Assert.True);
+            Assert.Equal(0, _partition.WaitingDeadLetters);
         }
 
         private void Acquire(string member, int batch)
@@ -147,12 +150,21 @@ public sealed class SharePartitionProperties
             _held.RemoveAll(each => each.Member == member);
         }
 
-        private void DeadLetter(DeadLetters dead)
+        /// <summary>The dead-letter topic stores or rejects one letter, or a retry is due.</summary>
+        private void TryDeadLetters(int random)
+        {
+            if (random % 3 == 0) _partition.RetryDeadLetters();
+            else if (_partition.NextDeadLetters() is not { } dead) return;
+            else if (random % 3 == 1) DeadLetter(dead with { Last = dead.First });
+            else _partition.DeferDeadLetter(dead.First);
+        }
+
+        private void DeadLetter(DeadLetterRange dead)
         {
             Assert.True(_settings.HasDeadLetterTopic);
             Assert.NotEqual(DeadLetterCause.None, dead.Cause);
             for (var offset = dead.First.Value; offset <= dead.Last.Value; offset++) Assert.Equal(_deliveries[offset], dead.Deliveries);
-            _partition.DeadLettered(dead.First, dead.Last);
+            Assert.Equal(dead.Last - dead.First + 1, _partition.DeadLettered(dead.First, dead.Last));
         }
 
         /// <summary>Another leader continues from the stored state.</summary>
@@ -167,7 +179,9 @@ public sealed class SharePartitionProperties
 
         private void Check()
         {
-            Assert.True(_partition.RangeCount <= 2 * _partition.InFlight + 1);
+            var unfinished = _partition.InFlight + _partition.WaitingDeadLetters;
+            Assert.Equal(_partition.CountUnfinished(_partition.Start, _partition.End), unfinished);
+            Assert.True(_partition.RangeCount <= 2 * unfinished + 1);
             Assert.True(_partition.InFlight <= _settings.MaxLocks + 7);
             Assert.All(_done.Take((int)_partition.Start.Value), Assert.True);
             if (_held.Count > 0) Assert.True(_partition.WakeAt <= _held.Min(each => each.Until));

@@ -185,6 +185,39 @@ public sealed class SharePartitionTests
         Assert.Equal(0, other.Acquire("a", new(5), new(10), Start, [], second));
     }
 
+    [Fact]
+    public void Waiting_dead_letters_stop_new_records_only_at_the_limit_of_ranges()
+    {
+        _partition.Settings = Settings with { HasDeadLetterTopic = true, MaxLocks = 2 };
+        for (var next = 0; next < SharePartition.MaxDeadLetterRanges; next += 2)
+        {
+            Acquire("a", next, next + 2);
+            Acknowledge("a", next, next + 1, AcknowledgeType.Reject, AcknowledgeType.Accept);
+        }
+
+        Assert.Equal((Offset.Zero, Offset.None), (_partition.Start, _partition.NextAvailable(Start)));
+        Assert.Equal(0, _partition.Acquire("a", _partition.End, _partition.End + 1, Start, []));
+        _partition.DeadLettered(Offset.Zero, Offset.Zero);
+        Assert.Equal(_partition.End, _partition.NextAvailable(Start));
+    }
+
+    [Fact]
+    public void A_deferred_dead_letter_waits_for_a_retry_and_for_the_other_letters()
+    {
+        _partition.Settings = Settings with { HasDeadLetterTopic = true };
+        Acquire("a", 0, 3);
+        Acknowledge("a", 0, 2, AcknowledgeType.Reject);
+        _partition.DeferDeadLetter(Offset.Zero);
+        _partition.RetryDeadLetters();
+        Assert.Equal(new DeadLetterRange(new(1), new(2), 1, DeadLetterCause.Rejected), _partition.NextDeadLetters());
+        _partition.DeadLettered(new(1), new(2));
+        Assert.Equal(Offset.Zero, _partition.NextDeadLetters()?.First);
+        _partition.DeferDeadLetter(Offset.Zero);
+        Assert.Null(_partition.NextDeadLetters());
+        _partition.LogStartsAt(new(1));
+        Assert.Equal((1, 0), (_partition.TakeDeletedDeadLetters(), _partition.WaitingDeadLetters));
+    }
+
     private void Acquire(string member, int first, int end) =>
         Assert.Equal(end - first, _partition.Acquire(member, new(first), new(end), Start, []));
 

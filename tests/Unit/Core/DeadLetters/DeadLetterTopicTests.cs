@@ -1,8 +1,8 @@
+using ActorBroker.Core.Configs;
 using ActorBroker.Core.Metadata;
-using ActorBroker.Core.Shares;
 using ActorBroker.Protocol;
 
-namespace ActorBroker.Tests.Unit.Core.Shares;
+namespace ActorBroker.Tests.Unit.Core.DeadLetters;
 
 public sealed class DeadLetterTopicTests
 {

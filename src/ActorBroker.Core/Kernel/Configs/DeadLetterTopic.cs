@@ -1,9 +1,8 @@
-using ActorBroker.Core.Configs;
 using ActorBroker.Core.Metadata;
 
-namespace ActorBroker.Core.Shares;
+namespace ActorBroker.Core.Configs;
 
-/// <summary>Decides which topics can get the records that share groups give up (KIP-1191).</summary>
+/// <summary>Decides which topics accept the dead letters of share groups and sinks (KIP-1191).</summary>
 internal static class DeadLetterTopic
 {
     /// <returns>Why the topic can't be used, or null if it can.</returns>

@@ -1,0 +1,109 @@
+using ActorBroker.Appending;
+using ActorBroker.Core.Configs;
+using ActorBroker.Core.DeadLetters;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
+using ActorBroker.Threads;
+using Akka.Actor;
+
+namespace ActorBroker.DeadLetters;
+
+/// <summary>Appends the dead letters of one partition to a dead-letter topic (KIP-1191), whose leader may be another broker. One round of
+/// letters is in flight at a time.</summary>
+/// <param name="partition">The number of the partition that has the originals.</param>
+/// <param name="configs">Returns the topic, and whether letters contain a copy of their original. Both can change at any time.</param>
+internal sealed class TopicTarget(
+    DeadLetterEnvironment environment, int partition, Func<(string Topic, bool Copies)> configs, IActorRef owner)
+    : IDeadLetterTarget, ICanTell
+{
+    private static readonly TimeSpan AppendTimeout = TimeSpan.FromSeconds(10);
+
+    private readonly KnownRules _rules = new(environment.Self, environment.Metadata, environment.Settings);
+
+    /// <summary>The letters for the next round.</summary>
+    private readonly List<DeadLetter> _next = [];
+
+    /// <summary>The letters of the current round that have no answer yet.</summary>
+    private readonly SortedSet<long> _round = [];
+
+    /// <summary>Appends the current round, or null if there is none.</summary>
+    private RecordWriter? _writer;
+
+    private sealed record Appended(TopicTarget Target, RecordWriter.Append Append) : ISignal;
+
+    public string Name => $"topic '{configs().Topic}'";
+
+    public bool HasRoom => true;
+
+    public Queue<(Offset Offset, DeadLetterFailure? Failure)> Answers { get; } = new();
+
+    public void Send(DeadLetter letter) => _next.Add(letter);
+
+    public void Flush()
+    {
+        if (_writer is not null || _next.Count == 0) return;
+        foreach (var letter in _next) _round.Add(letter.Offset.Value);
+        var (topic, copies) = configs();
+        var image = environment.Metadata.Current;
+        if (DeadLetterTopic.ProblemWith(topic, image) is { } problem) EndRound(new(problem, AffectsAll: true));
+        else Append(new(topic, DeadLetterTopic.PartitionFor(image.Topic(topic)!, partition)), copies);
+        _next.Clear();
+    }
+
+    public void Receive(ISignal signal)
+    {
+        if (signal is not Appended(var target, var append) || target != this) return;
+        var writer = _writer!; // A round has one append in flight, and ends only after its answer.
+        if (writer.Answered(append) is not RecordWriter.Outcome.Progress)
+        {
+            DeadLetterFailure failure = new(append.Problem, AffectsAll: true);
+            foreach (var record in writer.Unfinished) Answer(record.Offset, failure);
+        }
+        else if (!writer.IsDone) return;
+
+        EndRound(failure: null);
+        Flush();
+    }
+
+    public void Dispose() => _next.Clear();
+
+    /// <summary>The record writer sends its answers here, from any thread.</summary>
+    void ICanTell.Tell(object message, IActorRef sender) => owner.Tell(new Appended(this, (RecordWriter.Append)message), sender);
+
+    private void Append(TopicPartition target, bool copies)
+    {
+        var rules = _rules.Of(target.Topic);
+        _writer = new(environment.Appender, this, environment.Time, AppendTimeout, (_, record, why) => Answer(record.Offset, new(why)));
+        _writer.Begin();
+        foreach (var letter in _next)
+        {
+            if (letter.ToRecord(target.Topic, copies, rules.RequiresKeys, _writer.BeganMs) is not { } record)
+            {
+                Answer(letter.Offset, new("dead-letter loop detected: the record has been in that topic before"));
+                continue;
+            }
+
+            // The new headers may make a record too large. Compression can then save the letter, and every client reads gzip.
+            var needsCompression = letter.Codec is CompressionCodec.None
+                && record.MaxBytes + RecordBatchHeader.SizeBytes > rules.MaxBatchBytes;
+            _writer.Add(target, rules, record, needsCompression ? CompressionCodec.Gzip : letter.Codec);
+        }
+
+        _writer.Send();
+        if (_writer.IsDone) EndRound(failure: null);
+    }
+
+    private void Answer(Offset offset, DeadLetterFailure failure)
+    {
+        _round.Remove(offset.Value);
+        Answers.Enqueue((offset, failure));
+    }
+
+    /// <summary>Gives all remaining letters of the round the same answer.</summary>
+    private void EndRound(DeadLetterFailure? failure)
+    {
+        foreach (var offset in _round) Answers.Enqueue((new(offset), failure));
+        _round.Clear();
+        _writer = null;
+    }
+}

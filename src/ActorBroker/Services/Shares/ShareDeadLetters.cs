@@ -1,0 +1,167 @@
+using ActorBroker.Core.Configs;
+using ActorBroker.Core.DeadLetters;
+using ActorBroker.Core.Shares;
+using ActorBroker.DeadLetters;
+using ActorBroker.Leading;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
+using ActorBroker.Reading;
+using ActorBroker.Replicas;
+using ActorBroker.Threads;
+using Akka.Actor;
+
+namespace ActorBroker.Shares;
+
+/// <summary>Reads the records that a share partition has discarded, and hands them to the <see cref="DeadLetterWriter"/>. The share
+/// partition keeps them until their letters are stored. Its owner is the <see cref="SharePartitionActor"/>.</summary>
+/// <remarks>A round covers as much of one <see cref="DeadLetterRange"/> as the writer has room for. It ends when each of its letters has a
+/// result and the writer has room again.</remarks>
+internal sealed class ShareDeadLetters : IDisposable
+{
+    private readonly string _group;
+    private readonly LocalReplica _log;
+    private readonly TopicPartition _source;
+    private readonly ShareLeader _leader;
+    private readonly Func<ShareConfigValues> _configs;
+    private readonly SharesEnvironment _environment;
+    private readonly LogReader _reader;
+    private readonly DeadLetterWriter _writer;
+
+    /// <summary>The records of the current round.</summary>
+    private DeadLetterRange _range;
+    private Phase _phase;
+
+    /// <summary>The letters of the current round that have no result.</summary>
+    private int _unanswered;
+
+    /// <summary>True if the log says that the partition has stopped for its dead letters. It is reset when none waits.</summary>
+    private bool _hasLoggedLimit;
+
+    public ShareDeadLetters(
+        string group, Leadership leadership, ShareLeader leader, Func<ShareConfigValues> configs, SharesEnvironment environment,
+        IActorRef owner)
+    {
+        _group = group;
+        _log = leadership.Log;
+        _source = _log.Partition;
+        _leader = leader;
+        _configs = configs;
+        _environment = environment;
+        _reader = new(leadership, owner, environment.Log) { MaxBytes = DeadLetterFlow.MaxSentBytes };
+        var target = new TopicTarget(
+            environment.DeadLetters, _source.Partition, () => (configs().DeadLetterTopic, configs().CopiesDeadLetters), owner);
+        _writer = new(environment.DeadLetters, new("share group", group, _source), target, owner, Answered)
+        {
+            RetryDue = () => Partition.RetryDeadLetters(),
+        };
+    }
+
+    private enum Phase
+    {
+        Idle,
+        Reading,
+        Writing,
+    }
+
+    private SharePartition Partition => _leader.Partition;
+
+    public void Begin(DeadLetterRange range)
+    {
+        _range = range;
+        _phase = Phase.Reading;
+        _reader.Read(range.First);
+    }
+
+    /// <returns>False if the answer belongs to another reader.</returns>
+    public bool Receive(LogReader.Request request)
+    {
+        if (!_reader.IsReady(request)) return false;
+        _phase = Phase.Writing;
+        _writer.Waiting = Partition.WaitingDeadLetters;
+        Partition.LogStartsAt(request.LogStart);
+        // An unclean election has removed the records, so new ones will get their offsets.
+        if (request.Error is ErrorCode.OffsetOutOfRange && _range.First > _log.HighWatermark) Partition.LogEndsAt(_log.HighWatermark);
+        if (!_configs().Deliveries.HasDeadLetterTopic) Lose(_range.First, _range.Last + 1, "the group no longer has a dead-letter topic");
+        else WriteRecords();
+        _reader.Dispose();
+        _writer.Flush();
+        return true;
+    }
+
+    public void Receive(ISignal signal) => _writer.Receive(signal);
+
+    /// <summary>Ends a complete round, and reports the state of the partition. The owner calls it after each change.</summary>
+    public void Continue()
+    {
+        if (Partition.TakeDeletedDeadLetters() is > 0 and var deleted) _writer.Lost(deleted, "they were deleted from the log");
+        _writer.Waiting = Partition.WaitingDeadLetters;
+        if (Partition.IsFullOfDeadLetters && !_hasLoggedLimit) Log.TooManyDeadLetters(_environment.Log, _group, _source, _writer.Waiting);
+        _hasLoggedLimit = Partition.IsFullOfDeadLetters || (_hasLoggedLimit && _writer.Waiting > 0);
+        if (_phase is not Phase.Writing || _unanswered > 0 || !_writer.HasRoom) return;
+        _phase = Phase.Idle;
+        _leader.DeadLettersWritten();
+    }
+
+    public void Dispose()
+    {
+        _reader.Dispose();
+        _writer.Dispose();
+    }
+
+    private void WriteRecords()
+    {
+        const string Removed = "the log no longer has them";
+        var next = _range.First;
+        var end = _range.Last + 1;
+        foreach (var batch in _reader.Batches)
+        {
+            if (batch.Header.BaseOffset >= end) break;
+            if (batch.Header.Attributes.IsControl) continue;
+            try
+            {
+                using var records = RecordBatchReader.Open(batch.Bytes, TopicRecordRules.Default.MaxDecompressedBytes);
+                foreach (var record in records)
+                {
+                    if (record.Offset < next) continue;
+                    if (record.Offset >= end) break;
+                    if (!_writer.HasRoom) return;
+                    Lose(next, record.Offset, Removed);
+                    Write(record.Copy(), batch.Header.Attributes.Codec);
+                    next = record.Offset + 1;
+                }
+            }
+            catch (RecordFormatException e) // An earlier version stored this batch unchecked, so another attempt would not help.
+            {
+                Lose(next, Offset.Min(batch.Header.NextOffset, end), $"their batch is malformed: {e.Message}");
+                next = batch.Header.NextOffset;
+            }
+        }
+
+        if (_reader.Position > _range.First) Lose(next, Offset.Min(_reader.Position, end), Removed);
+        else _writer.Pause($"offset {_range.First} can't be read at the moment ({_reader.Answer.Error})");
+    }
+
+    private void Write(RecordCopy record, CompressionCodec codec)
+    {
+        var reason = _range.Cause switch
+        {
+            DeadLetterCause.Rejected => DeadLetterReason.Rejected,
+            DeadLetterCause.Expired => DeadLetterReason.Expired,
+            _ => DeadLetterReason.DeliveryLimit,
+        };
+        _unanswered++;
+        _writer.Write(DeadLetter.Of(record, _source, _group, _range.Deliveries, reason) with { Codec = codec });
+    }
+
+    private void Lose(Offset first, Offset end, string cause)
+    {
+        if (Partition.DeadLettered(first, end + -1) is > 0 and var count) _writer.Lost(count, $"{cause} (offsets {first} to {end + -1})");
+    }
+
+    private void Answered(DeadLetterResult result)
+    {
+        _unanswered--;
+        if (result.Failure is null) Partition.DeadLettered(result.Offset, result.Offset);
+        else if (!result.Failure.AffectsAll) Partition.DeferDeadLetter(result.Offset);
+    }
+}

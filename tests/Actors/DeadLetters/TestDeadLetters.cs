@@ -1,0 +1,16 @@
+using ActorBroker.DeadLetters;
+using ActorBroker.Hosting.Options;
+using ActorBroker.Metadata;
+using ActorBroker.Protocol;
+using ActorBroker.Replicas;
+using ActorBroker.Tests.Actors.Appending;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace ActorBroker.Tests.Actors.DeadLetters;
+
+internal static class TestDeadLetters
+{
+    public static DeadLetterEnvironment Environment(MetadataCache metadata) => new(
+        new BrokerId(1), BrokerOptions.Load().Settings, metadata, TestAppender.Of(new LocalReplicas { Metadata = metadata }), new(),
+        TimeProvider.System, TimeProvider.System, NullLogger.Instance);
+}
