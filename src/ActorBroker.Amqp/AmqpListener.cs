@@ -2,8 +2,8 @@ using System.Net;
 using System.Net.Sockets;
 using ActorBroker.Hosting;
 using ActorBroker.Kafka;
-using ActorBroker.Kafka.Sockets;
 using ActorBroker.Protocol;
+using ActorBroker.Sockets;
 
 namespace ActorBroker.Amqp;
 
@@ -19,8 +19,9 @@ internal sealed class AmqpListener : IClientListener
     private AmqpListener(ListenerParts parts)
     {
         _parts = parts;
-        _server = new(parts.Broker, parts.Handlers, parts.Name);
-        _port = new(parts.Name, parts.Address, parts.Broker.Options.Sockets, _server.Time, parts.Broker.LogOf<AmqpListener>());
+        var (broker, _, handlers, queues) = parts.FrontEnd;
+        _server = new(broker, handlers, queues, parts.Name);
+        _port = new(parts.Name, parts.Address, broker.Options.Sockets, _server.Time, broker.LogOf<AmqpListener>());
     }
 
     public IPEndPoint Address => _port.Address;

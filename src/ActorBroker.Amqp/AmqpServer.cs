@@ -1,21 +1,26 @@
 using ActorBroker.Amqp.Connections;
+using ActorBroker.Apis;
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Security;
-using ActorBroker.Hosting;
 using ActorBroker.Kafka;
-using ActorBroker.Kafka.Sockets;
+using ActorBroker.Modules;
+using ActorBroker.Queues;
+using ActorBroker.Security;
+using ActorBroker.Sockets;
 using ActorBroker.Threads;
 using Akka.Actor;
 
 namespace ActorBroker.Amqp;
 
 /// <summary>Serves the connections of one listener, over TCP or in a simulator, and has what they share. Thread-safe.</summary>
-internal sealed class AmqpServer(BrokerParts parts, ApiHandlers handlers, string listener) : IAsyncDisposable
+internal sealed class AmqpServer(BrokerParts parts, ApiHandlers handlers, LocalQueues queues, string listener) : IAsyncDisposable
 {
     private IActorRef? _actor;
 
     public BrokerParts Parts => parts;
+
+    public LocalQueues Queues => queues;
 
     /// <summary>The clock of heartbeats and timeouts. A test that advances the broker's clock must not disconnect its clients.</summary>
     public TimeProvider Time => parts.Environment.ClientTime;
@@ -54,7 +59,7 @@ internal sealed class AmqpServer(BrokerParts parts, ApiHandlers handlers, string
     /// <summary>Deletes exclusive queues. <see cref="ListenerActor"/> retries the deletions that fail.</summary>
     public Task DeleteQueuesAsync(Func<string, bool> isOwner) => Task.WhenAll(parts.Metadata.Current.Queues.Values
         .Where(queue => isOwner(queue.Owner)).OrderBy(queue => queue.Name, StringComparer.Ordinal)
-        .Select(queue => parts.Queues.ChangeAsync(new ControllerCommand.DeleteQueue(queue.Name, queue.Id))));
+        .Select(queue => queues.ChangeAsync(new ControllerCommand.DeleteQueue(queue.Name, queue.Id))));
 
     /// <summary>Closes all connections, and returns when they have ended.</summary>
     public async ValueTask DisposeAsync()

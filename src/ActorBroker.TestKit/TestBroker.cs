@@ -1,8 +1,8 @@
 using ActorBroker.Amqp;
 using ActorBroker.Client;
 using ActorBroker.Client.Hosting;
-using ActorBroker.Hosting;
 using ActorBroker.Hosting.Options;
+using ActorBroker.InProcess;
 using ActorBroker.Protocol;
 using Akka.Actor;
 using Akka.Configuration;

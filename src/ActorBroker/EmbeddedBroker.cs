@@ -1,4 +1,5 @@
 using ActorBroker.Client.Connections;
+using ActorBroker.Configuration;
 using ActorBroker.Hosting;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Journal.Files;

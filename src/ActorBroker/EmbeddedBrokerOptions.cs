@@ -1,3 +1,4 @@
+using ActorBroker.Configuration;
 using ActorBroker.Hosting;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Kafka;
@@ -59,9 +60,9 @@ public sealed class EmbeddedBrokerOptions
         // With a clock that only a test advances, the delay would never end.
         if (ConfigFile is null) keys["group.initial.rebalance.delay.ms"] = "0";
         foreach (var (key, value) in Configs) keys[key] = value;
-        var options = BrokerOptions.Load(ConfigFile, keys);
+        var options = OptionsLoader.Load(ConfigFile, keys);
         if (Amqp is not { } amqp || options.Listeners.Any(listener => listener.IsAmqp)) return options;
         keys["listeners"] = $"{options.Settings["listeners"]},AMQP://127.0.0.1:{amqp.Port}";
-        return BrokerOptions.Load(ConfigFile, keys);
+        return OptionsLoader.Load(ConfigFile, keys);
     }
 }

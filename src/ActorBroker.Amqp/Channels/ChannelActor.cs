@@ -222,7 +222,7 @@ internal sealed class ChannelActor : UntypedActor
                 break;
             case Step.Change change:
                 if (change.Command is ControllerCommand.DeclareQueue { Queue.Owner.Length: > 0 }) _channel.Session.OwnsQueues = true;
-                _channel.Server.Parts.Queues.ChangeAsync(change.Command).PipeTo(self, success: verdict => new Continue(() =>
+                _channel.Server.Queues.ChangeAsync(change.Command).PipeTo(self, success: verdict => new Continue(() =>
                 {
                     Changed(change.What, verdict.Error);
                     return change.After(verdict);

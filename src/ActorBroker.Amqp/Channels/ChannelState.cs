@@ -1,7 +1,7 @@
 using ActorBroker.Amqp.Connections;
 using ActorBroker.Amqp.Topology;
 using ActorBroker.Amqp.Wire;
-using ActorBroker.Kafka;
+using ActorBroker.Security;
 using Akka.Actor;
 
 namespace ActorBroker.Amqp.Channels;

@@ -24,7 +24,7 @@ internal sealed class Consuming : IQueueEvents, IDisposable
     public Consuming(ChannelState channel)
     {
         _channel = channel;
-        Queues = new(channel.Server.Parts.Queues, channel.Self, this);
+        Queues = new(channel.Server.Queues, channel.Self, this);
         Deliveries = new(channel, Queues);
     }
 

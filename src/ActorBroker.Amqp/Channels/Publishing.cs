@@ -29,7 +29,7 @@ internal sealed class Publishing : IDisposable
     public Publishing(ChannelState channel)
     {
         (_channel, _send, _records) = (channel, channel.Out.Send, new(channel.Session.User.Name));
-        _publisher = new(channel.Server.Parts.Queues, channel.Self, Published);
+        _publisher = new(channel.Server.Queues, channel.Self, Published);
     }
 
     public bool IsIdle => _publisher.IsIdle;

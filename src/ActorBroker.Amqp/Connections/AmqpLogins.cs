@@ -1,8 +1,8 @@
 using ActorBroker.Amqp.Wire;
+using ActorBroker.Configuration;
 using ActorBroker.Core.Security;
 using ActorBroker.Core.Security.Sasl;
-using ActorBroker.Hosting;
-using ActorBroker.Hosting.Options;
+using ActorBroker.Modules;
 using ActorBroker.Security;
 using static ActorBroker.Amqp.Wire.Method;
 

@@ -1,10 +1,11 @@
 using ActorBroker.Amqp.Channels;
 using ActorBroker.Amqp.Wire;
+using ActorBroker.Apis;
 using ActorBroker.Core.Security;
 using ActorBroker.Kafka;
-using ActorBroker.Kafka.Sockets;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Security;
+using ActorBroker.Sockets;
 using ActorBroker.Threads;
 using Akka.Actor;
 using Akka.Event;

@@ -1,7 +1,8 @@
 using ActorBroker.Amqp.Wire;
+using ActorBroker.Apis;
 using ActorBroker.Core.Security;
-using ActorBroker.Hosting;
-using ActorBroker.Kafka;
+using ActorBroker.Diagnostics;
+using ActorBroker.Security;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Amqp.Connections;

@@ -1,5 +1,6 @@
-using ActorBroker.Kafka;
-using ActorBroker.Kafka.Sockets;
+using ActorBroker.Apis;
+using ActorBroker.Security;
+using ActorBroker.Sockets;
 using ActorBroker.Threads;
 using Akka.Actor;
 using Akka.Event;
@@ -72,7 +73,7 @@ internal sealed class ListenerActor(AmqpServer server) : UntypedActor
 
     private void CloseAfterLoss()
     {
-        var lost = server.Parts.Queues.LostQueues;
+        var lost = server.Queues.LostQueues;
         if (lost != _lostQueues) TellAll(new ConnectionActor.Force("the broker was fenced, and has lost its temporary queues"));
         _lostQueues = lost;
     }

@@ -1,4 +1,6 @@
+using ActorBroker.Apis;
 using ActorBroker.Kafka;
+using ActorBroker.Security;
 
 namespace ActorBroker.Amqp.Connections;
 

@@ -6,7 +6,6 @@ using ActorBroker.Core.Queues;
 using ActorBroker.Core.Security.Acls;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Exchanges;
-using ActorBroker.Queues;
 using static ActorBroker.Amqp.Wire.Method;
 
 namespace ActorBroker.Amqp.Topology;

@@ -2,7 +2,6 @@ using ActorBroker.Amqp.Wire;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Queues;
 using ActorBroker.Protocol;
-using ActorBroker.Queues;
 
 namespace ActorBroker.Amqp.Topology;
 

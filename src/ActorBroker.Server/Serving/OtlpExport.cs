@@ -1,7 +1,7 @@
 using System.Diagnostics.Tracing;
 using System.Globalization;
+using ActorBroker.Diagnostics;
 using ActorBroker.Hosting;
-using ActorBroker.Metrics;
 using ActorBroker.Server.Web.Metrics;
 using Microsoft.Extensions.Logging;
 using OpenTelemetry;

@@ -1,5 +1,5 @@
 using System.Text.Encodings.Web;
-using ActorBroker.Hosting;
+using ActorBroker.Diagnostics;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Console;
 

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using ActorBroker.Configuration;
 using ActorBroker.Core.Configs;
 using ActorBroker.Hosting.Options;
 

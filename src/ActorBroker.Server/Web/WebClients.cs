@@ -1,6 +1,6 @@
 using ActorBroker.Client;
 using ActorBroker.Client.Connections;
-using ActorBroker.Hosting;
+using ActorBroker.InProcess;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Sasl;
 

@@ -1,8 +1,8 @@
 using System.Net;
 using System.Text;
+using ActorBroker.Configuration;
 using ActorBroker.Core.Security.Acls;
-using ActorBroker.Hosting;
-using ActorBroker.Hosting.Options;
+using ActorBroker.Diagnostics;
 using ActorBroker.Protocol;
 using ActorBroker.Security;
 using ActorBroker.Server.Web.Dashboard;

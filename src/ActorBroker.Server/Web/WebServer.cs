@@ -1,9 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
 using ActorBroker.Client.Connections;
+using ActorBroker.Configuration;
 using ActorBroker.Core.Security.Acls;
-using ActorBroker.Hosting;
-using ActorBroker.Hosting.Options;
+using ActorBroker.Gateway;
 using ActorBroker.Protocol.Tls;
 using ActorBroker.Server.Web.Dashboard;
 using ActorBroker.Server.Web.Metrics;

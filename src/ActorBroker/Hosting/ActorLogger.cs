@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ActorBroker.Diagnostics;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Event;
@@ -6,12 +7,6 @@ using Microsoft.Extensions.Logging;
 using LogLevel = Microsoft.Extensions.Logging.LogLevel;
 
 namespace ActorBroker.Hosting;
-
-/// <summary>Passes the host's logging to <see cref="ActorLogger"/>.</summary>
-internal sealed class LoggingSetup(ILoggerFactory factory) : Setup
-{
-    public ILoggerFactory Factory { get; } = factory;
-}
 
 /// <summary>Forwards the log of the actor system to Microsoft.Extensions.Logging, with the logging class as category. It is configured in
 /// reference.conf.</summary>

@@ -1,4 +1,5 @@
 using System.Net;
+using ActorBroker.Modules;
 using Akka.Actor;
 
 namespace ActorBroker.Hosting;

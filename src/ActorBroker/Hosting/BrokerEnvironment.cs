@@ -3,48 +3,31 @@ using System.Diagnostics.Metrics;
 using System.Security.Cryptography;
 using ActorBroker.Journal.Files;
 using ActorBroker.Kafka;
-using ActorBroker.Membership;
-using ActorBroker.Metrics;
+using ActorBroker.Modules;
 using ActorBroker.Protocol;
-using ActorBroker.Replicas.Fetching;
-using ActorBroker.Threads;
 using Akka.Actor;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActorBroker.Hosting;
 
-/// <summary>The disk, time, randomness and network of a broker. A simulator has its own.</summary>
-/// <param name="NewId">Returns 128 random bits, for ids.</param>
+/// <summary>All that a broker takes from the outside: what the kernel needs, and what only features and front ends need.</summary>
 internal sealed record BrokerEnvironment(ILogFileSystem Files, TimeProvider Time, ILoggerFactory Logging, Func<UInt128> NewId)
+    : KernelEnvironment(Files, Time, Logging, NewId)
 {
-    /// <summary>The clock for long polls and idle connections. It is the machine's clock, as for the clients, even if a test controls the
-    /// broker's clock.</summary>
-    public TimeProvider ClientTime { get; init; } = Time;
-
     /// <summary>The disk of sinks. It is the machine's disk even if the logs are in memory, because other programs read these
     /// files.</summary>
     public ILogFileSystem SinkFiles { get; init; } = PhysicalFileSystem.Instance;
 
-    /// <summary>Connects to leaders on other brokers.</summary>
-    public Func<FetchOptions, TimeProvider, IFetchSources> FetchSources { get; init; } =
-        static (options, time) => new SocketFetchSources(options, time);
-
     /// <summary>Binds the ports for Kafka clients.</summary>
     /// <exception cref="IOException">An address is in use, or does not belong to this machine.</exception>
-    public Func<BrokerParts, ApiHandlers, IKafkaListeners> Listeners { get; init; } = KafkaListeners.Bind;
+    public Func<FrontEndParts, IKafkaListeners> Listeners { get; init; } = KafkaListeners.Bind;
 
     /// <summary>Binds a listener for AMQP. It is null unless the program has the package with that protocol.</summary>
     public Func<ListenerParts, IClientListener>? AmqpListener { get; init; }
 
-    /// <summary>Checks if another broker's process has ended.</summary>
-    public IsRefused IsRefused { get; init; } = PortProbe.IsRefusedAsync;
-
     /// <summary>Resolves the broker's own host names. It is null if the network has no DNS, as in a simulation.</summary>
     public ResolveOwnHost? ResolveOwnHost { get; init; }
-
-    /// <summary>Runs work outside of actors.</summary>
-    public WorkPool Pool { get; init; } = WorkPool.Real;
 
     /// <summary>Creates the meter of the broker's metrics. .NET keeps a meter until it is disposed, and a broker that crashes in a
     /// simulation never disposes it.</summary>

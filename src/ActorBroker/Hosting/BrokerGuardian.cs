@@ -1,32 +1,19 @@
 using ActorBroker.Appending;
-using ActorBroker.Controller;
 using ActorBroker.Controller.Quorum;
-using ActorBroker.Coordinators;
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Controller;
-using ActorBroker.Core.Controller.Quorum;
 using ActorBroker.Core.Metadata;
-using ActorBroker.Core.Replicas;
-using ActorBroker.DeadLetters;
-using ActorBroker.Exchanges;
-using ActorBroker.Groups;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Logs;
-using ActorBroker.Membership;
-using ActorBroker.Metadata;
+using ActorBroker.MetadataSync;
+using ActorBroker.Modules;
 using ActorBroker.Protocol;
-using ActorBroker.Queues;
 using ActorBroker.Repair;
 using ActorBroker.Replicas;
 using ActorBroker.Replicas.Fetching;
 using ActorBroker.Replicas.Regions;
-using ActorBroker.Retention;
-using ActorBroker.Scheduling;
-using ActorBroker.Security.Quotas;
+using ActorBroker.Security.Acls;
 using ActorBroker.Shares;
-using ActorBroker.Sinks;
-using ActorBroker.Threads;
-using ActorBroker.Transactions;
 using Akka;
 using Akka.Actor;
 using Microsoft.Extensions.Logging;
@@ -34,42 +21,38 @@ using Microsoft.Extensions.Logging;
 namespace ActorBroker.Hosting;
 
 /// <summary>
-/// <c>/user/broker</c>: starts the broker's actors. The broker can't serve without any of them, so when one of them stops, the broker stops
-/// too. A restart recovers it from its logs.
+/// <c>/user/broker</c>: starts the actors of the kernel and of all modules. The broker can't serve without any of them, so when one of them
+/// stops, the broker stops too. A restart recovers it from its logs.
 /// </summary>
-internal sealed class BrokerGuardian : ReceiveActor
+internal sealed class BrokerGuardian : ReceiveActor, IBrokerActors
 {
     private const string FollowerName = "follower";
-    private const string TransactionsName = "transactions";
-    private const string GroupsName = "groups";
-    private const string SharesName = "shares";
     private const string AppendsName = "appends";
-    private const string LettersName = "queue-letters";
-    private const string CallsName = "coordinator-calls";
 
+    private readonly BrokerParts _parts;
     private readonly ILogger _log;
     private readonly IActorRef _metadata;
     private bool _isStopping;
     private bool _hasMetadata = true;
 
-    public static Props Props(BrokerParts parts, IActorRef controller, CoordinatorGateways gateways) =>
-        Akka.Actor.Props.Create(() => new BrokerGuardian(parts, controller, gateways));
+    public static Props Props(BrokerParts parts, IActorRef controller, BrokerModules modules) =>
+        Akka.Actor.Props.Create(() => new BrokerGuardian(parts, controller, modules));
 
-    public BrokerGuardian(BrokerParts parts, IActorRef controller, CoordinatorGateways gateways)
+    public BrokerGuardian(BrokerParts parts, IActorRef controller, BrokerModules modules)
     {
+        _parts = parts;
         _log = parts.LogOf<BrokerGuardian>();
         var fetching = FetchingOf(parts);
         var fetchers = Start(ReplicaFetchers.Props(fetching), "fetchers");
         var alterPartition = Start(AlterPartitionOf(parts), "alter-partition");
         var offline = Start(OfflineReplicas.Props(parts.Options.Id, parts.LogOf<OfflineReplicas>()), "offline");
-        var transactions = Start(TransactionsOf(parts), TransactionsName);
         var replicas = ReplicasOf(parts) with
         {
             Fetchers = fetchers,
             AlterPartition = alterPartition,
             Offline = offline,
             Repairer = Start(RepairerOf(parts), "repair"),
-            Transactions = transactions,
+            Transactions = modules.Transactions.Check,
         };
         Start(UndeliveredRequests.Props(), "undelivered");
         Start(DiskWatcherOf(parts, offline), "disk-watcher");
@@ -82,7 +65,7 @@ internal sealed class BrokerGuardian : ReceiveActor
             ? ShardedReplicaRegion.Start(Context.System, replicas)
             : new LocalReplicaRegion(Start(LocalReplicaRegion.Props(replicas), "replicas"));
         _metadata = Start(MetadataActor.Props(MetadataPartsOf(parts, region)), "metadata");
-        Subscribe(fetchers, alterPartition, offline, transactions);
+        Subscribe(fetchers, alterPartition, offline);
         Start(
             LogManager.Props(
                 parts.Directories, parts.Disks, region, parts.Options.Logs, parts.Environment.Time, parts.LogOf<LogManager>(), parts.Clock),
@@ -92,23 +75,9 @@ internal sealed class BrokerGuardian : ReceiveActor
                 LogMover.Props(new MoverParts(
                     parts.Directories, parts.Disks, region, parts.Quotas.Moves, parts.Environment.Time, parts.LogOf<LogMover>())),
                 "log-mover");
-        Subscribe(Start(GroupsOf(parts), GroupsName));
-        var shares = SharesOf(parts);
-        parts.Shares.Coordinators = Start(ShareCoordinators.Props(shares), SharesName);
-        parts.Shares.Partitions = Start(SharePartitions.Props(shares, parts.Shares.Coordinators), "share-partitions");
-        Subscribe(parts.Shares.Coordinators, parts.Shares.Partitions);
-        Start(
-            ConsumedRecords.Props(
-                parts.Options.Id, parts.Metadata, parts.Replicas, BrokersOf(parts, GroupsName), BrokersOf(parts, SharesName),
-                BrokerConfigs.LogRetentionCheckInterval.Of(parts.Options.Settings)),
-            "consumed-records");
-        Subscribe(Start(RemoteAppends.Props(parts.Appender, BrokersOf(parts, AppendsName), parts.Environment.Time), AppendsName));
-        Subscribe(Start(ScheduledOf(parts), "scheduled"));
-        StartQueues(parts, shares);
-        Start(CoordinatorCalls.Props(gateways), CallsName);
-        Subscribe(Start(ExchangesOf(parts), "exchanges"));
-        Subscribe(Start(SinksOf(parts), "sinks"));
-        if (parts.Options.Cluster.IsClustered) Subscribe(Start(VotersFileOf(parts), "voters"));
+        StartWithMetadata(RemoteAppends.Props(parts.Appender, PeersOf(AppendsName), parts.Environment.Time), AppendsName);
+        foreach (var module in modules.All) module.Start(this);
+        if (parts.Options.Cluster.IsClustered) StartWithMetadata(VotersFileOf(parts), "voters");
         Start(MetadataFollower.Props(FollowerPartsOf(parts, controller)), FollowerName);
         var sizes = BalancePolicy.From(parts.Options.Settings) is { } balance
             ? Start(SizeReports.Props(parts.Options.Id, parts.Directories, parts.Metadata, balance, _log), "sizes")
@@ -136,6 +105,23 @@ internal sealed class BrokerGuardian : ReceiveActor
         });
     }
 
+    public IActorRef Start(Props props, string name) => Context.Watch(Context.ActorOf(props, name));
+
+    public IActorRef StartWithMetadata(Props props, string name)
+    {
+        var actor = Start(props, name);
+        Subscribe(actor);
+        return actor;
+    }
+
+    public Func<BrokerId, ICanTell?> PeersOf(string name)
+    {
+        var system = Context.System;
+        var local = Self.Path / name;
+        return broker => broker == _parts.Options.Id ? system.ActorSelection(local)
+            : _parts.Nodes.Find(system, broker, $"/user/broker/{name}");
+    }
+
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(static _ => Directive.Stop);
 
     /// <summary>Only the metadata actor can stop the replicas. If it has failed, the guardian stops, so that the sender of
@@ -145,23 +131,10 @@ internal sealed class BrokerGuardian : ReceiveActor
         if (_isStopping && !_hasMetadata) Context.Stop(Self);
     }
 
-    private void StartQueues(BrokerParts parts, SharesEnvironment shares)
-    {
-        var others = BrokersOf(parts, LettersName);
-        var actors = new QueueActors(
-            Start(DurableQueues.Props(parts.Queues, shares), "durable-queues"),
-            Start(TemporaryQueues.Props(parts.Queues), "temporary-queues"),
-            Start(RemoteQueues.Props(parts.Queues, others), LettersName), others);
-        parts.Queues.Use(actors);
-        Subscribe(actors.Durable, actors.Temporary);
-    }
-
     private void Subscribe(params IActorRef[] actors)
     {
         foreach (var actor in actors) _metadata.Tell(new MetadataActor.Subscribe(actor));
     }
-
-    private static IActorRef Start(Props props, string name) => Context.Watch(Context.ActorOf(props, name));
 
     private static ReplicaEnvironment ReplicasOf(BrokerParts parts) => new(
         parts.Options.Id, parts.Replicas, parts.Directories, parts.Disks, parts.Environment.Time, parts.LogOf<ReplicaActor>())
@@ -252,51 +225,6 @@ internal sealed class BrokerGuardian : ReceiveActor
             parts.Voters, files.MakePrivate(Path.Combine(folder, VotersFile.FileName)),
             ControllerStorage.MayBeLost(files, folder, directories) ? null : folder, parts.LogOf<VotersFile>());
     }
-
-    private static Props TransactionsOf(BrokerParts parts)
-    {
-        var settings = parts.Options.Settings;
-        return TransactionCoordinators.Props(
-            new TransactionsEnvironment(
-                parts.Options.Id,
-                new(BrokerConfigs.TransactionMaxTimeout.Of(settings), BrokerConfigs.TransactionalIdExpiration.Of(settings)),
-                BrokerConfigs.OffsetsCommitTimeout.Of(settings), BrokerConfigs.TransactionStateLogLoadBufferSize.Of(settings),
-                BrokerConfigs.TransactionAbortTimedOutTransactionCleanupInterval.Of(settings), parts.Metadata, parts.Appender,
-                BrokersOf(parts, TransactionsName),
-                parts.Environment.Time, parts.LogOf<TransactionCoordinators>()),
-            parts.Replicas, parts.Transactions, parts.Markers);
-    }
-
-    private static SharesEnvironment SharesOf(BrokerParts parts) => new(
-        parts.Options.Id, parts.Options.Settings, parts.Replicas, parts.Metadata, parts.Appender, BrokersOf(parts, SharesName),
-        parts.DeadLetters, parts.Environment.Time, parts.LogOf<ShareCoordinators>());
-
-    /// <summary>Returns a lookup of the child with this name on any broker. It gives null if the broker's node is not known.</summary>
-    private static Func<BrokerId, ICanTell?> BrokersOf(BrokerParts parts, string name)
-    {
-        var (system, self) = (Context.System, Context.Self);
-        return broker => broker == parts.Options.Id ? system.ActorSelection(self.Path / name)
-            : parts.Nodes.Find(system, broker, $"/user/broker/{name}");
-    }
-
-    private static Props ScheduledOf(BrokerParts parts) => ScheduledRecords.Props(new SchedulingEnvironment(
-        parts.Options.Id, parts.Options.Settings, parts.Replicas, parts.Appender, parts.Waiting, parts.Environment.Time,
-        parts.LogOf<ScheduledRecords>()));
-
-    private static Props ExchangesOf(BrokerParts parts) => ExchangeForwarders.Props(new ExchangesEnvironment(
-        parts.Options.Id, parts.Options.Settings, parts.Replicas, parts.Appender, BrokersOf(parts, CallsName), parts.Exchanges,
-        parts.Queues, parts.Environment.Time, parts.LogOf<ExchangeForwarder>()));
-
-    private static Props SinksOf(BrokerParts parts) => SinkRunner.Props(new SinksEnvironment(
-        parts.Options.Id, parts.Options.Settings, parts.Replicas, parts.DeadLetters, BrokersOf(parts, CallsName), parts.Sinks,
-        parts.Environment.SinkFiles, parts.Environment.NewId, parts.Environment.Time, parts.Environment.ClientTime,
-        parts.LogOf<SinkRunner>()));
-
-    private static Props GroupsOf(BrokerParts parts) => GroupCoordinators.Props(
-        parts.Options.Id,
-        GroupsEnvironment.From(
-            parts.Options, parts.Metadata, parts.Appender, parts.Environment.Time, parts.LogOf<GroupCoordinators>()),
-        parts.Replicas, parts.Coordinators);
 }
 
 /// <summary>The broker stops itself, and its log says why.</summary>
@@ -305,76 +233,4 @@ internal sealed class BrokerFailedReason : CoordinatedShutdown.Reason
     public static readonly BrokerFailedReason Instance = new();
 
     public override int ExitCode => 1;
-}
-
-/// <summary>What the broker's actors and its Kafka handlers share.</summary>
-/// <param name="Coordinators">The coordinators of groups.</param>
-internal sealed record BrokerParts(
-    BrokerOptions Options, BrokerEnvironment Environment, DataDirectories Directories,
-    MetadataCache Metadata, LocalReplicas Replicas, LocalCoordinators Coordinators, BrokerSystem System)
-{
-    public ILogger LogOf<T>() => Environment.Logging.CreateLogger<T>();
-
-    public DiskQueues Disks { get; } = new(
-        System.ActorSystem.Dispatchers.Lookup(ReplicaDispatchers.Log), Options.Logs.ThreadsPerDirectory, Environment.ClientTime);
-
-    /// <summary>The full paths of the data directories that have stalled, except those that have failed since.</summary>
-    public IEnumerable<string> StalledDirectories =>
-        Directories.Healthy.Where(d => Disks.Of(d.Path).State == DiskState.Stalled).Select(d => Path.GetFullPath(d.Path));
-
-    /// <summary>The voters that this broker knows. A broker without a cluster is its only voter.</summary>
-    public KnownVoters Voters { get; } = new(
-        Options.Id, Options.Cluster.IsClustered ? Options.Cluster.Voters : [VoterAddress.Unknown(Options.Id)]);
-
-    /// <summary>The limits for throttled replicas.</summary>
-    public ReplicationQuotas Quotas { get; } = new(Options.Id, Options.Settings);
-
-    public ClientQuotas ClientQuotas { get; } = new(Metadata, Environment.ClientTime);
-
-    /// <summary>The coordinators of transactions.</summary>
-    public LocalCoordinators Transactions { get; } = new(TopicImage.TransactionState);
-
-    /// <summary>The actors of share groups.</summary>
-    public LocalShares Shares { get; } = new(Replicas.Lease);
-
-    /// <summary>The way to all queues. The host sets it before it starts the guardian, because it needs the controller.</summary>
-    public LocalQueues Queues { get; set; } = null!;
-
-    public ExchangeCounts Exchanges { get; } = new();
-
-    public SinkMetrics Sinks { get; } = new();
-
-    public DeadLetterMetrics DeadLetterMetrics { get; } = new();
-
-    public DeadLetterEnvironment DeadLetters => new(
-        Options.Id, Options.Settings, Metadata, Appender, DeadLetterMetrics, Environment.Time, Environment.ClientTime,
-        LogOf<DeadLetterWriter>());
-
-    public RepairMetrics Repairs { get; } = new();
-
-    /// <summary>Ends transactions in the partitions of this broker.</summary>
-    public TransactionMarkers Markers => new(Replicas, Appender, Coordinators, Environment.Time, Environment.Pool);
-
-    /// <summary>The one way into the logs.</summary>
-    public LogAppender Appender { get; } = new(
-        Options.Id, Replicas, new(BrokerConfigs.ScheduledRecordsMax.Of(Options.Settings)), Environment.Time,
-        Environment.Logging.CreateLogger<LogAppender>());
-
-    public ClusterClock Clock => Metadata.Clock;
-
-    public WaitingRecords Waiting => Appender.Waiting;
-
-    /// <summary>Identifies this process among all that had the broker's id.</summary>
-    public UInt128 Incarnation { get; } = Environment.NewId();
-
-    /// <summary>Completes with the first image from a controller.</summary>
-    public Promise<MetadataImage> FirstImage { get; } = new(Environment.Pool);
-
-    public BrokerNodes Nodes { get; } = new();
-
-    /// <summary>Completes when the broker stops in order to join the cluster again, with a new actor system.</summary>
-    public Promise<Done> Rejoins { get; } = new(Environment.Pool);
-
-    /// <summary>Completes if the controller refuses this release, or its journal can't be read. Then the start fails.</summary>
-    public Promise<Exception> StartFailed { get; } = new(Environment.Pool);
 }

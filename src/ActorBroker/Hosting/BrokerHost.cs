@@ -1,8 +1,9 @@
 using System.Net.Sockets;
+using ActorBroker.Configuration;
 using ActorBroker.Controller;
-using ActorBroker.Coordinators;
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Diagnostics;
 using ActorBroker.Groups;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Journal.Files;
@@ -10,10 +11,12 @@ using ActorBroker.Kafka;
 using ActorBroker.Logs;
 using ActorBroker.Membership;
 using ActorBroker.Metadata;
-using ActorBroker.Metrics;
+using ActorBroker.MetadataSync;
+using ActorBroker.Modules;
 using ActorBroker.Protocol;
 using ActorBroker.Repair;
 using ActorBroker.Replicas;
+using ActorBroker.Scheduling;
 using ActorBroker.Shares.Handlers;
 using ActorBroker.Threads;
 using Akka;
@@ -50,25 +53,24 @@ internal sealed class BrokerHost : IAsyncDisposable
     /// before it serves.</summary>
     private long _brokerEpoch = -1;
 
-    private BrokerHost(BrokerParts parts, string metadataFolder)
+    private BrokerHost(BrokerParts parts, BrokerEnvironment environment, WaitingRecords waiting, string metadataFolder)
     {
         _parts = parts;
         _log = parts.LogOf<BrokerHost>();
         var controller = ControllerStart.Start(parts, metadataFolder);
         _controller = new ControllerClient(
             controller, parts.Incarnation, parts.Metadata, parts.Options.Cluster.ControllerRetry, parts.Environment.Time);
-        var gateways = KafkaHandlers.GatewaysOf(parts, Controller);
-        parts.Queues = new(parts, Controller, gateways.InternalTopics);
-        _guardian = parts.System.Start(BrokerGuardian.Props(parts, controller, gateways), "broker");
+        Modules = new BrokerModules(parts, environment, Controller, waiting);
+        _guardian = parts.System.Start(BrokerGuardian.Props(parts, controller, Modules), "broker");
         _guardianEnded = _guardian.WatchAsync();
         _guardian.Tell(new AlterPartitionManager.Use(Controller));
-        Handlers = KafkaHandlers.Of(parts, Controller, gateways);
-        _listeners = parts.Options.IsOnlyController ? new NoListeners() : parts.Environment.Listeners(parts, Handlers);
+        Handlers = KafkaHandlers.Of(parts, environment, Controller, Modules, waiting);
+        _listeners = parts.Options.IsOnlyController
+            ? new NoListeners()
+            : environment.Listeners(new(parts, environment, Handlers, Modules.Queues));
         _joining = new BrokerJoining(parts, _controller, _listeners.Endpoints);
-        Groups = gateways.Groups;
-        ShareOffsets = new ShareOffsets(parts.Shares, Groups, parts.Metadata);
         // The metrics come last, because .NET keeps a meter until it is disposed.
-        Metrics = new BrokerMetrics(parts, _listeners, Handlers.Requests);
+        Metrics = new BrokerMetrics(environment.NewMeter(), parts, Modules, _listeners, Handlers.Requests);
     }
 
     public BrokerOptions Options => _parts.Options;
@@ -81,6 +83,8 @@ internal sealed class BrokerHost : IAsyncDisposable
 
     public IController Controller => _controller;
 
+    public BrokerModules Modules { get; }
+
     public ApiHandlers Handlers { get; }
 
     public MetadataCache Metadata => _parts.Metadata;
@@ -90,9 +94,9 @@ internal sealed class BrokerHost : IAsyncDisposable
     public BrokerMetrics Metrics { get; }
 
     /// <summary>Reads the groups that this broker coordinates.</summary>
-    public GroupGateway Groups { get; }
+    public GroupGateway Groups => Modules.Groups;
 
-    public ShareOffsets ShareOffsets { get; }
+    public ShareOffsets ShareOffsets => Modules.Shares.Offsets;
 
     /// <summary>The address for a Kafka client on this machine, as <c>host:port</c>.</summary>
     public string BootstrapServers => _listeners.LocalAddress;
@@ -164,10 +168,11 @@ internal sealed class BrokerHost : IAsyncDisposable
                 : ServingLease.Always;
             var clock = options.Cluster.IsClustered ? new ClusterClock(environment.Time) : ClusterClock.Standalone;
             var metadata = new MetadataCache(environment.Pool) { Lease = lease, Clock = clock };
+            var waiting = new WaitingRecords(BrokerConfigs.ScheduledRecordsMax.Of(options.Settings));
             var parts = new BrokerParts(
                 options, environment, directories, metadata, new LocalReplicas { Lease = lease, Metadata = metadata },
-                new LocalCoordinators(TopicImage.ConsumerOffsets), system);
-            host = new BrokerHost(parts, metadataFolder);
+                system, new DelayedDelivery(waiting));
+            host = new BrokerHost(parts, environment, waiting, metadataFolder);
             if (bound is not null) system.Start(AddressWatch.Props(parts, bound, environment.ResolveOwnHost!), AddressWatch.Name);
             host.PlanStop();
             using var stop = cancellation.Register(host.BeginStop);

@@ -1,10 +1,12 @@
 using System.Collections.Immutable;
+using ActorBroker.Configuration;
 using ActorBroker.Controller;
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Journal.Files;
+using ActorBroker.Modules;
 using ActorBroker.Protocol;
 using Microsoft.Extensions.Logging;
 

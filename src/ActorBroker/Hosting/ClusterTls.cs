@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using ActorBroker.Configuration;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Protocol.Tls;
 using Akka.Actor.Setup;

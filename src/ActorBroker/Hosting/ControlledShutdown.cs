@@ -1,5 +1,6 @@
 using ActorBroker.Controller;
 using ActorBroker.Core.Controller;
+using ActorBroker.Modules;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Hosting;

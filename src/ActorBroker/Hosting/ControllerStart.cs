@@ -5,6 +5,7 @@ using ActorBroker.Core.Configs;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Controller.Quorum;
 using ActorBroker.Membership;
+using ActorBroker.Modules;
 using ActorBroker.Protocol;
 using Akka;
 using Akka.Actor;

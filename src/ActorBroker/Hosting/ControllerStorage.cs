@@ -1,5 +1,5 @@
+using ActorBroker.Configuration;
 using ActorBroker.Core.Metadata;
-using ActorBroker.Hosting.Options;
 using ActorBroker.Journal.Directories;
 using ActorBroker.Journal.Files;
 using ActorBroker.Logs;

@@ -1,67 +1,46 @@
-using ActorBroker.Appending.Handlers;
-using ActorBroker.Configs.Handlers;
 using ActorBroker.Controller;
-using ActorBroker.Controller.Handlers;
-using ActorBroker.Core.Configs;
-using ActorBroker.Exchanges;
-using ActorBroker.Groups.Handlers;
+using ActorBroker.Core.Controller;
 using ActorBroker.Kafka;
-using ActorBroker.Logs.Handlers;
-using ActorBroker.Metadata.Handlers;
+using ActorBroker.Kafka.Handlers.Appending;
+using ActorBroker.Kafka.Handlers.Configs;
+using ActorBroker.Kafka.Handlers.Controller;
+using ActorBroker.Kafka.Handlers.Logs;
+using ActorBroker.Kafka.Handlers.Metadata;
+using ActorBroker.Kafka.Handlers.Reading;
+using ActorBroker.Kafka.Handlers.Replicas;
+using ActorBroker.Kafka.Handlers.Security;
+using ActorBroker.Modules;
 using ActorBroker.Protocol;
-using ActorBroker.Reading.Handlers;
-using ActorBroker.Replicas.Handlers;
+using ActorBroker.Scheduling;
 using ActorBroker.Security;
 using ActorBroker.Security.Acls;
-using ActorBroker.Security.Handlers;
-using ActorBroker.Shares.Handlers;
-using ActorBroker.Transactions.Handlers;
+using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Hosting;
 
-/// <summary>Collects the handlers of all features. A new API needs no line here.</summary>
+/// <summary>Collects the handlers of the kernel and of all modules. A new API needs no line here.</summary>
 internal static class KafkaHandlers
 {
-    /// <summary>Creates the gateways that the handlers share with the exchanges.</summary>
-    public static CoordinatorGateways GatewaysOf(BrokerParts parts, IController controller)
+    public static ApiHandlers Of(
+        BrokerParts parts, BrokerEnvironment environment, IController controller, BrokerModules modules, WaitingRecords waiting)
     {
-        var (options, environment, _, metadata, _, groups, _) = parts;
-        return new(
-            new(options.Id, metadata, parts.Transactions, environment.Pool), new(options.Id, metadata, groups, environment.Pool),
-            new(controller, options.Id, environment.Pool), new(metadata, controller, new TopicIds(environment.NewId), options),
-            Timeout: new[] { TimeSpan.FromMinutes(1), BrokerConfigs.TransactionMaxTimeout.Of(options.Settings) }.Min());
-    }
-
-    public static ApiHandlers Of(BrokerParts parts, IController controller, CoordinatorGateways gateways)
-    {
-        var (options, environment, _, metadata, replicas, _, _) = parts;
-        var shareOffsets = new ShareOffsets(parts.Shares, gateways.Groups, metadata);
         return new ApiHandlers(
-            new ProduceHandler(replicas, parts.Appender, environment.ProduceFailure),
+            new ProduceHandler(parts.Replicas, parts.Appender, environment.ProduceFailure),
             [
                 .. ConfigApis.All(parts, controller),
                 .. ControllerApis.All(parts, controller),
-                .. GroupApis.All(gateways.Groups, metadata, gateways.InternalTopics, shareOffsets, () => ToGuid(environment.NewId())),
-                .. LogApis.All(parts),
+                .. LogApis.All(parts, waiting),
                 .. MetadataApis.All(parts, controller),
                 .. ReadingApis.All(parts),
-                .. ReplicaApis.All(replicas),
+                .. ReplicaApis.All(parts.Replicas),
                 .. SecurityApis.All(parts, controller),
-                .. ShareApis.All(parts, gateways, shareOffsets),
-                .. TransactionApis.All(parts, gateways),
+                .. modules.All.SelectMany(module => module.CreateHandlers()),
             ])
         {
-            Authorizer = Authorizer.From(options.Settings, metadata),
+            Authorizer = Authorizer.From(parts.Options.Settings, parts.Metadata),
             Refusals = new RefusalLines(environment.ClientTime),
             Audit = environment.Logging.CreateLogger(AuditLog.Category),
             Quotas = parts.ClientQuotas,
         };
-    }
-
-    private static Guid ToGuid(UInt128 id)
-    {
-        Span<byte> bytes = stackalloc byte[16];
-        new TopicId(id).Write(bytes);
-        return new Guid(bytes, bigEndian: true);
     }
 }

@@ -2,46 +2,28 @@ using System.Collections.Immutable;
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
+using ActorBroker.Configuration;
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Gateway;
 using ActorBroker.Gateway.Requests;
-using ActorBroker.Hosting.Options;
 using ActorBroker.InProcess;
 using ActorBroker.Kafka;
+using ActorBroker.Modules;
+using ActorBroker.Queues;
 using ActorBroker.Security;
 using Akka.Actor;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Hosting;
 
-/// <summary>The ports at which clients connect. They are bound first, so that their numbers are known. Connections are accepted when the
-/// broker is ready, and closed by disposal.</summary>
-internal interface IKafkaListeners : IAsyncDisposable
-{
-    /// <summary>The addresses that the broker registers. An empty host means the address that the client connected to.</summary>
-    ImmutableArray<BrokerEndpoint> Endpoints { get; }
-
-    /// <summary>The <c>host:port</c> of the first listener, for a client on this machine.</summary>
-    string LocalAddress { get; }
-
-    /// <summary>The actor that opens connections for clients in this process. <see cref="Open"/> starts it.</summary>
-    IActorRef Gateway { get; }
-
-    /// <summary>The open connections of each listener.</summary>
-    IEnumerable<(string Listener, int Count)> Connections { get; }
-
-    /// <summary>The counts of the listeners that serve single messages.</summary>
-    IEnumerable<MessageCounts> Messages => [];
-
-    void Open();
-}
+/// <summary>What the front ends get from the broker.</summary>
+internal sealed record FrontEndParts(BrokerParts Broker, BrokerEnvironment Environment, ApiHandlers Handlers, LocalQueues Queues);
 
 /// <summary>What a listener from another package gets from the broker.</summary>
 /// <param name="Limits">Only decides whether a connection is accepted. The listener disposes it.</param>
 /// <param name="Tls">The listener's TLS, or null if the connections are not encrypted.</param>
-internal sealed record ListenerParts(
-    string Name, IPEndPoint Address, BrokerParts Broker, ApiHandlers Handlers, ClientConnections Limits, ListenerTls? Tls);
+internal sealed record ListenerParts(string Name, IPEndPoint Address, FrontEndParts FrontEnd, ClientConnections Limits, ListenerTls? Tls);
 
 /// <summary>A <see cref="KafkaListener"/> or <see cref="AkkaListener"/> for each entry of <c>listeners</c>, and a gateway for clients in
 /// this process.</summary>
@@ -80,9 +62,10 @@ internal sealed class KafkaListeners : IKafkaListeners
     private string LocalHost => _all[0].Options is { IsWildcard: false, Host: var host } ? host : "127.0.0.1";
 
     /// <exception cref="IOException">An address is in use, or does not belong to this machine. A later start may succeed.</exception>
-    public static KafkaListeners Bind(BrokerParts parts, ApiHandlers handlers)
+    public static KafkaListeners Bind(FrontEndParts frontEnd)
     {
-        var (options, environment) = (parts.Options, parts.Environment);
+        var (parts, environment, handlers, _) = frontEnd;
+        var options = parts.Options;
         var bound = ImmutableArray.CreateBuilder<(ListenerOptions, IClientListener)>();
         var log = environment.Logging.CreateLogger<KafkaListener>();
         KafkaListeners? all = null;
@@ -113,7 +96,7 @@ internal sealed class KafkaListeners : IKafkaListeners
         {
             var address = new IPEndPoint(AddressOf(listener), listener.Port);
             if (listener.IsAmqp)
-                return environment.AmqpListener!(new(listener.Name, address, parts, handlers, Connections(listener), TlsOf(listener)));
+                return environment.AmqpListener!(new(listener.Name, address, frontEnd, Connections(listener), TlsOf(listener)));
             return listener.IsAkka
                 ? new AkkaListener(
                     address, new(listener, options, environment, LoginsOf(listener), peerClients, outcomes, readers),

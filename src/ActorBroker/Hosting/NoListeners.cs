@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Kafka;
 using Akka.Actor;
 
 namespace ActorBroker.Hosting;

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
-using ActorBroker.Hosting.Options;
+using ActorBroker.Configuration;
+using ActorBroker.Diagnostics;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Hosting;

@@ -1,4 +1,6 @@
+using ActorBroker.Configuration;
 using ActorBroker.Hosting.Options;
+using ActorBroker.Modules;
 using ActorBroker.Replicas;
 using Akka;
 using Akka.Actor;

@@ -24,7 +24,7 @@ public sealed class CoordinatorJournalTests : TestKit
             akka.test.single-expect-default = 30s
             akka.scheduler.implementation = "Akka.TestKit.TestScheduler, Akka.TestKit"
             akka.persistence.max-concurrent-recoveries = 1
-            """).WithFallback(ReplicaDispatchers.Config))
+            """).WithFallback(TestDispatchers.Config))
     {
         Sys.ActorOf(UndeliveredRequests.Props()).Tell(new Identify(null));
         ExpectMsg<ActorIdentity>(); // When it answers, it also receives dead letters.

@@ -11,6 +11,6 @@ namespace ActorBroker.Tests.Actors.DeadLetters;
 internal static class TestDeadLetters
 {
     public static DeadLetterEnvironment Environment(MetadataCache metadata) => new(
-        new BrokerId(1), BrokerOptions.Load().Settings, metadata, TestAppender.Of(new LocalReplicas { Metadata = metadata }), new(),
+        new BrokerId(1), OptionsLoader.Load().Settings, metadata, TestAppender.Of(new LocalReplicas { Metadata = metadata }), new(),
         TimeProvider.System, TimeProvider.System, NullLogger.Instance);
 }

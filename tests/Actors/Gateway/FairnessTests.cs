@@ -30,7 +30,7 @@ public sealed class FairnessTests
     [InlineData("0")]
     [InlineData("many")]
     public void A_wrong_limit_of_readers_is_refused(string value) => Assert.Contains(
-        ReaderSlots.Key, Assert.Throws<BrokerConfigException>(() => BrokerOptions.Load(keys: [new(ReaderSlots.Key, value)])).Message,
+        ReaderSlots.Key, Assert.Throws<BrokerConfigException>(() => OptionsLoader.Load(keys: [new(ReaderSlots.Key, value)])).Message,
         StringComparison.Ordinal);
 
     [Fact]

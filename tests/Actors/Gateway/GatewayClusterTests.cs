@@ -20,7 +20,7 @@ public sealed class GatewayClusterTests : IAsyncLifetime, IDisposable
     private EmbeddedBroker[] _brokers = [];
 
     public async Task InitializeAsync() =>
-        _brokers = await Task.WhenAll(Enumerable.Range(0, 2).Select(id => EmbeddedBroker.StartAsync(BrokerOptions.Load(Write(id)))));
+        _brokers = await Task.WhenAll(Enumerable.Range(0, 2).Select(id => EmbeddedBroker.StartAsync(OptionsLoader.Load(Write(id)))));
 
     public Task DisposeAsync() => Task.WhenAll(_brokers.Select(broker => broker.DisposeAsync().AsTask()));
 

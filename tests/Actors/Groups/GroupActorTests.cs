@@ -19,11 +19,11 @@ namespace ActorBroker.Tests.Actors.Groups;
 /// <summary>The actor of a group runs the group's effects. Its timers run in virtual time.</summary>
 public class GroupActorTests() : TestKit(
     ConfigurationFactory.ParseString("""akka.scheduler.implementation = "Akka.TestKit.TestScheduler, Akka.TestKit" """)
-        .WithFallback(ReplicaDispatchers.Config))
+        .WithFallback(TestDispatchers.Config))
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
     private static readonly GroupsEnvironment Environment =
-        GroupsEnvironment.From(BrokerOptions.Load(), new MetadataCache(), TestAppender.Of(), TimeProvider.System, NullLogger.Instance);
+        GroupsEnvironment.From(OptionsLoader.Load(), new MetadataCache(), TestAppender.Of(), TimeProvider.System, NullLogger.Instance);
 
     private TestScheduler Scheduler => (TestScheduler)Sys.Scheduler;
 

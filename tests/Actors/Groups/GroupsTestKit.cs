@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using ActorBroker.Apis;
 using ActorBroker.Controller;
 using ActorBroker.Coordinators;
 using ActorBroker.Core.Controller;
@@ -10,13 +11,13 @@ using ActorBroker.Groups;
 using ActorBroker.Groups.Handlers;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Journal;
-using ActorBroker.Kafka;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Partitioning;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Replicas;
+using ActorBroker.Security;
 using ActorBroker.Shares;
 using ActorBroker.Shares.Handlers;
 using ActorBroker.Tests.Actors.Appending;
@@ -46,7 +47,7 @@ public abstract class GroupsTestKit : TestKit, IDisposable
     private int _lastId;
 
     protected GroupsTestKit()
-        : base(ReplicaDispatchers.Config)
+        : base(TestDispatchers.Config)
     {
         _metadata = new MetadataCache { Lease = _lease };
         _localReplicas = new() { Metadata = _metadata };
@@ -191,7 +192,7 @@ public abstract class GroupsTestKit : TestKit, IDisposable
 
     private void StartGroups()
     {
-        var options = BrokerOptions.Load(keys:
+        var options = OptionsLoader.Load(keys:
         [
             new("broker.id", Self.ToString()),
             new("group.initial.rebalance.delay.ms", "0"),

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ActorBroker.Diagnostics;
 using ActorBroker.Hosting;
 using Akka.Actor;
 using Akka.Actor.Setup;

@@ -2,7 +2,7 @@ using ActorBroker.Client.Connections;
 using ActorBroker.Hosting.Options;
 using ActorBroker.InProcess;
 using ActorBroker.Kafka;
-using ActorBroker.Metadata.Handlers;
+using ActorBroker.Kafka.Handlers.Metadata;
 using ActorBroker.Protocol.Connections;
 using Akka.TestKit.Xunit2;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -13,7 +13,7 @@ namespace ActorBroker.Tests.Actors.InProcess;
 public sealed class InProcessGatewayTests() : TestKit("akka.test.single-expect-default = 30s"), IAsyncLifetime
 {
     private readonly ClientConnections _connections = new(
-        "PLAINTEXT", BrokerOptions.Load().Sockets, new ApiHandlers(null!, [new ApiVersionsHandler()]), TimeProvider.System,
+        "PLAINTEXT", OptionsLoader.Load().Sockets, new ApiHandlers(null!, [new ApiVersionsHandler()]), TimeProvider.System,
         NullLogger.Instance);
 
     public Task InitializeAsync() => Task.CompletedTask;

@@ -1,5 +1,5 @@
+using ActorBroker.Configuration;
 using ActorBroker.Core.Replicas;
-using ActorBroker.Hosting.Options;
 using ActorBroker.Journal;
 using ActorBroker.Logs;
 using ActorBroker.Protocol;

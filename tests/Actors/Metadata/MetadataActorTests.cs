@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Metadata;
+using ActorBroker.MetadataSync;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Replicas;
@@ -16,7 +17,7 @@ namespace ActorBroker.Tests.Actors.Metadata;
 
 /// <summary>The order in which replicas, the published image and subscribers receive a change.</summary>
 public class MetadataActorTests() : TestKit(
-    ConfigurationFactory.ParseString("akka.test.single-expect-default = 30s").WithFallback(ReplicaDispatchers.Config))
+    ConfigurationFactory.ParseString("akka.test.single-expect-default = 30s").WithFallback(TestDispatchers.Config))
 {
     private static readonly BrokerId Self0 = new(0);
 

@@ -1,5 +1,6 @@
 using ActorBroker.Core.Metadata;
 using ActorBroker.Metadata;
+using ActorBroker.MetadataSync;
 using ActorBroker.Protocol;
 using Akka.Actor;
 using Akka.TestKit;

@@ -1,4 +1,3 @@
-using ActorBroker.Appending;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Replicas;
 using ActorBroker.Journal;
@@ -28,13 +27,13 @@ public sealed class LeaderAppendsTests : TestKit
     private LeaderState? _leader;
 
     public LeaderAppendsTests()
-        : base(ConfigurationFactory.ParseString("akka.test.single-expect-default = 30s").WithFallback(ReplicaDispatchers.Config))
+        : base(ConfigurationFactory.ParseString("akka.test.single-expect-default = 30s").WithFallback(TestDispatchers.Config))
     {
         var disks = new DiskQueues(Sys.Dispatchers.Lookup(ReplicaDispatchers.Log), threadsPerDirectory: 1, TimeProvider.System);
         _coordinators = CreateTestProbe();
         _environment = new(Self, new LocalReplicas(), _directories, disks, TimeProvider.System, NullLogger.Instance)
         {
-            Transactions = _coordinators,
+            Transactions = new TransactionCheck { Coordinators = _coordinators },
         };
         _replica = new LocalReplica(Partition, new TopicId(7), TestActor, TopicRecordRules.Default);
         _disk = new ReplicaDisk(_environment, _replica, (failure, _) => _offline = failure);

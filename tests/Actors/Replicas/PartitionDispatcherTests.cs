@@ -11,7 +11,7 @@ public sealed class PartitionDispatcherTests : IAsyncLifetime
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     private readonly ActorSystem _system = ActorSystem.Create("dispatcher", ConfigurationFactory.ParseString(
-        $"slow-mailbox.mailbox-type = \"{typeof(SlowMailbox).AssemblyQualifiedName}\"").WithFallback(ReplicaDispatchers.Config));
+        $"slow-mailbox.mailbox-type = \"{typeof(SlowMailbox).AssemblyQualifiedName}\"").WithFallback(TestDispatchers.Config));
 
     public Task InitializeAsync() => Task.CompletedTask;
 

@@ -25,7 +25,7 @@ public abstract class ReplicaTest : IAsyncLifetime
 
     /// <summary>With the broker's own scheduler: Akka's fires later.</summary>
     private readonly ActorSystem _system = TimeProviderScheduler.CreateSystem(TimeProvider.System, () => ActorSystem.Create(
-        "replicas", ReplicaDispatchers.Config.WithFallback(ConfigurationFactory.ParseString(
+        "replicas", TestDispatchers.Config.WithFallback(ConfigurationFactory.ParseString(
             $"akka.scheduler.implementation = \"{typeof(TimeProviderScheduler).AssemblyQualifiedName}\""))));
 
     private protected InMemoryDirectories Logs { get; } = new();

@@ -1,5 +1,4 @@
 using System.Text;
-using ActorBroker.Appending;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Replicas;
 

@@ -17,7 +17,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActorBroker.Tests.Actors.Scheduling;
 
-public sealed class PartitionSchedulerTests() : TestKit(ReplicaDispatchers.Config)
+public sealed class PartitionSchedulerTests() : TestKit(TestDispatchers.Config)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
     private static readonly BrokerId Self = new(1);
@@ -87,7 +87,7 @@ public sealed class PartitionSchedulerTests() : TestKit(ReplicaDispatchers.Confi
         var replicas = new LocalReplicas { Metadata = metadata };
         replicas.Add(new LocalReplica(new(Target.Name, 0), Target.Id, TestActor, TopicRecordRules.Default));
         Sys.ActorOf(PartitionScheduler.Props(new(Epoch.Zero, replica), new(Target.Name, 0), new SchedulingEnvironment(
-            Self, BrokerOptions.Load().Settings, replicas, TestAppender.Of(replicas), new(max: 10), TimeProvider.System,
+            Self, OptionsLoader.Load().Settings, replicas, TestAppender.Of(replicas), new(max: 10), TimeProvider.System,
             NullLogger.Instance)));
     }
 

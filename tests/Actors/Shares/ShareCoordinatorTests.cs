@@ -19,12 +19,12 @@ using static ActorBroker.Shares.ShareMessages;
 
 namespace ActorBroker.Tests.Actors.Shares;
 
-public sealed class ShareCoordinatorTests() : TestKit(ReplicaDispatchers.Config)
+public sealed class ShareCoordinatorTests() : TestKit(TestDispatchers.Config)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
     private static readonly ShareKey Key = new("g", new TopicId(8), 0);
     internal static readonly SharesEnvironment Environment = new(
-        new BrokerId(1), BrokerOptions.Load().Settings, new LocalReplicas(), Metadata(), TestAppender.Of(),
+        new BrokerId(1), OptionsLoader.Load().Settings, new LocalReplicas(), Metadata(), TestAppender.Of(),
         static _ => null, TestDeadLetters.Environment(Metadata()), TimeProvider.System, NullLogger.Instance);
 
     private readonly PartitionLog _log = FakeReplica.NewLog(new(TopicImage.ShareGroupState, 0));

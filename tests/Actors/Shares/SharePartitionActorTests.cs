@@ -10,7 +10,7 @@ using static ActorBroker.Shares.ShareMessages;
 
 namespace ActorBroker.Tests.Actors.Shares;
 
-public sealed class SharePartitionActorTests() : TestKit(ReplicaDispatchers.Config)
+public sealed class SharePartitionActorTests() : TestKit(TestDispatchers.Config)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
     private static readonly ShareKey Key = new("g", new TopicId(8), 0);
@@ -69,7 +69,7 @@ public sealed class SharePartitionActorTests() : TestKit(ReplicaDispatchers.Conf
         var replica = new LocalReplica(new("t", 0), Key.Topic, TestActor, TopicRecordRules.Default) { HighWatermark = new(5) };
         var environment = ShareCoordinatorTests.Environment with
         {
-            Settings = BrokerOptions.Load(
+            Settings = OptionsLoader.Load(
                 keys: new Dictionary<string, string?> { ["group.share.isolation.level"] = "read_committed" }).Settings,
         };
         var partition = Sys.ActorOf(SharePartitionActor.Props(Key, new(Epoch.Zero, replica), environment, TestActor));

@@ -26,7 +26,7 @@ public sealed class TransactionCoordinatorTests : TestKit
     private readonly MetadataCache _metadata = new();
 
     public TransactionCoordinatorTests()
-        : base(ReplicaDispatchers.Config)
+        : base(TestDispatchers.Config)
     {
         var (log, minute, broker) = (_log, TimeSpan.FromMinutes(1), TestActor);
         _replica = Sys.ActorOf(Props.Create(() => new FakeReplica(log)));

@@ -100,7 +100,7 @@ internal static class Failover
     private static string Detection()
     {
         var file = Repository.PathOf("hocon", "cluster.conf");
-        var cluster = BrokerOptions.Load(file, []).Cluster;
+        var cluster = OptionsLoader.Load(file, []).Cluster;
         return string.Create(CultureInfo.InvariantCulture,
             $"configured: heartbeats every {cluster.HeartbeatInterval.TotalSeconds} s, "
             + $"missed after {cluster.SessionTimeout.TotalSeconds} s");

@@ -1,3 +1,4 @@
+using ActorBroker.Configuration;
 using ActorBroker.Hosting;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Journal.Files;
@@ -46,7 +47,7 @@ public abstract class AcceptanceTest(bool onDisk = false) : IAsyncLifetime
     private BrokerOptions OptionsFor(string folder)
     {
         var more = new Dictionary<string, string?> { ["log.dirs"] = folder, ["listeners"] = "PLAINTEXT://127.0.0.1:0" };
-        return BrokerOptions.Load(null, Configs.Concat(more));
+        return OptionsLoader.Load(null, Configs.Concat(more));
     }
 
     private protected async Task<TestKafkaClient> ConnectAsync()

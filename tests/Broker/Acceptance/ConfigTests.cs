@@ -28,7 +28,7 @@ public sealed class ConfigTests : AcceptanceTest
     public async Task Each_listener_serves_clients_and_returns_its_own_address()
     {
         var ports = new[] { Ports.Free(), Ports.Free() };
-        var options = BrokerOptions.Load(null, new Dictionary<string, string?>
+        var options = OptionsLoader.Load(null, new Dictionary<string, string?>
         {
             ["listeners"] = $"ONE://127.0.0.1:{ports[0]},TWO://127.0.0.1:{ports[1]}",
             ["listener.security.protocol.map"] = "ONE:PLAINTEXT,TWO:PLAINTEXT",
@@ -48,7 +48,7 @@ public sealed class ConfigTests : AcceptanceTest
     {
         var folder = Path.Combine(Folder, "here");
         var configs = new Dictionary<string, string?> { ["listeners"] = "PLAINTEXT://127.0.0.1:0", ["log.dir"] = folder };
-        await using var broker = await EmbeddedBroker.StartAsync(BrokerOptions.Load(null, configs));
+        await using var broker = await EmbeddedBroker.StartAsync(OptionsLoader.Load(null, configs));
         using var client = await TestKafkaClient.ConnectAsync(broker);
         await client.CreateAsync("t", 1);
         Assert.True(Directory.Exists(Path.Combine(folder, "t-0")));
@@ -60,7 +60,7 @@ public sealed class ConfigTests : AcceptanceTest
     [InlineData("inter.broker.protocol.version", "3.9")]
     public void A_key_without_effect_causes_a_warning(string key, string value)
     {
-        var options = BrokerOptions.Load(null, new Dictionary<string, string?> { [key] = value });
+        var options = OptionsLoader.Load(null, new Dictionary<string, string?> { [key] = value });
         Assert.Contains(key, Assert.Single(options.Warnings), StringComparison.Ordinal);
     }
 

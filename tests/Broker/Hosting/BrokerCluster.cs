@@ -171,6 +171,6 @@ internal sealed class BrokerCluster : IAsyncDisposable
             FetchSources = (options, time) =>
                 new FirewalledSources(new SocketFetchSources(options, time), leader => leader.Port == BlockedPort),
         };
-        return EmbeddedBroker.StartAsync(BrokerOptions.Load(null, keys), environment);
+        return EmbeddedBroker.StartAsync(OptionsLoader.Load(null, keys), environment);
     }
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using ActorBroker.Configuration;
 using ActorBroker.Core.Configs;
 using ActorBroker.Hosting;
 using ActorBroker.Hosting.Options;
@@ -21,7 +22,7 @@ public sealed class ClusterConfTests : IAsyncLifetime
     {
         var node = $"127.0.0.1:{Ports.Free()}";
         // The settings that differ between brokers, as on the command line.
-        _options = BrokerOptions.Load(Repository.PathOf("hocon", "cluster.conf"), new Dictionary<string, string?>
+        _options = OptionsLoader.Load(Repository.PathOf("hocon", "cluster.conf"), new Dictionary<string, string?>
         {
             ["listeners"] = "PLAINTEXT://127.0.0.1:0",
             ["controller.quorum.voters"] = $"1@{node}",

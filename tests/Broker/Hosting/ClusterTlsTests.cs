@@ -1,3 +1,4 @@
+using ActorBroker.Configuration;
 using ActorBroker.Hosting;
 using ActorBroker.Hosting.Options;
 using Akka.Actor;
@@ -38,7 +39,7 @@ public sealed class ClusterTlsTests : IDisposable
     [Fact]
     public void Without_a_truststore_a_broker_with_TLS_to_other_brokers_does_not_start()
     {
-        var options = BrokerOptions.Load(
+        var options = OptionsLoader.Load(
             null, [new("ssl.keystore.location", _certificates.Issue("broker.pem")), new("akka.remote.dot-netty.tcp.enable-ssl", "true")]);
         var refused = Assert.Throws<BrokerConfigException>(() => ActorSystemSetup.Empty.WithClusterTls(options, NullLogger.Instance));
         Assert.Contains("ssl.truststore.location", refused.Message);
@@ -57,7 +58,7 @@ public sealed class ClusterTlsTests : IDisposable
             """))).WithClusterTls(options, NullLogger.Instance));
     }
 
-    private BrokerOptions OptionsOf(string certificate) => BrokerOptions.Load(null,
+    private BrokerOptions OptionsOf(string certificate) => OptionsLoader.Load(null,
     [
         new("ssl.keystore.location", certificate), new("ssl.truststore.location", _certificates.Issuer),
         new("akka.remote.dot-netty.tcp.enable-ssl", "true"),

@@ -1,3 +1,4 @@
+using ActorBroker.Configuration;
 using ActorBroker.Core.Configs;
 using ActorBroker.Hosting.Options;
 
@@ -32,7 +33,7 @@ public sealed class KafkaClusterTests
         Assert.Equal(
             address, $"{tcp.GetString("hostname")}:{tcp.GetInt("port")} on {tcp.GetString("bind-hostname")}:{tcp.GetInt("bind-port")}");
         Assert.Equal(advertised, Assert.Single(options.Listeners).Advertised is var (host, port) ? $"{host}:{port}" : null);
-        var shipped = BrokerOptions.Load(Repository.PathOf("hocon", "cluster.conf"));
+        var shipped = OptionsLoader.Load(Repository.PathOf("hocon", "cluster.conf"));
         Assert.Equal(shipped.Cluster.SessionTimeout, options.Cluster.SessionTimeout);
     }
 
@@ -88,7 +89,7 @@ public sealed class KafkaClusterTests
     [Fact]
     public void Variables_of_the_images_of_Apache_and_Confluent_override_the_file()
     {
-        var options = BrokerOptions.Load(Repository.PathOf("hocon", "standalone.conf"), [new("num.partitions", "5")], Pairs(
+        var options = OptionsLoader.Load(Repository.PathOf("hocon", "standalone.conf"), [new("num.partitions", "5")], Pairs(
             "KAFKA_NODE_ID=7 CLUSTER_ID=abc KAFKA_NUM_PARTITIONS=4 KAFKA_ADVERTISED_LISTENERS=IN://kafka:29092,OUT_HOST://localhost:9092 "
             + "KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=IN:PLAINTEXT,OUT_HOST:PLAINTEXT KAFKA_JMX_PORT=9101 KAFKA_SASL_PASSWORD=secret HOME=/ "
             + "KAFKA_LISTENER_NAME_OUT__HOST_SCRAM___SHA___256_SASL_JAAS_CONFIG=x KAFKA_SSL_KEYSTORE_FILENAME=k.p12"));
@@ -104,7 +105,7 @@ public sealed class KafkaClusterTests
     [Fact]
     public void Variables_of_the_image_of_Bitnami_form_a_cluster_with_users()
     {
-        var options = BrokerOptions.Load(variables: Pairs(
+        var options = OptionsLoader.Load(variables: Pairs(
             "KAFKA_CFG_NODE_ID=1 KAFKA_CFG_PROCESS_ROLES=controller,broker KAFKA_INITIAL_CONTROLLERS=0@k0:9093:AAA,1@k1:9093:BBB "
             + "KAFKA_KRAFT_CLUSTER_ID=abc KAFKA_CFG_LISTENERS=PLAINTEXT://:9092,CONTROLLER://:9093 "
             + "KAFKA_CFG_CONTROLLER_LISTENER_NAMES=CONTROLLER "
@@ -120,7 +121,7 @@ public sealed class KafkaClusterTests
         using var folder = new TempFolder();
         var file = Path.Combine(folder.Path, "server.properties");
         File.WriteAllText(file, "listeners=PLAINTEXT://127.0.0.1:9092");
-        var options = BrokerOptions.Load(file, variables: Pairs(
+        var options = OptionsLoader.Load(file, variables: Pairs(
             "KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://k:9092 KAFKA_TLS_CLIENT_AUTH=required KAFKA_TLS_EXTERNAL_CLIENT_AUTH=requested "
             + "KAFKA_SSL_SERVICE_HOST=10.0.0.1 KAFKA_SSL_PORT=tcp://10.0.0.1:9093 KAFKA_SSL_PORT_9093_TCP_PROTO=tcp"));
         Assert.Equal("127.0.0.1", Assert.Single(options.Listeners).Host);
@@ -134,7 +135,7 @@ public sealed class KafkaClusterTests
     [InlineData("KAFKA_SSL_KEY_CREDENTIALS=missing", "KAFKA_SSL_KEY_CREDENTIALS: ")]
     [InlineData("KAFKA_CLIENT_USERS=a,b KAFKA_CLIENT_PASSWORDS=x", "one password for each user")]
     public void A_wrong_variable_is_named(string variables, string problem) => Assert.Contains(
-        problem, Assert.Throws<BrokerConfigException>(() => BrokerOptions.Load(variables: Pairs(variables)))
+        problem, Assert.Throws<BrokerConfigException>(() => OptionsLoader.Load(variables: Pairs(variables)))
             .Message, StringComparison.Ordinal);
 
     [Fact]
@@ -148,7 +149,7 @@ public sealed class KafkaClusterTests
     }
 
     private static BrokerOptions Load(string lines) =>
-        BrokerOptions.Load(null, Pairs(lines).Select(p => KeyValuePair.Create(p.Key, (string?)p.Value)));
+        OptionsLoader.Load(null, Pairs(lines).Select(p => KeyValuePair.Create(p.Key, (string?)p.Value)));
 
     private static Dictionary<string, string> Pairs(string lines) =>
         lines.Split(' ').Select(line => line.Split('=', 2)).GroupBy(pair => pair[0]).ToDictionary(same => same.Key, same => same.Last()[1]);

@@ -3,7 +3,6 @@ using System.Net;
 using System.Net.Sockets;
 using ActorBroker.Hosting;
 using ActorBroker.Journal.Files;
-using ActorBroker.Metrics;
 using Akka.Actor;
 
 namespace ActorBroker.Tests.Broker.Hosting;

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorBroker.Configuration;
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Groups;
 using ActorBroker.Core.Metadata;
@@ -29,7 +30,7 @@ public sealed class OptionsTests : IDisposable
     [Fact]
     public void Each_fixed_key_can_be_read_with_its_default()
     {
-        var settings = BrokerOptions.Load().Settings;
+        var settings = OptionsLoader.Load().Settings;
         var reads = typeof(BrokerConfigs).GetFields()
             .Select(field => (Key: field.GetValue(null), Of: field.FieldType.GetMethod("Of", [typeof(BrokerSettings)])))
             .Where(read => read.Of is not null).ToList();
@@ -40,7 +41,7 @@ public sealed class OptionsTests : IDisposable
     [Fact]
     public void Each_config_of_a_topic_has_a_default()
     {
-        var settings = BrokerOptions.Load().Settings;
+        var settings = OptionsLoader.Load().Settings;
         var topic = TopicSettings.AtStart(settings);
         Assert.All(TopicConfigs.All.Where(key => !key.Synonyms.IsEmpty), key => Assert.NotEmpty(ConfigLayers.OfTopic(
             key, ImmutableSortedDictionary<string, string>.Empty, MetadataImage.Empty, new(0), settings)));
@@ -54,7 +55,7 @@ public sealed class OptionsTests : IDisposable
     [Fact]
     public void Without_a_file_all_options_have_the_defaults_of_reference_conf()
     {
-        var options = BrokerOptions.Load();
+        var options = OptionsLoader.Load();
         Assert.Equal(new BrokerId(0), options.Id);
         Assert.Equal(
             [new("PLAINTEXT", "127.0.0.1", 9092, null), new ListenerOptions("AKKA", "127.0.0.1", 9192, null) { IsAkka = true }],
@@ -69,14 +70,14 @@ public sealed class OptionsTests : IDisposable
     [Fact]
     public void The_defaults_of_groups_are_within_their_limits()
     {
-        var groups = GroupSettings.From(BrokerOptions.Load(keys:
+        var groups = GroupSettings.From(OptionsLoader.Load(keys:
             [new("group.consumer.assignors", "org.apache.kafka.coordinator.group.assignor.RangeAssignor,sticky")]).Settings);
         Assert.Equal(["range", "sticky"], groups.Consumers.Assignors.AsEnumerable());
         Assert.True(groups.Defaults.AssignsPartitions);
         Assert.True(groups.Consumers is { CanUpgrade: true, CanDowngrade: true });
 
         var problem = Assert.Single(Assert.Throws<BrokerConfigException>(
-            () => BrokerOptions.Load(keys: [new("group.consumer.session.timeout.ms", "1000")])).Problems);
+            () => OptionsLoader.Load(keys: [new("group.consumer.session.timeout.ms", "1000")])).Problems);
         Assert.Equal(
             "--set: group.consumer.session.timeout.ms = '1000': must be at least 45000 (group.consumer.min.session.timeout.ms) "
             + "and at most 60000 (group.consumer.max.session.timeout.ms).", problem);
@@ -85,7 +86,7 @@ public sealed class OptionsTests : IDisposable
     [Fact]
     public void The_largest_interval_is_limited_to_the_longest_interval_of_a_timer()
     {
-        var options = BrokerOptions.Load(keys: [new("connections.max.idle.ms", "9223372036854775807")]);
+        var options = OptionsLoader.Load(keys: [new("connections.max.idle.ms", "9223372036854775807")]);
         Assert.Equal(49, options.Sockets.MaxIdle.Days);
         using var timer = TimeProvider.System.CreateTimer(_ => { }, null, options.Sockets.MaxIdle, options.Sockets.MaxIdle);
     }
@@ -101,7 +102,7 @@ public sealed class OptionsTests : IDisposable
             }
             akka.loglevel = DEBUG
             """);
-        var options = BrokerOptions.Load(
+        var options = OptionsLoader.Load(
             file, [new("num.partitions", "5"), new("akka.loglevel", "ERROR"), new("actorbroker.broker.id", "7")]);
         Assert.Equal(5, BrokerConfigs.NumPartitions.Of(options.Settings));
         Assert.Equal(["a", "b"], options.Logs.Directories.AsEnumerable());
@@ -113,18 +114,18 @@ public sealed class OptionsTests : IDisposable
     [Fact]
     public void A_single_key_can_be_of_any_section_of_the_actor_system()
     {
-        var options = BrokerOptions.Load(null, [new("partition-dispatcher.throughput", "64")]);
+        var options = OptionsLoader.Load(null, [new("partition-dispatcher.throughput", "64")]);
         Assert.Equal(64, options.Config.GetInt("partition-dispatcher.throughput"));
         var problem = Assert.Single(
             Assert.Throws<BrokerConfigException>(
-                () => BrokerOptions.Load(null, [new("log-dispatcher.throughput", "${missing}")])).Problems);
+                () => OptionsLoader.Load(null, [new("log-dispatcher.throughput", "${missing}")])).Problems);
         Assert.StartsWith("--set: log-dispatcher.throughput = '${missing}': ", problem, StringComparison.Ordinal);
     }
 
     [Fact]
     public void Standalone_conf_is_valid()
     {
-        var options = BrokerOptions.Load(Repository.PathOf("hocon", "standalone.conf"));
+        var options = OptionsLoader.Load(Repository.PathOf("hocon", "standalone.conf"));
         Assert.All(options.Listeners, listener => Assert.True(listener.IsWildcard));
         Assert.Empty(options.Warnings);
     }
@@ -134,14 +135,14 @@ public sealed class OptionsTests : IDisposable
     {
         Environment.SetEnvironmentVariable("ACTORBROKER_TEST_PARTITIONS", "9");
         var file = _folder.Write("env.conf", "actorbroker.num.partitions = ${?ACTORBROKER_TEST_PARTITIONS}");
-        Assert.Equal(9, BrokerConfigs.NumPartitions.Of(BrokerOptions.Load(file).Settings));
+        Assert.Equal(9, BrokerConfigs.NumPartitions.Of(OptionsLoader.Load(file).Settings));
     }
 
     [Fact]
     public void A_file_can_include_another_one()
     {
         _folder.Write("common.conf", "actorbroker.num.partitions = 4");
-        var options = BrokerOptions.Load(_folder.Write("broker.conf", "include \"common.conf\""));
+        var options = OptionsLoader.Load(_folder.Write("broker.conf", "include \"common.conf\""));
         Assert.Equal(4, BrokerConfigs.NumPartitions.Of(options.Settings));
     }
 
@@ -160,7 +161,7 @@ public sealed class OptionsTests : IDisposable
             log.retention.hours = 24
             zookeeper.connect=localhost:2181
             """);
-        var options = BrokerOptions.Load(file);
+        var options = OptionsLoader.Load(file);
         Assert.Equal(new BrokerId(2), options.Id);
         Assert.Equal(9094, options.Listeners[0].Port);
         Assert.Equal(["/tmp/kafka-logs-1", "/tmp/kafka-logs-2"], options.Logs.Directories.AsEnumerable());
@@ -184,7 +185,7 @@ public sealed class OptionsTests : IDisposable
             controller.listener.names=CONTROLLER
             listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SSL:SSL
             """);
-        var options = BrokerOptions.Load(file);
+        var options = OptionsLoader.Load(file);
         Assert.Equal(new ListenerOptions("PLAINTEXT", "", 9092, ("localhost", 9092)), Assert.Single(options.Listeners));
         Assert.Equal(new BrokerId(1), options.Id);
     }
@@ -199,7 +200,7 @@ public sealed class OptionsTests : IDisposable
             }
             broker.id = 1
             """);
-        var problems = Assert.Throws<BrokerConfigException>(() => BrokerOptions.Load(file, [new("compression.type", "rar")]))
+        var problems = Assert.Throws<BrokerConfigException>(() => OptionsLoader.Load(file, [new("compression.type", "rar")]))
             .Problems;
         Assert.Contains($"{file}:2: unknown key num.partitoins (value '3'). Did you mean num.partitions?", problems);
         Assert.Contains(
@@ -228,7 +229,7 @@ public sealed class OptionsTests : IDisposable
     [InlineData("group.min.session.timeout.ms", "1800001")]
     public void A_value_of_the_right_type_can_be_invalid(string key, string value)
     {
-        var problems = Assert.Throws<BrokerConfigException>(() => BrokerOptions.Load(null, [new(key, value)])).Problems;
+        var problems = Assert.Throws<BrokerConfigException>(() => OptionsLoader.Load(null, [new(key, value)])).Problems;
         Assert.NotEmpty(problems);
         Assert.All(problems, problem => Assert.Contains($"--set: {key} = '{value}'", problem, StringComparison.Ordinal));
     }
@@ -237,14 +238,14 @@ public sealed class OptionsTests : IDisposable
     public void Settings_of_security_are_never_ignored()
     {
         var problem = Assert.Single(
-            Assert.Throws<BrokerConfigException>(() => BrokerOptions.Load(null, [new("ssl.engine.factory.class", "k")])).Problems);
+            Assert.Throws<BrokerConfigException>(() => OptionsLoader.Load(null, [new("ssl.engine.factory.class", "k")])).Problems);
         Assert.Contains("ssl.engine.factory.class asks for a setting of TLS", problem, StringComparison.Ordinal);
     }
 
     [Fact]
     public void HTTP_does_not_accept_passwords_if_only_tokens_are_allowed()
     {
-        var problem = Assert.Single(Assert.Throws<BrokerConfigException>(() => BrokerOptions.Load(null,
+        var problem = Assert.Single(Assert.Throws<BrokerConfigException>(() => OptionsLoader.Load(null,
         [
             new("listener.security.protocol.map", "HTTP:SASL_PLAINTEXT"), new("sasl.enabled.mechanisms", "OAUTHBEARER"),
             new("sasl.oauthbearer.jwks.endpoint.url", "file:///keys"),
@@ -255,7 +256,7 @@ public sealed class OptionsTests : IDisposable
     [Fact]
     public void Listeners_have_their_own_settings_of_security()
     {
-        var options = BrokerOptions.Load(null,
+        var options = OptionsLoader.Load(null,
         [
             new("listeners", "INNER://127.0.0.1:1,OUTER://127.0.0.1:2"),
             new("listener.security.protocol.map", "INNER:SASL_PLAINTEXT,OUTER:SASL_SSL"),
@@ -277,7 +278,7 @@ public sealed class OptionsTests : IDisposable
     [Fact]
     public void No_problem_has_a_password()
     {
-        var problems = Assert.Throws<BrokerConfigException>(() => BrokerOptions.Load(null,
+        var problems = Assert.Throws<BrokerConfigException>(() => OptionsLoader.Load(null,
         [
             new("sasl.jaas.config", "secret"), new("sasl.pasword", "secret"), new("ssl.key.pasword", "secret"),
             new("listener.name.x.sasl.user.a", "secret"),
@@ -290,10 +291,10 @@ public sealed class OptionsTests : IDisposable
     public void A_missing_or_malformed_file_is_named()
     {
         Assert.Contains(
-            "nowhere.conf", Assert.Throws<BrokerConfigException>(() => BrokerOptions.Load("nowhere.conf")).Message,
+            "nowhere.conf", Assert.Throws<BrokerConfigException>(() => OptionsLoader.Load("nowhere.conf")).Message,
             StringComparison.Ordinal);
         var file = _folder.Write("bad.conf", "actorbroker {\n  num.partitions = [\n");
         Assert.Contains(
-            file, Assert.Throws<BrokerConfigException>(() => BrokerOptions.Load(file)).Message, StringComparison.Ordinal);
+            file, Assert.Throws<BrokerConfigException>(() => OptionsLoader.Load(file)).Message, StringComparison.Ordinal);
     }
 }

@@ -15,7 +15,7 @@ internal sealed class CountingMailbox(Settings settings, Config config)
 
     public static Config Dispatchers { get; } = ConfigurationFactory
         .ParseString($"{ReplicaDispatchers.Partition}.mailbox-type = \"{typeof(CountingMailbox).AssemblyQualifiedName}\"")
-        .WithFallback(ReplicaDispatchers.Config);
+        .WithFallback(TestDispatchers.Config);
 
     public static int FetchMessagesOf(ActorSystem system) => Volatile.Read(ref Counts.GetOrCreateValue(system).Value);
 

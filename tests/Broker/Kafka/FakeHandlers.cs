@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
-using ActorBroker.Appending.Handlers;
+using ActorBroker.Apis;
 using ActorBroker.Core.Security.Acls;
-using ActorBroker.Kafka;
+using ActorBroker.Kafka.Handlers.Appending;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Security.Acls;

@@ -1,7 +1,7 @@
 using ActorBroker.Journal;
+using ActorBroker.Kafka.Handlers.Reading;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
-using ActorBroker.Reading.Handlers;
 using ActorBroker.Tests.Broker.Acceptance;
 
 namespace ActorBroker.Tests.Broker.Kafka;

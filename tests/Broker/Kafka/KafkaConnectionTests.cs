@@ -1,10 +1,12 @@
 using System.Buffers.Binary;
-using ActorBroker.Hosting;
+using ActorBroker.Apis;
+using ActorBroker.Diagnostics;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Kafka;
-using ActorBroker.Kafka.Sockets;
 using ActorBroker.Protocol;
 using ActorBroker.Replicas;
+using ActorBroker.Security;
+using ActorBroker.Sockets;
 using ActorBroker.Threads;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
@@ -86,7 +88,7 @@ public sealed class KafkaConnectionTests : IDisposable
 
     private void Serve(TimeProvider time, int maxUnanswered, byte[][] requests)
     {
-        var options = BrokerOptions.Load().Sockets with { PipelinedRequests = maxUnanswered };
+        var options = OptionsLoader.Load().Sockets with { PipelinedRequests = maxUnanswered };
         _socket.Received = requests.SelectMany(r => r).ToArray();
         _connection = new KafkaConnection(
             _socket, new ClientConnection(1, "", "", "PLAINTEXT", ""), options, new ApiHandlers(_produce, [_other]),

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
+using ActorBroker.Configuration;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Journal.Files;
 using ActorBroker.Kafka;
@@ -37,7 +38,7 @@ public sealed class KafkaListenerTests : IAsyncLifetime
         Func<SocketOptions, SocketOptions>? change = null, Func<(int, int)>? limits = null, FileHandles? handles = null,
         Logins? logins = null, TimeProvider? time = null)
     {
-        var options = BrokerOptions.Load().Sockets;
+        var options = OptionsLoader.Load().Sockets;
         _listener = new KafkaListener(
             "PLAINTEXT", new(IPAddress.Loopback, 0), change?.Invoke(options) ?? options, new ApiHandlers(_produce, [_other]),
             time ?? TimeProvider.System, _log)
@@ -244,7 +245,7 @@ public sealed class KafkaListenerTests : IAsyncLifetime
     [Fact]
     public async Task Clients_that_have_not_logged_in_do_not_fill_the_memory_for_large_requests()
     {
-        var sasl = BrokerOptions.Load(null, [new("listeners", "SASL_PLAINTEXT://127.0.0.1:0")]).Listeners[0].Sasl!;
+        var sasl = OptionsLoader.Load(null, [new("listeners", "SASL_PLAINTEXT://127.0.0.1:0")]).Listeners[0].Sasl!;
         Listen(
             o => o with { QueuedRequestBytes = 150_000 },
             logins: new Logins(sasl, new MetadataCache(), TimeProvider.System, WorkPool.Real, NullLogger.Instance));
@@ -475,7 +476,7 @@ public sealed class KafkaListenerTests : IAsyncLifetime
         await _listener!.DisposeAsync();
         Assert.True(await client.IsClosedByBrokerAsync());
         await using var again = new KafkaListener(
-            "PLAINTEXT", _listener.Address, BrokerOptions.Load().Sockets, new ApiHandlers(_produce, [_other]), TimeProvider.System,
+            "PLAINTEXT", _listener.Address, OptionsLoader.Load().Sockets, new ApiHandlers(_produce, [_other]), TimeProvider.System,
             NullLogger.Instance);
         Assert.Equal(_listener.Address, again.Address);
     }

@@ -1,17 +1,19 @@
 using System.Net;
-using ActorBroker.Appending.Handlers;
+using ActorBroker.Apis;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Journal;
 using ActorBroker.Journal.Files;
 using ActorBroker.Kafka;
-using ActorBroker.Metadata.Handlers;
+using ActorBroker.Kafka.Handlers.Appending;
+using ActorBroker.Kafka.Handlers.Metadata;
+using ActorBroker.Kafka.Handlers.Reading;
+using ActorBroker.Kafka.Handlers.Replicas;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
-using ActorBroker.Reading.Handlers;
 using ActorBroker.Replicas;
-using ActorBroker.Replicas.Handlers;
 using ActorBroker.Replicas.Regions;
+using ActorBroker.Scheduling;
 using Akka.Actor;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -43,8 +45,11 @@ internal sealed class ReplicaBroker : IAsyncDisposable, IDataDirectories
             new OffsetForLeaderEpochHandler(_replicas), new DeleteRecordsHandler(_replicas), new ApiVersionsHandler(),
         ];
         Listener = new KafkaListener(
-            "PLAINTEXT", new(IPAddress.Loopback, 0), BrokerOptions.Load().Sockets,
-            new(new ProduceHandler(_replicas, new(Self, _replicas, new(max: 0), TimeProvider.System, NullLogger.Instance)), handlers),
+            "PLAINTEXT", new(IPAddress.Loopback, 0), OptionsLoader.Load().Sockets,
+            new(
+                new ProduceHandler(
+                    _replicas, new(Self, _replicas, new DelayedDelivery(new(max: 0)), TimeProvider.System, NullLogger.Instance)),
+                handlers),
             TimeProvider.System, NullLogger.Instance);
         Listener.Start();
     }

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
+using ActorBroker.Apis;
 using ActorBroker.Core.Security;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Kafka;
@@ -35,7 +36,7 @@ public sealed class TlsListenerTests : IDisposable
     [Fact]
     public async Task A_client_that_leaves_during_the_handshake_is_no_failure_of_the_broker()
     {
-        var options = BrokerOptions.Load(
+        var options = OptionsLoader.Load(
             null, [new("listeners", "SSL://127.0.0.1:0"), new("ssl.keystore.location", _certificates.Issue("broker.pem"))]);
         var tls = new ListenerTls(
             "SSL", options.Listeners[0].Tls!, TimeSpan.FromMinutes(1), TimeProvider.System, WorkPool.Real, NullLogger.Instance);
@@ -106,7 +107,7 @@ public sealed class TlsListenerTests : IDisposable
 
     private async Task<KafkaPrincipal> PrincipalOfAsync(string rules, string? subject)
     {
-        var options = BrokerOptions.Load(null,
+        var options = OptionsLoader.Load(null,
         [
             new("listeners", "SSL://127.0.0.1:0"), new("ssl.keystore.location", _certificates.Issue("broker.pem")),
             new("ssl.truststore.location", _certificates.Issuer), new("ssl.client.auth", "requested"),

@@ -3,7 +3,7 @@ using ActorBroker.Hosting.Options;
 using ActorBroker.Journal;
 using ActorBroker.Journal.Files;
 using ActorBroker.Logs;
-using ActorBroker.Metadata;
+using ActorBroker.MetadataSync;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using Microsoft.Extensions.Logging.Abstractions;

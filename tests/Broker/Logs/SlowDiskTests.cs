@@ -25,7 +25,7 @@ public sealed class SlowDiskTests
             },
         };
         var configs = new Dictionary<string, string?> { ["log.dirs"] = "fast,slow", ["listeners"] = "PLAINTEXT://127.0.0.1:0" };
-        await using var broker = await EmbeddedBroker.StartAsync(BrokerOptions.Load(null, configs), BrokerEnvironment.Real(files));
+        await using var broker = await EmbeddedBroker.StartAsync(OptionsLoader.Load(null, configs), BrokerEnvironment.Real(files));
         using var client = await TestKafkaClient.ConnectAsync(broker);
         await client.CreateAsync("t", Partitions, ("flush.messages", "1"));
         await client.CreateAsync("unflushed", Partitions);

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorBroker.Configuration;
 using ActorBroker.Controller;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Metadata;
@@ -41,7 +42,7 @@ internal sealed class ReplicationCluster : IController, IAsyncDisposable
             ["replica.fetch.backoff.ms"] = "100",
         };
         foreach (var (key, value) in configs) keys[key] = value;
-        _options = BrokerOptions.Load(null, keys);
+        _options = OptionsLoader.Load(null, keys);
         _policy = ControllerPolicy.From(_options.Settings);
     }
 

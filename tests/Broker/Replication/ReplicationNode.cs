@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
-using ActorBroker.Appending.Handlers;
+using ActorBroker.Apis;
+using ActorBroker.Configuration;
 using ActorBroker.Controller;
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Metadata;
@@ -8,14 +9,17 @@ using ActorBroker.Hosting.Options;
 using ActorBroker.Journal;
 using ActorBroker.Journal.Files;
 using ActorBroker.Kafka;
+using ActorBroker.Kafka.Handlers.Appending;
+using ActorBroker.Kafka.Handlers.Metadata;
+using ActorBroker.Kafka.Handlers.Reading;
+using ActorBroker.Kafka.Handlers.Replicas;
 using ActorBroker.Metadata;
-using ActorBroker.Metadata.Handlers;
+using ActorBroker.MetadataSync;
 using ActorBroker.Protocol;
-using ActorBroker.Reading.Handlers;
 using ActorBroker.Replicas;
 using ActorBroker.Replicas.Fetching;
-using ActorBroker.Replicas.Handlers;
 using ActorBroker.Replicas.Regions;
+using ActorBroker.Scheduling;
 using ActorBroker.Tests.Broker.Acceptance;
 using Akka.Actor;
 using Microsoft.Extensions.Logging;
@@ -39,7 +43,7 @@ internal sealed class ReplicationNode : IAsyncDisposable, IDataDirectories
     {
         (Id, _disk) = (id, disk);
         var (time, log) = (TimeProvider.System, logging.CreateLogger($"broker {id}"));
-        _system = ActorSystem.Create($"broker-{id}", ReplicaDispatchers.Config);
+        _system = ActorSystem.Create($"broker-{id}", TestDispatchers.Config);
         var quotas = Quotas = new ReplicationQuotas(id, options.Settings);
         var fetch = FetchOptions.From(options.Settings, options.InterBroker);
         var fetchers = _system.ActorOf(
@@ -75,8 +79,8 @@ internal sealed class ReplicationNode : IAsyncDisposable, IDataDirectories
             new OffsetForLeaderEpochHandler(_replicas), new DeleteRecordsHandler(_replicas), new ApiVersionsHandler(),
         ];
         _listener = new KafkaListener(
-            "PLAINTEXT", new(IPAddress.Loopback, 0), BrokerOptions.Load().Sockets,
-            new(new ProduceHandler(_replicas, new(id, _replicas, new(max: 0), time, log)), handlers), time, log);
+            "PLAINTEXT", new(IPAddress.Loopback, 0), OptionsLoader.Load().Sockets,
+            new(new ProduceHandler(_replicas, new(id, _replicas, new DelayedDelivery(new(max: 0)), time, log)), handlers), time, log);
         _listener.Start();
     }
 

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using ActorBroker.Hosting;
+using ActorBroker.Diagnostics;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Tests.Broker.Hosting;

@@ -1,3 +1,4 @@
+using ActorBroker.Configuration;
 using ActorBroker.Hosting.Options;
 
 namespace ActorBroker.Tests.Broker.Security;
@@ -53,7 +54,7 @@ public sealed class ListenerSettingsTests
     [Fact]
     public void The_jaas_line_of_a_listener_replaces_the_common_one()
     {
-        var listeners = BrokerOptions.Load(null,
+        var listeners = OptionsLoader.Load(null,
         [
             new("listeners", "IN://:1,OUT://:2"), new("listener.security.protocol.map", "IN:SASL_PLAINTEXT,OUT:SASL_PLAINTEXT"),
             new("sasl.enabled.mechanisms", "PLAIN"), new("sasl.jaas.config", "PlainLoginModule required user_broker=a;"),
@@ -63,5 +64,5 @@ public sealed class ListenerSettingsTests
     }
 
     private static BrokerOptions Load(string keys) =>
-        BrokerOptions.Load(null, keys.Split(' ').Select(key => key.Split('=')).Select(key => KeyValuePair.Create(key[0], (string?)key[1])));
+        OptionsLoader.Load(null, keys.Split(' ').Select(key => key.Split('=')).Select(key => KeyValuePair.Create(key[0], (string?)key[1])));
 }

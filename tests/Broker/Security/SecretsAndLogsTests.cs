@@ -1,5 +1,6 @@
 using System.Runtime.Versioning;
-using ActorBroker.Hosting;
+using ActorBroker.Diagnostics;
+using ActorBroker.Gateway;
 using ActorBroker.Tests.Broker.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;

@@ -93,7 +93,7 @@ public abstract class SinkTest : IAsyncLifetime
     private async Task StartAsync()
     {
         Broker = await EmbeddedBroker.StartAsync(
-            BrokerOptions.Load(null, Configs), BrokerEnvironment.Real(LogDisk, Log) with { SinkFiles = Disk, System = SharedSystem });
+            OptionsLoader.Load(null, Configs), BrokerEnvironment.Real(LogDisk, Log) with { SinkFiles = Disk, System = SharedSystem });
         Client = await TestKafkaClient.ConnectAsync(Broker);
     }
 }

@@ -1,5 +1,5 @@
 using System.Text;
-using ActorBroker.Core.Transactions;
+using ActorBroker.Core;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;

@@ -10,5 +10,5 @@ public sealed class LogOptionsTests
     [InlineData("producer.id.expiration.check.interval.ms")]
     public void The_maintenance_of_logs_has_the_shortest_interval_of_its_tasks(string key) => Assert.Equal(
         TimeSpan.FromMilliseconds(500),
-        BrokerOptions.Load(null, new Dictionary<string, string?> { [key] = "500" }).Logs.MaintenanceInterval);
+        OptionsLoader.Load(null, new Dictionary<string, string?> { [key] = "500" }).Logs.MaintenanceInterval);
 }

@@ -1,9 +1,9 @@
 using System.Collections.Frozen;
-using ActorBroker.Configs.Handlers;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Security;
 using ActorBroker.Core.Security.Acls;
-using ActorBroker.Metadata.Handlers;
+using ActorBroker.Kafka.Handlers.Configs;
+using ActorBroker.Kafka.Handlers.Metadata;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Security.Acls;
 

@@ -2,8 +2,8 @@ using System.Collections.Immutable;
 using ActorBroker.Core.Groups.Classic;
 using ActorBroker.Core.Groups.Consumers;
 using ActorBroker.Core.Groups.Records;
+using ActorBroker.Core.Groups.Shares;
 using ActorBroker.Core.Metadata;
-using ActorBroker.Core.Shares;
 using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Groups;

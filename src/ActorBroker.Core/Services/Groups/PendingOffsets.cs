@@ -1,5 +1,4 @@
 using ActorBroker.Core.Groups.Records;
-using ActorBroker.Core.Transactions;
 using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Groups;

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using ActorBroker.Client.Admin;
+using ActorBroker.Configuration;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
@@ -67,7 +68,7 @@ internal static class ClusterVoters
     {
         try
         {
-            return BrokerOptions.Load(file);
+            return OptionsLoader.Load(file);
         }
         catch (BrokerConfigException e)
         {

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text;
 using ActorBroker.Amqp;
 using ActorBroker.Client.Connections;
+using ActorBroker.Configuration;
 using ActorBroker.Hosting;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Journal.Files;
@@ -84,7 +85,7 @@ internal static class ServeCommand
         {
             var options = Load(configFile, keys, listen, io.Variables);
             if (amqp is not null)
-                options = BrokerOptions.Load(
+                options = OptionsLoader.Load(
                     configFile, [.. keys, new("listeners", $"{options.Settings["listeners"]},AMQP://{amqp}")], io.Variables);
             var environment = BrokerEnvironment.Real(new PhysicalFileSystem(), logging) with { AmqpListener = AmqpListener.Bind };
             await using var alone = ZooKeeperAddress.Claim(options);
@@ -114,13 +115,13 @@ internal static class ServeCommand
     private static BrokerOptions Load(
         string? file, List<KeyValuePair<string, string?>> keys, HostAndPort? listen, IReadOnlyDictionary<string, string> variables)
     {
-        if (listen is null) return BrokerOptions.Load(file, keys, variables);
+        if (listen is null) return OptionsLoader.Load(file, keys, variables);
         var source = variables.Keys.FirstOrDefault(
             name => name is "KAFKA_LISTENERS" or "KAFKA_CFG_LISTENERS" or "KAFKA_ADVERTISED_LISTENERS") ?? file;
-        if (source is not null && BrokerOptions.Load(file, keys, variables).Listeners.Any(l => l.Tls is not null || l.Sasl is not null))
+        if (source is not null && OptionsLoader.Load(file, keys, variables).Listeners.Any(l => l.Tls is not null || l.Sasl is not null))
             throw new UsageException(
                 $"--listen would replace the listeners of {source} by one without TLS and login. Change listeners there instead.");
-        return BrokerOptions.Load(file, [new("listeners", $"PLAINTEXT://{listen}"), .. keys], variables);
+        return OptionsLoader.Load(file, [new("listeners", $"PLAINTEXT://{listen}"), .. keys], variables);
     }
 
     /// <summary>Finds files that are installed with the executable, such as hocon/standalone.conf, from any folder.</summary>

@@ -3,7 +3,7 @@ using ActorBroker.Client;
 using ActorBroker.Client.Admin;
 using ActorBroker.Client.Connections;
 using ActorBroker.Core.Groups;
-using ActorBroker.Metrics;
+using ActorBroker.Hosting;
 using ActorBroker.Protocol;
 using ActorBroker.Replicas;
 using Microsoft.Extensions.Logging;

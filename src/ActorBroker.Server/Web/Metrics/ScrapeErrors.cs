@@ -1,4 +1,4 @@
-using ActorBroker.Hosting;
+using ActorBroker.Diagnostics;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Server.Web.Metrics;

@@ -1,8 +1,7 @@
-using ActorBroker.Controller;
+using ActorBroker.Core;
 using ActorBroker.Core.Groups;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Transactions;
-using ActorBroker.Groups;
 using ActorBroker.Protocol;
 using ActorBroker.Transactions;
 using Akka.Actor;
@@ -93,8 +92,3 @@ internal sealed class CoordinatorCalls : ReceiveActor
 
     private static Answer AnswerOf(ErrorCode error) => new(error, ProducerIdentity.None, Offset.None);
 }
-
-/// <summary>The gateways to the coordinators of this broker.</summary>
-/// <param name="Timeout">The coordinator aborts a transaction of an exchange that is open for longer than this.</param>
-internal sealed record CoordinatorGateways(
-    TransactionGateway Transactions, GroupGateway Groups, ProducerIds ProducerIds, InternalTopicCreation InternalTopics, TimeSpan Timeout);

@@ -1,8 +1,8 @@
 using ActorBroker.Appending;
 using ActorBroker.Client;
+using ActorBroker.Core;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Metadata;
-using ActorBroker.Core.Transactions;
 using ActorBroker.Leading;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Exchanges;

@@ -1,4 +1,4 @@
-using ActorBroker.Core.Transactions;
+using ActorBroker.Core;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 

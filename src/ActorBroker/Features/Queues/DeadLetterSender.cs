@@ -4,7 +4,7 @@ using ActorBroker.Core.Controller;
 using ActorBroker.Core.Exchanges;
 using ActorBroker.Core.Queues;
 using ActorBroker.Core.Security;
-using ActorBroker.Hosting;
+using ActorBroker.Diagnostics;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Security.Quotas;
 using ActorBroker.Threads;

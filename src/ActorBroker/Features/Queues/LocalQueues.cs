@@ -4,8 +4,10 @@ using ActorBroker.Core.Configs;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Queues;
-using ActorBroker.Hosting;
+using ActorBroker.Diagnostics;
+using ActorBroker.Modules;
 using ActorBroker.Protocol;
+using ActorBroker.Shares;
 using Akka.Actor;
 using Microsoft.Extensions.Logging;
 
@@ -13,7 +15,7 @@ namespace ActorBroker.Queues;
 
 /// <summary>A broker's way to all queues of the cluster, for any protocol: it changes queues and routes, and carries the messages between
 /// queues and their clients (<see cref="QueueClient"/>, <see cref="QueuePublisher"/>). It checks no rights. Thread-safe.</summary>
-internal sealed class LocalQueues(BrokerParts parts, IController controller, InternalTopicCreation internalTopics)
+internal sealed class LocalQueues(BrokerParts parts, IController controller, InternalTopicCreation internalTopics, LocalShares shares)
 {
     private static readonly TimeSpan ControllerTimeout = TimeSpan.FromSeconds(15);
 
@@ -28,6 +30,8 @@ internal sealed class LocalQueues(BrokerParts parts, IController controller, Int
     private int _lostQueues;
 
     public BrokerParts Parts => parts;
+
+    public LocalShares Shares => shares;
 
     public BrokerId Self => parts.Options.Id;
 
@@ -46,7 +50,7 @@ internal sealed class LocalQueues(BrokerParts parts, IController controller, Int
     /// must close its connections, because clients declare their queues again only after they have reconnected.</summary>
     public int LostQueues => Volatile.Read(ref _lostQueues);
 
-    /// <summary>The guardian sets the actors when it starts them.</summary>
+    /// <summary><see cref="QueuesModule"/> sets the actors when it starts them.</summary>
     public void Use(QueueActors actors) => _actors = actors;
 
     /// <summary>Changes a queue, an exchange or a binding. The task ends when the other brokers have the change too, because a client may

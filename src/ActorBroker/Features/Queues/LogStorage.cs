@@ -38,7 +38,7 @@ internal sealed class LogStorage : IQueueStorage
         var time = queues.Parts.Environment.ClientTime;
         (_backlog, _leadership, _owner, _leader) = (backlog, leadership, owner, new(leadership.Epoch));
         (_retry, _write) = (new(time, owner), new(time, owner));
-        _store = new(new(queue.Group, queue.Id, 0), leadership, shares, queues.Parts.Shares.Coordinators, owner, RetryAfter);
+        _store = new(new(queue.Group, queue.Id, 0), leadership, shares, queues.Shares.Coordinators, owner, RetryAfter);
         _readsOf = cursor => new(queue, cursor, backlog, leadership, queues, owner);
         _leader.Requested(startsAtOldest: true);
         _leader.Retry();

@@ -1,6 +1,6 @@
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Queues;
-using ActorBroker.Hosting;
+using ActorBroker.Diagnostics;
 using ActorBroker.Protocol;
 using Akka.Actor;
 

@@ -1,4 +1,3 @@
-using ActorBroker.Appending;
 using ActorBroker.Core.Scheduling;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;

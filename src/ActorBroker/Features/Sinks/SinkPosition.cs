@@ -1,5 +1,5 @@
+using ActorBroker.Core;
 using ActorBroker.Core.Sinks;
-using ActorBroker.Core.Transactions;
 using ActorBroker.Exchanges;
 using ActorBroker.Protocol;
 using Akka.Actor;

@@ -1,13 +1,13 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
+using ActorBroker.Diagnostics;
 using ActorBroker.Gateway.Remoting;
-using ActorBroker.Hosting;
 using ActorBroker.Kafka;
-using ActorBroker.Kafka.Sockets;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Connections;
 using ActorBroker.Security;
+using ActorBroker.Sockets;
 using ActorBroker.Threads;
 using Akka.Actor;
 using Akka.Actor.Setup;

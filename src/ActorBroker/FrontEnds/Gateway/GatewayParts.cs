@@ -1,8 +1,9 @@
 using System.Net;
+using ActorBroker.Configuration;
+using ActorBroker.Diagnostics;
 using ActorBroker.Gateway.Remoting;
 using ActorBroker.Gateway.Requests;
-using ActorBroker.Hosting;
-using ActorBroker.Hosting.Options;
+using ActorBroker.Modules;
 using ActorBroker.Security;
 using Microsoft.Extensions.Logging;
 
@@ -11,7 +12,7 @@ namespace ActorBroker.Gateway;
 /// <summary>What the connections of one <see cref="AkkaListener"/> share.</summary>
 /// <param name="Logins">The listener's logins, or null if peers need no login.</param>
 internal sealed record GatewayParts(
-    ListenerOptions Listener, BrokerOptions Options, BrokerEnvironment Environment, Logins? Logins, PeerClients Clients,
+    ListenerOptions Listener, BrokerOptions Options, KernelEnvironment Environment, Logins? Logins, PeerClients Clients,
     ProduceOutcomes Outcomes, ReaderSlots Readers)
 {
     private readonly RepeatedEvent _refused = new(Environment.ClientTime), _failed = new(Environment.ClientTime);

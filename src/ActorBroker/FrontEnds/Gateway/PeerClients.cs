@@ -1,8 +1,8 @@
 using System.Net.Sockets;
 using ActorBroker.Client;
 using ActorBroker.Client.Connections;
-using ActorBroker.Hosting;
-using ActorBroker.Hosting.Options;
+using ActorBroker.Configuration;
+using ActorBroker.InProcess;
 using ActorBroker.Journal.Files;
 using ActorBroker.Messages.Wire;
 using ActorBroker.Protocol.Kafka;

@@ -1,3 +1,4 @@
+using ActorBroker.Configuration;
 using ActorBroker.Core.Security;
 using ActorBroker.Messages;
 
@@ -7,7 +8,7 @@ namespace ActorBroker.Gateway;
 /// between tenants as <see cref="SharedSlots{T}"/> does. Thread-safe.</summary>
 internal sealed class ReaderSlots(int limit)
 {
-    public const string Key = "akka-gateway.max-readers";
+    public const string Key = BrokerOptions.MaxGatewayReadersKey;
 
     private readonly Lock _lock = new();
     private readonly SharedSlots<Slot> _slots = new(limit);

@@ -1,6 +1,6 @@
 using ActorBroker.Core.Security;
-using ActorBroker.Kafka.Sockets;
 using ActorBroker.Protocol.Connections;
+using ActorBroker.Sockets;
 
 namespace ActorBroker.InProcess;
 

@@ -1,4 +1,5 @@
-using ActorBroker.Appending.Handlers;
+using ActorBroker.Apis;
+using ActorBroker.Kafka.Handlers.Appending;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Security;

@@ -1,10 +1,11 @@
 using System.Collections.Concurrent;
 using System.Net.Sockets;
-using ActorBroker.Hosting;
-using ActorBroker.Hosting.Options;
+using ActorBroker.Apis;
+using ActorBroker.Configuration;
+using ActorBroker.Diagnostics;
 using ActorBroker.Journal.Files;
-using ActorBroker.Kafka.Sockets;
 using ActorBroker.Security;
+using ActorBroker.Sockets;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Kafka;

@@ -1,14 +1,14 @@
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
-using ActorBroker.Hosting;
-using ActorBroker.Hosting.Options;
-using ActorBroker.Kafka.Sockets;
+using ActorBroker.Apis;
+using ActorBroker.Configuration;
+using ActorBroker.Diagnostics;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Connections;
 using ActorBroker.Protocol.Kafka;
-using ActorBroker.Replicas;
 using ActorBroker.Security;
 using ActorBroker.Security.Quotas;
+using ActorBroker.Sockets;
 using ActorBroker.Threads;
 using Microsoft.Extensions.Logging;
 

@@ -1,10 +1,10 @@
 using System.Net;
 using System.Net.Sockets;
-using ActorBroker.Hosting.Options;
+using ActorBroker.Configuration;
 using ActorBroker.Journal.Files;
-using ActorBroker.Kafka.Sockets;
 using ActorBroker.Protocol;
 using ActorBroker.Security;
+using ActorBroker.Sockets;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Kafka;

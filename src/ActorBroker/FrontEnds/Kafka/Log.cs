@@ -6,9 +6,6 @@ namespace ActorBroker.Kafka;
 
 internal static partial class Log
 {
-    [LoggerMessage(7001, LogLevel.Information, "Listener {Name} accepts clients on {Address}")]
-    public static partial void Listening(ILogger log, string name, EndPoint address);
-
     [LoggerMessage(7002, LogLevel.Debug, "Connection {Id} from {Client} opened")]
     public static partial void Opened(ILogger log, long id, string client);
 
@@ -48,9 +45,6 @@ internal static partial class Log
     [LoggerMessage(7006, LogLevel.Warning,
         "{Refused} connections refused, the last one from {Client}: {Count} are open, and the limit {Limit} is {Max}")]
     public static partial void Refused(ILogger log, int refused, string client, int count, string limit, int max);
-
-    [LoggerMessage(7007, LogLevel.Error, "Listener {Name} can't accept a connection. It tries again")]
-    public static partial void AcceptFailed(ILogger log, Exception cause, string name);
 
     [LoggerMessage(7010, LogLevel.Critical, "The actor system of the listener {Name} (akka-gateway) has failed. The broker stops")]
     public static partial void ListenerFailed(ILogger log, Exception? cause, string name);

@@ -1,7 +1,7 @@
-using ActorBroker.Appending.Handlers;
-using ActorBroker.Kafka.Sockets;
+using ActorBroker.Kafka.Handlers.Appending;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Sockets;
 using ActorBroker.Threads;
 
 namespace ActorBroker.Kafka;

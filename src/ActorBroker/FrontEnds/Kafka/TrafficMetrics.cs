@@ -1,8 +1,7 @@
 using System.Diagnostics.Metrics;
 using System.Numerics;
 using System.Text.Json;
-using ActorBroker.Hosting;
-using ActorBroker.Metrics;
+using ActorBroker.Diagnostics;
 using ActorBroker.Replicas;
 
 namespace ActorBroker.Kafka;

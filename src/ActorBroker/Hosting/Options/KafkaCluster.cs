@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.RegularExpressions;
+using ActorBroker.Configuration;
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Controller.Quorum;
 using ActorBroker.Protocol;

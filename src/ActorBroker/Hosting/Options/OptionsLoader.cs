@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
+using ActorBroker.Configuration;
 using ActorBroker.Core.Configs;
+using ActorBroker.Core.Groups;
 using ActorBroker.Protocol.Configs;
 using Akka.Configuration;
 
@@ -15,7 +17,19 @@ internal sealed class OptionsLoader
     private readonly List<string> _warnings = [];
     private Config _akka = Config.Empty;
 
-    public BrokerOptions Load(string? file, IEnumerable<KeyValuePair<string, string?>> keys, IReadOnlyDictionary<string, string> variables)
+    /// <summary>Loads a configuration. Individual keys override variables, variables override the file, and the file overrides the defaults
+    /// of reference.conf.</summary>
+    /// <param name="file">The path of a HOCON file or of a Kafka server.properties, or null for no file.</param>
+    /// <param name="keys">Individual keys, as given by <c>--set</c>. The value null restores the default.</param>
+    /// <param name="variables">Environment variables. Only those of Kafka's images count, such as <c>KAFKA_NUM_PARTITIONS</c>.</param>
+    /// <exception cref="BrokerConfigException">The configuration is invalid.</exception>
+    public static BrokerOptions Load(
+        string? file = null, IEnumerable<KeyValuePair<string, string?>>? keys = null,
+        IReadOnlyDictionary<string, string>? variables = null) =>
+        new OptionsLoader().Combine(file, keys ?? [], variables ?? ImmutableDictionary<string, string>.Empty);
+
+    private BrokerOptions Combine(
+        string? file, IEnumerable<KeyValuePair<string, string?>> keys, IReadOnlyDictionary<string, string> variables)
     {
         if (file is not null) Take(ConfigDocument.Read(file));
         // The listeners in the container image's own files are only defaults.
@@ -28,6 +42,7 @@ internal sealed class OptionsLoader
         var valid = _given.Values.Where(v => v.Value is not null)
             .ToImmutableDictionary(v => v.Key, v => v.Value!, StringComparer.Ordinal);
         var (settings, akka) = new KafkaCluster(Reference.Settings with { Given = valid }, _warnings, Problem).Translate(_akka);
+        GroupSettings.Check(settings, Problem);
         var options = BrokerOptions.From(settings, akka.WithFallback(Reference.Document.Akka), [.. _warnings], Problem);
         ThrowIfInvalid();
         return options;

@@ -1,9 +1,7 @@
-using ActorBroker.Core.Scheduling;
 using ActorBroker.Core.Security.Acls;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Replicas;
-using ActorBroker.Scheduling;
 using ActorBroker.Security.Acls;
 using Akka.Actor;
 using Microsoft.Extensions.Logging;
@@ -16,13 +14,10 @@ namespace ActorBroker.Appending;
 /// the producer's sequence, and waits for <c>flush.messages</c> and for the ISR. Thread-safe; it runs on the caller's thread and never
 /// throws because of a batch.
 /// </summary>
-/// <param name="waiting">Limits the delayed records on this broker.</param>
-internal sealed class LogAppender(BrokerId self, LocalReplicas replicas, WaitingRecords waiting, TimeProvider time, ILogger log)
+internal sealed class LogAppender(BrokerId self, LocalReplicas replicas, IDelayedDelivery delays, TimeProvider time, ILogger log)
 {
     public static readonly Need Write = new(Right.WriteTopic, Refused.Part);
     public static readonly Need WriteTransaction = new(Right.WriteTransactionalId, Refused.Part);
-
-    public WaitingRecords Waiting => waiting;
 
     /// <summary>The <see cref="RemoteAppends"/> actor of this broker. That actor sets the property when it starts.</summary>
     public IActorRef Others { get; set; } = ActorRefs.Nobody;
@@ -80,8 +75,7 @@ internal sealed class LogAppender(BrokerId self, LocalReplicas replicas, Waiting
                 request.Batch = stored.Apply(request.Batch.Span, rules.MaxDecompressedBytes);
                 ReadHeader(request);
             }
-            if (request.Origin is not AppendOrigin.Delayed) return rules.CheckSize(request.Batch.Length);
-            return ScheduledTopic.Is(replica.Partition.Topic) ? waiting.Admit(replica.Topic) : default;
+            return request.Origin is AppendOrigin.Delayed ? delays.Admit(replica) : rules.CheckSize(request.Batch.Length);
         }
         catch (RecordFormatException e)
         {
@@ -136,11 +130,11 @@ internal sealed class LogAppender(BrokerId self, LocalReplicas replicas, Waiting
     /// it.</summary>
     private void Delay(AppendRequest request, LocalReplica replica, TopicRecordRules rules)
     {
-        var target = new TopicPartition(ScheduledTopic.NameOf(replica.Topic), replica.Partition.Partition);
+        var target = delays.DelayLogOf(replica);
         if (replicas.Metadata.Current.Partition(replica.Partition)?.Leader != self) request.Refusal = ErrorCode.NotLeaderOrFollower;
         if (request.Refusal == ErrorCode.None)
         {
-            if (WaitingAppend.Of(request, NowMs, rules.DeliveryDelayMs) is { } append) Send(append, target);
+            if (delays.Divert(request, NowMs, rules.DeliveryDelayMs) is { } append) Send(append, target);
         }
         // That replica remembers the refusal, so that the producer's next batch does not overtake this one.
         else if (replicas.TryFind(target.Topic, target.Partition, out var waits)) waits.Actor.Tell(request, ActorRefs.NoSender);

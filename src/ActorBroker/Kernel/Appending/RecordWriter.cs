@@ -1,5 +1,5 @@
 using System.Runtime.InteropServices;
-using ActorBroker.Core.Transactions;
+using ActorBroker.Core;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Protocol.Records.Compression;

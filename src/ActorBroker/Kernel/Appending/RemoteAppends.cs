@@ -3,6 +3,7 @@ using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Replicas;
+using ActorBroker.Threads;
 using Akka.Actor;
 
 namespace ActorBroker.Appending;

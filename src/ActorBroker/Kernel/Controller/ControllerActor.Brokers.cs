@@ -21,7 +21,7 @@ internal sealed partial class ControllerActor
     private readonly MetadataHistory _history = new(RememberedEvents);
     private readonly BrokerClocks _clocks = new();
 
-    /// <summary>The <see cref="Metadata.MetadataFollower"/> of each node, the version that it had at its last heartbeat, and the number
+    /// <summary>The <c>MetadataFollower</c> of each node, the version that it had at its last heartbeat, and the number
     /// of its next heartbeats at which the changes are not sent again.</summary>
     private readonly Dictionary<string, (IActorRef Actor, long Version, int Patience)> _followers = [];
 

@@ -1,5 +1,5 @@
+using ActorBroker.Apis;
 using ActorBroker.Core.Controller;
-using ActorBroker.Kafka;
 using ActorBroker.Protocol;
 using ActorBroker.Security;
 

@@ -1,5 +1,5 @@
+using ActorBroker.Configuration;
 using ActorBroker.Core.Controller;
-using ActorBroker.Hosting.Options;
 using ActorBroker.Metadata;
 
 namespace ActorBroker.Controller;

@@ -1,7 +1,7 @@
+using ActorBroker.Configuration;
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Metadata;
-using ActorBroker.Hosting.Options;
 using ActorBroker.Protocol;
 using static ActorBroker.Core.Configs.BrokerConfigs;
 

@@ -141,7 +141,4 @@ internal static partial class Log
         "A broker has joined or is dead, so the controller reassigns {Partitions} partitions and copies {Bytes} bytes. "
         + "actorbroker topics reassign --list shows the rest")]
     public static partial void Balances(ILogger log, int partitions, long bytes);
-
-    [LoggerMessage(4071, LogLevel.Debug, "The controller did not get the sizes of the partitions. The next report follows: {Cause}")]
-    public static partial void SizesNotReported(ILogger log, string cause);
 }

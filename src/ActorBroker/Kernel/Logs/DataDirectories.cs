@@ -3,7 +3,7 @@ using ActorBroker.Core.Metadata;
 using ActorBroker.Journal;
 using ActorBroker.Journal.Directories;
 using ActorBroker.Journal.Files;
-using ActorBroker.Metadata;
+using ActorBroker.MetadataSync;
 using ActorBroker.Protocol;
 using ActorBroker.Replicas;
 using Microsoft.Extensions.Logging;

@@ -1,8 +1,8 @@
 using System.Diagnostics.Metrics;
 using ActorBroker.Core.Replicas;
+using ActorBroker.Diagnostics;
 using ActorBroker.Journal;
 using ActorBroker.Journal.Files;
-using ActorBroker.Metrics;
 using ActorBroker.Replicas;
 
 namespace ActorBroker.Logs;
@@ -19,6 +19,10 @@ internal static class DiskMetrics
         DurationCounts.AddTo(
             meter, "actorbroker_flush_seconds", "Flushes",
             () => disks.All.Select(each => (Directory(each.Directory), each.Queue.FlushDurations)));
+        meter.CreateObservableGauge(
+            "actorbroker_disk_queue_size",
+            () => disks.All.Select(each => new Measurement<int>(each.Queue.WaitingCount, Directory(each.Directory))),
+            description: "Work that waits for a thread of this data directory, such as flushes and reads from the disk");
         meter.CreateObservableGauge(
             "actorbroker_disk_stalled",
             () => disks.All.Select(each => new Measurement<int>(each.Queue.State == DiskState.Stalled ? 1 : 0, Directory(each.Directory))),

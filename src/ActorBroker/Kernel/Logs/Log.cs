@@ -90,4 +90,7 @@ internal static partial class Log
 
     [LoggerMessage(6032, LogLevel.Warning, "The unused copy of {Partition} in {Directory} could not be removed. The next start removes it")]
     public static partial void CopyNotRemoved(ILogger log, Exception cause, TopicPartition partition, string directory);
+
+    [LoggerMessage(4071, LogLevel.Debug, "The controller did not get the sizes of the partitions. The next report follows: {Cause}")]
+    public static partial void SizesNotReported(ILogger log, string cause);
 }

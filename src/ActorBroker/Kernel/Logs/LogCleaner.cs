@@ -1,11 +1,12 @@
+using ActorBroker.Configuration;
 using ActorBroker.Core.Replicas;
-using ActorBroker.Hosting.Options;
 using ActorBroker.Journal;
 using ActorBroker.Journal.Compaction;
 using ActorBroker.Journal.Files;
 using ActorBroker.Metadata;
 using ActorBroker.Replicas;
 using ActorBroker.Replicas.Regions;
+using ActorBroker.Threads;
 using Akka.Actor;
 using Microsoft.Extensions.Logging;
 

@@ -1,6 +1,6 @@
+using ActorBroker.Configuration;
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Replicas;
-using ActorBroker.Hosting.Options;
 using ActorBroker.Journal;
 using ActorBroker.Journal.Directories;
 using ActorBroker.Metadata;

@@ -1,6 +1,7 @@
 using ActorBroker.Core.Replicas;
 using ActorBroker.Replicas;
 using ActorBroker.Replicas.Regions;
+using ActorBroker.Threads;
 using Akka.Actor;
 using Microsoft.Extensions.Logging;
 

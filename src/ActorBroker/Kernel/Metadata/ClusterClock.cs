@@ -1,4 +1,5 @@
 using ActorBroker.Core.Membership;
+using ActorBroker.MetadataSync;
 
 namespace ActorBroker.Metadata;
 

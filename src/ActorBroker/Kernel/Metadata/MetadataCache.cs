@@ -1,4 +1,5 @@
 using ActorBroker.Core.Metadata;
+using ActorBroker.MetadataSync;
 using ActorBroker.Protocol;
 using ActorBroker.Threads;
 

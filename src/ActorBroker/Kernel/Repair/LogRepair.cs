@@ -1,4 +1,3 @@
-using ActorBroker.Core.Metadata;
 using ActorBroker.Journal;
 using ActorBroker.Journal.Integrity;
 using ActorBroker.Protocol;
@@ -7,10 +6,6 @@ using ActorBroker.Replicas;
 using Akka.Actor;
 
 namespace ActorBroker.Repair;
-
-/// <summary>A replica asks for the repair of its log. A later request of the same log replaces an earlier one.</summary>
-/// <param name="Partition">The partition by the replica's newest metadata.</param>
-internal sealed record RepairRequest(IActorRef Replica, PartitionLog Log, PartitionImage Partition);
 
 /// <summary>One attempt to repair the corrupt offsets of a log, a segment at a time. The replica goes on serving, and lends its log only to
 /// close a segment and to install the repaired one.</summary>

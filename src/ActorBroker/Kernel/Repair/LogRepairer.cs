@@ -49,7 +49,7 @@ internal sealed class LogRepairer : ReceiveActor, IWithTimers
         Receive<RepairRequest>(On);
         Receive<Attempted>(On);
         Receive<Retry>(_ => StartNext());
-        Receive<LogScrubber.Suspect>(suspect =>
+        Receive<SuspectLog>(suspect =>
         {
             foreach (var scrubber in Context.GetChildren()) scrubber.Tell(suspect);
         });

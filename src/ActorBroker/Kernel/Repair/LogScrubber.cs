@@ -47,9 +47,6 @@ internal sealed class LogScrubber : ReceiveActor, IWithTimers
 
     private bool _isSearchDue;
 
-    /// <summary>A read of the log has failed as if it were corrupt, without showing where.</summary>
-    public sealed record Suspect(PartitionLog Log);
-
     private enum Tick
     {
         Search,
@@ -77,7 +74,7 @@ internal sealed class LogScrubber : ReceiveActor, IWithTimers
             else _isBusy = false;
             Continue();
         });
-        Receive<Suspect>(suspect =>
+        Receive<SuspectLog>(suspect =>
         {
             if (directory.LogOf(suspect.Log.Partition) == suspect.Log && _suspects.Add(suspect.Log)) Enqueue(suspect.Log, isUrgent: true);
             Continue();

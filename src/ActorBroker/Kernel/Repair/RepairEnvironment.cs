@@ -5,6 +5,7 @@ using ActorBroker.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Replicas;
 using ActorBroker.Replicas.Fetching;
+using ActorBroker.Threads;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Repair;

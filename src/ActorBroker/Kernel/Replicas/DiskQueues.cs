@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using ActorBroker.Core.Replicas;
-using ActorBroker.Metrics;
+using ActorBroker.Diagnostics;
 using Akka.Dispatch;
 
 namespace ActorBroker.Replicas;

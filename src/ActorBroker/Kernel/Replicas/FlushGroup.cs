@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
+using ActorBroker.Diagnostics;
 using ActorBroker.Journal;
 using ActorBroker.Journal.Files;
-using ActorBroker.Metrics;
 using Akka.Actor;
 using Akka.Dispatch;
 

@@ -1,4 +1,3 @@
-using ActorBroker.Appending;
 using ActorBroker.Core;
 using ActorBroker.Core.Replicas;
 using ActorBroker.Journal;

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using ActorBroker.Metadata;
+using ActorBroker.MetadataSync;
 using ActorBroker.Protocol;
 
 namespace ActorBroker.Replicas;

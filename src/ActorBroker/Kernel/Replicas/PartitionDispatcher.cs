@@ -1,4 +1,4 @@
-using ActorBroker.Hosting.Options;
+using ActorBroker.Configuration;
 using ActorBroker.Threads;
 using Akka.Actor;
 using Akka.Actor.Setup;
@@ -70,12 +70,14 @@ internal static class ReplicaDispatchers
 
     public const string Log = "log-dispatcher";
 
-    /// <summary>The settings of both dispatchers and of the coordinators' journal, for an actor system without a whole broker.</summary>
-    public static Config Config { get; } = Of(Partition).WithFallback(Of(Log)).WithFallback(Of(Coordinators.CoordinatorJournal.Id));
-
     /// <summary>Settings that depend on the number of data directories.</summary>
     public static Config ConfigOf(LogOptions logs) =>
-        ConfigurationFactory.ParseString($"{Log}.max-threads = {logs.DiskThreads}");
+        ConfigurationFactory.ParseString($"{Log}.max-threads = {DiskThreadsOf(logs)}");
 
-    private static Config Of(string dispatcher) => Reference.Document.Akka.GetValue(dispatcher)!.AtKey(dispatcher);
+    /// <summary>The number of threads for all data directories and for partitions without a directory, plus one for actors.</summary>
+    private static int DiskThreadsOf(LogOptions logs)
+    {
+        var directories = logs.Directories.Length;
+        return ((directories > 1 ? directories + 1 : 1) * logs.ThreadsPerDirectory) + (directories * DiskQueue.FlushThreads) + 1;
+    }
 }

@@ -1,7 +1,6 @@
 using ActorBroker.Journal;
 using ActorBroker.Journal.Directories;
 using ActorBroker.Journal.Files;
-using ActorBroker.Repair;
 using Akka.Actor;
 
 namespace ActorBroker.Replicas;
@@ -237,7 +236,7 @@ internal sealed class ReplicaDisk(ReplicaEnvironment environment, LocalReplica r
     {
         if (LogStorageException.IsFull(failure)) _reserve?.SetFull();
         if (LogStorageException.KindOf(failure) == LogStorageFailure.Damaged && PartitionLog is { } suspect)
-            environment.Repairer.Tell(new LogScrubber.Suspect(suspect), replica.Actor);
+            environment.Repairer.Tell(new SuspectLog(suspect), replica.Actor);
         var isDirectory = environment.Logs.IsOffline(replica.Partition, failure);
         if (isDirectory || LogStorageException.KindOf(failure) == LogStorageFailure.Inaccessible) PartitionLog?.TakeOffline();
         if (!isDirectory && PartitionLog is not { IsOffline: true }) return false;

@@ -1,10 +1,11 @@
 using ActorBroker.Core.Metadata;
-using ActorBroker.Hosting;
+using ActorBroker.Diagnostics;
 using ActorBroker.Journal;
 using ActorBroker.Journal.Directories;
 using ActorBroker.Journal.Files;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;
+using ActorBroker.Threads;
 using Akka.Actor;
 using Microsoft.Extensions.Logging;
 
@@ -20,8 +21,7 @@ internal sealed record ReplicaEnvironment(
     /// <summary>The <see cref="AlterPartitionManager"/> actor.</summary>
     public IActorRef AlterPartition { get; init; } = ActorRefs.Nobody;
 
-    /// <summary>The <see cref="Transactions.TransactionCoordinators"/> actor, which also finds the coordinators on other brokers.</summary>
-    public IActorRef Transactions { get; init; } = ActorRefs.Nobody;
+    public ITransactionCheck Transactions { get; init; } = NoTransactions.Instance;
 
     /// <summary>The <see cref="OfflineReplicas"/> actor.</summary>
     public IActorRef Offline { get; init; } = ActorRefs.Nobody;

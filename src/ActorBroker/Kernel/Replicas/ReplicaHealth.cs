@@ -4,7 +4,6 @@ using ActorBroker.Core.Metadata;
 using ActorBroker.Journal;
 using ActorBroker.Journal.Integrity;
 using ActorBroker.Protocol;
-using ActorBroker.Repair;
 using Akka.Actor;
 
 namespace ActorBroker.Replicas;

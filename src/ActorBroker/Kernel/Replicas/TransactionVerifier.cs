@@ -1,5 +1,4 @@
 using ActorBroker.Protocol;
-using ActorBroker.Transactions;
 using Akka.Actor;
 
 namespace ActorBroker.Replicas;
@@ -32,11 +31,11 @@ internal sealed class TransactionVerifier(ReplicaEnvironment environment, Replic
         if (log.Producers.IsInTransaction(id, epoch)) return false;
         waiting = new([request]);
         _waiting.Add(id, waiting);
-        var question = new TransactionMessages.VerifyPartition(
-            request.TransactionalId!, new(id, epoch), log.Partition, request.AddsPartition);
-        environment.Transactions.Ask<TransactionMessages.PartitionVerified>(question, Timeout).PipeTo(
+        var verifying = environment.Transactions.VerifyAsync(
+            request.TransactionalId!, new(id, epoch), log.Partition, request.AddsPartition, Timeout);
+        verifying.PipeTo(
             replica,
-            success: answer => new Verified(waiting, id, epoch, ErrorOf(answer.Error)),
+            success: error => new Verified(waiting, id, epoch, ErrorOf(error)),
             failure: _ => new Verified(waiting, id, epoch, ErrorCode.NotEnoughReplicas));
         return true;
     }

@@ -1,4 +1,3 @@
-using ActorBroker.Coordinators;
 using ActorBroker.Journal.Epochs;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
@@ -37,8 +36,7 @@ internal sealed class UndeliveredRequests : ReceiveActor
             case ReadRequest { IsAnswered: false } read: read.Refuse(error); break;
             case ReadRequest.DelayFetch delay: delay.Request.Progress(long.MaxValue); break;
             case FetchedPartition fetched: fetched.Refuse(); break;
-            case ICoordinatorRequest request: request.Refuse(ErrorCode.NotCoordinator, sender); break;
-            case ShareRequest request: request.Refuse(error); break;
+            case IAwaitedRequest request: request.RefuseUndelivered(error, sender); break;
             case Replica.DescribeProducers: sender.Tell(new Replica.ProducersDescribed(error, []), ActorRefs.NoSender); break;
             case Replica.FindOffset: sender.Tell(Replica.OffsetFound.Refused(error), ActorRefs.NoSender); break;
             case ReadKeyRequest: sender.Tell(new ReadKeyResponse(error), ActorRefs.NoSender); break;
@@ -51,4 +49,12 @@ internal sealed class UndeliveredRequests : ReceiveActor
             default: break; // The sender does not wait for an answer, or has a timeout.
         }
     }
+}
+
+/// <summary>A request to an actor above the kernel whose sender waits without a timeout. <see cref="UndeliveredRequests"/> rejects it if
+/// that actor has stopped.</summary>
+internal interface IAwaitedRequest
+{
+    /// <param name="error">The error that a replica would return.</param>
+    void RefuseUndelivered(ErrorCode error, IActorRef sender);
 }

@@ -1,7 +1,6 @@
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Security;
 using ActorBroker.Core.Security.Acls;
-using ActorBroker.Kafka;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using Microsoft.Extensions.Logging;

@@ -1,10 +1,10 @@
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
+using ActorBroker.Configuration;
 using ActorBroker.Core.Security;
-using ActorBroker.Hosting.Options;
-using ActorBroker.Kafka.Sockets;
 using ActorBroker.Protocol.Tls;
+using ActorBroker.Sockets;
 using ActorBroker.Threads;
 using Microsoft.Extensions.Logging;
 

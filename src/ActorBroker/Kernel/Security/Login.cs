@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
+using ActorBroker.Configuration;
 using ActorBroker.Core.Security;
 using ActorBroker.Core.Security.Sasl;
-using ActorBroker.Hosting.Options;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Sasl;

@@ -1,4 +1,4 @@
-using ActorBroker.Hosting.Options;
+using ActorBroker.Configuration;
 using ActorBroker.Metadata;
 using ActorBroker.Threads;
 using Microsoft.Extensions.Logging;

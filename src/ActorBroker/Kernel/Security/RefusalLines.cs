@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using ActorBroker.Core.Security;
-using ActorBroker.Hosting;
+using ActorBroker.Diagnostics;
 
 namespace ActorBroker.Security;
 

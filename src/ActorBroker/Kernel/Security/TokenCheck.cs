@@ -1,5 +1,5 @@
+using ActorBroker.Configuration;
 using ActorBroker.Core.Security.Sasl;
-using ActorBroker.Hosting.Options;
 using Microsoft.Extensions.Logging;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;

@@ -9,9 +9,11 @@ using Akka.Persistence;
 namespace ActorBroker.Coordinators;
 
 /// <summary>A request whose sender waits for an answer, even if the coordinator is recovering or has stopped.</summary>
-internal interface ICoordinatorRequest
+internal interface ICoordinatorRequest : IAwaitedRequest
 {
     void Refuse(ErrorCode error, IActorRef sender);
+
+    void IAwaitedRequest.RefuseUndelivered(ErrorCode error, IActorRef sender) => Refuse(ErrorCode.NotCoordinator, sender);
 }
 
 /// <summary>A persistent actor on the <see cref="CoordinatorJournal"/>, for one leader epoch. Its state changes when the log has committed

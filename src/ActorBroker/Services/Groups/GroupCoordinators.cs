@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
 using ActorBroker.Appending;
+using ActorBroker.Configuration;
 using ActorBroker.Coordinators;
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Groups;
 using ActorBroker.Core.Metadata;
-using ActorBroker.Hosting.Options;
 using ActorBroker.Leading;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;

@@ -11,6 +11,8 @@ namespace ActorBroker.Groups;
 /// <summary>Sends requests to the groups that this broker coordinates, and refuses those for other groups.</summary>
 internal sealed class GroupGateway(BrokerId self, MetadataCache metadata, LocalCoordinators coordinators, WorkPool? pool = null)
 {
+    public LocalCoordinators Coordinators => coordinators;
+
     public bool Exists(TopicPartition partition) => metadata.Current.Partition(partition) is not null;
 
     /// <returns>Empty if no topic has this id.</returns>

@@ -4,8 +4,8 @@ using Akka.Actor;
 
 namespace ActorBroker.Shares;
 
-/// <summary>Sends requests of clients to the actors of share groups on this broker. The guardian sets the actors when it starts
-/// them.</summary>
+/// <summary>Sends requests of clients to the actors of share groups on this broker. <see cref="SharesModule"/> sets the actors when
+/// it starts them.</summary>
 internal sealed class LocalShares(ServingLease lease)
 {
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(10);

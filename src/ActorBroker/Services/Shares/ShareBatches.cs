@@ -4,6 +4,7 @@ using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records.Compression;
 using ActorBroker.Reading;
+using ActorBroker.Threads;
 
 namespace ActorBroker.Shares;
 

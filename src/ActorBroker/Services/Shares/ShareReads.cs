@@ -3,6 +3,7 @@ using ActorBroker.Leading;
 using ActorBroker.Protocol;
 using ActorBroker.Reading;
 using ActorBroker.Replicas;
+using ActorBroker.Threads;
 using Akka.Actor;
 
 namespace ActorBroker.Shares;

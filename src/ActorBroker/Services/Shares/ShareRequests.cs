@@ -2,12 +2,14 @@ using ActorBroker.Core.Shares;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records.Compression;
+using ActorBroker.Replicas;
 using ActorBroker.Threads;
+using Akka.Actor;
 
 namespace ActorBroker.Shares;
 
 /// <summary>A request of a member to a share partition, which completes its task.</summary>
-internal abstract class ShareRequest(ShareKey key, string member)
+internal abstract class ShareRequest(ShareKey key, string member) : IAwaitedRequest
 {
     public ShareKey Key => key;
 
@@ -15,6 +17,8 @@ internal abstract class ShareRequest(ShareKey key, string member)
 
     /// <summary>Answers with an error, because this broker does not lead the partition.</summary>
     public abstract void Refuse(ErrorCode error);
+
+    void IAwaitedRequest.RefuseUndelivered(ErrorCode error, IActorRef sender) => Refuse(error);
 }
 
 /// <summary>The member acknowledges records. The request is answered when the acknowledgements are stored.</summary>

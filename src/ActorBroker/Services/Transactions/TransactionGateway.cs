@@ -4,7 +4,6 @@ using ActorBroker.Core.Transactions;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
-using ActorBroker.Replicas;
 using ActorBroker.Threads;
 using Akka.Actor;
 

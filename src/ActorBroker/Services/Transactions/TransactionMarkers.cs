@@ -1,8 +1,8 @@
 using ActorBroker.Appending;
 using ActorBroker.Coordinators;
+using ActorBroker.Core;
 using ActorBroker.Core.Groups;
 using ActorBroker.Core.Metadata;
-using ActorBroker.Core.Transactions;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Replicas;

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Coordinators;
-using ActorBroker.Core.Transactions;
+using ActorBroker.Core;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using Akka.Actor;

@@ -2,7 +2,6 @@ using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Replicas;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
-using ActorBroker.Replicas;
 using ActorBroker.Replicas.Fetching;
 using ActorBroker.Tests.Actors.Controller;
 using Akka.Actor;
@@ -13,7 +12,7 @@ namespace ActorBroker.Tests.Actors.Replicas.Fetching;
 
 /// <summary>The requests of a fetcher and its messages to the replicas. The test acts as leader and as replicas.</summary>
 public sealed class ReplicaFetcherTests() : TestKit(
-    ConfigurationFactory.ParseString("akka.test.single-expect-default = 30s").WithFallback(ReplicaDispatchers.Config))
+    ConfigurationFactory.ParseString("akka.test.single-expect-default = 30s").WithFallback(TestDispatchers.Config))
 {
     private static readonly TopicId Orders = new(7);
     private static readonly BrokerId One = new(1), Two = new(2);

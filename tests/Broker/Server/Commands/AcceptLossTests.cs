@@ -1,6 +1,6 @@
 using ActorBroker.Client.Connections;
-using ActorBroker.Controller.Handlers;
 using ActorBroker.Core.Controller;
+using ActorBroker.Kafka.Handlers.Controller;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Server.Web;

@@ -1,3 +1,4 @@
+using ActorBroker.Configuration;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Journal.Files;
 using ActorBroker.Server.Serving;
@@ -20,7 +21,7 @@ public sealed class KafkaFilesTests : IDisposable
     public async Task Three_voters_and_a_broker_without_a_controller_listener_are_one_cluster()
     {
         int[] ports = [Ports.Free(), Ports.Free(), Ports.Free()];
-        var brokers = await Task.WhenAll(Enumerable.Range(0, 4).Select(id => EmbeddedBroker.StartAsync(BrokerOptions.Load(
+        var brokers = await Task.WhenAll(Enumerable.Range(0, 4).Select(id => EmbeddedBroker.StartAsync(OptionsLoader.Load(
             variables: new Dictionary<string, string>
             {
                 ["CLUSTER_ID"] = "4L6g3nShT-eMCtK--X86sw",
@@ -53,7 +54,7 @@ public sealed class KafkaFilesTests : IDisposable
     public async Task Nodes_that_are_only_controllers_vote_but_have_no_replicas_and_no_clients()
     {
         int[] ports = [Ports.Free(), Ports.Free(), Ports.Free()];
-        var nodes = await Task.WhenAll(Enumerable.Range(0, 5).Select(id => EmbeddedBroker.StartAsync(BrokerOptions.Load(
+        var nodes = await Task.WhenAll(Enumerable.Range(0, 5).Select(id => EmbeddedBroker.StartAsync(OptionsLoader.Load(
             variables: new Dictionary<string, string>
             {
                 ["KAFKA_NODE_ID"] = $"{id}",
@@ -98,7 +99,7 @@ public sealed class KafkaFilesTests : IDisposable
     {
         int[] ports = [Ports.Free(), Ports.Free(), Ports.Free()];
         var brokers = await Task.WhenAll(
-            ports.Select((port, id) => EmbeddedBroker.StartAsync(BrokerOptions.Load(null, new Dictionary<string, string?>
+            ports.Select((port, id) => EmbeddedBroker.StartAsync(OptionsLoader.Load(null, new Dictionary<string, string?>
             {
                 ["broker.id"] = $"{id}",
                 ["listeners"] = "PLAINTEXT://127.0.0.1:0",
@@ -156,7 +157,7 @@ public sealed class KafkaFilesTests : IDisposable
         var refusal = await Assert.ThrowsAsync<LogStorageException>(() => StartAsync(1));
         Assert.Contains("knows neither this broker", refusal.Message, StringComparison.Ordinal);
 
-        Task<EmbeddedBroker> StartAsync(int id) => EmbeddedBroker.StartAsync(BrokerOptions.Load(null, new Dictionary<string, string?>
+        Task<EmbeddedBroker> StartAsync(int id) => EmbeddedBroker.StartAsync(OptionsLoader.Load(null, new Dictionary<string, string?>
         {
             ["cluster.id"] = "same",
             ["node.id"] = $"{id}",
@@ -189,7 +190,7 @@ public sealed class KafkaFilesTests : IDisposable
     }
 
     private static BrokerOptions Options(int id, string zookeeper, params KeyValuePair<string, string?>[] more) =>
-        BrokerOptions.Load(null, [new("broker.id", $"{id}"), new("zookeeper.connect", zookeeper), .. more]);
+        OptionsLoader.Load(null, [new("broker.id", $"{id}"), new("zookeeper.connect", zookeeper), .. more]);
 
     private static async Task RunAsync(params string[] args)
     {

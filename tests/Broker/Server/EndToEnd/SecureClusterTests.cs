@@ -15,7 +15,7 @@ public sealed class SecureClusterTests : IAsyncLifetime
     public async Task InitializeAsync()
     {
         _brokers.AddRange(await Task.WhenAll(
-            Enumerable.Range(0, 2).Select(id => EmbeddedBroker.StartAsync(BrokerOptions.Load(Write(id)))))
+            Enumerable.Range(0, 2).Select(id => EmbeddedBroker.StartAsync(OptionsLoader.Load(Write(id)))))
                 .WaitAsync(TimeSpan.FromSeconds(90)));
         await RunAsync(0, "admin", "users set alice --password secret");
         await RunAsync(0, "admin", "acls add --allow-principal User:alice --operation All --topic * --group * --transactional-id *");

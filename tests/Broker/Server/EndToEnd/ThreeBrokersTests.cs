@@ -15,7 +15,7 @@ public sealed class ThreeBrokersTests : IAsyncLifetime
     public async Task InitializeAsync()
     {
         var starting = Enumerable.Range(0, 3)
-            .Select(async id => await EmbeddedBroker.StartAsync(BrokerOptions.Load(await WriteAsync(id, place: id))));
+            .Select(async id => await EmbeddedBroker.StartAsync(OptionsLoader.Load(await WriteAsync(id, place: id))));
         _brokers.AddRange(await Task.WhenAll(starting).WaitAsync(TimeSpan.FromSeconds(90)));
     }
 
@@ -136,7 +136,7 @@ public sealed class ThreeBrokersTests : IAsyncLifetime
     {
         await _brokers[2].DisposeAsync();
         var config = await WriteAsync(2, place: 2, listeners: "PLAINTEXT://127.0.0.1:0,AKKA://0.0.0.0:0");
-        _brokers[2] = await EmbeddedBroker.StartAsync(BrokerOptions.Load(config));
+        _brokers[2] = await EmbeddedBroker.StartAsync(OptionsLoader.Load(config));
         await _brokers[1].DisposeAsync(); // The next change needs the first voter, so its journal has the registration.
         await RunAsync($"topics create t --bootstrap-server {_brokers[0].BootstrapServers} --replica-assignment 0");
         await Task.WhenAll(_brokers.Select(broker => broker.DisposeAsync().AsTask()));

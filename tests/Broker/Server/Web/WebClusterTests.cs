@@ -18,7 +18,7 @@ public sealed class WebClusterTests : IAsyncLifetime
     private EmbeddedBroker[] _brokers = [];
 
     public async Task InitializeAsync() =>
-        _brokers = await Task.WhenAll(Enumerable.Range(0, 2).Select(id => EmbeddedBroker.StartAsync(BrokerOptions.Load(Write(id)))))
+        _brokers = await Task.WhenAll(Enumerable.Range(0, 2).Select(id => EmbeddedBroker.StartAsync(OptionsLoader.Load(Write(id)))))
             .WaitAsync(TimeSpan.FromSeconds(90));
 
     public async Task DisposeAsync()

@@ -175,7 +175,7 @@ internal sealed class SimulatedBroker : IDisposable
             {
                 FetchSources = (options, clock) => new SocketFetchSources(options, clock, async (host, port, cancellation) =>
                     new SimulatedSocket(node, await node.ConnectAsync(host, port, cancellation).ConfigureAwait(false))),
-                Listeners = (parts, handlers) => new SimulatedListeners(node, parts, handlers, _features.Amqp),
+                Listeners = parts => new SimulatedListeners(node, parts.Broker, parts.Handlers, parts.Queues, _features.Amqp),
                 IsRefused = (host, port) => IsRefusedAsync(node, host, port),
                 Pool = new SimulatedPool(node),
                 NewMeter = NewMeter,

@@ -1,10 +1,14 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using ActorBroker.Amqp;
+using ActorBroker.Apis;
 using ActorBroker.Core.Metadata;
-using ActorBroker.Hosting;
+using ActorBroker.Diagnostics;
 using ActorBroker.Kafka;
-using ActorBroker.Kafka.Sockets;
+using ActorBroker.Modules;
+using ActorBroker.Queues;
+using ActorBroker.Security;
+using ActorBroker.Sockets;
 using ActorBroker.Tests.Simulation.Simulator.Network;
 using ActorBroker.Tests.Simulation.Simulator.World;
 using Akka.Actor;
@@ -13,14 +17,14 @@ namespace ActorBroker.Tests.Simulation.Simulator.Brokers;
 
 /// <summary>The broker's listeners on the simulated network. The broker's own code handles the connections.</summary>
 internal sealed class SimulatedListeners(
-    SimulatedNode node, BrokerParts parts, ApiHandlers handlers, bool hasAmqp) : IKafkaListeners
+    SimulatedNode node, BrokerParts parts, ApiHandlers handlers, LocalQueues queues, bool hasAmqp) : IKafkaListeners
 {
     public const int Port = 9092, AmqpPort = 5672;
 
     private const string Name = "PLAINTEXT", AmqpName = "AMQP";
     private const long IdleBufferBytes = 1 << 20;
 
-    private readonly BrokerEnvironment _environment = parts.Environment;
+    private readonly KernelEnvironment _environment = parts.Environment;
     private readonly SocketBufferPool _buffers = new(IdleBufferBytes, new RequestMemory(long.MaxValue));
     private readonly Dictionary<long, (KafkaConnection Connection, Task Served)> _connections = [];
     private readonly RepeatedEvent _malformed = new(parts.Environment.Time);
@@ -40,7 +44,7 @@ internal sealed class SimulatedListeners(
     {
         _port = node.Listen(Port, Accept);
         if (!hasAmqp) return;
-        _amqp = new(parts, handlers, AmqpName);
+        _amqp = new(parts, handlers, queues, AmqpName);
         _amqp.Start();
         _amqpPort = node.Listen(
             AmqpPort, accepted => _ = _amqp.ServeAsync(new SimulatedSocket(node, accepted), ClientOf(accepted, AmqpName)));

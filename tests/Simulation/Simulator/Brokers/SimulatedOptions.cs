@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Globalization;
+using ActorBroker.Configuration;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Tests.Simulation.Simulator.World;
 using Akka.Configuration;
@@ -80,6 +81,6 @@ internal static class SimulatedOptions
             keys["replica.rebalance.throttled.rate"] = "50000";
         }
         if (features.Flushes) keys["log.flush.interval.messages"] = "1";
-        return BrokerOptions.Load(Path.Combine(AppContext.BaseDirectory, "cluster.conf"), keys);
+        return OptionsLoader.Load(Path.Combine(AppContext.BaseDirectory, "cluster.conf"), keys);
     }
 }

@@ -1,5 +1,5 @@
+using ActorBroker.Configuration;
 using ActorBroker.Core.Configs;
-using ActorBroker.Hosting.Options;
 
 namespace ActorBroker.Replicas.Fetching;
 

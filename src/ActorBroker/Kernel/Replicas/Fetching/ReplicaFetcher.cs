@@ -3,6 +3,7 @@ using ActorBroker.Core.Replicas;
 using ActorBroker.Journal.Epochs;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Threads;
 using Akka.Actor;
 
 namespace ActorBroker.Replicas.Fetching;

@@ -3,11 +3,11 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using ActorBroker.Core.Metadata;
-using ActorBroker.Kafka.Sockets;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Sasl;
 using ActorBroker.Protocol.Tls;
+using ActorBroker.Sockets;
 using ActorBroker.Threads;
 
 namespace ActorBroker.Replicas.Fetching;

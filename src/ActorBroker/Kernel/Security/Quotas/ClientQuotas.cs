@@ -3,6 +3,7 @@ using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Replicas;
 using ActorBroker.Core.Security.Quotas;
 using ActorBroker.Metadata;
+using ActorBroker.Threads;
 
 namespace ActorBroker.Security.Quotas;
 

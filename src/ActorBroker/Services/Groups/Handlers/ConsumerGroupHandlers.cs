@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
+using ActorBroker.Apis;
 using ActorBroker.Core.Groups;
 using ActorBroker.Core.Groups.Consumers;
 using ActorBroker.Core.Groups.Records;
 using ActorBroker.Core.Security.Acls;
-using ActorBroker.Kafka;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 

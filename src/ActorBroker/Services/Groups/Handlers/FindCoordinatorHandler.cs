@@ -1,11 +1,12 @@
+using ActorBroker.Apis;
 using ActorBroker.Controller;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Security.Acls;
-using ActorBroker.Kafka;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Partitioning;
+using ActorBroker.Security;
 using ActorBroker.Security.Acls;
 
 namespace ActorBroker.Groups.Handlers;

@@ -1,10 +1,9 @@
+using ActorBroker.Apis;
 using ActorBroker.Core.Groups;
 using ActorBroker.Core.Security.Acls;
-using ActorBroker.Kafka;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Security;
-using ActorBroker.Shares.Handlers;
 
 namespace ActorBroker.Groups.Handlers;
 
@@ -121,7 +120,7 @@ internal sealed class ListGroupsHandler(GroupGateway groups) : ApiHandler<ListGr
     private static bool Matches(HashSet<string> filter, string value) => filter.Count == 0 || filter.Contains(value);
 }
 
-internal sealed class DeleteGroupsHandler(GroupGateway groups, ShareOffsets shareOffsets)
+internal sealed class DeleteGroupsHandler(GroupGateway groups, IShareGroupState shareState)
     : ApiHandler<DeleteGroupsRequest, DeleteGroupsResponse>
 {
     /// <summary>Limits concurrent deletions, because each starts an actor, even for a name that no group has.</summary>
@@ -149,7 +148,7 @@ internal sealed class DeleteGroupsHandler(GroupGateway groups, ShareOffsets shar
 
     private async Task<GroupReply> DeleteAsync(string group, CancellationToken closed)
     {
-        var error = await shareOffsets.DeleteAllAsync(group, closed).ConfigureAwait(false);
+        var error = await shareState.DeleteAllAsync(group, closed).ConfigureAwait(false);
         return error is ErrorCode.None
             ? await groups.CallAsync(group, ticket => new GroupInput.Delete(ticket), closed).ConfigureAwait(false)
             : new GroupReply.Refused(error);

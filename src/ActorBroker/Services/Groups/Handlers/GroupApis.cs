@@ -1,7 +1,6 @@
+using ActorBroker.Apis;
 using ActorBroker.Controller;
-using ActorBroker.Kafka;
 using ActorBroker.Metadata;
-using ActorBroker.Shares.Handlers;
 
 namespace ActorBroker.Groups.Handlers;
 
@@ -10,7 +9,8 @@ internal static class GroupApis
 {
     /// <param name="newId">Creates ids for new members.</param>
     public static IApiHandler[] All(
-        GroupGateway groups, MetadataCache metadata, InternalTopicCreation internalTopics, ShareOffsets shareOffsets, Func<Guid> newId) =>
+        GroupGateway groups, MetadataCache metadata, InternalTopicCreation internalTopics, IShareGroupState shareState,
+        Func<Guid> newId) =>
     [
         new FindCoordinatorHandler(metadata, internalTopics),
         new JoinGroupHandler(groups, newId),
@@ -25,6 +25,6 @@ internal static class GroupApis
         new DescribeGroupsHandler(groups),
         new DescribeGroupHistoryHandler(groups),
         new ListGroupsHandler(groups),
-        new DeleteGroupsHandler(groups, shareOffsets),
+        new DeleteGroupsHandler(groups, shareState),
     ];
 }

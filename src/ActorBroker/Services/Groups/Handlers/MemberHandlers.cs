@@ -1,7 +1,7 @@
+using ActorBroker.Apis;
 using ActorBroker.Core;
 using ActorBroker.Core.Groups;
 using ActorBroker.Core.Security.Acls;
-using ActorBroker.Kafka;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 

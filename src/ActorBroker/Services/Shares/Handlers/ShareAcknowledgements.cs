@@ -1,9 +1,10 @@
+using ActorBroker.Apis;
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Metadata;
-using ActorBroker.Kafka;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Security;
 using ActorBroker.Threads;
 
 namespace ActorBroker.Shares.Handlers;

@@ -1,7 +1,8 @@
+using ActorBroker.Apis;
+using ActorBroker.Controller;
 using ActorBroker.Core.Configs;
-using ActorBroker.Exchanges;
-using ActorBroker.Hosting;
-using ActorBroker.Kafka;
+using ActorBroker.Groups;
+using ActorBroker.Modules;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Shares.Handlers;
@@ -9,22 +10,23 @@ namespace ActorBroker.Shares.Handlers;
 /// <summary>Creates the handlers of the APIs of share groups (KIP-932).</summary>
 internal static class ShareApis
 {
-    public static IApiHandler[] All(BrokerParts parts, CoordinatorGateways gateways, ShareOffsets offsets)
+    public static IApiHandler[] All(
+        BrokerParts parts, LocalShares shares, GroupGateway groups, InternalTopicCreation internalTopics, ShareOffsets offsets)
     {
         var (settings, environment, metadata) = (parts.Options.Settings, parts.Environment, parts.Metadata);
-        var sessions = new ShareSessions(parts.Shares, metadata, BrokerConfigs.GroupShareMaxShareSessions.Of(settings));
-        var acknowledgements = new ShareAcknowledgements(parts.Shares, metadata, settings, environment.Pool);
+        var sessions = new ShareSessions(shares, metadata, BrokerConfigs.GroupShareMaxShareSessions.Of(settings));
+        var acknowledgements = new ShareAcknowledgements(shares, metadata, settings, environment.Pool);
         var log = environment.Logging.CreateLogger<ShareGroupHeartbeatHandler>();
         return
         [
-            new ShareGroupHeartbeatHandler(gateways.Groups, gateways.InternalTopics, metadata, settings, log),
-            new ShareGroupDescribeHandler(gateways.Groups),
+            new ShareGroupHeartbeatHandler(groups, internalTopics, metadata, settings, log),
+            new ShareGroupDescribeHandler(groups),
             new ShareFetchHandler(
-                sessions, acknowledgements, parts.Shares, metadata, BrokerConfigs.FetchMaxBytes.Of(settings), environment.ClientTime,
+                sessions, acknowledgements, shares, metadata, BrokerConfigs.FetchMaxBytes.Of(settings), environment.ClientTime,
                 environment.Pool),
             new ShareAcknowledgeHandler(sessions, acknowledgements),
             new DescribeShareGroupOffsetsHandler(offsets),
-            new AlterShareGroupOffsetsHandler(offsets, gateways.InternalTopics),
+            new AlterShareGroupOffsetsHandler(offsets, internalTopics),
             new DeleteShareGroupOffsetsHandler(offsets),
         ];
     }

@@ -1,6 +1,6 @@
+using ActorBroker.Apis;
 using ActorBroker.Core.Security.Acls;
 using ActorBroker.Core.Shares;
-using ActorBroker.Kafka;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;

@@ -1,14 +1,13 @@
 using System.Collections.Immutable;
+using ActorBroker.Apis;
 using ActorBroker.Controller;
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Groups;
 using ActorBroker.Core.Groups.Consumers;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Security.Acls;
-using ActorBroker.Core.Shares;
 using ActorBroker.Groups;
 using ActorBroker.Groups.Handlers;
-using ActorBroker.Kafka;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;

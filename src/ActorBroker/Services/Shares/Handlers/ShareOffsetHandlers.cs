@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
+using ActorBroker.Apis;
 using ActorBroker.Controller;
 using ActorBroker.Core.Groups;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Security.Acls;
 using ActorBroker.Groups;
-using ActorBroker.Kafka;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
@@ -14,7 +14,7 @@ using static ActorBroker.Shares.ShareMessages;
 namespace ActorBroker.Shares.Handlers;
 
 /// <summary>Reads and changes where share groups start, for administrators.</summary>
-internal sealed class ShareOffsets(LocalShares shares, GroupGateway groups, MetadataCache metadata)
+internal sealed class ShareOffsets(LocalShares shares, GroupGateway groups, MetadataCache metadata) : IShareGroupState
 {
     /// <summary>The metadata in which a request looks up the names of topics.</summary>
     public MetadataImage Image => metadata.Current;
@@ -42,7 +42,6 @@ internal sealed class ShareOffsets(LocalShares shares, GroupGateway groups, Meta
         ? ErrorCode.None
         : (await shares.AskAsync(new ReplaceStates(group, starts), static error => new StateWritten(error)).ConfigureAwait(false)).Error;
 
-    /// <summary>Deletes the group's states, if it is an empty share group.</summary>
     public async Task<ErrorCode> DeleteAllAsync(string group, CancellationToken closed)
     {
         // The group itself refuses the deletion.

@@ -1,10 +1,11 @@
+using ActorBroker.Apis;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Security;
 using ActorBroker.Core.Shares;
-using ActorBroker.Kafka;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Security;
 
 namespace ActorBroker.Shares.Handlers;
 

@@ -1,9 +1,10 @@
 using System.Collections.Immutable;
+using ActorBroker.Apis;
 using ActorBroker.Controller;
+using ActorBroker.Core;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Security.Acls;
 using ActorBroker.Core.Transactions;
-using ActorBroker.Kafka;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;

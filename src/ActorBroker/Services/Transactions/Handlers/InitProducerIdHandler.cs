@@ -1,6 +1,7 @@
+using ActorBroker.Apis;
+using ActorBroker.Core;
 using ActorBroker.Core.Security.Acls;
 using ActorBroker.Core.Transactions;
-using ActorBroker.Kafka;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 

@@ -1,7 +1,7 @@
+using ActorBroker.Apis;
 using ActorBroker.Core.Patterns;
 using ActorBroker.Core.Security.Acls;
 using ActorBroker.Core.Transactions;
-using ActorBroker.Kafka;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Replicas;

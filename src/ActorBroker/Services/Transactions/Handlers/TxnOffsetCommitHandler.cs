@@ -1,7 +1,7 @@
+using ActorBroker.Apis;
 using ActorBroker.Core.Groups;
 using ActorBroker.Core.Security.Acls;
 using ActorBroker.Groups;
-using ActorBroker.Kafka;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Security.Acls;

@@ -1,0 +1,36 @@
+using System.Diagnostics.Metrics;
+using ActorBroker.Apis;
+using ActorBroker.Controller;
+using ActorBroker.Exchanges.Handlers;
+using ActorBroker.Modules;
+using ActorBroker.Queues;
+using ActorBroker.Transactions;
+
+namespace ActorBroker.Exchanges;
+
+/// <summary>Exchanges, which route the records of their inbox to topics and queues.</summary>
+internal sealed class ExchangesModule(BrokerParts parts, IController controller, CoordinatorGateways gateways, LocalQueues queues)
+    : IBrokerModule
+{
+    public const string CallsName = "coordinator-calls";
+
+    private readonly ExchangeCounts _counts = new();
+
+    public void Start(IBrokerActors actors)
+    {
+        actors.Start(CoordinatorCalls.Props(gateways), CallsName);
+        var environment = new ExchangesEnvironment(
+            parts.Options.Id, parts.Options.Settings, parts.Replicas, parts.Appender, actors.PeersOf(CallsName), _counts, queues,
+            parts.Environment.Time, parts.LogOf<ExchangeForwarder>());
+        actors.StartWithMetadata(ExchangeForwarders.Props(environment), "exchanges");
+    }
+
+    public IEnumerable<IApiHandler> CreateHandlers() =>
+    [
+        new DescribeExchangesHandler(parts.Metadata),
+        new AlterBindingHandler(parts.Metadata, controller),
+        new DeleteExchangeHandler(controller),
+    ];
+
+    public void AddMetrics(Meter meter) => ExchangeMetrics.AddTo(meter, _counts);
+}

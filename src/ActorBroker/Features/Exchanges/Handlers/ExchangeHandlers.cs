@@ -1,0 +1,74 @@
+using ActorBroker.Apis;
+using ActorBroker.Controller;
+using ActorBroker.Core.Controller;
+using ActorBroker.Core.Exchanges;
+using ActorBroker.Core.Security.Acls;
+using ActorBroker.Metadata;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+
+namespace ActorBroker.Exchanges.Handlers;
+
+internal sealed class DescribeExchangesHandler(MetadataCache metadata) : ApiHandler<DescribeExchangesRequest, DescribeExchangesResponse>
+{
+    protected override Rule Rights => new Rule()
+        .Hides(Right.DescribeTopicConfigs, (_, all, access) =>
+            all with { Exchanges = Array.FindAll(all.Exchanges, each => access.Rights.Has(Right.DescribeTopicConfigs, each.Name)) })
+        .Hides(Right.DescribeTopic, (_, all, access) =>
+            all with { Queues = Array.FindAll(all.Queues, each => access.Rights.Has(Right.DescribeTopic, each.Name)) });
+
+    protected override ValueTask<DescribeExchangesResponse> HandleAsync(DescribeExchangesRequest request, RequestContext context)
+    {
+        var image = metadata.Shown;
+        var exchanges = Wanted(image.Routes.Exchanges).Select(each => new DescribeExchangesResponse.Exchange(
+            each.Name, each.VirtualHost, each.Label, each.Type, each.HasOwnTopic, each.Delays, each.Alternate?.ToString(),
+            [.. each.Bindings.Select(binding => binding.ToBinding())]));
+        var queues = Wanted(image.Queues).Select(each => new DescribeExchangesResponse.Queue(
+            each.Name, each.VirtualHost, each.Label, each.IsDurable,
+            each.IsDurable ? image.Partition(new(each.Name, 0))?.Leader ?? BrokerId.None : each.Home));
+        return new(new DescribeExchangesResponse([.. exchanges], [.. queues]));
+
+        IEnumerable<T> Wanted<T>(IReadOnlyDictionary<string, T> all) =>
+            request.Name is null ? all.OrderBy(each => each.Key, StringComparer.Ordinal).Select(each => each.Value)
+            : all.TryGetValue(request.Name, out var one) ? [one]
+            : [];
+    }
+}
+
+/// <summary>A client needs the same rights as for a change of <c>exchange.bindings</c>.</summary>
+internal sealed class AlterBindingHandler(MetadataCache metadata, IController controller)
+    : ApiHandler<AlterBindingRequest, AlterBindingResponse>
+{
+    protected override Rule Rights => new Rule()
+        .Request(new(AclOperation.AlterConfigs, AclResourceType.Topic), r => r.Exchange, (_, need) => new(need.Error, need.Message))
+        .Request(Right.ReadTopic, r => r.Exchange, (_, need) => new(need.Error, need.Message))
+        .Request(Right.WriteTopic, r => Target.Parse(r.Binding.Target).Name, (_, need) => new(need.Error, need.Message));
+
+    protected override async ValueTask<AlterBindingResponse> HandleAsync(AlterBindingRequest request, RequestContext context)
+    {
+        var (image, binding) = (metadata.Current, BindingImage.Of(request.Binding));
+        if (binding.Length > short.MaxValue) return new(ErrorCode.InvalidRequest, "The binding is too long.");
+        if (request.IsBound && binding.Target.Kind == TargetKind.Queue && image.Queue(binding.Target.Name) is { Owner.Length: > 0 })
+            return new(ErrorCode.InvalidRequest, $"The queue {binding.Target.Name} is exclusive, so only its connection can bind it.");
+        // A binding of another protocol may have a declaration, which this API does not show.
+        if (image.Exchange(request.Exchange) is { } exchange && binding.ToText(exchange.Type) is var text)
+            binding = exchange.Bindings.FirstOrDefault(b => b.Target == binding.Target && b.ToText(exchange.Type) == text) ?? binding;
+        ControllerCommand command = request.IsBound
+            ? new ControllerCommand.Bind(request.Exchange, binding)
+            : new ControllerCommand.Unbind(request.Exchange, binding);
+        var answer = await controller.AskAsync(context, command, timeoutMs: 0, failure => new RoutesAnswer(failure)).ConfigureAwait(false);
+        return new(answer.Verdict.Error, answer.Verdict.Message);
+    }
+}
+
+internal sealed class DeleteExchangeHandler(IController controller) : ApiHandler<DeleteExchangeRequest, DeleteExchangeResponse>
+{
+    protected override Rule Rights => new Rule().Request(Right.DeleteTopic, r => r.Exchange, (_, need) => new(need.Error, need.Message));
+
+    protected override async ValueTask<DeleteExchangeResponse> HandleAsync(DeleteExchangeRequest request, RequestContext context)
+    {
+        var command = new ControllerCommand.DeleteExchange(request.Exchange, IfUnused: false);
+        var answer = await controller.AskAsync(context, command, timeoutMs: 0, failure => new RoutesAnswer(failure)).ConfigureAwait(false);
+        return new(answer.Verdict.Error, answer.Verdict.Message);
+    }
+}

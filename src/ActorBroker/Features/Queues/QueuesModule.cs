@@ -1,0 +1,26 @@
+using System.Diagnostics.Metrics;
+using ActorBroker.Controller;
+using ActorBroker.Modules;
+using ActorBroker.Shares;
+
+namespace ActorBroker.Queues;
+
+/// <summary>Queues for any protocol, durable or in memory.</summary>
+internal sealed class QueuesModule(BrokerParts parts, IController controller, InternalTopicCreation internalTopics, SharesModule shares)
+    : IBrokerModule
+{
+    private const string RemoteName = "queue-letters";
+
+    public LocalQueues Queues { get; } = new(parts, controller, internalTopics, shares.Shares);
+
+    public void Start(IBrokerActors actors)
+    {
+        var others = actors.PeersOf(RemoteName);
+        Queues.Use(new QueueActors(
+            actors.StartWithMetadata(DurableQueues.Props(Queues, shares.EnvironmentOf(actors)), "durable-queues"),
+            actors.StartWithMetadata(TemporaryQueues.Props(Queues), "temporary-queues"),
+            actors.Start(RemoteQueues.Props(Queues, others), RemoteName), others));
+    }
+
+    public void AddMetrics(Meter meter) => Queues.Gauges.AddTo(meter, Queues.Memory);
+}

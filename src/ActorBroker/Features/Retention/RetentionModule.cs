@@ -1,0 +1,16 @@
+using ActorBroker.Core.Configs;
+using ActorBroker.Groups;
+using ActorBroker.Modules;
+using ActorBroker.Shares;
+
+namespace ActorBroker.Retention;
+
+/// <summary>Deletes the records that all groups have consumed (<c>retention.consumed</c>).</summary>
+internal sealed class RetentionModule(BrokerParts parts) : IBrokerModule
+{
+    public void Start(IBrokerActors actors) => actors.Start(
+        ConsumedRecords.Props(
+            parts.Options.Id, parts.Metadata, parts.Replicas, actors.PeersOf(GroupsModule.ActorName),
+            actors.PeersOf(SharesModule.ActorName), BrokerConfigs.LogRetentionCheckInterval.Of(parts.Options.Settings)),
+        "consumed-records");
+}

@@ -1,0 +1,19 @@
+using System.Diagnostics.Metrics;
+using ActorBroker.Modules;
+
+namespace ActorBroker.Scheduling;
+
+/// <summary>Delayed delivery.</summary>
+internal sealed class SchedulingModule(BrokerParts parts, WaitingRecords waiting) : IBrokerModule
+{
+    public void Start(IBrokerActors actors)
+    {
+        var environment = new SchedulingEnvironment(
+            parts.Options.Id, parts.Options.Settings, parts.Replicas, parts.Appender, waiting, parts.Environment.Time,
+            parts.LogOf<ScheduledRecords>());
+        actors.StartWithMetadata(ScheduledRecords.Props(environment), "scheduled");
+    }
+
+    public void AddMetrics(Meter meter) => meter.CreateObservableGauge(
+        "actorbroker_delayed_records", () => waiting.Count, description: "Records that wait on this broker until they are due");
+}

@@ -1,0 +1,24 @@
+using System.Diagnostics.Metrics;
+using ActorBroker.DeadLetters;
+using ActorBroker.Exchanges;
+using ActorBroker.Journal.Files;
+using ActorBroker.Modules;
+
+namespace ActorBroker.Sinks;
+
+/// <summary>Sinks, which write the records of a topic to files or post them to HTTP servers.</summary>
+/// <param name="files">The disk for the files of sinks.</param>
+internal sealed class SinksModule(BrokerParts parts, DeadLetterEnvironment deadLetters, ILogFileSystem files) : IBrokerModule
+{
+    private readonly SinkMetrics _metrics = new();
+
+    public void Start(IBrokerActors actors)
+    {
+        var environment = new SinksEnvironment(
+            parts.Options.Id, parts.Options.Settings, parts.Replicas, deadLetters, actors.PeersOf(ExchangesModule.CallsName), _metrics,
+            files, parts.Environment.NewId, parts.Environment.Time, parts.Environment.ClientTime, parts.LogOf<SinkRunner>());
+        actors.StartWithMetadata(SinkRunner.Props(environment), "sinks");
+    }
+
+    public void AddMetrics(Meter meter) => _metrics.AddTo(meter);
+}

@@ -1,0 +1,47 @@
+using ActorBroker.Client;
+using ActorBroker.Client.Connections;
+using ActorBroker.Configuration;
+using ActorBroker.Core.Security.Acls;
+using ActorBroker.Protocol.Sasl;
+using Akka.Actor;
+
+namespace ActorBroker.InProcess;
+
+/// <summary>Creates the options of clients in the broker's process. They connect to this broker through its gateway, and to others over
+/// TCP.</summary>
+internal static class LocalClients
+{
+    /// <summary>Returns the options of a client with all rights. It connects to other brokers as this broker does.</summary>
+    public static ClientOptions OptionsOf(BrokerOptions options, IActorRef gateway)
+    {
+        var settings = SettingsOf(options, options.InterBroker.User, isBroker: true);
+        return InProcessConnector.OptionsFor(gateway, settings, TlsTransport.ConnectorOf(settings), SuperUserOf(options));
+    }
+
+    /// <param name="login">The login at other brokers, or null for no login.</param>
+    /// <param name="isBroker">True if the client uses the certificate of this broker.</param>
+    public static ClientSettings SettingsOf(BrokerOptions options, SaslUser? login, bool isBroker)
+    {
+        var own = options.Settings.OfListener(options.InterBroker.Listener);
+        var settings = new ClientSettings().With(ClientKeys.Defaults.Keys
+            .Where(key =>
+                key.StartsWith("ssl.", StringComparison.Ordinal) && (isBroker || !key.StartsWith("ssl.key", StringComparison.Ordinal)))
+            .Select(key => KeyValuePair.Create(key, own[key])));
+        settings["security.protocol"] = (login, options.InterBroker.Tls) switch
+        {
+            (null, null) => "PLAINTEXT",
+            (null, _) => "SSL",
+            (_, null) => "SASL_PLAINTEXT",
+            _ => "SASL_SSL",
+        };
+        if (login is not null)
+            (settings["sasl.mechanism"], settings["sasl.username"], settings["sasl.password"]) =
+                (login.Mechanism, login.Name, login.Password);
+        return settings;
+    }
+
+    private static string? SuperUserOf(BrokerOptions options) =>
+        AclPolicy.From(options.Settings)?.SuperUsers.Order(StringComparer.Ordinal).FirstOrDefault() is { } principal
+            ? principal[(principal.IndexOf(':', StringComparison.Ordinal) + 1)..]
+            : null;
+}

@@ -1,0 +1,27 @@
+using ActorBroker.Apis;
+using ActorBroker.Core.Security.Acls;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+using ActorBroker.Replicas;
+
+namespace ActorBroker.Kafka.Handlers.Reading;
+
+/// <summary>Reads the records of one key by the key index. Its bytes count as those of a fetch.</summary>
+internal sealed class ReadKeyHandler(LocalReplicas replicas) : ApiHandler<ReadKeyRequest, ReadKeyResponse>
+{
+    /// <summary>Unlike the records of a fetch, these are copied into memory.</summary>
+    private const int MaxBytes = 1 << 20;
+
+    protected override Rule Rights => new Rule().Request(Right.ReadTopic, request => request.Topic, (_, need) => new(need.Error));
+
+    protected override async ValueTask<ReadKeyResponse> HandleAsync(ReadKeyRequest request, RequestContext context)
+    {
+        if (request.FromSequence < ReadKeyRequest.LastRecord || !Enum.IsDefined(request.IsolationLevel))
+            return new(ErrorCode.InvalidRequest, "The sequence number is below -1, or the isolation level is unknown.");
+        var limited = request with { MaxBytes = Math.Min(request.MaxBytes, MaxBytes) };
+        var response = await replicas.AskAsync(request.Topic, request.Partition, limited, static error => new ReadKeyResponse(error))
+            .ConfigureAwait(false);
+        if (context.Quotas is { } quotas) context.ThrottleFor(quotas.Fetched(response.Records.Length));
+        return response;
+    }
+}

@@ -1,0 +1,77 @@
+using System.Collections.Immutable;
+using System.Security.Cryptography;
+using ActorBroker.Apis;
+using ActorBroker.Controller;
+using ActorBroker.Core.Configs;
+using ActorBroker.Core.Controller;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Security.Sasl;
+using ActorBroker.Metadata;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+using ActorBroker.Protocol.Sasl;
+
+namespace ActorBroker.Kafka.Handlers.Security;
+
+internal sealed class DescribeUserScramCredentialsHandler(MetadataCache metadata)
+    : ApiHandler<DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse>
+{
+    protected override Rule Rights => new Rule().Cluster(AclOperation.Describe, (_, need) => new(need.Error, need.Message, []));
+
+    protected override ValueTask<DescribeUserScramCredentialsResponse> HandleAsync(
+        DescribeUserScramCredentialsRequest request, RequestContext context)
+    {
+        var users = metadata.Current.Credentials.Where(static c => c.Key != DecoyCredentials.SecretKey)
+            .ToLookup(static c => c.Key.User, static c =>
+                new DescribeUserScramCredentialsResponse.CredentialInfo(c.Key.Mechanism, c.Value.Iterations));
+        var names = request.Users is { Length: > 0 } wanted
+            ? wanted.Select(static user => user.Name)
+            : users.Select(static user => user.Key);
+        return new(new DescribeUserScramCredentialsResponse(ErrorCode.None, null, [.. names.GroupBy(static name => name).Select(name =>
+            name.Count() > 1 ? new(name.Key, ErrorCode.DuplicateResource, "The request names this user twice.", [])
+            : users.Contains(name.Key)
+                ? new DescribeUserScramCredentialsResponse.Result(name.Key, ErrorCode.None, null, [.. users[name.Key]])
+            : new(name.Key, ErrorCode.ResourceNotFound, $"There are no credentials of {name.Key}.", []))]));
+    }
+}
+
+/// <summary>Refuses users of the configuration file (<c>sasl.users</c>), because their new password would replace the file's password, with
+/// which brokers and administrators log in.</summary>
+internal sealed class AlterUserScramCredentialsHandler(IController controller, BrokerSettings settings)
+    : ApiHandler<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>
+{
+    protected override Rule Rights => new Rule().Cluster(AclOperation.Alter, (request, need) => new(
+        [.. request.Deletions.Select(deletion => deletion.Name).Concat(request.Upsertions.Select(upsertion => upsertion.Name)).Distinct()
+            .Select(user => new AlterUserScramCredentialsResponse.Result(user, need.Error, need.Message))]));
+
+    protected override async ValueTask<AlterUserScramCredentialsResponse> HandleAsync(
+        AlterUserScramCredentialsRequest request, RequestContext context)
+    {
+        var ofFile = request.Upsertions.Select(static u => u.Name)
+            .Where(name => settings.Given.ContainsKey(BrokerConfigs.UserPrefix + name)).ToHashSet();
+        ImmutableArray<MetadataEvent.CredentialChanged> changes =
+        [
+            .. request.Deletions.Where(d => !ofFile.Contains(d.Name))
+                .Select(static d => new MetadataEvent.CredentialChanged(d.Name, d.Mechanism, null)),
+            .. request.Upsertions.Where(u => !ofFile.Contains(u.Name)).Select(static u => new MetadataEvent.CredentialChanged(
+                u.Name, u.Mechanism, ScramCredential.OfSalted(u.Mechanism, u.SaltedPassword, u.Salt, u.Iterations))),
+        ];
+        var random = RandomNumberGenerator.GetBytes(32);
+        var answer = await controller.AskAsync(
+            context,
+            new ControllerCommand.AlterCredentials(
+                changes, ScramCredential.OfSalted(ScramMechanism.Sha256, random, random, ScramHash.MinIterations)),
+            timeoutMs: 0,
+            verdict => new ControllerCommand.AlterCredentials.Answer(
+                [.. changes.Select(static change => change.User).Distinct().Select(user => new UserResult(user, verdict))]))
+                    .ConfigureAwait(false);
+        return new(
+        [
+            .. answer.Users.Select(
+                static user => new AlterUserScramCredentialsResponse.Result(user.User, user.Verdict.Error, user.Verdict.Message)),
+            .. ofFile.Select(static user => new AlterUserScramCredentialsResponse.Result(
+                user, ErrorCode.UnacceptableCredential,
+                $"The password of {user} is in the brokers' configuration ({BrokerConfigs.UserPrefix}{user}). Change it there.")),
+        ]);
+    }
+}

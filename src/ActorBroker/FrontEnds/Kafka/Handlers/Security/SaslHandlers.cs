@@ -1,0 +1,22 @@
+using ActorBroker.Apis;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+
+namespace ActorBroker.Kafka.Handlers.Security;
+
+internal sealed class SaslHandshakeHandler : ApiHandler<SaslHandshakeRequest, SaslHandshakeResponse>
+{
+    protected override Rule Rights => Rule.Anyone;
+
+    protected override ValueTask<SaslHandshakeResponse> HandleAsync(SaslHandshakeRequest request, RequestContext context) =>
+        new(context.Login?.Begin(request.Mechanism, sendsTokens: context.Version == 0) ?? new(ErrorCode.IllegalSaslState, []));
+}
+
+internal sealed class SaslAuthenticateHandler : ApiHandler<SaslAuthenticateRequest, SaslAuthenticateResponse>
+{
+    protected override Rule Rights => Rule.Anyone;
+
+    protected override ValueTask<SaslAuthenticateResponse> HandleAsync(SaslAuthenticateRequest request, RequestContext context) =>
+        context.Login?.ContinueAsync(request.AuthBytes) ?? new(new SaslAuthenticateResponse(
+            ErrorCode.IllegalSaslState, $"The listener {context.Client.Listener} has no authentication by SASL.", []));
+}

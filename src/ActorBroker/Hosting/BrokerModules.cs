@@ -1,0 +1,56 @@
+using ActorBroker.Controller;
+using ActorBroker.DeadLetters;
+using ActorBroker.Exchanges;
+using ActorBroker.Groups;
+using ActorBroker.Modules;
+using ActorBroker.Queues;
+using ActorBroker.Retention;
+using ActorBroker.Scheduling;
+using ActorBroker.Shares;
+using ActorBroker.Sinks;
+using ActorBroker.Transactions;
+
+namespace ActorBroker.Hosting;
+
+/// <summary>The list of all services and features. Each module can use only the modules above it in this list.</summary>
+internal sealed class BrokerModules
+{
+    private readonly List<IBrokerModule> _all = [];
+
+    public BrokerModules(BrokerParts parts, BrokerEnvironment environment, IController controller, WaitingRecords waiting)
+    {
+        var internalTopics = new InternalTopicCreation(parts.Metadata, controller, new TopicIds(environment.NewId), parts.Options);
+        Groups = GroupsModule.GatewayOf(parts);
+
+        // Services
+        Transactions = Add(new TransactionsModule(parts, controller, internalTopics, Groups));
+        var deadLetters = Add(new DeadLettersModule(parts)).Environment;
+        Shares = Add(new SharesModule(parts, internalTopics, Groups, deadLetters));
+        Add(new GroupsModule(parts, internalTopics, Groups, Shares.Offsets));
+
+        // Features
+        Add(new RetentionModule(parts));
+        Add(new SchedulingModule(parts, waiting));
+        Queues = Add(new QueuesModule(parts, controller, internalTopics, Shares)).Queues;
+        Add(new ExchangesModule(parts, controller, Transactions.Gateways, Queues));
+        Add(new SinksModule(parts, deadLetters, environment.SinkFiles));
+    }
+
+    /// <summary>All modules, in the order in which they start.</summary>
+    public IReadOnlyList<IBrokerModule> All => _all;
+
+    public GroupGateway Groups { get; }
+
+    public TransactionsModule Transactions { get; }
+
+    public SharesModule Shares { get; }
+
+    public LocalQueues Queues { get; }
+
+    private T Add<T>(T module)
+        where T : IBrokerModule
+    {
+        _all.Add(module);
+        return module;
+    }
+}

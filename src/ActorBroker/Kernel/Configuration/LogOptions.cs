@@ -1,0 +1,49 @@
+using System.Collections.Immutable;
+using ActorBroker.Core.Configs;
+
+namespace ActorBroker.Configuration;
+
+/// <summary>The data directories, and the values that follow from several configs of the background work on all logs.</summary>
+internal sealed record LogOptions(ImmutableArray<string> Directories, BrokerSettings Settings)
+{
+    private const int MinDiskThreads = 4;
+
+    /// <summary>One pass over all logs applies retention, flushes, and expires producers, at the shortest of their intervals.</summary>
+    public TimeSpan MaintenanceInterval =>
+        Shortest(BrokerConfigs.LogRetentionCheckInterval, BrokerConfigs.LogFlushSchedulerInterval,
+            BrokerConfigs.ProducerIdExpirationCheckInterval);
+
+    /// <summary>One checkpoint stores the recovery points and the start offsets.</summary>
+    public TimeSpan CheckpointInterval =>
+        Shortest(BrokerConfigs.LogFlushOffsetCheckpointInterval, BrokerConfigs.LogFlushStartOffsetCheckpointInterval);
+
+    /// <summary>The folders of deleted partitions stay on disk for at least this time.</summary>
+    public TimeSpan DeleteDelay =>
+        TimeSpan.FromMilliseconds(Math.Clamp(TopicConfigs.FileDeleteDelayMs.Of(TopicSettings.AtStart(Settings)), 1000, int.MaxValue));
+
+    /// <summary>The options of compaction, or null if logs are not compacted.</summary>
+    public CleanerOptions? Cleaner => !BrokerConfigs.LogCleanerEnable.Of(Settings) ? null : new(
+        BrokerConfigs.LogCleanerBackoff.Of(Settings), BrokerConfigs.LogCleanerDedupeBufferSize.Of(Settings) / Directories.Length,
+        BrokerConfigs.LogCleanerIoMaxBytesPerSecond.Of(Settings) is { } rate ? (long)Math.Min(rate, long.MaxValue) : long.MaxValue);
+
+    /// <summary>The number of threads for one data directory.</summary>
+    internal int ThreadsPerDirectory =>
+        Math.Max(MinDiskThreads / Directories.Length, BrokerConfigs.NumRecoveryThreadsPerDataDir.Of(Settings));
+
+    internal static LogOptions From(BrokerSettings settings, Action<string, string> problem)
+    {
+        var key = settings[BrokerConfigs.LogDirs] is null ? BrokerConfigs.LogDir.Name : BrokerConfigs.LogDirs.Name;
+        var directories = ConfigRule.Elements(settings[key] ?? "");
+        if (directories.Length == 0) problem(key, "names no directory.");
+        if (directories.Select(Path.GetFullPath).Distinct().Count() < directories.Length) problem(key, "names a directory twice.");
+        return new LogOptions([.. directories], settings);
+    }
+
+    private TimeSpan Shortest(params BrokerKey<TimeSpan>[] keys) => keys.Min(key => key.Of(Settings));
+}
+
+/// <summary>The options of log compaction.</summary>
+/// <param name="Backoff">The time between two searches for logs to compact.</param>
+/// <param name="KeyBytes">The memory for the keys of one log, in bytes.</param>
+/// <param name="BytesPerSecond">The I/O limit for all data directories together. <see cref="long.MaxValue"/> means no limit.</param>
+internal sealed record CleanerOptions(TimeSpan Backoff, long KeyBytes, long BytesPerSecond);

@@ -1,0 +1,11 @@
+using ActorBroker.Hosting;
+using Akka.Actor.Setup;
+using Microsoft.Extensions.Logging;
+
+namespace ActorBroker.Diagnostics;
+
+/// <summary>Passes the host's logging to <see cref="ActorLogger"/>.</summary>
+internal sealed class LoggingSetup(ILoggerFactory factory) : Setup
+{
+    public ILoggerFactory Factory { get; } = factory;
+}

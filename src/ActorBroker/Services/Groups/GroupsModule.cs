@@ -1,0 +1,35 @@
+using ActorBroker.Apis;
+using ActorBroker.Controller;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Groups.Handlers;
+using ActorBroker.Modules;
+using ActorBroker.Protocol;
+
+namespace ActorBroker.Groups;
+
+/// <summary>Groups and their committed offsets.</summary>
+/// <param name="groups">The result of <see cref="GatewayOf"/>. Share groups need it before they can supply their state.</param>
+internal sealed class GroupsModule(
+    BrokerParts parts, InternalTopicCreation internalTopics, GroupGateway groups, IShareGroupState shareState) : IBrokerModule
+{
+    public const string ActorName = "groups";
+
+    public static GroupGateway GatewayOf(BrokerParts parts) =>
+        new(parts.Options.Id, parts.Metadata, new(TopicImage.ConsumerOffsets), parts.Environment.Pool);
+
+    public void Start(IBrokerActors actors)
+    {
+        var environment = GroupsEnvironment.From(
+            parts.Options, parts.Metadata, parts.Appender, parts.Environment.Time, parts.LogOf<GroupCoordinators>());
+        actors.StartWithMetadata(GroupCoordinators.Props(parts.Options.Id, environment, parts.Replicas, groups.Coordinators), ActorName);
+    }
+
+    public IEnumerable<IApiHandler> CreateHandlers() => GroupApis.All(groups, parts.Metadata, internalTopics, shareState, NewMemberId);
+
+    private Guid NewMemberId()
+    {
+        Span<byte> bytes = stackalloc byte[16];
+        new TopicId(parts.Environment.NewId()).Write(bytes);
+        return new Guid(bytes, bigEndian: true);
+    }
+}

@@ -1,0 +1,52 @@
+using ActorBroker.Apis;
+using ActorBroker.Controller;
+using ActorBroker.Coordinators;
+using ActorBroker.Core.Configs;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Groups;
+using ActorBroker.Modules;
+using ActorBroker.Replicas;
+using ActorBroker.Transactions.Handlers;
+
+namespace ActorBroker.Transactions;
+
+/// <summary>Producer ids and transactions.</summary>
+internal sealed class TransactionsModule : IBrokerModule
+{
+    private const string ActorName = "transactions";
+
+    private readonly BrokerParts _parts;
+    private readonly LocalCoordinators _coordinators = new(TopicImage.TransactionState);
+    private readonly TransactionCheck _check = new();
+    private readonly TransactionMarkers _markers;
+
+    public TransactionsModule(BrokerParts parts, IController controller, InternalTopicCreation internalTopics, GroupGateway groups)
+    {
+        var pool = parts.Environment.Pool;
+        _parts = parts;
+        _markers = new(parts.Replicas, parts.Appender, groups.Coordinators, parts.Environment.Time, pool);
+        Gateways = new(
+            new(parts.Options.Id, parts.Metadata, _coordinators, pool), groups, new(controller, parts.Options.Id, pool), internalTopics,
+            Timeout: new[] { TimeSpan.FromMinutes(1), BrokerConfigs.TransactionMaxTimeout.Of(parts.Options.Settings) }.Min());
+    }
+
+    public CoordinatorGateways Gateways { get; }
+
+    /// <summary>Verifies the first batch of each transaction for the replicas.</summary>
+    public ITransactionCheck Check => _check;
+
+    public void Start(IBrokerActors actors)
+    {
+        var settings = _parts.Options.Settings;
+        var environment = new TransactionsEnvironment(
+            _parts.Options.Id,
+            new(BrokerConfigs.TransactionMaxTimeout.Of(settings), BrokerConfigs.TransactionalIdExpiration.Of(settings)),
+            BrokerConfigs.OffsetsCommitTimeout.Of(settings), BrokerConfigs.TransactionStateLogLoadBufferSize.Of(settings),
+            BrokerConfigs.TransactionAbortTimedOutTransactionCleanupInterval.Of(settings), _parts.Metadata, _parts.Appender,
+            actors.PeersOf(ActorName), _parts.Environment.Time, _parts.LogOf<TransactionCoordinators>());
+        _check.Coordinators = actors.StartWithMetadata(
+            TransactionCoordinators.Props(environment, _parts.Replicas, _coordinators, _markers), ActorName);
+    }
+
+    public IEnumerable<IApiHandler> CreateHandlers() => TransactionApis.All(_parts, Gateways, _markers);
+}
