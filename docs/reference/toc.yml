@@ -18,6 +18,7 @@
     - href: metrics.md
     - href: kafka-apis.md
     - href: rights.md
+    - href: managed-topics.md
     - href: limits.md
     - href: amqp.md
 - name: .NET

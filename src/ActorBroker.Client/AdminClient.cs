@@ -42,9 +42,23 @@ public sealed partial class AdminClient
         var metadata = await _topics.ListAsync([topic], cancellation).ConfigureAwait(false);
         if (metadata.Topic(topic) is null or { ErrorCode: ErrorCode.UnknownTopicOrPartition }) throw new TopicNotFoundException(topic);
         var found = metadata.RequireTopic(topic);
-        return new(topic, found.TopicId, Array.ConvertAll(found.Partitions, each => new PartitionInfo(
-            each.Index, each.LeaderId.IsNone ? null : each.LeaderId.Value, IdsOf(each.ReplicaNodes), IdsOf(each.IsrNodes))));
+        var partitions = Array.ConvertAll(found.Partitions, each => new PartitionInfo(
+            each.Index, each.LeaderId.IsNone ? null : each.LeaderId.Value, IdsOf(each.ReplicaNodes), IdsOf(each.IsrNodes)));
+        return new(topic, found.TopicId, partitions) { Kind = found.Kind, Owner = found.Owner.Length == 0 ? null : found.Owner };
     }
+
+    /// <summary>Makes a managed topic plain, so that the broker no longer protects it. The topic keeps its records and configs, but its
+    /// queue is deleted, or its exchange loses the inbox.</summary>
+    /// <inheritdoc cref="DescribeTopicAsync"/>
+    public Task RemoveTopicKindAsync(string topic, CancellationToken cancellation = default) =>
+        _topics.SetKindAsync(topic, TopicKind.Plain, owner: "", cancellation);
+
+    /// <summary>Protects an existing topic as a journal, snapshot store, changelog or repartition topic. The topic must already have the
+    /// configs that the kind requires.</summary>
+    /// <param name="owner">The name that rejections show.</param>
+    /// <inheritdoc cref="DescribeTopicAsync"/>
+    public Task SetTopicKindAsync(string topic, TopicKind kind, string owner, CancellationToken cancellation = default) =>
+        _topics.SetKindAsync(topic, kind, owner, cancellation);
 
     /// <summary>Adds partitions. Afterwards the records of a key may go to another partition than before.</summary>
     /// <param name="total">The new number of partitions.</param>
@@ -52,7 +66,7 @@ public sealed partial class AdminClient
     public Task CreatePartitionsAsync(string topic, int total, CancellationToken cancellation = default) =>
         _topics.AddPartitionsAsync(topic, total, cancellation);
 
-    /// <summary>Deletes a topic with all its records.</summary>
+    /// <summary>Deletes a topic with all its records. The broker rejects this for a managed topic.</summary>
     /// <inheritdoc cref="DescribeTopicAsync"/>
     public Task DeleteTopicAsync(string topic, CancellationToken cancellation = default) => _topics.DeleteAsync(topic, cancellation);
 
@@ -80,7 +94,7 @@ public sealed partial class AdminClient
         await _exchanges.ListAsync(cancellation).ConfigureAwait(false);
 
     /// <summary>Creates an exchange with a topic, whose records the broker forwards. An exchange that an AMQP client has declared gets
-    /// only the topic.</summary>
+    /// only the topic. A topic of this name that a client has auto-created is adopted.</summary>
     /// <param name="alternate">The topic for records that match no binding. With null, such records are not forwarded.</param>
     /// <returns>False if an exchange of this name and type already exists. It then stays unchanged.</returns>
     /// <exception cref="InvalidDataException">The name is that of a plain topic, or of an exchange of another type.</exception>
@@ -88,8 +102,8 @@ public sealed partial class AdminClient
         string exchange, ExchangeType type, string? alternate = null, TopicOptions? options = null,
         CancellationToken cancellation = default)
     {
-        if (await IsNewAsync(_exchanges.CreateAsync(exchange, type, alternate, options ?? new(), cancellation)).ConfigureAwait(false))
-            return true;
+        var request = new CreateExchangeRequest((options ?? new()).RequestFor(exchange), type, alternate, Bindings: []);
+        if (await IsNewAsync(_exchanges.CreateAsync(request, cancellation)).ConfigureAwait(false)) return true;
         var found = await _exchanges.FindAsync(exchange, cancellation).ConfigureAwait(false);
         if (!found.HasTopic) throw new InvalidDataException($"The topic {exchange} does not belong to the exchange of that name");
         return found.Type == type ? false : throw new InvalidDataException($"The exchange {exchange} has the type {found.Type}");

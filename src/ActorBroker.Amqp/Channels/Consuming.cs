@@ -2,6 +2,7 @@ using ActorBroker.Amqp.Connections;
 using ActorBroker.Amqp.Messages;
 using ActorBroker.Amqp.Topology;
 using ActorBroker.Amqp.Wire;
+using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Queues;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Queues;

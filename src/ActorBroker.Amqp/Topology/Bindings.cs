@@ -3,7 +3,7 @@ using System.Text;
 using ActorBroker.Amqp.Messages;
 using ActorBroker.Amqp.Wire;
 using ActorBroker.Core.Controller;
-using ActorBroker.Core.Exchanges;
+using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Security.Acls;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Exchanges;
@@ -15,8 +15,6 @@ namespace ActorBroker.Amqp.Topology;
 /// <param name="user">The user for whose limits a standard exchange counts.</param>
 internal sealed class Bindings(VirtualHost host, string user)
 {
-    private static readonly Right AlterConfigs = new(AclOperation.AlterConfigs, AclResourceType.Topic);
-
     public static Resource NotDefault(string exchange) => exchange.Length > 0
         ? Resource.Exchange(exchange)
         : throw ReplyCode.AccessRefused.Because("operation not permitted on the default exchange");
@@ -33,7 +31,7 @@ internal sealed class Bindings(VirtualHost host, string user)
         host.Check(Right.WriteTopic, target);
         host.Check(Right.ReadTopic, from);
         if (host.FindExchange(sourceLabel) is not { } source) return binds ? throw host.NotFound(from) : done;
-        if (source.HasOwnTopic) host.Check(AlterConfigs, from);
+        if (source.HasOwnTopic) host.Check(Right.AlterTopicConfigs, from);
         var binding = BindingOf(source.Type, new(target.Kind, host.NameOf(target.Label)), key, arguments);
         var exists = source.Bindings.Contains(binding);
         if (!binds && !exists) return done; // As in RabbitMQ, even if the queue is exclusive to another connection.

@@ -1,7 +1,7 @@
 using ActorBroker.Amqp.Messages;
 using ActorBroker.Amqp.Wire;
 using ActorBroker.Core.Controller;
-using ActorBroker.Core.Exchanges;
+using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Queues;
 using ActorBroker.Core.Security.Acls;
 using ActorBroker.Protocol;
@@ -67,7 +67,8 @@ internal sealed class Declarations(VirtualHost host, BrokerId self, string user,
         {
             var created = declare.Passive ? throw host.NotFound(resource) : NewQueue(declare, resource);
             return new Step.Change(
-                new ControllerCommand.DeclareQueue(created), $"creation of {host.Describe(resource)}",
+                new ControllerCommand.DeclareQueue(created) { MayAdopt = host.MayAdopt(resource) },
+                $"creation of {host.Describe(resource)}",
                 () => host.Image.Queue(created.Name) is { } now && now.Id != created.Id
                     ? Declare(declare, label, attempt + 1)
                     : Declared(0, 0));

@@ -1,6 +1,6 @@
 using ActorBroker.Amqp.Messages;
 using ActorBroker.Amqp.Wire;
-using ActorBroker.Core.Queues;
+using ActorBroker.Core.Metadata;
 using static ActorBroker.Amqp.Wire.Method;
 
 namespace ActorBroker.Amqp.Topology;

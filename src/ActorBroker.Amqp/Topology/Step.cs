@@ -1,5 +1,6 @@
 using ActorBroker.Amqp.Wire;
 using ActorBroker.Core.Controller;
+using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Queues;
 using ActorBroker.Protocol;
 

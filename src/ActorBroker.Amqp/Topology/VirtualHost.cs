@@ -1,5 +1,4 @@
 using ActorBroker.Amqp.Wire;
-using ActorBroker.Core.Exchanges;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Queues;
 using ActorBroker.Core.Security.Acls;
@@ -89,6 +88,9 @@ internal sealed class VirtualHost(string name, string owner, string user, Client
         if (rights?.Has(Right.CreateTopic, NameOf(resource.Label)) is false)
             Check(isNew ? Right.CreateTopic : Right.DescribeTopic, resource);
     }
+
+    /// <inheritdoc cref="ClientRights.MayAdopt"/>
+    public bool MayAdopt(Resource resource) => rights?.MayAdopt(NameOf(resource.Label)) ?? true;
 
     public AmqpException? ReadRefusal(string label) => Refusal(Right.ReadTopic, Resource.Queue(label), NameOf(label))
         ?? Refusal(Right.ReadGroup, Resource.Queue(label), QueueImage.GroupPrefix + NameOf(label));

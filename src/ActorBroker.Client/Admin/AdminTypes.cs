@@ -26,7 +26,14 @@ public sealed record TopicOptions
 
 /// <summary>A topic and its partitions.</summary>
 /// <param name="Partitions">The partitions, ordered by number.</param>
-public sealed record TopicInfo(string Name, TopicId Id, IReadOnlyList<PartitionInfo> Partitions);
+public sealed record TopicInfo(string Name, TopicId Id, IReadOnlyList<PartitionInfo> Partitions)
+{
+    /// <summary>What the topic is used for. All topics of a Kafka cluster are plain.</summary>
+    public TopicKind Kind { get; init; }
+
+    /// <summary>The queue, exchange or application that owns a managed topic, or null if the broker knows no name.</summary>
+    public string? Owner { get; init; }
+}
 
 /// <summary>A partition with its leader and replicas.</summary>
 /// <param name="Leader">The broker id of the leader, or null if the partition has no leader at the moment.</param>

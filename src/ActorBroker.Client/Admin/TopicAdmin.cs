@@ -31,9 +31,14 @@ internal sealed class TopicAdmin(KafkaClient client)
         r => ThrowIfError(name, r.Responses[0].ErrorCode, r.Responses[0].ErrorMessage), cancellation);
 
     /// <param name="count">The new number of partitions.</param>
-    public Task AddPartitionsAsync(string name, int count, CancellationToken cancellation) => client.SendAsync(
-        client.ControllerAsync, new CreatePartitionsRequest([new(name, count, null)], TimeoutMs),
+    /// <param name="asOwner">True if the caller owns the managed topic.</param>
+    public Task AddPartitionsAsync(string name, int count, CancellationToken cancellation, bool asOwner = false) => client.SendAsync(
+        client.ControllerAsync, new CreatePartitionsRequest([new(name, count, null)], TimeoutMs) { AsOwner = asOwner },
         r => ThrowIfError(name, r.Results[0].ErrorCode, r.Results[0].ErrorMessage), cancellation);
+
+    public Task SetKindAsync(string name, TopicKind kind, string owner, CancellationToken cancellation) => client.SendAsync(
+        client.ControllerAsync, new AlterTopicKindRequest(name, kind, owner), r => ThrowIfError(name, r.ErrorCode, r.ErrorMessage),
+        cancellation);
 
     /// <summary>Throws the error. An unknown topic is retriable elsewhere, because the topic may be new, but here no retry helps.</summary>
     public static void ThrowIfError(string topic, ErrorCode error, string? message)

@@ -59,6 +59,7 @@ internal sealed partial class KafkaClient(ClientOptions options) : IAsyncDisposa
             {
                 Topics = topics,
                 AllowAutoTopicCreation = allowAutoTopicCreation,
+                IncludeKinds = true,
             },
             cancellation);
         KafkaException.ThrowIfError(response.ErrorCode);

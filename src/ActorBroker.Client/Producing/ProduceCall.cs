@@ -31,6 +31,7 @@ internal sealed class ProduceCall(RecordProducer producer, BrokerQueue broker) :
             Acks = options.Acks,
             TimeoutMs = (int)timeout.TotalMilliseconds,
             TopicData = Topics(),
+            AsOwner = options.AsOwner,
         };
         Connection = connection;
         SentAt = now;

@@ -50,6 +50,9 @@ internal sealed record ProducerOptions(ClientSettings Settings)
     /// <summary>The transactional id, or null if the records belong to no transaction.</summary>
     public string? TransactionalId { get; init; }
 
+    /// <summary>True if the producer writes to managed topics on behalf of their owner.</summary>
+    public bool AsOwner { get; init; }
+
     /// <summary>The broker aborts a transaction that is open for longer.</summary>
     public TimeSpan TransactionTimeout { get; init; } = Settings.Milliseconds("transaction.timeout.ms", min: 1);
 

@@ -94,10 +94,8 @@ internal sealed class KeyedTopic(KafkaClient client, PluginTopic options) : IAsy
 
     private async Task<OpenTopic> FindOrCreateAsync()
     {
-        var (admin, closing) = (new TopicAdmin(client), _closing.Token);
-        var metadata = await admin.ListAsync([options.Name], closing);
-        if (metadata.Topic(options.Name) is { ErrorCode: ErrorCode.UnknownTopicOrPartition })
-            await CreateAsync(admin, options.ReplicationFactor > 0 ? options.ReplicationFactor : await DefaultReplicasAsync());
+        var closing = _closing.Token;
+        await new OwnedTopics(client).EnsureAsync(options.Name, NewTopicAsync, closing);
         var (topic, configs) = await Retry.RunAsync(client.Options, DescribeAsync, closing);
         if (topic.Partitions.Length != options.Partitions)
             throw new ConfigurationException(
@@ -133,24 +131,18 @@ internal sealed class KeyedTopic(KafkaClient client, PluginTopic options) : IAsy
     private async Task<int> DefaultReplicasAsync() =>
         Math.Min((await new ClusterAdmin(client).DescribeAsync(_closing.Token)).Brokers.Count(broker => !broker.IsDraining), 3);
 
-    private async Task CreateAsync(TopicAdmin admin, int replicas)
+    private async Task<CreateTopicsRequest.Topic> NewTopicAsync()
     {
-        try
+        var replicas = options.ReplicationFactor > 0 ? options.ReplicationFactor : await DefaultReplicasAsync();
+        return new()
         {
-            await admin.CreateAsync(
-                new()
-                {
-                    Name = options.Name,
-                    NumPartitions = options.Partitions,
-                    ReplicationFactor = (short)replicas,
-                    Configs = [.. options.ConfigsFor(replicas).Select(config => new CreateTopicsRequest.Config(config.Key, config.Value))],
-                },
-                _closing.Token);
-        }
-        catch (KafkaException e) when (e.Code == ErrorCode.TopicAlreadyExists)
-        {
-            // Another node of the program has created it meanwhile.
-        }
+            Name = options.Name,
+            NumPartitions = options.Partitions,
+            ReplicationFactor = (short)replicas,
+            Configs = [.. options.ConfigsFor(replicas).Select(config => new CreateTopicsRequest.Config(config.Key, config.Value))],
+            Kind = options.Kind,
+            Owner = "Akka.Persistence",
+        };
     }
 
     private async Task<(MetadataResponse.Topic, Dictionary<string, string?>)> DescribeAsync(CancellationToken cancellation)

@@ -82,6 +82,7 @@ internal sealed class PartitionWriter
                 Acks = -1,
                 TimeoutMs = (int)(_client.Options.RequestTimeout.TotalMilliseconds / 2),
                 TopicData = [new(_partition.Topic, _topic, [.. batches])],
+                AsOwner = true,
             },
             closing);
         KafkaException? retriable = null;

@@ -7,11 +7,11 @@ namespace ActorBroker.Protocol.Exchanges;
 /// <param name="Value">The value that the header must have, or null for any value.</param>
 public readonly record struct HeaderCondition(string Name, string? Value);
 
-/// <summary>A route from an exchange to a topic, a queue, another exchange or an actor.</summary>
+/// <summary>A route from an exchange to a topic, a queue or another exchange.</summary>
 /// <remarks>As text, it is <c>TARGET</c>, <c>TARGET?KEY</c>, or for an exchange of the type headers
 /// <c>TARGET?all&amp;NAME=VALUE&amp;NAME</c>, where <c>any</c> instead of <c>all</c> demands only one of the headers. The characters <c>% ,
 /// &amp; =</c> and blanks are written as in addresses of web pages, such as <c>%2C</c> for a comma.</remarks>
-/// <param name="Target">The name of a topic, <c>queue:NAME</c>, <c>exchange:NAME</c>, or the path of an actor.</param>
+/// <param name="Target">The name of a topic, <c>queue:NAME</c> or <c>exchange:NAME</c>.</param>
 /// <param name="Key">The routing key or its pattern.</param>
 /// <param name="MatchesAny">One of the headers is enough.</param>
 public sealed record Binding(string Target, string Key, ImmutableArray<HeaderCondition> Headers, bool MatchesAny)

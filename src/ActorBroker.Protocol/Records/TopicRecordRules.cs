@@ -17,6 +17,7 @@ namespace ActorBroker.Protocol.Records;
 /// <param name="DeliveryDelayMs">The value of <c>delivery.delay.ms</c>. With -1 records never wait.</param>
 /// <param name="AllowsDeletion"><c>cleanup.policy</c> has <c>delete</c>, so DeleteRecords may remove the oldest records.</param>
 /// <param name="HasKeyIndex">The leader checks the <see cref="KeyHeaders"/> of the records (<c>key.index.enable</c>).</param>
+/// <param name="Kind">The topic's kind, which decides who may produce and delete records.</param>
 internal sealed record TopicRecordRules(
     int MaxMessageBytes,
     int SegmentBytes,
@@ -28,7 +29,8 @@ internal sealed record TopicRecordRules(
     StoredCompression? Stored = null,
     long DeliveryDelayMs = -1,
     bool AllowsDeletion = true,
-    bool HasKeyIndex = false)
+    bool HasKeyIndex = false,
+    TopicKind Kind = TopicKind.Plain)
 {
     /// <summary>Kafka's defaults for a topic, with 128 MiB of decompressed records.</summary>
     public static readonly TopicRecordRules Default = new(

@@ -76,7 +76,8 @@ internal static class Cli
         new("topics", "Create, list, describe, alter, reassign, copy and delete topics")
         {
             TopicsCreate.Create(io), TopicsCommands.List(io), TopicsDescribe.Create(io), TopicsCommands.Alter(io),
-            TopicsReassign.Create(io), TopicsElectLeaders.Create(io), TopicsCopy.Create(io), TopicsCommands.Delete(io),
+            TopicsReassign.Create(io), TopicsElectLeaders.Create(io), TopicsCopy.Create(io), TopicsKind.Set(io), TopicsKind.Remove(io),
+            TopicsCommands.Delete(io),
         },
         ProduceCommand.Create(io),
         ConsumeCommand.Create(io),
@@ -95,9 +96,9 @@ internal static class Cli
             ExchangesCommands.Delete(io),
         },
         new("queues", "List the queues that AMQP clients have declared") { ExchangesCommands.ListQueues(io) },
-        new("sinks", "Create, list, describe and delete sinks, which send records to HTTP servers or into files")
+        new("sinks", "Create, list, describe, alter and delete sinks, which send records to HTTP servers or into files")
         {
-            SinksCommands.Create(io), SinksCommands.List(io), SinksCommands.Describe(io), SinksCommands.Delete(io),
+            SinksCommands.Create(io), SinksCommands.List(io), SinksCommands.Describe(io), SinksCommands.Alter(io), SinksCommands.Delete(io),
         },
         new("configs",
             "Describe and alter the configs of topics, brokers and groups") { ConfigsDescribe.Create(io), ConfigsAlter.Create(io) },

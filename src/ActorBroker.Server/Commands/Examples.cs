@@ -11,7 +11,7 @@ internal static class Examples
             ["serve", "serve --config server.properties --set num.partitions=3", "serve --listen 0.0.0.0:9092 --data /var/lib/actorbroker"],
         ["topics create"] =
             ["topics create orders --partitions 3", "topics create prices --config cleanup.policy=compact", "topics create topic --delays"],
-        ["topics list"] = ["topics list --bootstrap-server broker1:9092,broker2:9092"],
+        ["topics list"] = ["topics list --bootstrap-server broker1:9092,broker2:9092", "topics list --kinds"],
         ["topics describe"] = ["topics describe orders", "topics describe --under-replicated-partitions"],
         ["topics alter"] = ["topics alter orders --partitions 6", "topics alter orders --config retention.ms=86400000"],
         ["topics reassign"] =
@@ -21,6 +21,8 @@ internal static class Examples
         ],
         ["topics elect-leaders"] = ["topics elect-leaders", "topics elect-leaders --topic orders:0"],
         ["topics copy"] = ["topics copy orders orders-wide --by-key", "topics copy orders orders --to-bootstrap-server other:9092"],
+        ["topics set-kind"] = ["topics set-kind shop-counts-changelog --kind changelog --owner shop-counts"],
+        ["topics remove-kind"] = ["topics remove-kind shop-counts-changelog"],
         ["topics delete"] = ["topics delete orders"],
         ["produce"] =
         [
@@ -45,7 +47,11 @@ internal static class Examples
         ["dlq list"] = ["dlq list"],
         ["dlq show"] = ["dlq show dlq.orders", "dlq show dlq.orders --group workers --max-messages 10"],
         ["dlq redrive"] = ["dlq redrive dlq.orders --dry-run", "dlq redrive dlq.orders --to orders"],
-        ["exchanges create"] = ["exchanges create orders --type topic", "exchanges create mails --type fanout --alternate unrouted"],
+        ["exchanges create"] =
+        [
+            "exchanges create orders --type topic", "exchanges create mails --type fanout --alternate unrouted",
+            "exchanges create sales --type topic --bind 'invoices?*.paid' --bind 'audit?#'",
+        ],
         ["exchanges list"] = ["exchanges list"],
         ["exchanges bind"] =
             ["exchanges bind orders invoices --key '*.paid'", "exchanges bind files reports --header format=pdf --header type=report"],
@@ -59,6 +65,7 @@ internal static class Examples
         ],
         ["sinks list"] = ["sinks list"],
         ["sinks describe"] = ["sinks describe billing"],
+        ["sinks alter"] = ["sinks alter billing --batch-records 100", "sinks alter billing --reset max.attempts"],
         ["sinks delete"] = ["sinks delete billing", "sinks delete archive --keep-offsets"],
         ["configs describe"] = ["configs describe topic orders", "configs describe broker 1 --all", "configs describe groups --json"],
         ["configs alter"] =

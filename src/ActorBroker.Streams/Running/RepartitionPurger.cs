@@ -69,8 +69,8 @@ internal sealed class RepartitionPurger(Topology topology, ClientOptions options
         var topics = consumed.GroupBy(each => each.Key.Topic, each => new DeleteRecordsRequest.Partition(each.Key.Partition, each.Value))
             .Select(topic => new DeleteRecordsRequest.Topic(topic.Key, [.. topic]));
         var connection = await client.BrokerAsync(leader, Purpose.General, cancellation).ConfigureAwait(false);
-        var response = await connection.SendAsync(new DeleteRecordsRequest([.. topics], (int)options.RequestTimeout.Ms()), cancellation)
-            .ConfigureAwait(false);
+        var request = new DeleteRecordsRequest([.. topics], (int)options.RequestTimeout.Ms()) { AsOwner = true };
+        var response = await connection.SendAsync(request, cancellation).ConfigureAwait(false);
         foreach (var topic in response.Topics)
             foreach (var partition in topic.Partitions)
                 KafkaException.ThrowIfError(partition.ErrorCode, $"Delete for {topic.Name}: {ErrorTexts.SentenceOf(partition.ErrorCode)}");

@@ -88,7 +88,7 @@ internal sealed class StepRunner(Step step, StreamsOptions options, ClientOption
     /// <exception cref="ClientConfigException">The settings exclude transactions.</exception>
     private static ProducerOptions ProducerOptionsOf(ClientSettings settings, string id)
     {
-        var given = new ProducerOptions(settings) { TransactionalId = id, Partitioner = null, Interceptors = [] };
+        var given = new ProducerOptions(settings) { TransactionalId = id, Partitioner = null, Interceptors = [], AsOwner = true };
         if (!given.Idempotent) throw new ClientConfigException("A topology needs transactions, so enable.idempotence=true and acks=all");
         return settings.Given.Any(setting => setting is { Key: "transaction.timeout.ms", Value: not null })
             ? given

@@ -60,13 +60,15 @@ internal sealed class TopicSetup(KafkaClient client)
             throw new TopologyException(
                 $"The step {step.Name} joins {inputs[0].Name} with {count} partitions and {inputs[^1].Name} with "
                 + $"{inputs[^1].Partitions.Length}. Repartition one of them to the other's number.");
-        var changelog = await EnsureAsync(step.Changelog, Compacted(count), cancellation).ConfigureAwait(false);
+        var changelog = await EnsureOwnedAsync(step, step.Changelog, TopicKind.Changelog, Compacted(count), cancellation)
+            .ConfigureAwait(false);
         if (step.Repartitions && changelog.Partitions.Length < count)
-            await _admin.CreatePartitionsAsync(step.Changelog, count, cancellation).ConfigureAwait(false);
+            await _topics.AddPartitionsAsync(step.Changelog, count, cancellation, asOwner: true).ConfigureAwait(false);
         else if (changelog.Partitions.Length != count)
             throw new TopologyException(
                 $"{inputs[0].Name} has {count} partitions, but the state of the step {step.Name} is divided into "
-                + $"{changelog.Partitions.Length}. To process the topic again, delete the group {step.Group} and {step.Changelog}.");
+                + $"{changelog.Partitions.Length}. To process the topic again, delete the group {step.Group} and {step.Changelog}, after "
+                + $"'actorbroker topics remove-kind {step.Changelog}'.");
         var tombstoneMs = await RequireCompactedAsync(step.Changelog, cancellation).ConfigureAwait(false);
         await PrepareOutputsAsync(step, count, cancellation).ConfigureAwait(false);
         var sources = await Task.WhenAll(step.Inputs.Select(async input => input.Writer is { Repartitions: true } source
@@ -78,9 +80,7 @@ internal sealed class TopicSetup(KafkaClient client)
     /// <summary>Creates a topic unless it exists. A user who may not create topics can use those that an operator has created.</summary>
     public async Task<MetadataResponse.Topic> EnsureAsync(string topic, TopicOptions options, CancellationToken cancellation)
     {
-        // A record that the producer accepts and the topic refuses would fail each transaction of its step.
-        if (new ProducerOptions(client.Options.Settings).MaxRequestBytes is > UsualRequestBytes and var maxBytes)
-            options.Configs["max.message.bytes"] = maxBytes.ToString(CultureInfo.InvariantCulture);
+        AllowLargestRecords(options);
         if (await IsMissingAsync(topic, cancellation).ConfigureAwait(false))
             await _admin.CreateTopicAsync(topic, options, cancellation).ConfigureAwait(false);
         return await DescribeAsync(topic, cancellation).ConfigureAwait(false);
@@ -100,12 +100,30 @@ internal sealed class TopicSetup(KafkaClient client)
     public Task<MetadataResponse.Topic> DescribeAsync(string topic, CancellationToken cancellation) =>
         Retry.RunAsync(client.Options, token => _topics.RequireAsync(topic, token), cancellation);
 
+    private async Task<MetadataResponse.Topic> EnsureOwnedAsync(
+        Step step, string topic, TopicKind kind, TopicOptions options, CancellationToken cancellation)
+    {
+        AllowLargestRecords(options);
+        var request = options.RequestFor(topic) with { Kind = kind, Owner = step.Group };
+        await new OwnedTopics(client).EnsureAsync(topic, () => Task.FromResult(request), cancellation).ConfigureAwait(false);
+        return await DescribeAsync(topic, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>A record that the producer accepts and the topic refuses would fail each transaction of its step.</summary>
+    private void AllowLargestRecords(TopicOptions options)
+    {
+        if (new ProducerOptions(client.Options.Settings).MaxRequestBytes is > UsualRequestBytes and var maxBytes)
+            options.Configs["max.message.bytes"] = maxBytes.ToString(CultureInfo.InvariantCulture);
+    }
+
     private async Task PrepareOutputsAsync(Step step, int count, CancellationToken cancellation)
     {
         var options = new TopicOptions { Partitions = step.OutputPartitions ?? count };
-        foreach (var (key, value) in step is { Repartitions: true, HasNextStep: true } ? OfRepartitions : OfResults)
-            options.Configs[key] = value;
-        var output = await EnsureAsync(step.Output, options, cancellation).ConfigureAwait(false);
+        var isPrivate = step is { Repartitions: true, HasNextStep: true };
+        foreach (var (key, value) in isPrivate ? OfRepartitions : OfResults) options.Configs[key] = value;
+        var output = isPrivate
+            ? await EnsureOwnedAsync(step, step.Output, TopicKind.Repartition, options, cancellation).ConfigureAwait(false)
+            : await EnsureAsync(step.Output, options, cancellation).ConfigureAwait(false);
         if (step.OutputPartitions is { } wanted && output.Partitions.Length != wanted)
             throw new TopologyException(
                 $"{step.Output} has {output.Partitions.Length} partitions, not {wanted}. Give this step and the following ones new names.");

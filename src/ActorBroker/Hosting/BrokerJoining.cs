@@ -28,8 +28,8 @@ internal sealed class BrokerJoining(BrokerParts parts, ControllerClient controll
     /// <param name="newId">The cluster's id if this is its first broker.</param>
     /// <param name="stopped">Completes when the broker has stopped.</param>
     /// <param name="registered">Is called with the broker epoch when the broker is registered.</param>
-    /// <exception cref="LogStorageException">The data directories belong to another cluster, or the controller's journal can't be
-    /// read.</exception>
+    /// <exception cref="LogStorageException">The data directories belong to another cluster or have <see cref="ObsoleteState"/>, or the
+    /// controller's journal can't be read.</exception>
     /// <exception cref="BrokerConfigException">Another broker has the id, or the cluster needs a newer release.</exception>
     /// <returns>The cluster's id.</returns>
     public async Task<string> RunAsync(string? foundId, string newId, Task stopped, Action<long> registered)
@@ -41,6 +41,8 @@ internal sealed class BrokerJoining(BrokerParts parts, ControllerClient controll
             && id != wanted)
             throw new BrokerConfigException(
                 [$"cluster.id = {wanted}: the cluster has the id {id}. Correct this key or CLUSTER_ID, or remove it."]);
+        if (ObsoleteState.ProblemWith(image) is { } obsolete)
+            throw new LogStorageException(LogStorageFailure.Directory, _options.Logs.Directories[0], obsolete);
         if (image.ClusterId.Length == 0) ControllerStorage.CheckIsNew(parts.Directories);
         else if (!image.Brokers.ContainsKey(_options.Id)) ControllerStorage.CheckIsKnown(parts.Directories, image);
         var directories = parts.Directories.Identify(image, _options.Id);

@@ -33,7 +33,7 @@ internal sealed class BrokerModules
         Add(new SchedulingModule(parts, waiting));
         Queues = Add(new QueuesModule(parts, controller, internalTopics, Shares)).Queues;
         Add(new ExchangesModule(parts, controller, Transactions.Gateways, Queues));
-        Add(new SinksModule(parts, deadLetters, environment.SinkFiles));
+        Add(new SinksModule(parts, controller, deadLetters, environment.SinkFiles));
     }
 
     /// <summary>All modules, in the order in which they start.</summary>

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using ActorBroker.Client;
 using ActorBroker.Client.Admin;
 using ActorBroker.Client.Connections;
-using ActorBroker.Protocol.Kafka;
+using ActorBroker.Protocol.Exchanges;
 using ActorBroker.Tests.Benchmarks.Harness;
 using ActorBroker.Tests.Benchmarks.Sockets;
 
@@ -45,9 +45,9 @@ internal static class Exchanges
     private static async Task BindAsync(int port)
     {
         await using var admin = new KafkaClient(new([new("127.0.0.1", port)]));
-        await new ConfigAdmin(admin).AlterAsync(
-            ConfigResourceType.Topic, Exchange,
-            [new("exchange.type", ConfigOperation.Set, "fanout"), new("exchange.bindings", ConfigOperation.Set, string.Join(',', Bound))],
+        // The producer has auto-created the topic, which the exchange adopts with its backlog.
+        await new ExchangeAdmin(admin).CreateAsync(
+            new(new() { Name = Exchange }, ExchangeType.Fanout, Alternate: null, [.. Bound.Select(topic => new Binding(topic))]),
             CancellationToken.None);
     }
 

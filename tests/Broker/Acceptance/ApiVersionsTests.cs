@@ -70,6 +70,10 @@ public sealed class ApiVersionsTests : AcceptanceTest
         await EachVersionAsync(new DescribeExchangesRequest(Name: null));
         await EachVersionAsync(new AlterBindingRequest("x", new("t"), IsBound: false));
         await EachVersionAsync(new DeleteExchangeRequest("x"));
+        await EachVersionAsync(new CreateExchangeRequest(new() { Name = "t" }, Type: default, Alternate: null, Bindings: []));
+        await EachVersionAsync(new DescribeSinksRequest(Name: null));
+        await EachVersionAsync(new AlterSinkRequest(SinkOperation.Delete, "s", "t", Options: []));
+        await EachVersionAsync(new AlterTopicKindRequest("t", TopicKind.Plain, Owner: ""));
         await EachVersionAsync(new ReadKeyRequest("t", 0, [1]));
         await EachVersionAsync(new AddPartitionsToTxnRequest([new("x", 1, 0, [new("t", [0])])]));
         await EachVersionAsync(new AddOffsetsToTxnRequest("x", 1, 0, Group));

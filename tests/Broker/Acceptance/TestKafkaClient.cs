@@ -1,5 +1,6 @@
 using System.Text;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Exchanges;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Tests.Broker.Hosting;
@@ -38,6 +39,19 @@ internal sealed class TestKafkaClient : IDisposable
 
     public async Task<CreateTopicsResponse.Topic> TryCreateAsync(CreateTopicsRequest.Topic topic) =>
         Assert.Single((await AskAsync(new CreateTopicsRequest([topic]))).Topics);
+
+    /// <summary>Creates a fanout exchange that is bound to these topics.</summary>
+    public async Task CreateExchangeAsync(CreateTopicsRequest.Topic inbox, params string[] topics)
+    {
+        var answer = await AskAsync(new CreateExchangeRequest(inbox, ExchangeType.Fanout, null, [.. topics.Select(t => new Binding(t))]));
+        Assert.Equal((ErrorCode.None, null), (answer.ErrorCode, answer.ErrorMessage));
+    }
+
+    public async Task CreateSinkAsync(string name, string topic, params SinkOption[] options)
+    {
+        var answer = await AskAsync(new AlterSinkRequest(SinkOperation.Create, name, topic, options));
+        Assert.Equal((ErrorCode.None, null), (answer.ErrorCode, answer.ErrorMessage));
+    }
 
     public async Task<MetadataResponse.Topic> DescribeAsync(string topic, bool create = false) =>
         Assert.Single((await AskAsync(new MetadataRequest { Topics = [new(topic)], AllowAutoTopicCreation = create })).Topics);

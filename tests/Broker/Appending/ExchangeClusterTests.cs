@@ -19,7 +19,7 @@ public sealed class ExchangeClusterTests
         using var first = await TestKafkaClient.ConnectAsync(cluster[1]);
         using var second = await TestKafkaClient.ConnectAsync(cluster[2]);
         await CreateAsync(second, "t", on: 2);
-        await CreateAsync(first, "x", on: 1, new("exchange.type", "fanout"), new("exchange.bindings", "t"));
+        await first.CreateExchangeAsync(TopicOf("x", on: 1), "t");
 
         string[] sent = ["small", Convert.ToHexString(RandomNumberGenerator.GetBytes(5 << 20)), "last"];
         foreach (var value in sent) await first.ProduceAsync("x", 0, value);
@@ -45,7 +45,7 @@ public sealed class ExchangeClusterTests
             Configs = [new("min.insync.replicas", $"{replicas.Length}")],
         });
         Assert.Equal(ErrorCode.None, down.ErrorCode);
-        await CreateAsync(client, "x", on: 1, new("exchange.type", "fanout"), new("exchange.bindings", "t,down"));
+        await client.CreateExchangeAsync(TopicOf("x", on: 1), "t", "down");
         await client.ProduceAsync("x", 0, "1");
         await UntilAsync(async () => (await CommittedAsync(client)).Count == 1);
         await cluster.StopAsync(3);
@@ -59,10 +59,10 @@ public sealed class ExchangeClusterTests
         await UntilAsync(async () => (await CommittedAsync(client)).Count == 2);
     }
 
-    private static async Task CreateAsync(TestKafkaClient client, string name, int on, params CreateTopicsRequest.Config[] configs) =>
-        Assert.Equal(
-        ErrorCode.None,
-        (await client.TryCreateAsync(new() { Name = name, Assignments = [new(0, [new BrokerId(on)])], Configs = configs })).ErrorCode);
+    private static CreateTopicsRequest.Topic TopicOf(string name, int on) => new() { Name = name, Assignments = [new(0, [new(on)])] };
+
+    private static async Task CreateAsync(TestKafkaClient client, string name, int on) =>
+        Assert.Equal(ErrorCode.None, (await client.TryCreateAsync(TopicOf(name, on))).ErrorCode);
 
     /// <summary>A busy machine can make an attempt time out, so the records of aborted transactions are left out.</summary>
     private static async Task<List<string>> CommittedAsync(TestKafkaClient client)

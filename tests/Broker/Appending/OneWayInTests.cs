@@ -112,7 +112,7 @@ public sealed class OneWayInTests : AcceptanceTest
     public async Task The_records_of_an_exchange_get_the_codec_of_their_topic()
     {
         await Client.CreateAsync("t", 1, ("compression.type", "gzip"));
-        await Client.CreateAsync("x", 1, ("exchange.type", "fanout"), ("exchange.bindings", "t"));
+        await Client.CreateExchangeAsync(new() { Name = "x", NumPartitions = 1 }, "t");
         await Client.ProduceAsync("x", 0, "1");
         await UntilAsync(async () => (await HeadersAsync("t")).Count > 0);
         Assert.Equal(CompressionCodec.Gzip, (await HeadersAsync("t"))[0].Attributes.Codec);

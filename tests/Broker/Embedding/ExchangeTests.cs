@@ -2,11 +2,15 @@ using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Text;
 using ActorBroker.Client;
+using ActorBroker.Protocol.Exchanges;
 using ActorBroker.Protocol.Records;
-using Akka;
+using ActorBroker.Tests.Broker.Acceptance;
 using Akka.Actor;
+using Akka.Delivery;
+using Akka.Hosting;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
+using Microsoft.Extensions.Hosting;
 
 namespace ActorBroker.Tests.Broker.Embedding;
 
@@ -15,12 +19,14 @@ public sealed class ExchangeTests : IAsyncLifetime
 {
     // xUnit calls InitializeAsync, which sets these fields, before each test.
     private EmbeddedBroker _broker = null!;
+    private ActorBrokerClient _client = null!;
     private IAdminClient _admin = null!;
     private IProducer<byte[]?, string> _producer = null!;
 
     public async Task InitializeAsync()
     {
-        _broker = await EmbeddedBroker.StartAsync(new() { Configs = { ["auto.create.topics.enable"] = "false" } });
+        _broker = await EmbeddedBroker.StartAsync(new() { Configs = { ["num.partitions"] = "1" } });
+        _client = await ActorBrokerClient.ConnectAsync(_broker.BootstrapServers);
         _admin = new AdminClientBuilder(new AdminClientConfig { BootstrapServers = _broker.BootstrapServers }).Build();
         _producer = new ProducerBuilder<byte[]?, string>(new ProducerConfig { BootstrapServers = _broker.BootstrapServers }).Build();
     }
@@ -29,6 +35,7 @@ public sealed class ExchangeTests : IAsyncLifetime
     {
         _producer.Dispose();
         _admin.Dispose();
+        await _client.DisposeAsync();
         await _broker.DisposeAsync();
     }
 
@@ -108,13 +115,13 @@ public sealed class ExchangeTests : IAsyncLifetime
         await ExchangeAsync("outer", "fanout", "inner");
         await SendAsync("outer", "1", "first");
         Assert.Equal(["first"], Read("a", 1));
-        await ConfigureAsync("inner", "exchange.bindings", "b?1", AlterConfigOpType.Append);
-        await ConfigureAsync("inner", "exchange.bindings", "a?1", AlterConfigOpType.Subtract);
+        await _client.Admin.BindAsync("inner", new("b", "1"));
+        await _client.Admin.UnbindAsync("inner", new("a", "1"));
         await SendAsync("outer", "1", "second");
         Assert.Equal(["second"], Read("b", 1));
-        var refused = await Assert.ThrowsAsync<IncrementalAlterConfigsException>(
-            () => ConfigureAsync("inner", "exchange.bindings", "outer?2", AlterConfigOpType.Append));
-        Assert.Contains("inner to outer to inner", refused.Results[0].Error.Reason, StringComparison.Ordinal);
+        var refused = await Assert.ThrowsAsync<ActorBroker.Client.KafkaException>(
+            () => _client.Admin.BindAsync("inner", new("outer", "2")));
+        Assert.Contains("inner to outer to inner", refused.Message, StringComparison.Ordinal);
     }
 
     /// <summary>A compacted topic takes no records without a key.</summary>
@@ -175,47 +182,36 @@ public sealed class ExchangeTests : IAsyncLifetime
             () => producer.ProduceAsync("x", new() { Value = new string('0', 33 << 20) }));
     }
 
+    /// <summary>This is what AMQP calls a "system" exchange: records go to a named service.</summary>
     [Fact]
-    public async Task An_actor_gets_records_until_it_has_answered()
+    public async Task An_actor_gets_the_records_of_a_bound_topic_as_a_worker()
     {
-        await CreateAsync("a");
-        await ExchangeAsync("x", "direct", "/user/mailer?mail,a?mail");
+        await CreateAsync("mails");
+        await ExchangeAsync("x", "direct", "mails?mail");
         await SendAsync("x", "mail", "1", ("h", "v")); // It waits for the actor.
         await SendAsync("x", "other", "2");
-        var received = new ConcurrentQueue<Record<byte[]>>();
-        _broker.System.ActorOf(Props.Create(() => new Mailer(received)), "mailer");
-        await SendAsync("x", "mail", "bad"); // The actor refuses it.
+        var received = new ConcurrentQueue<Record<string>>();
+        var builder = Host.CreateEmptyApplicationBuilder(new());
+        builder.Services.AddAkka("shop", akka => akka
+            .WithActorBroker(_broker.BootstrapServers)
+            .WithTopicWorkers<string>("mails", "mailer", _ => Props.Create(() => new Mailer(received)), new() { DeliversRecords = true }));
+        using var host = builder.Build();
+        await host.StartAsync();
         await SendAsync("x", "mail", "3");
-        Assert.Equal(["1", "bad", "3"], Read("a", 3));
-        Assert.Equal([("1", 0), ("bad", 2), ("3", 3)], received.Select(r => (Encoding.UTF8.GetString(r.Value!), r.Offset)));
-        var first = received.First();
-        Assert.Equal(("x", "mail", "h"), (first.Topic, first.Key?.Text, first.Headers[0].Key));
+        await Waiting.UntilAsync(() => received.Count == 2);
+        await host.StopAsync();
+        Assert.Equal([("mail", "1"), ("mail", "3")], received.Select(record => (record.Key?.Text, record.Value)));
+        Assert.Equal("h", received.First().Headers[0].Key);
     }
 
     [Fact]
-    public async Task An_actor_gets_a_record_whose_timestamp_is_no_date()
+    public async Task The_backlog_of_an_adopted_topic_needs_several_transactions_and_arrives_once_and_in_order()
     {
-        var received = new ConcurrentQueue<Record<byte[]>>();
-        _broker.System.ActorOf(Props.Create(() => new Mailer(received)), "mailer");
-        await ExchangeAsync("x", "fanout", "/user/mailer");
-        await _producer.ProduceAsync(
-            "x", new() { Value = "1", Timestamp = new(-1_000_000_000_000_000, Confluent.Kafka.TimestampType.CreateTime) });
-        await Waiting.UntilAsync(() => !received.IsEmpty);
-        Assert.Equal(DateTimeOffset.MinValue, received.First().Timestamp);
-    }
-
-    [Fact]
-    public async Task A_backlog_that_needs_several_transactions_arrives_once_and_in_order()
-    {
-        await CreateAsync("a", "x");
+        await CreateAsync("a");
         using var compressing = Producer(CompressionType.Zstd);
         var sent = Enumerable.Range(0, 200).Select(i => $"{i}".PadRight(200)).ToArray();
         foreach (var (i, value) in sent.Index()) await (i % 2 == 0 ? _producer : compressing).ProduceAsync("x", new() { Value = value });
-        await _admin.IncrementalAlterConfigsAsync(new()
-        {
-            [new() { Type = ResourceType.Topic, Name = "x" }] =
-                [new() { Name = "exchange.type", Value = "fanout" }, new() { Name = "exchange.bindings", Value = "a" }],
-        });
+        await ExchangeAsync("x", "fanout", "a");
         Assert.Equal(sent, Read("a", sent.Length));
         using var consumer = Clients.Consumer(_broker);
         // The markers of the transactions.
@@ -228,13 +224,10 @@ public sealed class ExchangeTests : IAsyncLifetime
     {
         const int Count = 100;
         await CreateAsync("a");
-        var (asked, answer) = (new TaskCompletionSource(), new TaskCompletionSource<Done>());
-        _broker.System.ActorOf(Props.Create(() => new Late(asked, answer.Task)), "late");
-        await ExchangeAsync("x", "direct", "/user/late?first,a?next");
-        await SendAsync("x", "first", "0");
-        await asked.Task.WaitAsync(Clients.Patience);
+        await ExchangeAsync("x", "direct", "a?next");
+        using var holding = await HoldAsync("x");
         for (var i = 0; i < Count; i++) await SendAsync("x", "next", $"{i}"); // The exchange receives them one by one.
-        answer.SetResult(Done.Instance);
+        holding.CommitTransaction();
         Assert.Equal(Enumerable.Range(0, Count).Select(i => $"{i}"), Read("a", Count));
         using var consumer = Clients.Consumer(_broker, "g");
         var transactions = consumer.QueryWatermarkOffsets(new("a", 0), Clients.Patience).High - Count; // The end of each has an offset too.
@@ -245,7 +238,9 @@ public sealed class ExchangeTests : IAsyncLifetime
     [Fact]
     public async Task An_exchange_that_can_not_route_yet_has_a_position()
     {
-        await ExchangeAsync("x", "direct", "/user/missing?mail");
+        await CreateAsync("a");
+        await ExchangeAsync("x", "direct", "a?mail");
+        using var holding = await HoldAsync("x");
         await SendAsync("x", "mail", "1");
         using var group = Clients.Consumer(_broker, "exchange-x");
         await Waiting.UntilAsync(() =>
@@ -291,9 +286,22 @@ public sealed class ExchangeTests : IAsyncLifetime
 
     private async Task ExchangeAsync(string name, string type, string bindings, string? alternate = null)
     {
-        var configs = new Dictionary<string, string> { ["exchange.type"] = type, ["exchange.bindings"] = bindings };
-        if (alternate is not null) configs["exchange.alternate"] = alternate;
-        await _admin.CreateTopicsAsync([new() { Name = name, NumPartitions = 1, Configs = configs }]);
+        var parsed = Enum.Parse<ExchangeType>(type, ignoreCase: true);
+        var all = Array.ConvertAll(bindings.Split(','), text => Binding.Read(text, parsed, out var binding) is null ? binding! : new(text));
+        using var client = await TestKafkaClient.ConnectAsync(_broker);
+        var request = new ActorBroker.Protocol.Kafka.CreateExchangeRequest(new() { Name = name }, parsed, alternate, all);
+        Assert.Null((await client.AskAsync(request)).ErrorMessage);
+    }
+
+    /// <summary>An exchange routes only committed records, so an open transaction holds up those that follow.</summary>
+    private async Task<IProducer<byte[]?, string>> HoldAsync(string exchange)
+    {
+        var producer = new ProducerBuilder<byte[]?, string>(
+            new ProducerConfig { BootstrapServers = _broker.BootstrapServers, TransactionalId = "holding" }).Build();
+        producer.InitTransactions(Clients.Patience);
+        producer.BeginTransaction();
+        await producer.ProduceAsync(exchange, new() { Value = "unrouted" });
+        return producer;
     }
 
     private Task ConfigureAsync(string topic, string key, string value, AlterConfigOpType operation) =>
@@ -334,20 +342,10 @@ public sealed class ExchangeTests : IAsyncLifetime
 
     private sealed class Mailer : ReceiveActor
     {
-        public Mailer(ConcurrentQueue<Record<byte[]>> received) => Receive<Record<byte[]>>(record =>
+        public Mailer(ConcurrentQueue<Record<string>> received) => Receive<ConsumerController.Delivery<Record<string>>>(delivery =>
         {
-            received.Enqueue(record);
-            Sender.Tell(record.Value!.Length == 3 ? new Status.Failure(new InvalidOperationException("no address")) : Done.Instance);
-        });
-    }
-
-    /// <summary>Answers when the test wants it.</summary>
-    private sealed class Late : ReceiveActor
-    {
-        public Late(TaskCompletionSource asked, Task<Done> answer) => Receive<Record<byte[]>>(_ =>
-        {
-            asked.TrySetResult();
-            answer.PipeTo(Sender);
+            received.Enqueue(delivery.Message);
+            delivery.ConfirmTo.Tell(ConsumerController.Confirmed.Instance);
         });
     }
 

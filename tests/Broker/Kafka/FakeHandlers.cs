@@ -30,7 +30,7 @@ internal sealed class FakeProduceHandler : IProduceHandler
     {
         if (Fails) throw new InvalidOperationException("The test lets the request fail.");
         var produce = new ProduceRequestReader(body, request.Version);
-        request.Expect(produce.CountPartitions(), produce.Acks, TimeSpan.FromMilliseconds(produce.TimeoutMs));
+        request.Expect(produce.CountPartitions(out _), produce.Acks, TimeSpan.FromMilliseconds(produce.TimeoutMs));
         while (produce.NextTopic())
         {
             request.AddTopic(default, produce.TopicId, produce.PartitionCount);

@@ -49,11 +49,10 @@ public sealed class OneWayOutTests : AcceptanceTest
     public async Task An_exchange_routes_the_records_around_a_damaged_one()
     {
         await Client.CreateAsync("t", 1);
-        await Client.CreateAsync("x", 1);
+        await Client.DescribeAsync("x", create: true);
         foreach (var value in new[] { "before", "damaged", "after" }) await Client.ProduceAsync("x", 0, value);
         await DamageAsync("x-0", "damaged");
-        await Client.AskAsync(new AlterConfigsRequest(
-            [new(ConfigResourceType.Topic, "x", [new("exchange.type", "fanout"), new("exchange.bindings", "t")])]));
+        await Client.CreateExchangeAsync(new() { Name = "x" }, "t");
         await UntilAsync(async () => (await Client.ReadValuesAsync("t", 0)).Contains("after"));
         Assert.Equal(["before", "after"], (await Client.ReadValuesAsync("t", 0)).Where(value => !IsMarker(value)));
 
@@ -65,11 +64,11 @@ public sealed class OneWayOutTests : AcceptanceTest
     {
         await using var cluster = await BrokerCluster.StartAsync(
             3, ("group.share.auto.offset.reset", "earliest"), ("offsets.topic.num.partitions", "1"),
-            ("transaction.state.log.num.partitions", "1"));
+            ("transaction.state.log.num.partitions", "1"), ("default.replication.factor", "3"), ("num.partitions", "1"));
         await cluster.UntilAsync(image => ThreeBrokers.Ids.All(id => image.IsServing(new(id))));
         using var any = await TestKafkaClient.ConnectAsync(cluster[1]);
         await any.TryCreateAsync(new() { Name = "t", NumPartitions = 1, ReplicationFactor = 3 });
-        await any.TryCreateAsync(new() { Name = "x", NumPartitions = 1, ReplicationFactor = 3 });
+        await any.DescribeAsync("x", create: true);
         await cluster.UntilAsync(image => image.Topic("x")?.Partitions[0].Isr.Length == 3);
         var image = cluster[1].Host.Metadata.Current;
         var (first, target) = (image.Topic("x")!.Partitions[0].Leader.Value, image.Topic("t")!.Partitions[0].Leader.Value);
@@ -77,8 +76,7 @@ public sealed class OneWayOutTests : AcceptanceTest
         var path = Path.Combine(cluster[first].Host.Options.Logs.Directories[0], "x-0", FirstSegment);
         using (var file = cluster.DiskOf(first).Open(path, LogFileMode.OpenExisting)) file.Write("X"u8, file.LengthBytes - 2);
 
-        await any.AskAsync(new AlterConfigsRequest(
-            [new(ConfigResourceType.Topic, "x", [new("exchange.type", "fanout"), new("exchange.bindings", "t")])]));
+        await any.CreateExchangeAsync(new() { Name = "x" }, "t");
         using var reader = await TestKafkaClient.ConnectAsync(cluster[target]);
         await UntilAsync(async () => (await reader.ReadValuesAsync("t", 0)).Contains("saved"));
         // The record may be faster than the metadata.

@@ -115,7 +115,7 @@ public sealed class ApiRightsTests : IAsyncLifetime
     [Fact]
     public async Task Exchanges_and_queues_are_hidden_without_their_rights()
     {
-        await _client.AskAsync(new CreateTopicsRequest([new() { Name = "x", Configs = [new("exchange.type", "fanout")] }]));
+        await _client.AskAsync(new CreateExchangeRequest(new() { Name = "x" }, Type: default, Alternate: null, Bindings: []));
         await _broker.Host.Controller.AskAsync(
             new ControllerCommand.DeclareQueue(new("q", new(10), "/", "q", BrokerId.None, "", "", new(), "")), Patience);
         await UntilAsync(async () => await _client.AskAsync(new DescribeExchangesRequest(null)) is { Exchanges: [_], Queues: [_] });

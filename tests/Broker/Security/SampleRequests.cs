@@ -51,11 +51,7 @@ internal static class SampleRequests
         ApiKey.LeaveGroup => FirstError(client, new LeaveGroupRequest("g", [new("m")])),
         ApiKey.SyncGroup => FirstError(client, new SyncGroupRequest { GroupId = "g", MemberId = "m" }),
         ApiKey.DescribeGroups => FirstError(client, new DescribeGroupsRequest(["g"])),
-        ApiKey.CreateTopics => FirstError(client, new CreateTopicsRequest([new()
-        {
-            Name = "new",
-            Configs = [new("exchange.type", "fanout"), new("exchange.bindings", "t"), new("sinks", "s?format=jsonl")],
-        }])),
+        ApiKey.CreateTopics => FirstError(client, new CreateTopicsRequest([new() { Name = "new" }])),
         ApiKey.DeleteTopics => FirstError(client, new DeleteTopicsRequest([new("t")], 10_000)),
         ApiKey.DeleteRecords => FirstError(client, new DeleteRecordsRequest([new("t", [new(0, Offset.Zero)])], 10_000)),
         ApiKey.InitProducerId => FirstError(
@@ -78,14 +74,8 @@ internal static class SampleRequests
         ApiKey.AlterClientQuotas => FirstError(
             client, new AlterClientQuotasRequest([new([new("user", "bob")], [new("producer_byte_rate", 1e9, Remove: false)])])),
         ApiKey.DescribeConfigs => FirstError(client, new DescribeConfigsRequest([new(TypeOf(need), NameOf(need), null)])),
-        ApiKey.AlterConfigs => FirstError(client, new AlterConfigsRequest([new(
-            TypeOf(need), NameOf(need),
-            need == AclResourceType.Topic ? [new("exchange.type", "fanout"), new("exchange.alternate", "t")]
-                : need == AclResourceType.Group ? [new("sinks", "s")] : [])])),
-        ApiKey.IncrementalAlterConfigs => FirstError(client, new IncrementalAlterConfigsRequest([new(
-            TypeOf(need), NameOf(need),
-            need == AclResourceType.Topic ? [new("exchange.bindings", ConfigOperation.Append, "t")]
-                : need == AclResourceType.Group ? [new("sinks", ConfigOperation.Set, "s")] : [])])),
+        ApiKey.AlterConfigs => FirstError(client, new AlterConfigsRequest([new(TypeOf(need), NameOf(need), [])])),
+        ApiKey.IncrementalAlterConfigs => FirstError(client, new IncrementalAlterConfigsRequest([new(TypeOf(need), NameOf(need), [])])),
         ApiKey.AlterReplicaLogDirs => FirstError(client, new AlterReplicaLogDirsRequest([new("/nowhere", [new("t", [0])])])),
         ApiKey.DescribeLogDirs => FirstError(client, new DescribeLogDirsRequest(Topics: null)),
         ApiKey.CreatePartitions => FirstError(client, new CreatePartitionsRequest([new("t", 2, null)], 10_000)),
@@ -127,6 +117,9 @@ internal static class SampleRequests
         ApiKey.UnregisterBroker => FirstError(client, new UnregisterBrokerRequest(new(99))),
         ApiKey.AlterBinding => FirstError(client, new AlterBindingRequest("x", new("queue:t"), IsBound: true)),
         ApiKey.DeleteExchange => FirstError(client, new DeleteExchangeRequest("x")),
+        ApiKey.CreateExchange => FirstError(client, new CreateExchangeRequest(new() { Name = "x" }, Type: default, "t", [new("t")])),
+        ApiKey.AlterSink => FirstError(client, new AlterSinkRequest(SinkOperation.Create, "s", "t", [new("dead.letters", "t")])),
+        ApiKey.AlterTopicKind => FirstError(client, new AlterTopicKindRequest("t", TopicKind.Plain, Owner: "")),
         ApiKey.ReadKey => FirstError(client, new ReadKeyRequest("t", 0, [1])),
         ApiKey.ActForUser => FirstError(client, new ActForUserRequest(User: null, "127.0.0.1")),
         ApiKey.DescribeGroupHistory => FirstError(client, new DescribeGroupHistoryRequest("g")),

@@ -59,6 +59,20 @@ public sealed class HttpSinkTests : SinkTest
     }
 
     [Fact]
+    public async Task An_altered_sink_continues_at_its_position_with_the_new_options()
+    {
+        await CreateAsync("--batch-records 1");
+        await Client.ProduceAsync("t", 0, "1", "2");
+        await UntilAtAsync(2);
+        await RunAsync("sinks alter s --reset batch.records --linger-ms 0");
+        await Client.ProduceAsync("t", 0, "3", "4");
+        await UntilAtAsync(4);
+        Assert.Equal([["1"], ["2"], ["3", "4"]], Server.Batches);
+        var twice = new AlterSinkRequest(SinkOperation.Update, "s", "t", [new("url", Server.Origin), new("url", "http://other")]);
+        Assert.Contains("more than once", (await Client.AskAsync(twice)).ErrorMessage, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Only_committed_records_are_posted_and_markers_leave_no_lag()
     {
         await CreateAsync();

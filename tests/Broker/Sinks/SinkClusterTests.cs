@@ -27,7 +27,8 @@ public sealed class SinkClusterTests
                 server.Answer = (context, values) => values.Contains("100") && asked.TrySetResult()
                     ? Task.Delay(Timeout.Infinite, context.RequestAborted)
                     : Task.CompletedTask;
-                await client.AlterAsync("t", "sinks", $"web?url={server.Origin}&batch.records=10,files?format=jsonl&batch.records=3");
+                await client.CreateSinkAsync("files", "t", new("format", "jsonl"), new("batch.records", "3"));
+                await client.CreateSinkAsync("web", "t", new("url", server.Origin), new("batch.records", "10"));
                 await asked.Task.WaitAsync(BrokerCluster.Patience);
             }
             await cluster.CrashAsync(3);

@@ -1,5 +1,6 @@
 using System.Globalization;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Exchanges;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Tests.Simulation.Simulator.Brokers;
 using ActorBroker.Tests.Simulation.Simulator.Clients;
@@ -10,6 +11,8 @@ namespace ActorBroker.Tests.Simulation.Simulator;
 /// <summary>The clients.</summary>
 internal sealed partial class ClusterRun
 {
+    private static readonly TimeSpan CreateTimeout = TimeSpan.FromSeconds(10);
+
     private const short CreateVersion = 5;
 
     /// <summary>With these configs a tombstone could go while a broker is down for a few seconds.</summary>
@@ -117,8 +120,10 @@ internal sealed partial class ClusterRun
     private async Task StartExchangeAsync(ClusterClient client, int number)
     {
         foreach (var bound in BoundTopics) await CreateTopicAsync(client, bound, 1);
-        await CreateTopicAsync(
-            client, ExchangeTopic, ClientHosts.Length, ("exchange.type", "fanout"), ("exchange.bindings", string.Join(',', BoundTopics)));
+        var inbox = NewTopic(ExchangeTopic, ClientHosts.Length, ("retention.consumed", "false")); // The checker reads the whole log.
+        var exchange = new CreateExchangeRequest(inbox, ExchangeType.Fanout, null, [.. BoundTopics.Select(bound => new Binding(bound))]);
+        await UntilCreatedAsync(client, async link => (await link.AskAsync(exchange, 0, CreateTimeout)).ErrorCode);
+        await CreateSinkAsync(client, ExchangeTopic);
         if (_features.Amqp) await _amqp.BindAsync(client, ExchangeTopic);
         StartProducer(client, number, new(ExchangeTopic, number));
     }
@@ -199,29 +204,42 @@ internal sealed partial class ClusterRun
         failed => _recorder.Violations.Add($"a client failed: {failed.Exception!.GetBaseException()}"), CancellationToken.None,
         TaskContinuationOptions.OnlyOnFaulted | TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
 
-    /// <summary>Repeats the request until the topic exists.</summary>
     private async Task CreateTopicAsync(ClusterClient client, string name, int partitions, params (string Key, string Value)[] configs)
+    {
+        var request = new CreateTopicsRequest([NewTopic(name, partitions, configs)], 5000);
+        await UntilCreatedAsync(client, async link => (await link.AskAsync(request, CreateVersion, CreateTimeout)).Topics[0].ErrorCode);
+        await CreateSinkAsync(client, name);
+    }
+
+    private Task CreateSinkAsync(ClusterClient client, string topic) => _features.Sinks && TopicsWithSinks.Contains(topic)
+        ? UntilCreatedAsync(client, async link => (await link.AskAsync(SinkDisk.SinkOf(topic), 0, CreateTimeout)).ErrorCode)
+        : Task.CompletedTask;
+
+    private CreateTopicsRequest.Topic NewTopic(string name, int partitions, params (string Key, string Value)[] configs)
     {
         configs =
         [
             .. configs, .. _features.ConfigsOf(name, Seed),
             ("retention.ms", "-1"), ("message.timestamp.after.max.ms", "9223372036854775807"),
         ];
-        if (_features.Sinks && TopicsWithSinks.Contains(name)) configs = [.. configs, SinkDisk.ConfigOf(name)];
-        var topic = new CreateTopicsRequest.Topic
+        return new()
         {
             Name = name,
             NumPartitions = partitions,
             ReplicationFactor = BrokerCount,
             Configs = [.. configs.DistinctBy(each => each.Key).Select(each => new CreateTopicsRequest.Config(each.Key, each.Value))],
         };
+    }
+
+    /// <summary>Repeats a request until its topic, exchange or sink exists.</summary>
+    private static async Task UntilCreatedAsync(ClusterClient client, Func<Link, Task<ErrorCode>> create)
+    {
         while (true)
         {
             try
             {
                 using var link = await client.ConnectAnyAsync();
-                var answer = await link.AskAsync(new CreateTopicsRequest([topic], 5000), CreateVersion, TimeSpan.FromSeconds(10));
-                if (answer.Topics[0].ErrorCode is ErrorCode.None or ErrorCode.TopicAlreadyExists) return;
+                if (await create(link) is ErrorCode.None or ErrorCode.TopicAlreadyExists) return;
             }
             catch (IOException)
             {

@@ -2,7 +2,7 @@ using System.Collections.Frozen;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Security;
 using ActorBroker.Core.Security.Acls;
-using ActorBroker.Kafka.Handlers.Configs;
+using ActorBroker.Exchanges.Handlers;
 using ActorBroker.Kafka.Handlers.Metadata;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Security.Acls;
@@ -32,20 +32,17 @@ public class RightsTableTests
 
     /// <summary>The exchange would send all records of the topic to a topic that the client may read.</summary>
     [Theory]
-    [InlineData("retention.ms", AclOperation.Write, 1)]
-    [InlineData("exchange.bindings", AclOperation.Write, 0)]
-    [InlineData("exchange.type", AclOperation.Write, 0)]
-    [InlineData("exchange.bindings", AclOperation.Read, 1)]
-    public void To_bind_a_topic_its_records_must_be_readable(string config, AclOperation allowed, int changed)
+    [InlineData(AclOperation.Write, false)]
+    [InlineData(AclOperation.Read, true)]
+    public void To_bind_a_topic_its_records_must_be_readable(AclOperation allowed, bool isServed)
     {
         var acls = new[] { ("payroll", AclOperation.AlterConfigs), ("payroll", allowed), ("own", AclOperation.Write) }.Aggregate(
             AclSet.Empty, (all, acl) => all.Add(new(
                 AclResourceType.Topic, acl.Item1, AclPatternType.Literal, "User:ANONYMOUS", "*", acl.Item2, AclPermission.Allow)));
         var rights = new ClientRights(new(FrozenSet<string>.Empty, false), KafkaPrincipal.Anonymous, "10.0.0.1", () => acls);
-        var result = ApiRights.Of<IncrementalAlterConfigsHandler>().Check(
-            new([new(ConfigResourceType.Topic, "payroll", [new(config, ConfigOperation.Set, "own")])]),
-            new(rights, MetadataImage.Empty, false));
-        Assert.Equal(changed, result.Request.Resources.Length);
+        var result = ApiRights.Of<AlterBindingHandler>().Check(
+            new("payroll", new("own"), IsBound: true), new(rights, MetadataImage.Empty, false));
+        Assert.Equal(isServed, result.Answer is null);
     }
 
     private static string EffectOf(Need need) => need.Refused switch

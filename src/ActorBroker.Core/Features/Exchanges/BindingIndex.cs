@@ -1,4 +1,6 @@
 using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
+using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol.Exchanges;
 using ActorBroker.Protocol.Records;
 
@@ -8,14 +10,15 @@ namespace ActorBroker.Core.Exchanges;
 /// <remarks>The first search builds the structure for the exchange's type. If two threads build it, both results are equal.</remarks>
 internal sealed class BindingIndex(ImmutableSortedSet<BindingImage> bindings)
 {
-    public static readonly BindingIndex Empty = new(ImmutableSortedSet.Create<BindingImage>(BindingImage.Order));
+    /// <summary>An index lives as long as an image has its bindings. Lookups take no lock.</summary>
+    private static readonly ConditionalWeakTable<ImmutableSortedSet<BindingImage>, BindingIndex> Indexes = [];
 
     private Target[]? _all;
     private Dictionary<string, Target[]>? _keys;
     private KeyPatterns? _patterns;
     private HeaderConditions? _headers;
 
-    public ImmutableSortedSet<BindingImage> Bindings => bindings;
+    public static BindingIndex Of(ExchangeImage exchange) => Indexes.GetValue(exchange.Bindings, static bindings => new(bindings));
 
     /// <summary>Adds the targets of the matching bindings to <see cref="BindingSearch.Found"/>.</summary>
     public void Find(ExchangeType type, ReadOnlySpan<char> key, in RecordView record, BindingSearch search)

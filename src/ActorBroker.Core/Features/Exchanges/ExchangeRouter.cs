@@ -7,7 +7,7 @@ namespace ActorBroker.Core.Exchanges;
 /// <summary>Finds the targets of a record, through all exchanges that are bound to each other. Each exchange and each target counts once,
 /// so circles are harmless. A result is valid until the next call. Not thread-safe.</summary>
 /// <remarks>No record circulates through inboxes. A record from a delay topic enters no other inbox. A record from an exchange's own topic
-/// enters another such topic only by that exchange's configs, in which the controller refuses circles.</remarks>
+/// enters another such topic only by a binding to that topic, among which the controller refuses circles.</remarks>
 internal sealed class ExchangeRouter
 {
     public const string TooCostly = "the routing keys and the wildcards of the bindings need too many steps";
@@ -42,14 +42,14 @@ internal sealed class ExchangeRouter
         return key.Length > Exchange.MaxKeyBytes ? [] : key;
     }
 
-    /// <summary>Returns the queues and topics for a publisher's record. An exchange that must delay the record, or send it to an actor,
+    /// <summary>Returns the queues and topics for a publisher's record. An exchange that must delay the record
     /// yields its inbox in place of its bindings.</summary>
     /// <param name="moreKeys">Further routing keys. An alternate gets the record only if none of the keys matches.</param>
     public List<Target> Route(
         MetadataImage image, ExchangeImage exchange, ReadOnlySpan<char> key, in RecordView record,
         ReadOnlySpan<string> moreKeys = default) => Walk(image, exchange, Source.Publisher, key, moreKeys, record);
 
-    /// <summary>Returns the queues, topics and actors for a record from an inbox of the exchange.</summary>
+    /// <summary>Returns the queues and topics for a record from an inbox of the exchange.</summary>
     public List<Target> Forward(MetadataImage image, ExchangeImage exchange, string inbox, ReadOnlySpan<char> key, in RecordView record) =>
         Walk(image, exchange, inbox == exchange.Name ? Source.OwnTopic : Source.DelayTopic, key, [], record);
 
@@ -71,7 +71,7 @@ internal sealed class ExchangeRouter
                 continue;
             }
             var found = Match(exchange, key, moreKeys, record);
-            if (source == Source.Publisher && exchange.HasOwnTopic && NeedsForwarder(image, exchange, found, record))
+            if (source == Source.Publisher && exchange.HasOwnTopic && InboxDelays(image, exchange, record))
             {
                 Add(image, new(TargetKind.Topic, exchange.Name));
                 continue;
@@ -88,7 +88,8 @@ internal sealed class ExchangeRouter
     {
         var found = _search.Found;
         found.Clear();
-        exchange.Index.Find(exchange.Type, key, record, _search);
+        var index = BindingIndex.Of(exchange);
+        index.Find(exchange.Type, key, record, _search);
         if (exchange.Type is ExchangeType.Direct or ExchangeType.Topic && !moreKeys.IsEmpty)
         {
             // Each key may match all bindings, so the list would grow with the product of both numbers.
@@ -96,7 +97,7 @@ internal sealed class ExchangeRouter
             foreach (var other in moreKeys)
             {
                 var count = found.Count;
-                exchange.Index.Find(exchange.Type, other, record, _search);
+                index.Find(exchange.Type, other, record, _search);
                 if ((_search.StepsLeft -= found.Count - count + 1) < 0) break;
                 for (var i = count; i < found.Count; i++)
                     if (distinct.Add(found[i])) found[count++] = found[i];
@@ -121,11 +122,10 @@ internal sealed class ExchangeRouter
         : !entersInboxes && image.Exchange(target.Name) is { HasOwnTopic: true } ? target with { Kind = TargetKind.Exchange }
         : target;
 
-    /// <summary>True if an actor gets the record, or if the exchange's own topic would delay the record.</summary>
-    private static bool NeedsForwarder(MetadataImage image, ExchangeImage exchange, List<Target> found, in RecordView record) =>
-        found.Exists(static target => target.Kind == TargetKind.Actor)
-        || (image.ConfigsOf(ConfigResource.Topic(exchange.Name)).TryGetValue(DeliveryHeaders.DelayConfig, out var delay)
-            && delay != "-1" && (delay != "0" || HasDelay(record)));
+    /// <summary>True if the exchange's own topic would delay the record.</summary>
+    private static bool InboxDelays(MetadataImage image, ExchangeImage exchange, in RecordView record) =>
+        image.ConfigsOf(ConfigResource.Topic(exchange.Name)).TryGetValue(DeliveryHeaders.DelayConfig, out var delay)
+        && delay != "-1" && (delay != "0" || HasDelay(record));
 
     private static bool HasDelay(in RecordView record)
     {

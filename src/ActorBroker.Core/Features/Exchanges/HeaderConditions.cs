@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Runtime.InteropServices;
 using System.Text;
+using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Core.Exchanges;

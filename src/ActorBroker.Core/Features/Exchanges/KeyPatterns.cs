@@ -1,3 +1,5 @@
+using ActorBroker.Core.Metadata;
+
 namespace ActorBroker.Core.Exchanges;
 
 /// <summary>Finds the patterns that match a routing key, for exchanges of the type topic.</summary>

@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using ActorBroker.Core.Exchanges;
+using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Core.Queues;

@@ -1,3 +1,5 @@
+using ActorBroker.Core.Metadata;
+
 namespace ActorBroker.Core.Queues;
 
 /// <summary>Decides when a queue without consumers deletes itself. Times are those of a clock that never jumps.</summary>

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Security.Cryptography;
 using System.Text;
+using ActorBroker.Core.Metadata;
 
 namespace ActorBroker.Core.Queues;
 
@@ -10,7 +11,7 @@ namespace ActorBroker.Core.Queues;
 /// ACL covers the host. Any other label keeps its legal characters and gets a hash. Different labels or hosts never share a name.</remarks>
 internal static class QueueNames
 {
-    public const string DefaultHost = "/";
+    public const string DefaultHost = RouteTable.DefaultHost;
 
     private const string Separator = "--";
     private const int MaxHostLength = 48, MaxLabelLength = 190, HashLength = 20;

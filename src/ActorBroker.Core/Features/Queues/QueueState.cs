@@ -1,3 +1,4 @@
+using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
 using static ActorBroker.Core.Queues.QueueMessage;
 

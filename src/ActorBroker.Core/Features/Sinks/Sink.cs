@@ -1,17 +1,16 @@
 using System.Globalization;
-using ActorBroker.Core.Configs;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Sinks;
 
-/// <summary>Sends the records of a topic to an HTTP server or into files. A sink is one element of its topic's config <c>sinks</c>, such as
-/// <c>archive?format=parquet&amp;linger.ms=5000</c>.</summary>
-/// <remarks>An element is complete, so the rights for a change follow from the request alone, and a deleted topic leaves no sink.</remarks>
+/// <summary>Sends the records of a topic to an HTTP server or into files. This type has the parsed options of a
+/// <see cref="SinkImage"/>.</summary>
 /// <param name="Url">The address to which the sink posts the records, or null if it writes files.</param>
 /// <param name="Format">The format and the extension of the files, or null if the sink uses HTTP.</param>
 internal sealed record Sink(string Name, Uri? Url, string? Format)
 {
-    public const string ConfigKey = "sinks", GroupPrefix = "sink-", JsonLines = "jsonl", Parquet = "parquet";
+    public const string GroupPrefix = "sink-", JsonLines = "jsonl", Parquet = "parquet";
 
     public const string UrlKey = "url", FormatKey = "format", DeadLettersKey = "dead.letters", RecordsKey = "batch.records",
         BytesKey = "batch.bytes", LingerKey = "linger.ms", TimeoutKey = "timeout.ms", AttemptsKey = "max.attempts";
@@ -27,6 +26,9 @@ internal sealed record Sink(string Name, Uri? Url, string? Format)
         (TimeoutKey, 1, 300_000, 30_000, null),
         (AttemptsKey, 0, 1_000_000, 0, null),
     ];
+
+    /// <summary>The <see cref="SinkImage.Id"/>, or none if the sink was not read from the metadata.</summary>
+    public TopicId Id { get; private init; }
 
     /// <summary>The topic for the records that the HTTP server refuses, or null if the sink waits at such a record.</summary>
     public string? DeadLetterTopic { get; private init; }
@@ -49,34 +51,18 @@ internal sealed record Sink(string Name, Uri? Url, string? Format)
     /// <summary>The group whose offsets are the positions of the sink.</summary>
     public string Group => GroupPrefix + Name;
 
-    /// <summary>Returns the elements of a topic's config.</summary>
-    public static string[] TextsOf(MetadataImage image, string topic) => TopicConfigs.Sinks.Of(image, topic);
+    /// <summary>Reads a sink that the controller has accepted.</summary>
+    public static Sink Of(SinkImage image) => Read(image.Name, image.Options, out var sink) is { } problem
+        ? throw new InvalidDataException(problem)
+        : sink! with { Id = image.Id };
 
-    /// <summary>Returns the name in an element, even if the rest of the element is invalid.</summary>
-    public static string NameIn(string text) => text.Split('?', 2)[0];
-
-    /// <summary>Returns the options in an element, without checking them.</summary>
-    public static IEnumerable<KeyValuePair<string, string>> OptionsIn(string text) =>
-        (text.Split('?', 2).ElementAtOrDefault(1) ?? "").Split('&', StringSplitOptions.RemoveEmptyEntries)
-        .Select(option => option.Split('=', 2))
-        .Select(parts => KeyValuePair.Create(parts[0], Uri.UnescapeDataString(parts.ElementAtOrDefault(1) ?? "")));
-
-    public static string TextOf(string name, IEnumerable<KeyValuePair<string, string>> options) =>
-        $"{Uri.EscapeDataString(name)}?{string.Join('&', options.Select(option => $"{option.Key}={Escape(option.Value)}"))}";
-
-    /// <summary>Reads an element that the controller has accepted.</summary>
-    public static Sink Of(string text) => Read(text, out var sink) is { } problem ? throw new InvalidDataException(problem) : sink!;
-
-    /// <returns>Null if the element is valid, or else a sentence that says why it is not.</returns>
-    public static string? Read(string text, out Sink? sink)
+    /// <returns>Null if the name and the options are valid, or else a sentence that says why they are not.</returns>
+    public static string? Read(string name, IReadOnlyDictionary<string, string> given, out Sink? sink)
     {
         sink = null;
-        var name = NameIn(text);
         if (!IsName(name))
             return $"The name of a sink has 1 to {MaxNameLength} of the characters a-z, 0-9, - and _, and begins with a letter or digit.";
-        var options = new Dictionary<string, string>(StringComparer.Ordinal);
-        foreach (var (key, value) in OptionsIn(text))
-            if (!options.TryAdd(key, value)) return $"The sink {name} has {key} twice.";
+        var options = new Dictionary<string, string>(given, StringComparer.Ordinal);
         options.Remove(UrlKey, out var address);
         options.Remove(FormatKey, out var format);
         if (address is null == format is null) return $"The sink {name} needs either {UrlKey} or {FormatKey}.";
@@ -104,10 +90,6 @@ internal sealed record Sink(string Name, Uri? Url, string? Format)
     /// <summary>The name is also that of a folder. Hadoop ignores names that begin with _ or a dot, and some disks ignore case.</summary>
     private static bool IsName(string name) => name is [not ('-' or '_'), ..] && name.Length <= MaxNameLength
         && name.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c is '-' or '_');
-
-    /// <summary>Colons and slashes stay, so that a person can read a URL in the config.</summary>
-    private static string Escape(string value) =>
-        Uri.EscapeDataString(value).Replace("%3A", ":", StringComparison.Ordinal).Replace("%2F", "/", StringComparison.Ordinal);
 
     private static string? TakeNumbers(Dictionary<string, string> options, bool isHttp, out Dictionary<string, int> numbers)
     {

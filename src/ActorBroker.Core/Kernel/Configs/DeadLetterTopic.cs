@@ -1,3 +1,4 @@
+using ActorBroker.Core.Kinds;
 using ActorBroker.Core.Metadata;
 
 namespace ActorBroker.Core.Configs;
@@ -7,8 +8,9 @@ internal static class DeadLetterTopic
 {
     /// <returns>Why the topic can't be used, or null if it can.</returns>
     public static string? ProblemWith(string topic, MetadataImage image) =>
-        image.Topic(topic) is not { } found ? "the topic does not exist"
-            : found.IsInternal ? "the topic is internal"
+        image.Topic(topic) is null ? "the topic does not exist"
+            : image.RoleOf(topic).Kind is var kind && !TopicKinds.Of(kind).Allows(TopicOperation.RouteTo)
+                ? $"the topic is {TopicKinds.Of(kind).Description}"
             : !TopicConfigs.AcceptsDeadLetters.Of(image, topic)
                 ? $"the topic does not have the config {TopicConfigs.AcceptsDeadLetters}=true"
             : null;

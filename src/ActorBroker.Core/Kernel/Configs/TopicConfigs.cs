@@ -2,9 +2,7 @@ using System.Collections.Frozen;
 using System.Collections.Immutable;
 using ActorBroker.Core.Replicas;
 using ActorBroker.Core.Scheduling;
-using ActorBroker.Core.Sinks;
 using ActorBroker.Protocol;
-using ActorBroker.Protocol.Exchanges;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
 using static ActorBroker.Core.Configs.ConfigRule;
@@ -54,6 +52,9 @@ internal static class TopicConfigs
         Ignored(Flag("remote.storage.enable", OneOf("false")), "false", "There is no tiered storage, so it can't be enabled."),
     ];
 
+    /// <summary>The names of the keys above. This field must precede those that add their keys.</summary>
+    public static readonly ImmutableArray<string> WithoutEffect = [.. Declared.Select(key => key.Name)];
+
     public static readonly TopicKey<string[]> CleanupPolicy = new(Items("cleanup.policy", ListOf("delete", "compact")),
         "Old segments are deleted, compacted to the last record of each key, or both.", "log.cleanup.policy");
     public static readonly OwnTopicKey<string?> CompactionStrategy = new(OptionalText("compaction.strategy", OneOf("offset", "sequence")),
@@ -76,13 +77,6 @@ internal static class TopicConfigs
     // Without this config, a client could write to any topic by a group's config (KIP-1191).
     public static readonly OwnTopicKey<bool> AcceptsDeadLetters =
         new(Flag("errors.deadletterqueue.group.enable"), "Share groups may use this topic for the records that they have given up.");
-    public static readonly OwnTopicKey<string?> ExchangeAlternate =
-        new(OptionalText(Exchange.AlternateKey), "The topic for records of this exchange that match none of its bindings.");
-    public static readonly OwnTopicKey<string[]> ExchangeBindings = new(Items(Exchange.BindingsKey),
-        "The topics that get the records of this exchange, as TOPIC, TOPIC?ROUTING-KEY, or TOPIC?all&HEADER=VALUE. "
-        + "An actor's path can replace the topic.");
-    public static readonly OwnTopicKey<string?> ExchangeType = new(OptionalText(Exchange.TypeKey, OneOf([.. Exchange.TypeNames])),
-        "Makes the topic an exchange: the broker sends its records on to the topics that are bound to it.");
     public static readonly TopicKey<long> FileDeleteDelayMs =
         new(Long("file.delete.delay.ms", AtLeast(0)), "How long a deleted segment's files stay on disk.", "log.segment.delete.delay.ms");
     public static readonly TopicKey<long> FlushMessages = new(Long("flush.messages", AtLeast(1)),
@@ -136,9 +130,6 @@ internal static class TopicConfigs
         new Synonym("log.roll.jitter.hours", Hour));
     public static readonly TopicKey<long> SegmentMs =
         new(Long("segment.ms", AtLeast(1)), "Age at which a segment is closed.", "log.roll.ms", new Synonym("log.roll.hours", Hour));
-    public static readonly OwnTopicKey<string[]> Sinks = new(Items(Sink.ConfigKey),
-        "The sinks that send the topic's records to HTTP servers or into files, as NAME?OPTION=VALUE&OPTION=VALUE. "
-        + "The command actorbroker sinks changes them.");
     public static readonly TopicKey<bool> UncleanLeaderElectionEnable = new(Flag("unclean.leader.election.enable"),
         "A replica that is not in sync can become leader, which can lose records.", "unclean.leader.election.enable");
 

@@ -22,9 +22,13 @@ internal sealed class TopicSettings(string topic, MetadataImage image, BrokerId 
         MaxMessageBytes, TopicConfigs.SegmentBytes.Of(this), RequiresKeys: Compact,
         TopicConfigs.MessageTimestampType.Of(this) == "LogAppendTime" ? TimestampType.LogAppendTime : TimestampType.CreateTime,
         TimestampLimit(TopicConfigs.MessageTimestampBeforeMaxMs), TimestampLimit(TopicConfigs.MessageTimestampAfterMaxMs),
-        MaxDecompressedBytes, Compression, DeliveryDelayMs, AllowsDeletion: Delete, HasKeyIndex);
+        MaxDecompressedBytes, Compression, DeliveryDelayMs, AllowsDeletion: Delete, HasKeyIndex, Kind);
 
     private ImmutableSortedDictionary<string, string> Own { get; } = image.ConfigsOf(ConfigResource.Topic(topic));
+
+    private TopicKind Kind { get; } = image.RoleOf(topic).Kind;
+
+    private bool HasSinks => image.Topic(topic) is { } found && !image.SinksOf(found.Id).IsEmpty;
 
     private int MaxMessageBytes => TopicConfigs.MaxMessageBytes.Of(this);
 
@@ -44,9 +48,8 @@ internal sealed class TopicSettings(string topic, MetadataImage image, BrokerId 
     /// <summary>To change a batch's codec, to delay or index it, or to send it to a sink or a queue's consumer, the broker holds its
     /// records in memory. Such topics get the lower limit of exchanges, unless they accept larger batches anyway.</summary>
     private int MaxDecompressedBytes =>
-        image.Exchange(topic) is { HasOwnTopic: true } ? Exchange.MaxDecompressedBytes
-        : Compression is null && DeliveryDelayMs < 0 && !HasKeyIndex && TopicConfigs.Sinks.Of(image, topic).Length == 0
-            && image.Queue(topic) is not { IsDurable: true }
+        Kind == TopicKind.ExchangeInbox ? Exchange.MaxDecompressedBytes
+        : Compression is null && DeliveryDelayMs < 0 && !HasKeyIndex && !HasSinks && Kind != TopicKind.Queue
             ? TopicRecordRules.Default.MaxDecompressedBytes
         : Math.Clamp(MaxMessageBytes, Exchange.MaxDecompressedBytes, TopicRecordRules.Default.MaxDecompressedBytes);
 

@@ -27,7 +27,10 @@ internal sealed record ClusterSnapshot(long Version, ImmutableArray<MetadataEven
             events.Add(
                 new MetadataEvent.ConfigChanged(
                     resource, configs.ToImmutableSortedDictionary(c => c.Key, c => (string?)c.Value)));
-        events.AddRange(image.Routes.BindingsBesideConfigs());
+        foreach (var (topic, role) in image.StoredRoles.OrderBy(each => each.Key.Value))
+            events.Add(new MetadataEvent.TopicRoleChanged(topic, role));
+        events.AddRange(image.Routes.InboxesAndBindings());
+        foreach (var sink in image.Sinks.ByName.Values) events.Add(new MetadataEvent.SinkChanged(sink));
         foreach (var ((user, mechanism), credential) in image.Credentials)
             events.Add(new MetadataEvent.CredentialChanged(user, mechanism, credential));
         foreach (var acl in image.Acls.All) events.Add(new MetadataEvent.AclCreated(acl));

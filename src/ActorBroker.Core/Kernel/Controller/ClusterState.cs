@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Sinks;
 using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Controller;
@@ -92,6 +93,8 @@ internal sealed record ClusterState(MetadataImage Image, long NextProducerId, Ep
         ControllerCommand.CreatePartitions c => PartitionRules.Create(Image, c, FirstEpoch),
         ControllerCommand.ChangeConfigs c => ElectionRules.AfterConfigs(Image, ConfigRules.Change(Image, c, policy), policy),
         ControllerCommand.ChangeRoutes c => new RouteRules(Image, policy, FirstEpoch).Decide(c),
+        ControllerCommand.ChangeTopicKind c => TopicKindRules.Change(Image, c),
+        ControllerCommand.ChangeSink c => SinkRules.Change(Image, c, policy.Settings),
         ControllerCommand.AlterCredentials c => CredentialRules.Alter(Image, c),
         ControllerCommand.CreateAcls c => AclRules.Create(Image, c),
         ControllerCommand.DeleteAcls c => AclRules.Delete(Image, c),

@@ -27,9 +27,11 @@ internal static class ConfigRules
                 : ChangeOne(image, resource, policy, out changes);
             results.Add(new ConfigResult(resource.Resource, verdict));
             if (!verdict.IsOk || changes.Count == 0) continue;
-            var change = new MetadataEvent.ConfigChanged(resource.Resource, changes);
-            image = image.Apply(change);
-            events.Add(change);
+            foreach (var change in EventsOf(image, resource.Resource, changes))
+            {
+                image = image.Apply(change);
+                events.Add(change);
+            }
         }
         return new Decision(
             command.ValidateOnly ? [] : events.DrainToImmutable(),
@@ -53,13 +55,19 @@ internal static class ConfigRules
         return Verdict.Ok;
     }
 
-    /// <summary>Checks the configs of a topic that depend on each other, or on other topics.</summary>
-    internal static Verdict CheckTopic(
-        MetadataImage image, string topic, ImmutableSortedDictionary<string, string?> changes, BrokerSettings settings) =>
-        QueueTopics.Check(image, topic, changes) is { IsOk: false } ofQueue ? ofQueue
-        : ExchangeRules.Check(image, topic, changes) is { IsOk: false } ofExchange ? ofExchange
-        : SinkRules.Check(image, topic, changes, settings) is { IsOk: false } ofSinks ? ofSinks
-        : KeyIndexRules.Check(image, topic, changes);
+    /// <summary>Checks the configs of a topic that depend on the cluster's state.</summary>
+    internal static Verdict CheckTopic(MetadataImage image, string topic, ImmutableSortedDictionary<string, string?> changes) =>
+        ExchangeRules.CheckDelay(image, topic, changes) is { IsOk: false } delayed ? delayed : KeyIndexRules.Check(image, changes);
+
+    private static IEnumerable<MetadataEvent> EventsOf(
+        MetadataImage image, ConfigResource resource, ImmutableSortedDictionary<string, string?> changes)
+    {
+        yield return new MetadataEvent.ConfigChanged(resource, changes);
+        // A topic whose kind an operator has removed becomes a journal only if the config is set again.
+        if (resource.Type == ConfigResourceType.Topic && TopicKindRules.ImpliesJournal(changes)
+            && image.Topic(resource.Name)!.Id is var id && image.StoredRoles.GetValueOrDefault(id) == TopicRole.Plain)
+            yield return new MetadataEvent.TopicRoleChanged(id, TopicRole.ImpliedJournal);
+    }
 
     private static Verdict ChangeOne(
         MetadataImage image, ConfigChange change, ControllerPolicy policy, out ImmutableSortedDictionary<string, string?> changes)
@@ -79,7 +87,10 @@ internal static class ConfigRules
             verdict = FindKey(change.Resource, edit.Key, out var key);
             // As in Kafka, any name can be deleted. MirrorMaker 2 deletes all keys that have their default in a cluster of any version.
             if (key is null && edit.Operation is ConfigOperation.Delete && change.Resource.Type is not ConfigResourceType.ClientQuota)
+            {
+                if (current.ContainsKey(edit.Key)) changes = changes.SetItem(edit.Key, null); // An earlier release has set it.
                 continue;
+            }
             if (!verdict.IsOk) return verdict;
             // Append and subtract start from the default if the list is not set.
             verdict = Edit(
@@ -91,12 +102,13 @@ internal static class ConfigRules
         if (change.Replace)
             foreach (var name in current.Keys)
                 if (!seen.Contains(name)) changes = changes.SetItem(name, null);
-        if (change.Resource.Type == ConfigResourceType.Topic) changes = ExchangeRules.Complete(image, change.Resource.Name, changes);
         return change.Resource.Type switch
         {
             ConfigResourceType.Group => GroupConfigRules.Check(image, change.Resource, changes, policy.Settings),
             ConfigResourceType.ClientQuota => GroupConfigRules.CheckCount(image, change.Resource),
-            ConfigResourceType.Topic => CheckTopic(image, change.Resource.Name, changes, policy.Settings),
+            ConfigResourceType.Topic => TopicKindRules.CheckChanges(image, change.Resource.Name, changes) is { IsOk: false } locked
+                ? locked
+                : CheckTopic(image, change.Resource.Name, changes),
             _ => Verdict.Ok,
         };
     }
@@ -179,7 +191,9 @@ internal static class ConfigRules
                 $"Cannot update these configs dynamically: [{name}]. Set it in the broker's configuration file and restart the broker.");
     }
 
-    private static Verdict UnknownTopicKey(string name) => UnknownKey("topic", name, TopicConfigs.All.Select(k => k.Name));
+    private static Verdict UnknownTopicKey(string name) => ObsoleteState.ProblemWithConfig(name) is { } problem
+        ? new(ErrorCode.InvalidConfig, problem)
+        : UnknownKey("topic", name, TopicConfigs.All.Select(k => k.Name));
 
     private static Verdict UnknownKey(string resource, string name, IEnumerable<string> known) =>
         new(ErrorCode.InvalidConfig, $"Unknown {resource} config '{name}'; known are {string.Join(", ", known)}.");

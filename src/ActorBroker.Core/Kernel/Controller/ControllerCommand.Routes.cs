@@ -1,6 +1,7 @@
-using ActorBroker.Core.Exchanges;
-using ActorBroker.Core.Queues;
+using System.Collections.Immutable;
+using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Exchanges;
 using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Controller;
@@ -17,6 +18,7 @@ internal abstract partial record ControllerCommand
             DeclareQueue c => $"declaration of queue {c.Queue.Name}",
             DeleteQueue c => $"deletion of queue {c.Name}",
             DeclareExchange c => $"declaration of exchange {c.Exchange.Name}",
+            CreateInbox c => $"creation of exchange {c.Topic.Name}",
             DeleteExchange c => $"deletion of exchange {c.Name}",
             Bind c => $"binding of exchange {c.Exchange} to {c.Binding.Target}",
             Unbind c => $"removal of a binding of exchange {c.Exchange} to {c.Binding.Target}",
@@ -26,7 +28,13 @@ internal abstract partial record ControllerCommand
 
     /// <summary>Also succeeds if a queue of that name exists. The sender then compares the two queues.</summary>
     [Message("declare-queue")]
-    public sealed record DeclareQueue(QueueImage Queue) : ChangeRoutes;
+    public sealed record DeclareQueue(QueueImage Queue) : ChangeRoutes
+    {
+        /// <summary>True if the user may alter and delete the topic of that name. A durable queue then adopts the topic if it was
+        /// auto-created, and takes its id.</summary>
+        [Tag(0)]
+        public bool MayAdopt { get; init; }
+    }
 
     /// <summary>Changes nothing if the queue of that name has another id.</summary>
     [Message("delete-queue")]
@@ -36,6 +44,13 @@ internal abstract partial record ControllerCommand
     /// <param name="InboxId">A random id for <see cref="ExchangeImage.DelayTopic"/>.</param>
     [Message("declare-exchange")]
     public sealed record DeclareExchange(ExchangeImage Exchange, TopicId InboxId) : ChangeRoutes;
+
+    /// <summary>Creates the inbox topic of an exchange, and the exchange unless a client has declared it.</summary>
+    /// <param name="Alternate">The topic for records that match no binding, or null.</param>
+    /// <param name="MayAdopt">True if the user may alter and delete the topic, so that an auto-created topic becomes the inbox.</param>
+    [Message("create-inbox")]
+    public sealed record CreateInbox(
+        NewTopic Topic, ExchangeType Type, string? Alternate, ImmutableArray<BindingImage> Bindings, bool MayAdopt) : ChangeRoutes;
 
     /// <param name="IfUnused">True if the controller must refuse to delete an exchange that has bindings.</param>
     [Message("delete-exchange")]

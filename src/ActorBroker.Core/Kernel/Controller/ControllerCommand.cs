@@ -13,6 +13,11 @@ internal abstract partial record ControllerCommand
     [Message("create-topics")]
     public sealed record CreateTopics(ImmutableArray<NewTopic> Topics, bool ValidateOnly = false) : ControllerCommand
     {
+        /// <summary>The roles of those topics that are managed or auto-created. Below <see cref="MetadataVersion.V6"/> the topics are
+        /// created without them.</summary>
+        [Tag(0)]
+        public ImmutableArray<NamedRole> Roles { get; init; } = [];
+
         [Message("create-topics")]
         public sealed record Answer(ImmutableArray<TopicResult> Topics) : ControllerAnswer;
     }
@@ -27,6 +32,10 @@ internal abstract partial record ControllerCommand
     [Message("create-partitions")]
     public sealed record CreatePartitions(ImmutableArray<MorePartitions> Topics, bool ValidateOnly = false) : ControllerCommand
     {
+        /// <summary>True if the request is marked as that of the topics' owner.</summary>
+        [Tag(0)]
+        public bool AsOwner { get; init; }
+
         [Message("create-partitions")]
         public sealed record Answer(ImmutableArray<TopicResult> Topics) : ControllerAnswer;
     }
@@ -36,6 +45,24 @@ internal abstract partial record ControllerCommand
     {
         [Message("change-configs")]
         public sealed record Answer(ImmutableArray<ConfigResult> Resources) : ControllerAnswer;
+    }
+
+    /// <summary>Sets the kind of a topic, or removes it with <see cref="TopicKind.Plain"/>.</summary>
+    [Message("change-topic-kind")]
+    public sealed record ChangeTopicKind(string Topic, TopicKind Kind, string Owner) : ControllerCommand
+    {
+        [Message("change-topic-kind")]
+        public sealed record Answer(Verdict Verdict) : ControllerAnswer;
+    }
+
+    /// <param name="NewId">A random id for a new sink.</param>
+    [Message("change-sink")]
+    public sealed record ChangeSink(
+        SinkOperation Operation, string Name, string Topic, TopicId NewId, ImmutableSortedDictionary<string, string> Options)
+        : ControllerCommand
+    {
+        [Message("change-sink")]
+        public sealed record Answer(Verdict Verdict) : ControllerAnswer;
     }
 
     /// <summary>Allocates a block of producer ids for one broker.</summary>
@@ -80,6 +107,8 @@ internal sealed record NewTopic(
             name, id, partitions, replicationFactor, ImmutableSortedDictionary<int, ImmutableArray<BrokerId>>.Empty,
             [.. configs]);
 }
+
+internal sealed record NamedRole(string Topic, TopicRole Role);
 
 /// <summary>A topic by its name, or by its id where the name is null.</summary>
 internal readonly record struct TopicRef(string? Name, TopicId Id);

@@ -3,6 +3,7 @@ using System.Globalization;
 using ActorBroker.Core.Balancing;
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Controller;
 
@@ -52,6 +53,7 @@ internal static class InternalTopicRules
         MetadataEvent.BrokerRegistered e => Placement.IsUsable(e.Broker),
         MetadataEvent.BrokerChanged e => e is { IsFenced: false, IsStopping: false, IsDraining: false },
         MetadataEvent.TopicCreated e => e.Topic.IsInternal, // The broker that requested the topic may have known fewer brokers.
+        MetadataEvent.TopicRoleChanged e => e.Role.Kind == TopicKind.Queue, // An adopted topic has the default replication factor.
         _ => false,
     };
 

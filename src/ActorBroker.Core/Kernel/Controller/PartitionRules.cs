@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorBroker.Core.Kinds;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
 
@@ -20,7 +21,7 @@ internal static class PartitionRules
             var verdict = twice.Contains(more.Topic)
                 ? new Verdict(ErrorCode.InvalidRequest, $"The request names the topic '{more.Topic}' more than once.")
                 : left < 0 ? TopicRules.TooManyPartitions
-                : CreateOne(image, more, firstEpoch, out change);
+                : CreateOne(image, more, command.AsOwner, firstEpoch, out change);
             if (verdict.IsOk && (left -= more.Count - image.Topic(more.Topic)!.Partitions.Length) < 0)
                 verdict = TopicRules.TooManyPartitions;
             if (verdict.IsOk)
@@ -36,17 +37,13 @@ internal static class PartitionRules
             new ControllerCommand.CreatePartitions.Answer(results.DrainToImmutable()));
     }
 
-    private static Verdict CreateOne(MetadataImage image, MorePartitions more, Epoch firstEpoch, out MetadataEvent? change)
+    private static Verdict CreateOne(MetadataImage image, MorePartitions more, bool asOwner, Epoch firstEpoch, out MetadataEvent? change)
     {
         change = null;
         if (image.Topic(more.Topic) is not { } topic)
             return new Verdict(ErrorCode.UnknownTopicOrPartition, $"There is no topic '{more.Topic}'.");
-        if (topic.IsInternal)
-            return new Verdict(
-                ErrorCode.InvalidTopicException,
-                $"'{topic.Name}' is internal: its number of partitions says where each group or transaction lives.");
-        if (QueueTopics.OwnerOf(image, topic.Name) is { } owner)
-            return new Verdict(ErrorCode.InvalidPartitions, $"'{topic.Name}' belongs to {owner}, so it has one partition.");
+        var allowed = TopicKindRules.Check(image, topic.Name, TopicOperation.AddPartitions, ErrorCode.InvalidPartitions, asOwner);
+        if (!allowed.IsOk) return allowed;
         var added = more.Count - topic.Partitions.Length;
         if (added < 0)
             return new Verdict(

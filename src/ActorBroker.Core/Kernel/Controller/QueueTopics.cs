@@ -3,7 +3,6 @@ using System.Globalization;
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
-using ActorBroker.Protocol.Exchanges;
 
 namespace ActorBroker.Core.Controller;
 
@@ -19,13 +18,13 @@ internal static class QueueTopics
     /// <summary>Adds a declaration and its topic to the edit, or neither of them.</summary>
     /// <remarks>Names that differ only in dots and underscores are allowed here, because AMQP's clients expect separate queues.</remarks>
     public static Verdict Create(
-        RouteEdit edit, MetadataEvent.RoutesChanged declaration, string name, TopicId id, BrokerSettings settings, Epoch firstEpoch)
+        RouteEdit edit, MetadataEvent.RoutesChanged declaration, string name, TopicId id, TopicRole role, BrokerSettings settings,
+        Epoch firstEpoch)
     {
         var image = edit.Image;
         if (TopicNames.Problem(name) is { } problem) return new(ErrorCode.InvalidTopicException, problem);
         if (image.Topic(name) is not null || TopicImage.IsInternalName(name))
-            return new(
-                ErrorCode.TopicAlreadyExists, $"'{name}' is the name of a topic that is no queue. Use another name, or delete the topic.");
+            return new(ErrorCode.TopicAlreadyExists, $"Topic '{name}' already exists. Use another name, or delete the topic.");
         if (id.IsNone || image.Topic(id) is not null) return new(ErrorCode.InvalidRequest, $"The topic '{name}' needs a new id.");
         var wanted = BrokerConfigs.QueueReplicationFactor.Of(settings);
         var usable = Math.Min(wanted, Placement.UsableBrokers(image));
@@ -34,11 +33,30 @@ internal static class QueueTopics
         // A broker that is down gets a replica if the others are too few, and copies the messages when it returns.
         var absent = image.DataBrokers.Where(broker => !broker.IsActive && !broker.IsDraining).Select(broker => broker.Id);
         var replicas = Placement.Place(image, [], 1, usable)[0].AddRange(absent.Take(wanted - usable));
-        var configs = ConfigsOf(replicas.Length, settings);
-        if (declaration is MetadataEvent.ExchangeDeclared) configs = configs.Add(TopicConfigs.DeliveryDelay, "0");
+        var configs = ConfigsOf(role.Kind, replicas.Length, settings);
+        if (role.Kind == TopicKind.DelayLog) configs = configs.Add(TopicConfigs.DeliveryDelay, "0");
         edit.Add(declaration);
         edit.Add(new MetadataEvent.TopicCreated(new(name, id, [Placement.New(image, 0, replicas, firstEpoch)])));
         edit.Add(new MetadataEvent.ConfigChanged(ConfigResource.Topic(name), configs));
+        edit.Add(new MetadataEvent.TopicRoleChanged(id, role));
+        return Verdict.Ok;
+    }
+
+    /// <summary>Makes an auto-created topic a durable queue, whose first messages are the topic's records.</summary>
+    /// <param name="mayAdopt">True if the user may alter and delete the topic.</param>
+    public static Verdict Adopt(RouteEdit edit, QueueImage queue, TopicImage topic, bool mayAdopt, BrokerSettings settings)
+    {
+        if (TopicKindRules.CheckAdoption(edit.Image, topic.Name, mayAdopt) is { IsOk: false } taken) return taken;
+        if (topic.Partitions.Length > 1)
+            return new(
+                ErrorCode.TopicAlreadyExists,
+                $"Topic '{topic.Name}' was auto-created with {topic.Partitions.Length} partitions, but a queue has one. "
+                + "Delete the topic and declare the queue first, or set num.partitions=1.");
+        var configs = ConfigsOf(TopicKind.Queue, topic.Partitions[0].Target.Length, settings);
+        if (TopicKindRules.CheckFits(edit.Image, topic.Name, TopicKind.Queue, configs) is { IsOk: false } unfit) return unfit;
+        edit.Add(new MetadataEvent.QueueDeclared(queue with { Id = topic.Id }));
+        edit.Add(new MetadataEvent.ConfigChanged(ConfigResource.Topic(topic.Name), configs));
+        edit.Add(new MetadataEvent.TopicRoleChanged(topic.Id, new(TopicKind.Queue, queue.Name)));
         return Verdict.Ok;
     }
 
@@ -52,32 +70,15 @@ internal static class QueueTopics
         return topics.Select(topic => new InternalReplication(topic, replicas, Majority(replicas)));
     }
 
-    /// <summary>Compaction would remove waiting messages, because their key is the routing key.</summary>
-    public static Verdict Check(MetadataImage image, string topic, ImmutableSortedDictionary<string, string?> changes) =>
-        changes.Keys.FirstOrDefault(key => Exchange.IsConfig(key) || key == TopicConfigs.DeliveryDelay || key == TopicConfigs.CleanupPolicy)
-            is { } fixedKey
-        && OwnerOf(image, topic) is { } owner
-            ? new(ErrorCode.InvalidConfig, $"'{topic}' belongs to {owner}, so its {fixedKey} can't change.")
-            : Verdict.Ok;
-
-    /// <summary>Names the queue or the exchange of such a topic for an error message. Returns null for other topics.</summary>
-    public static string? OwnerOf(MetadataImage image, string topic) =>
-        image.Queue(topic) is { IsDurable: true } ? "a queue"
-        : image.Routes.OfDelayTopic(topic) is { } exchange ? $"the exchange {exchange.Name}"
-        : null;
-
-    private static ImmutableSortedDictionary<string, string?> ConfigsOf(int replicas, BrokerSettings settings)
+    private static ImmutableSortedDictionary<string, string?> ConfigsOf(TopicKind kind, int replicas, BrokerSettings settings)
     {
-        var configs = ImmutableSortedDictionary<string, string?>.Empty
-            .Add(TopicConfigs.CleanupPolicy, "delete")
+        var configs = TopicKindRules.Complete(kind, ImmutableSortedDictionary<string, string?>.Empty)
             .Add(TopicConfigs.MaxMessageBytes, Text(BrokerConfigs.QueueMaxMessageBytes.Of(settings) + HeaderBytes))
             // Dead letters and delayed messages are already confirmed, so the clock of another broker must not make the topic refuse them.
             .Add(TopicConfigs.MessageTimestampAfterMaxMs, Text(long.MaxValue))
             .Add(TopicConfigs.MessageTimestampBeforeMaxMs, Text(long.MaxValue))
             .Add(TopicConfigs.MinInSyncReplicas, Text(Majority(replicas)))
-            .Add(TopicConfigs.RetentionBytes, "-1")
             .Add(TopicConfigs.RetentionConsumed, "true")
-            .Add(TopicConfigs.RetentionMs, "-1")
             .Add(TopicConfigs.SegmentBytes, Text(Math.Max(SegmentBytes, BrokerConfigs.QueueMaxMessageBytes.Of(settings) + HeaderBytes)));
         return BrokerConfigs.QueueFlushEnable.Of(settings) ? configs.Add(TopicConfigs.FlushMessages, "1") : configs;
     }

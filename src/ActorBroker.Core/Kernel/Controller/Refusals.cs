@@ -22,6 +22,8 @@ internal static class Refusals
         ControllerCommand.CreatePartitions.Answer a => a.Topics.Select(t => ($"more partitions of {Named(t)}", t.Verdict)),
         ControllerCommand.ChangeConfigs.Answer a => a.Resources.Select(r => ($"configs of {r.Resource}", r.Verdict)),
         RoutesAnswer a => [("change of a queue or an exchange", a.Verdict)],
+        ControllerCommand.ChangeTopicKind.Answer a => [("change of a topic's kind", a.Verdict)],
+        ControllerCommand.ChangeSink.Answer a => [("change of a sink", a.Verdict)],
         ControllerCommand.AlterCredentials.Answer a => a.Users.Select(u => ($"credentials of {u.User}", u.Verdict)),
         ControllerCommand.CreateAcls.Answer a => a.Verdicts.Select(v => ("creation of an ACL", v)),
         ControllerCommand.DeleteAcls.Answer a => a.Results.Select(r => ("deletion of ACLs", r.Verdict)),

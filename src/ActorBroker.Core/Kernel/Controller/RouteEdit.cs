@@ -1,7 +1,5 @@
 using System.Collections.Immutable;
-using ActorBroker.Core.Exchanges;
 using ActorBroker.Core.Metadata;
-using ActorBroker.Core.Queues;
 
 namespace ActorBroker.Core.Controller;
 
@@ -35,9 +33,15 @@ internal sealed class RouteEdit(MetadataImage image)
     public void Delete(TopicImage topic)
     {
         UnbindAll(new(TargetKind.Topic, topic.Name));
-        if (Image.Queue(topic.Name) is { IsDurable: true }) UnbindAll(new(TargetKind.Queue, topic.Name));
-        if (Image.Exchange(topic.Name) is { IsDeclared: false }) UnbindAll(new(TargetKind.Exchange, topic.Name));
+        UnbindOwner(topic);
         Add(new MetadataEvent.TopicDeleted(topic.Id));
+    }
+
+    /// <summary>Makes a topic plain. It keeps its records, but its queue is deleted, as is an undeclared exchange.</summary>
+    public void Release(TopicImage topic)
+    {
+        UnbindOwner(topic);
+        Add(new MetadataEvent.TopicRoleChanged(topic.Id, TopicRole.Plain));
     }
 
     public void Delete(QueueImage queue)
@@ -57,20 +61,23 @@ internal sealed class RouteEdit(MetadataImage image)
 
     public void Unbind(ExchangeImage exchange, BindingImage binding)
     {
-        Add(exchange.ShowsInConfigs(binding.Target)
-            ? ExchangeRules.WithBindings(exchange, exchange.Bindings.Remove(binding))
-            : new MetadataEvent.BindingChanged(exchange.Name, binding, IsBound: false));
+        Add(new MetadataEvent.BindingChanged(exchange.Name, binding, IsBound: false));
         _unbound.Enqueue(exchange.Name);
     }
 
-    public void UnbindAll(Target target)
+    private void UnbindOwner(TopicImage topic)
     {
-        foreach (var routes in Image.Routes.To(target).GroupBy(route => route.Exchange))
+        if (Image.Queue(topic.Name) is { IsDurable: true }) UnbindAll(new(TargetKind.Queue, topic.Name));
+        if (Image.Exchange(topic.Name) is { IsDeclared: false }) UnbindAll(new(TargetKind.Exchange, topic.Name));
+    }
+
+    private void UnbindAll(Target target)
+    {
+        foreach (var route in Image.Routes.To(target))
         {
-            var exchange = Image.Exchange(routes.Key)!;
-            if (exchange.ShowsInConfigs(target)) Add(ExchangeRules.Without(exchange, target));
-            else
-                foreach (var route in routes) Unbind(exchange, route.Binding!);
+            var exchange = Image.Exchange(route.Exchange)!;
+            if (route.Binding is { } binding) Unbind(exchange, binding);
+            else Add(new MetadataEvent.InboxChanged(exchange.Name, exchange.Type, Alternate: null));
         }
     }
 }

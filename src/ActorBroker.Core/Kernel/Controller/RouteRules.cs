@@ -1,10 +1,6 @@
 using ActorBroker.Core.Configs;
-using ActorBroker.Core.Exchanges;
 using ActorBroker.Core.Metadata;
-using ActorBroker.Core.Queues;
 using ActorBroker.Protocol;
-using ActorBroker.Protocol.Exchanges;
-using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Controller;
 
@@ -18,32 +14,36 @@ internal sealed class RouteRules(MetadataImage image, ControllerPolicy policy, E
         var verdict = Verdict.Ok;
         switch (command)
         {
-            case ControllerCommand.DeclareQueue c when image.Queue(c.Queue.Name) is null: verdict = Declare(c.Queue); break;
+            case ControllerCommand.DeclareQueue c when image.Queue(c.Queue.Name) is null:
+                verdict = Declare(c.Queue, c.MayAdopt);
+                break;
             case ControllerCommand.DeleteQueue c when image.Queue(c.Name) is { } queue && queue.Id == c.Id: _edit.Delete(queue); break;
             case ControllerCommand.DeclareExchange c when image.Exchange(c.Exchange.Name) is null:
                 verdict = Declare(c.Exchange.AsDeclared(), c.InboxId);
                 break;
+            case ControllerCommand.CreateInbox c: verdict = CreateInbox(c); break;
             case ControllerCommand.DeleteExchange c when image.Exchange(c.Name) is { } found: verdict = Delete(found, c.IfUnused); break;
-            case ControllerCommand.Bind c: verdict = Bind(c.Exchange, c.Binding); break;
+            case ControllerCommand.Bind c:
+                verdict = Bind(c.Exchange, c.Binding);
+                if (verdict.IsOk && c.Binding.Target.Kind == TargetKind.Topic) verdict = ExchangeRules.CheckCycles(_edit.Image, c.Exchange);
+                break;
             case ControllerCommand.Unbind c when image.Exchange(c.Exchange) is { } exchange && exchange.Bindings.Contains(c.Binding):
                 _edit.Unbind(exchange, c.Binding);
                 break;
         }
-        return new(_edit.Finish(), new RoutesAnswer(verdict));
+        return new(verdict.IsOk ? _edit.Finish() : [], new RoutesAnswer(verdict));
     }
 
-    /// <summary>Adds deletions to other decisions: the temporary queues of a broker that has left, and the bindings to an exchange whose
-    /// topic loses <c>exchange.type</c>.</summary>
+    /// <summary>Adds deletions to other decisions: the temporary queues of a broker that has left.</summary>
     public static Decision After(MetadataImage image, Decision decision)
     {
-        if (!decision.Events.Any(change => LostHome(image, change) is not null || LostExchange(image, change) is not null)) return decision;
+        if (!decision.Events.Any(change => LostHome(image, change) is not null)) return decision;
         var edit = new RouteEdit(image);
         foreach (var change in decision.Events)
         {
             if (LostHome(image, change) is { } home)
                 foreach (var queue in edit.Image.Queues.Values.Where(q => q.Home == home).OrderBy(q => q.Name, StringComparer.Ordinal))
                     edit.Delete(queue);
-            if (LostExchange(image, change) is { } exchange) edit.UnbindAll(new(TargetKind.Exchange, exchange));
             edit.Add(change);
         }
         return decision with { Events = edit.Finish() };
@@ -58,21 +58,19 @@ internal sealed class RouteRules(MetadataImage image, ControllerPolicy policy, E
         _ => null,
     };
 
-    private static string? LostExchange(MetadataImage image, MetadataEvent change) =>
-        change is MetadataEvent.ConfigChanged((ConfigResourceType.Topic, var topic), var changes)
-        && changes.TryGetValue(Exchange.TypeKey, out var type) && type is null && image.Exchange(topic) is { IsDeclared: false }
-            ? topic
-            : null;
-
-    private Verdict Declare(QueueImage queue)
+    private Verdict Declare(QueueImage queue, bool mayAdopt)
     {
         var length = queue.Declaration.Length + (queue.Settings.DeadLetterExchange + queue.Settings.DeadLetterKey).Length;
         var count = image.Routes.UsageOf(queue.User).Queues + 1;
         if (CheckLimits("queues", count, BrokerConfigs.MaxQueuesPerUser, length) is { IsOk: false } refusal) return refusal;
         var declared = new MetadataEvent.QueueDeclared(queue);
-        return queue.IsDurable ? QueueTopics.Create(_edit, declared, queue.Name, queue.Id, policy.Settings, firstEpoch)
-            : image.IsServing(queue.Home) ? Accept(declared)
-            : new(ErrorCode.BrokerNotAvailable, $"Broker {queue.Home} is fenced, so it can't have a temporary queue.");
+        if (!queue.IsDurable)
+            return image.IsServing(queue.Home)
+                ? Accept(declared)
+                : new(ErrorCode.BrokerNotAvailable, $"Broker {queue.Home} is fenced, so it can't have a temporary queue.");
+        return image.Topic(queue.Name) is { } topic
+            ? QueueTopics.Adopt(_edit, queue, topic, mayAdopt, policy.Settings)
+            : QueueTopics.Create(_edit, declared, queue.Name, queue.Id, new(TopicKind.Queue, queue.Name), policy.Settings, firstEpoch);
     }
 
     private Verdict Declare(ExchangeImage exchange, TopicId inboxId)
@@ -85,8 +83,24 @@ internal sealed class RouteRules(MetadataImage image, ControllerPolicy policy, E
             return refusal;
         var declared = new MetadataEvent.ExchangeDeclared(exchange);
         return exchange.DelayTopic is { } inbox
-            ? QueueTopics.Create(_edit, declared, inbox, inboxId, policy.Settings, firstEpoch)
+            ? QueueTopics.Create(_edit, declared, inbox, inboxId, new(TopicKind.DelayLog, exchange.Name), policy.Settings, firstEpoch)
             : Accept(declared);
+    }
+
+    private Verdict CreateInbox(ControllerCommand.CreateInbox command)
+    {
+        var name = command.Topic.Name;
+        // The last controller created the inbox, but failed before it answered, so the sender has repeated the command.
+        if (image.Topic(name)?.Id == command.Topic.Id) return Verdict.Ok;
+        var verdict = InboxRules.Create(_edit, command, policy, firstEpoch);
+        foreach (var binding in command.Bindings)
+        {
+            if (!verdict.IsOk) break;
+            verdict = binding.Target.Kind == TargetKind.Topic
+                ? Bind(name, binding)
+                : new(ErrorCode.InvalidRequest, $"A new exchange can be bound only to topics. Bind it to {binding.Target} afterwards.");
+        }
+        return verdict.IsOk ? ExchangeRules.CheckCycles(_edit.Image, name) : verdict;
     }
 
     private Verdict Delete(ExchangeImage exchange, bool ifUnused)
@@ -100,21 +114,16 @@ internal sealed class RouteRules(MetadataImage image, ControllerPolicy policy, E
     private Verdict Bind(string name, BindingImage binding)
     {
         var target = binding.Target;
-        if (image.Exchange(name) is not { } exchange) return Missing("exchange", name);
+        if (_edit.Image.Exchange(name) is not { } exchange) return Missing("exchange", name);
         if (exchange.Bindings.Contains(binding)) return Verdict.Ok;
         var verdict = target.Kind switch
         {
             TargetKind.Queue => image.Queue(target.Name) is null ? Missing("queue", target.Name) : Verdict.Ok,
             TargetKind.Exchange => image.Exchange(target.Name) is null ? Missing("exchange", target.Name) : Verdict.Ok,
-            _ => ExchangeRules.CheckBinding(image, exchange, binding),
+            _ => ExchangeRules.CheckBinding(_edit.Image, exchange, binding),
         };
         if (!verdict.IsOk) return verdict;
-        if (exchange.ShowsInConfigs(target))
-        {
-            var change = ExchangeRules.WithBindings(exchange, exchange.Bindings.Add(binding));
-            return ExchangeRules.Check(image, name, change.Changes) is { IsOk: false } refusal ? refusal : Accept(change);
-        }
-        var count = image.Routes.UsageOf(image.Routes.UserOf(target)).Bindings + RouteTable.WeightOf(binding);
+        var count = _edit.Image.Routes.UsageOf(image.Routes.UserOf(target)).Bindings + RouteTable.WeightOf(binding);
         verdict = CheckLimits("bindings", count, BrokerConfigs.MaxBindingsPerUser, binding.Length);
         return verdict.IsOk ? Accept(new MetadataEvent.BindingChanged(name, binding, IsBound: true)) : verdict;
     }

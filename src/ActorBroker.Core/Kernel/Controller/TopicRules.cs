@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Configs;
+using ActorBroker.Core.Kinds;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Scheduling;
 using ActorBroker.Protocol;
@@ -28,14 +29,17 @@ internal static class TopicRules
         var left = MaxPartitionsPerRequest;
         var twice = command.Topics.GroupBy(t => t.Name, StringComparer.Ordinal).Where(g => g.Count() > 1).Select(g => g.Key)
             .ToHashSet(StringComparer.Ordinal);
+        var roles = command.Roles.ToLookup(each => each.Topic, each => each.Role, StringComparer.Ordinal);
         foreach (var topic in command.Topics)
         {
             ImmutableArray<MetadataEvent> created = [];
+            var role = roles[topic.Name].FirstOrDefault(TopicRole.Plain);
             var verdict = twice.Contains(topic.Name)
                 ? new Verdict(ErrorCode.InvalidRequest, $"The request names the topic '{topic.Name}' more than once.")
                 // The controller serves all brokers, so it does not check or place the topics beyond the limit.
                 : left < 0 || results.Count >= MaxPartitionsPerRequest ? TooManyPartitions
-                : CreateOne(image, topic, policy, firstEpoch, out created);
+                : TopicKindRules.CheckDeclared(topic.Name, role) is { IsOk: false } invalid ? invalid
+                : CreateOne(image, topic, role, policy, firstEpoch, out created);
             if (verdict.IsOk && (left -= PartitionsOf(created)) < 0) verdict = TooManyPartitions;
             if (!verdict.IsOk)
             {
@@ -78,18 +82,19 @@ internal static class TopicRules
             return new Verdict(ErrorCode.UnknownTopicId, $"No topic has the id {topic.Id}.");
         if (found is null)
             return new Verdict(ErrorCode.UnknownTopicOrPartition, $"There is no topic '{topic.Name}'.");
-        if (image.Routes.OfDelayTopic(found.Name) is { } exchange)
-            return new Verdict(ErrorCode.InvalidTopicException, $"'{found.Name}' is deleted only with the exchange {exchange.Name}.");
-        return found.IsInternal
-            ? new Verdict(ErrorCode.InvalidTopicException, $"'{found.Name}' is internal and can't be deleted.")
-            : Verdict.Ok;
+        return TopicKindRules.Check(image, found.Name, TopicOperation.DeleteTopic, ErrorCode.PolicyViolation);
     }
 
-    private static Verdict CreateOne(
-        MetadataImage image, NewTopic topic, ControllerPolicy policy, Epoch firstEpoch, out ImmutableArray<MetadataEvent> events)
+    /// <summary>Returns the events that create a topic with its configs and its role.</summary>
+    public static Verdict CreateOne(
+        MetadataImage image, NewTopic topic, TopicRole role, ControllerPolicy policy, Epoch firstEpoch,
+        out ImmutableArray<MetadataEvent> events)
     {
         events = [];
         if (TopicNames.Problem(topic.Name) is { } problem) return new Verdict(ErrorCode.InvalidTopicException, problem);
+        if (topic.Name.StartsWith(ExchangeImage.DelayPrefix, StringComparison.Ordinal))
+            return new Verdict(
+                ErrorCode.InvalidTopicException, $"The prefix '{ExchangeImage.DelayPrefix}' is reserved for exchanges that delay records.");
         if (ScheduledTopic.Is(topic.Name))
             return new Verdict(
                 ErrorCode.InvalidTopicException,
@@ -106,8 +111,11 @@ internal static class TopicRules
                 $"The topic name '{topic.Name}' collides with '{other}': '.' and '_' count as the same.");
 
         var verdict = ConfigRules.ForNewTopic(topic.Configs, out var configs);
-        configs = ExchangeRules.Complete(image, topic.Name, configs);
-        if (verdict.IsOk) verdict = ConfigRules.CheckTopic(image, topic.Name, configs, policy.Settings);
+        var kind = TopicRole.OfName(topic.Name)?.Kind
+            ?? (role.Kind == TopicKind.Plain && TopicKindRules.ImpliesJournal(configs) ? TopicKind.Journal : role.Kind);
+        configs = TopicKindRules.Complete(kind, configs);
+        if (verdict.IsOk) verdict = TopicKindRules.CheckFits(image, topic.Name, kind, configs);
+        if (verdict.IsOk) verdict = ConfigRules.CheckTopic(image, topic.Name, configs);
         if (!verdict.IsOk) return verdict;
         verdict = Assign(image, topic, policy, out var assignment); // The placement comes last, because it costs the most.
         if (!verdict.IsOk) return verdict;
@@ -117,6 +125,9 @@ internal static class TopicRules
             .ToImmutableArray();
         events = [new MetadataEvent.TopicCreated(new TopicImage(topic.Name, topic.Id, partitions))];
         if (configs.Count > 0) events = events.Add(new MetadataEvent.ConfigChanged(ConfigResource.Topic(topic.Name), configs));
+        // Until an upgrade is finalized, a client's topic is created without its kind, as it would be by Kafka.
+        if (role != TopicRole.Plain && role.Kind == kind && image.Allows(MetadataVersion.V6))
+            events = events.Add(new MetadataEvent.TopicRoleChanged(topic.Id, role));
         return Verdict.Ok;
     }
 

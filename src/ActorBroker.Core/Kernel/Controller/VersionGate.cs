@@ -19,6 +19,7 @@ internal static class VersionGate
             or ProducerIdsAllocated => MetadataVersion.V1,
         MetadataVersionRaised => MetadataVersion.V1, // VersionRules commits it only if all brokers support the new level.
         VotersRecorded => MetadataVersion.V2,
+        TopicRoleChanged or SinkChanged or SinkDeleted or InboxChanged => MetadataVersion.V6,
         RoutesChanged => MetadataVersion.V4,
         _ => throw new ArgumentOutOfRangeException(nameof(change), change, "An event without a metadata.version."),
     };
@@ -42,6 +43,12 @@ internal static class VersionGate
         RecordVoters => null, // Only the controller itself issues this command.
         DescribeQuorum =>
             Needs(image, MetadataVersion.V2, "DescribeQuorum") is { IsOk: false } no ? new DescribeQuorum.Answer(no, null) : null,
+        ChangeTopicKind => Needs(image, MetadataVersion.V6, "A topic kind") is { IsOk: false } no ? new ChangeTopicKind.Answer(no) : null,
+        ChangeSink => Needs(image, MetadataVersion.V6, "A sink") is { IsOk: false } no ? new ChangeSink.Answer(no) : null,
+        DeclareQueue { Queue.IsDurable: true } =>
+            Needs(image, MetadataVersion.V6, "A durable queue") is { IsOk: false } no ? new RoutesAnswer(no) : null,
+        CreateInbox or DeclareExchange { Exchange.Delays: true } =>
+            Needs(image, MetadataVersion.V6, "An exchange with a topic") is { IsOk: false } no ? new RoutesAnswer(no) : null,
         ChangeRoutes =>
             Needs(image, MetadataVersion.V4, "A change of queues or their exchanges") is { IsOk: false } no ? new RoutesAnswer(no) : null,
         AddVoter => Needs(image, MetadataVersion.V2, "A new voter") is { IsOk: false } no ? new AddVoter.Answer(new(no, false)) : null,

@@ -27,6 +27,9 @@ internal static class VersionRules
             return new Verdict(
                 ErrorCode.InvalidUpdateVersion,
                 $"This release supports metadata.version {MetadataVersions.Supported}, not {(short)level}.");
+        // An older controller may have accepted such objects while this broker was running.
+        if (level >= MetadataVersion.V6 && ObsoleteState.ProblemWith(image) is { } obsolete)
+            return new Verdict(ErrorCode.InvalidUpdateVersion, obsolete);
         var behind = image.Brokers.Values.Where(b => !b.Versions.Contains(level))
             .Select(b => $"broker {b.Id}{(b.IsFenced ? " (not running)" : "")} supports {b.Versions}").ToList();
         return behind.Count == 0

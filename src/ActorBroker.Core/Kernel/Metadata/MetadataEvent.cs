@@ -1,9 +1,8 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Controller.Quorum;
-using ActorBroker.Core.Exchanges;
-using ActorBroker.Core.Queues;
 using ActorBroker.Core.Security.Sasl;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Exchanges;
 using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Metadata;
@@ -94,9 +93,20 @@ internal abstract partial record MetadataEvent
         TopicId Topic, int Partition, BrokerId Replica, Epoch LeaderEpoch, Offset From, Offset To, Offset HighWatermark)
         : MetadataEvent;
 
-    /// <summary>The topic and its configs are deleted; its id is never used again.</summary>
+    /// <summary>The topic is deleted with its configs and sinks; its id is never used again.</summary>
     [Message("topic-deleted")]
     public sealed record TopicDeleted(TopicId Topic) : MetadataEvent;
+
+    /// <summary>A topic has another kind or owner. If it becomes plain, its queue is deleted, or its exchange loses the inbox.</summary>
+    [Message("topic-role-changed")]
+    public sealed record TopicRoleChanged(TopicId Topic, TopicRole Role) : MetadataEvent;
+
+    /// <summary>A sink is created, or has other options.</summary>
+    [Message("sink-changed")]
+    public sealed record SinkChanged(SinkImage Sink) : MetadataEvent;
+
+    [Message("sink-deleted")]
+    public sealed record SinkDeleted(string Name) : MetadataEvent;
 
     /// <param name="Changes">The new value of each key. Null restores the default.</param>
     [Message("config-changed")]
@@ -142,7 +152,7 @@ internal abstract partial record MetadataEvent
     /// <summary>A change of the <see cref="RouteTable"/>.</summary>
     public abstract record RoutesChanged : MetadataEvent;
 
-    /// <summary>If the queue is durable, the next event creates its topic.</summary>
+    /// <summary>If the queue is durable, the next events create or adopt its topic.</summary>
     [Message("queue-declared")]
     public sealed record QueueDeclared(QueueImage Queue) : RoutesChanged;
 
@@ -156,6 +166,11 @@ internal abstract partial record MetadataEvent
     /// <summary>A declared exchange is deleted with the bindings that start at it.</summary>
     [Message("exchange-deleted")]
     public sealed record ExchangeDeleted(string Name) : RoutesChanged;
+
+    /// <summary>The topic of this name is the inbox of an exchange, which the event creates unless it exists.</summary>
+    /// <param name="Alternate">The topic for unmatched records, or null. A declared exchange keeps its own alternate.</param>
+    [Message("inbox-changed")]
+    public sealed record InboxChanged(string Exchange, ExchangeType Type, string? Alternate) : RoutesChanged;
 
     [Message("binding-changed")]
     public sealed record BindingChanged(string Exchange, BindingImage Binding, bool IsBound) : RoutesChanged;
@@ -176,7 +191,7 @@ internal static class MetadataEvents
 
     private const int BytesPerWeight = 100;
 
-    /// <summary>Returns at least one part, which may be empty. Events stay whole, and a new topic stays with its configs.</summary>
+    /// <summary>Returns at least one part, which may be empty. Events stay whole, and a new topic keeps its configs and role.</summary>
     public static ImmutableArray<ImmutableArray<MetadataEvent>> Split(ImmutableArray<MetadataEvent> events)
     {
         var parts = ImmutableArray.CreateBuilder<ImmutableArray<MetadataEvent>>();
@@ -218,9 +233,14 @@ internal static class MetadataEvents
     private static int WeightOf(PartitionImage partition) =>
         1 + partition.Health.Positions.Length + ((partition.Health.Faults.Length + partition.Health.Losses.Length) / 4);
 
-    private static bool AreOneTopic(MetadataEvent before, MetadataEvent change) =>
-        before is MetadataEvent.TopicCreated created && change is MetadataEvent.ConfigChanged configured
-        && configured.Resource == ConfigResource.Topic(created.Topic.Name);
+    private static bool AreOneTopic(MetadataEvent before, MetadataEvent change) => (before, change) switch
+    {
+        (MetadataEvent.TopicCreated created, MetadataEvent.ConfigChanged configured) =>
+            configured.Resource == ConfigResource.Topic(created.Topic.Name),
+        (MetadataEvent.TopicCreated or MetadataEvent.ConfigChanged, MetadataEvent.TopicRoleChanged) => true,
+        (MetadataEvent.TopicRoleChanged, MetadataEvent.InboxChanged) => true,
+        _ => false,
+    };
 
     private static int WeightOf(MetadataEvent change) => 1 + change switch
     {

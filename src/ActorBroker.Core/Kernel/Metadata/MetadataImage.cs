@@ -1,7 +1,5 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Controller.Quorum;
-using ActorBroker.Core.Exchanges;
-using ActorBroker.Core.Queues;
 using ActorBroker.Core.Security.Acls;
 using ActorBroker.Core.Security.Sasl;
 using ActorBroker.Protocol;
@@ -62,6 +60,12 @@ internal sealed record MetadataImage
     /// <summary>The reference stays the same while no queue changes.</summary>
     public ImmutableDictionary<string, QueueImage> Queues => Routes.Queues;
 
+    /// <summary>The reference stays the same while no sink changes.</summary>
+    public SinkTable Sinks { get; private init; } = SinkTable.Empty;
+
+    /// <summary>The roles that events have set. <see cref="RoleOf"/> also knows those that a name or a config implies.</summary>
+    public ImmutableDictionary<TopicId, TopicRole> StoredRoles { get; private init; } = ImmutableDictionary<TopicId, TopicRole>.Empty;
+
     private TopicTrail Trail { get; init; } = TopicTrail.Begin();
 
     /// <summary>The names with a dot, by their <see cref="TopicNames.CollisionKey"/>. Each other name is its own key.</summary>
@@ -78,6 +82,22 @@ internal sealed record MetadataImage
     public QueueImage? Queue(string name) => Queues.GetValueOrDefault(name);
 
     public ExchangeImage? Exchange(string name) => Routes.Exchanges.GetValueOrDefault(name);
+
+    public SinkImage? Sink(string name) => Sinks.ByName.GetValueOrDefault(name);
+
+    /// <inheritdoc cref="SinkTable.Of"/>
+    public ImmutableArray<SinkImage> SinksOf(TopicId topic) => Sinks.Of(topic);
+
+    /// <summary>Returns the kind and the owner of a topic. A missing topic is plain, unless it has the name of an internal topic.</summary>
+    public TopicRole RoleOf(string topic)
+    {
+        if (TopicRole.OfName(topic) is { } implied) return implied;
+        var stored = Topic(topic) is { } found ? StoredRoles.GetValueOrDefault(found.Id) : null;
+        if (stored is { IsAutoCreated: false }) return stored;
+        return ConfigsOf(ConfigResource.Topic(topic)).GetValueOrDefault(TopicRole.JournalKey) == TopicRole.JournalValue
+            ? TopicRole.ImpliedJournal
+            : stored ?? TopicRole.Plain;
+    }
 
     public PartitionImage? Partition(TopicPartition partition) =>
         Topics.TryGetValue(partition.Topic, out var topic) && (uint)partition.Partition < (uint)topic.Partitions.Length
@@ -106,14 +126,13 @@ internal sealed record MetadataImage
     public string? CollidingName(string name) =>
         TopicNames.CollisionKey(name) is var key && Topics.ContainsKey(key) ? key : DottedNames.GetValueOrDefault(key);
 
-    /// <summary>Returns the topics whose partitions or configs differ from those of another image. If both images come from the same recent
-    /// image, the cost does not depend on the number of other topics.</summary>
+    /// <summary>Returns the topics whose partitions, configs, role or sinks differ from those of another image. If both images come from
+    /// the same recent image, the cost does not depend on the number of other topics.</summary>
     public ImmutableArray<TopicChange> TopicsChangedSince(MetadataImage before) =>
     [
         .. (Trail.Difference(before.Trail) ?? TopicsById.Keys.Union(before.TopicsById.Keys))
             .Select(id => new TopicChange(id, before.Topic(id), Topic(id)))
-            .Where(change => !ReferenceEquals(change.Before, change.Now) || (change.Now is { } topic
-                && ConfigResource.Topic(topic.Name) is var resource && ConfigsOf(resource) != before.ConfigsOf(resource))),
+            .Where(change => !ReferenceEquals(change.Before, change.Now) || (change.Now is { } topic && HasOtherSettings(topic, before))),
     ];
 
     /// <summary>True if both images have the same serving brokers, topics, partitions and leaders. Clients with the other image then find
@@ -175,6 +194,9 @@ internal sealed record MetadataImage
         MetadataEvent.PartitionsChanged e => WithTopic(Changed(TopicsById[e.Topic], e.Partitions)),
         MetadataEvent.TopicDeleted e => Without(TopicsById[e.Topic]),
         MetadataEvent.ConfigChanged e => WithConfigs(e),
+        MetadataEvent.TopicRoleChanged e => WithRole(TopicsById[e.Topic], e.Role),
+        MetadataEvent.SinkChanged(var sink) => this with { Sinks = Sinks.With(sink), Trail = Trail.Add(sink.Topic) },
+        MetadataEvent.SinkDeleted e => Without(Sinks.ByName[e.Name]),
         MetadataEvent.CredentialChanged e => this with
         {
             Credentials = e.Credential is null
@@ -213,6 +235,20 @@ internal sealed record MetadataImage
         };
     }
 
+    private MetadataImage WithRole(TopicImage topic, TopicRole role) => this with
+    {
+        StoredRoles = StoredRoles.SetItem(topic.Id, role),
+        Routes = role == TopicRole.Plain ? Routes.WithoutTopic(topic.Name) : Routes,
+        Trail = Trail.Add(topic.Id),
+    };
+
+    private bool HasOtherSettings(TopicImage topic, MetadataImage other)
+    {
+        var resource = ConfigResource.Topic(topic.Name);
+        return ConfigsOf(resource) != other.ConfigsOf(resource) || SinksOf(topic.Id) != other.SinksOf(topic.Id)
+            || StoredRoles.GetValueOrDefault(topic.Id) != other.StoredRoles.GetValueOrDefault(topic.Id);
+    }
+
     private static bool HaveSameLeaders(TopicImage a, TopicImage b)
     {
         if (ReferenceEquals(a, b)) return true;
@@ -230,12 +266,16 @@ internal sealed record MetadataImage
         return topic with { Partitions = partitions.DrainToImmutable() };
     }
 
+    private MetadataImage Without(SinkImage sink) => this with { Sinks = Sinks.Without(sink), Trail = Trail.Add(sink.Topic) };
+
     private MetadataImage Without(TopicImage topic) => this with
     {
         Topics = Topics.Remove(topic.Name),
         TopicsById = TopicsById.Remove(topic.Id),
         Configs = Configs.Remove(ConfigResource.Topic(topic.Name)),
         Routes = Routes.WithoutTopic(topic.Name),
+        Sinks = Sinks.WithoutTopic(topic.Id),
+        StoredRoles = StoredRoles.Remove(topic.Id),
         DottedNames = DottedNames.Remove(TopicNames.CollisionKey(topic.Name)),
         ReplicaCounts = ReplicaCounts.Replace(topic.Partitions, []),
         Trail = Trail.Add(topic.Id),
@@ -250,9 +290,7 @@ internal sealed record MetadataImage
         var all = configs.Count == 0 ? Configs.Remove(e.Resource) : Configs.SetItem(e.Resource, configs.ToImmutable());
         var added = e.Resource.Type is ConfigResourceType.Group or ConfigResourceType.ClientQuota ? all.Count - Configs.Count : 0;
         var trail = e.Resource.Type == ConfigResourceType.Topic && Topic(e.Resource.Name) is { } topic ? Trail.Add(topic.Id) : Trail;
-        var routes = e.Resource.Type == ConfigResourceType.Topic && e.Changes.Keys.Any(Protocol.Exchanges.Exchange.IsConfig)
-            ? Routes.WithConfigs(e.Resource.Name, configs.ToImmutable())
-            : Routes;
+        var routes = ObsoleteState.AfterConfigs(Routes, e);
         return this with { Configs = all, Routes = routes, ConfiguredGroups = ConfiguredGroups + added, Trail = trail };
     }
 }

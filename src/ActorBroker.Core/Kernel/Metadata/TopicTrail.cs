@@ -34,7 +34,7 @@ internal sealed class TopicTrail
     }
 }
 
-/// <summary>A topic whose partitions or configs differ between two images.</summary>
+/// <summary>A topic whose partitions, configs, role or sinks differ between two images.</summary>
 /// <param name="Before">Null if the topic was created.</param>
 /// <param name="Now">Null if the topic was deleted.</param>
 internal readonly record struct TopicChange(TopicId Id, TopicImage? Before, TopicImage? Now)

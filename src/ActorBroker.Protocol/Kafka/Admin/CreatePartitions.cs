@@ -4,6 +4,9 @@ namespace ActorBroker.Protocol.Kafka;
 [KafkaRequest<CreatePartitionsResponse>(37, "0-3", Flexible = "2+")]
 internal sealed partial record CreatePartitionsRequest(CreatePartitionsRequest.Topic[] Topics, int TimeoutMs, bool ValidateOnly = false)
 {
+    /// <inheritdoc cref="ProduceRequest.AsOwner"/>
+    [Tag(10_000)] public bool AsOwner { get; init; }
+
     /// <param name="Count">The new total number of partitions.</param>
     /// <param name="Assignments">The brokers of each new partition. With null the controller selects them.</param>
     public readonly record struct Topic(string Name, int Count, Assignment[]? Assignments);

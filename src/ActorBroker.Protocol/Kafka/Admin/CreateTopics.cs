@@ -18,6 +18,12 @@ internal sealed partial record CreateTopicsRequest(CreateTopicsRequest.Topic[] T
         public Assignment[] Assignments { get; init; } = [];
 
         public Config[] Configs { get; init; } = [];
+
+        /// <summary>The kind that the topic's owner declares. Kafka ignores this field, and creates a plain topic.</summary>
+        [Tag(10_000)] public TopicKind Kind { get; init; }
+
+        /// <summary>The owner's name, for error messages.</summary>
+        [Tag(10_001)] public string Owner { get; init; } = "";
     }
 
     public readonly record struct Assignment(int PartitionIndex, BrokerId[] BrokerIds);

@@ -7,6 +7,9 @@ internal sealed partial record DeleteRecordsRequest(DeleteRecordsRequest.Topic[]
     /// <summary>This value instead of an offset deletes all records below the high watermark.</summary>
     public static readonly Offset HighWatermark = new(-1);
 
+    /// <inheritdoc cref="ProduceRequest.AsOwner"/>
+    [Tag(10_000)] public bool AsOwner { get; init; }
+
     public readonly record struct Topic(string Name, Partition[] Partitions);
 
     /// <param name="Offset">The first offset that is kept, or <see cref="HighWatermark"/>.</param>

@@ -14,6 +14,10 @@ internal sealed partial record MetadataRequest
 
     [Versions("8+")] public bool IncludeTopicAuthorizedOperations { get; init; }
 
+    /// <summary>Requests the kinds of the topics. The broker sends these tagged fields only on request, so that other clients never
+    /// have to skip them.</summary>
+    [Tag(10_000)] public bool IncludeKinds { get; init; }
+
     internal MetadataRequest AfterRead(short version) => version == 0 && Topics is [] ? this with { Topics = null } : this;
 
     internal MetadataRequest BeforeWrite(short version) => version == 0 && Topics is null ? this with { Topics = [] } : this;
@@ -54,6 +58,14 @@ internal sealed partial record MetadataResponse
         public Partition[] Partitions { get; init; } = [];
 
         [Versions("8+")] public int TopicAuthorizedOperations { get; init; } = AuthorizedOperations.NotRequested;
+
+        [Tag(10_000)] public TopicKind Kind { get; init; }
+
+        /// <summary>The name of a managed topic's owner, or empty if it is unknown.</summary>
+        [Tag(10_001)] public string Owner { get; init; } = "";
+
+        /// <summary>True for a plain topic that a metadata request has created.</summary>
+        [Tag(10_002)] public bool IsAutoCreated { get; init; }
     }
 
     public sealed record Partition

@@ -7,6 +7,8 @@ namespace ActorBroker.Protocol.Kafka;
 [KafkaRequest<ProduceResponse>(0, "3-13", Flexible = "9+", AdvertisedMin = 0)]
 internal sealed partial record ProduceRequest
 {
+    private const uint AsOwnerTag = 10_000;
+
     public string? TransactionalId { get; init; }
 
     /// <summary>The broker responds never (0), after the leader's append (1), or after the append of all in-sync replicas (-1).</summary>
@@ -15,6 +17,10 @@ internal sealed partial record ProduceRequest
     public int TimeoutMs { get; init; }
 
     public Topic[] TopicData { get; init; } = [];
+
+    /// <summary>The client acts as the owner of the managed topics in this request. The broker trusts this claim, because topic kinds
+    /// only prevent accidents. Kafka ignores this tagged field.</summary>
+    [Tag(AsOwnerTag)] public bool AsOwner { get; init; }
 
     public static ProduceRequest Read(ref WireReader wire, short version)
     {
@@ -26,8 +32,17 @@ internal sealed partial record ProduceRequest
             TimeoutMs = wire.Int32(),
             TopicData = wire.Array<Topic>(flexible, version),
         };
-        if (flexible) wire.SkipTags();
-        return request;
+        return flexible && ReadAsOwner(ref wire) ? request with { AsOwner = true } : request;
+    }
+
+    /// <summary>Reads the tagged fields at the end of a request.</summary>
+    public static bool ReadAsOwner(ref WireReader wire)
+    {
+        var asOwner = false;
+        var tags = wire.Tags();
+        while (wire.Next(ref tags))
+            if (tags.Number == AsOwnerTag) asOwner = wire.Boolean();
+        return asOwner;
     }
 
     public void Write(WireWriter wire, short version)
@@ -37,7 +52,12 @@ internal sealed partial record ProduceRequest
         wire.Int16(Acks);
         wire.Int32(TimeoutMs);
         wire.Array(TopicData, flexible, version);
-        if (flexible) wire.NoTags();
+        if (!flexible) return;
+        wire.TagCount(AsOwner ? 1 : 0);
+        if (!AsOwner) return;
+        var start = wire.BeginTag(AsOwnerTag);
+        wire.Boolean(true);
+        wire.EndTag(start);
     }
 
     /// <param name="Name">The name is empty from v13 on, where the topic has its id instead.</param>

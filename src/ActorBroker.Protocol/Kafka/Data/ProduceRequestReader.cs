@@ -21,6 +21,7 @@ internal ref struct ProduceRequestReader
     private int _partitionsLeft;
     private bool _inTopic;
     private bool _ended;
+    private bool _asOwner;
 
     /// <param name="wire">The reader stands at the start of the request's body.</param>
     /// <exception cref="WireException">The bytes are not a Produce request of this version. All methods may throw it.</exception>
@@ -61,7 +62,8 @@ internal ref struct ProduceRequestReader
     public ByteRange? Records { get; private set; }
 
     /// <summary>The number of all remaining partitions. Reads to the end without changing the position.</summary>
-    public readonly int CountPartitions()
+    /// <param name="asOwner">The value of <see cref="ProduceRequest.AsOwner"/>, which is at the end of the request.</param>
+    public readonly int CountPartitions(out bool asOwner)
     {
         var walk = this;
         var count = 0;
@@ -70,6 +72,7 @@ internal ref struct ProduceRequestReader
             while (walk.NextPartition()) count++;
         }
         while (walk.NextTopic());
+        asOwner = walk._asOwner;
         return count;
     }
 
@@ -83,7 +86,7 @@ internal ref struct ProduceRequestReader
         EndTopic();
         if (_topicsLeft == 0)
         {
-            if (_flexible && !_ended) _wire.SkipTags();
+            if (_flexible && !_ended) _asOwner = ProduceRequest.ReadAsOwner(ref _wire);
             _ended = true;
             return false;
         }

@@ -74,7 +74,8 @@ internal static class DlqRedrive
                 : !HasCopy(record) ? "has no copy of the record"
                 : TopicNames.Problem(origin) is not null ? "has an origin that is no topic's name"
                 : !await ExistsAsync(origin) ? $"came from {origin}, which does not exist,"
-                : range.Client.Metadata.Topic(origin) is { IsInternal: true } ? $"names the internal topic {origin}"
+                : range.Client.Metadata.Topic(origin) is { } target && ManagedTopics.ProblemWithRedriveTo(target) is { } problem
+                    ? $"can't be sent back ({problem})"
                 : null;
             if (obstacle is null) origins[origin!] = origins.GetValueOrDefault(origin!) + 1;
             // An error would block all later records.
@@ -93,7 +94,8 @@ internal static class DlqRedrive
 
     private static async Task SendAsync(TopicRange range, SortedDictionary<string, long> origins, CancellationToken cancellation)
     {
-        await using var producer = new RecordProducer(range.Client, new ProducerOptions(range.Client.Options.Settings) { Acks = -1 });
+        var options = new ProducerOptions(range.Client.Options.Settings) { Acks = -1, AsOwner = true };
+        await using var producer = new RecordProducer(range.Client, options);
         var hasRecords = false;
         await foreach (var record in range.ReadAsync(cancellation))
         {

@@ -23,14 +23,22 @@ internal static class ExchangesCommands
         var factor = command.Flag<short>(
             "--replication-factor", "Number of replicas; default: default.replication.factor of the broker", otherwise: () => -1);
         var config = command.Flag<string[]>("--config", "KEY=VALUE of the configuration, as of topics; may be repeated");
+        var bind = command.Flag<string[]>(
+            "--bind", "A binding that exists from the start, as TOPIC, TOPIC?KEY or TOPIC?all&HEADER=VALUE; may be repeated", "BINDING");
         var exchange = Names.One(command, "EXCHANGE", "The name, to which clients produce");
         return command.Runs(async (client, output, cancellation) =>
         {
             var name = exchange.Required;
             var options = new TopicOptions { Partitions = partitions.Value, ReplicationFactor = factor.Value };
             foreach (var (key, value) in KeyValues.Of(config)) options.Configs[key] = value;
-            await new ExchangeAdmin(client).CreateAsync(
-                name, (ExchangeType)Exchange.TypeNames.IndexOf(type.Value), alternate.Value, options, cancellation);
+            var exchangeType = (ExchangeType)Exchange.TypeNames.IndexOf(type.Value);
+            var bindings = Array.ConvertAll(bind.Value, text => Binding.Read(text, exchangeType, out var binding) is { } problem
+                ? throw new UsageException($"Invalid binding '{text}': {problem}")
+                : binding!);
+            var isAdopted = (await new TopicAdmin(client).ListAsync([name], cancellation)).Topic(name) is { IsAutoCreated: true };
+            var request = new CreateExchangeRequest(options.RequestFor(name), exchangeType, alternate.Value, bindings);
+            await new ExchangeAdmin(client).CreateAsync(request, cancellation);
+            if (isAdopted) io.Warn($"Adopted the auto-created topic {name}. Its existing records are routed by the current bindings.");
             output.Result(new { exchange = name, created = true }, $"Created exchange {name}.");
         });
     }
@@ -75,7 +83,7 @@ internal static class ExchangesCommands
     {
         var command = new ClusterVerb(io, verb, description);
         var exchange = command.Argument<string>("EXCHANGE", "Its name");
-        var topic = command.Argument<string>("TOPIC", "The topic that gets the records, queue:NAME, exchange:NAME, or an actor's path");
+        var topic = command.Argument<string>("TOPIC", "The topic that gets the records, queue:NAME or exchange:NAME");
         var key = command.Flag<string?>("--key", "The routing key, or for the type topic a pattern such as orders.*.paid or eu.#");
         var header = command.Flag<string[]>("--header", "A header of the records; may be repeated", "NAME[=VALUE]");
         var any = command.Switch("--any", "One of the headers is enough");
@@ -103,9 +111,6 @@ internal static class ExchangesCommands
                 io.Fail($"{name} has no such binding. See: actorbroker exchanges list");
                 return ExitCode.Failed;
             }
-            if (isBound && Exchange.IsActor(target))
-                io.Warn($"{target} is an actor of the program in which the broker runs. While it does not exist, {name} sends no records, "
-                    + $"also not to topics.");
             output.Result(
                 new { exchange = name, topic = target, bound = isBound },
                 isBound ? $"Records of {name} go to {target}." : $"Removed a binding of {name} to {target}.");

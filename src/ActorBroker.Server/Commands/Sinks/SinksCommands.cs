@@ -3,7 +3,6 @@ using ActorBroker.Client;
 using ActorBroker.Client.Admin;
 using ActorBroker.Client.Connections;
 using ActorBroker.Client.Consuming;
-using ActorBroker.Core.Configs;
 using ActorBroker.Core.Sinks;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
@@ -20,29 +19,31 @@ internal static class SinksCommands
     {
         var command = new ClusterVerb(io, "create", "Create a sink, which starts at the oldest record of its topic");
         var topic = command.Flag<string>("--topic, -t", "The topic whose records the sink sends", "TOPIC", required: true);
-        (string Key, Flag<string?> Flag)[] options =
-        [
-            Option(Sink.UrlKey, "Post the records to this address, which sinks.http.allowed.origins of the brokers must allow", "URL"),
-            Option(Sink.FormatKey, "Write the records into files below sinks.files.dir of the brokers", "jsonl|parquet"),
-            Option(Sink.RecordsKey, "Most records in a batch; default: 500 for HTTP, 100000 for files"),
-            Option(Sink.BytesKey, "A batch ends when it has this many bytes; default: 1 MiB for HTTP, 16 MiB for files"),
-            Option(Sink.LingerKey, "How long a batch waits for more records; default: 100 for HTTP, 60000 for files"),
-            Option(Sink.TimeoutKey, "HTTP: how long the sink waits for an answer; default: 30000"),
-            Option(Sink.DeadLettersKey, "HTTP: the topic for records that the server refuses; without it, the sink waits", "TOPIC"),
-            Option(Sink.AttemptsKey, "HTTP: records become dead letters after this many failed requests; default: no limit"),
-        ];
+        var options = new SinkFlags(command);
         var name = Names.One(command, "SINK", "Its name, of a-z, 0-9, - and _");
         return command.Runs(async (client, output, cancellation) =>
         {
-            var text = Sink.TextOf(
-                name.Required, options.Where(o => o.Flag.IsGiven).Select(o => KeyValuePair.Create(o.Key, o.Flag.Value ?? "")));
-            if (Sink.Read(text, out var sink) is { } problem) throw new UsageException(problem);
-            await ChangeAsync(client, topic.Value, ConfigOperation.Append, text, cancellation);
-            output.Result(new { sink = sink!.Name, created = true }, $"Created sink {sink.Name}.");
+            await ChangeAsync(client, SinkOperation.Create, name.Required, topic.Value, options.Given.ToDictionary(), cancellation);
+            output.Result(new { sink = name.Required, created = true }, $"Created sink {name.Required}.");
         });
+    }
 
-        (string, Flag<string?>) Option(string key, string description, string valueName = "N") =>
-            (key, command.Flag<string?>($"--{key.Replace('.', '-')}", description, valueName));
+    public static Command Alter(CommandIo io)
+    {
+        var command = new ClusterVerb(io, "alter", "Change the options of a sink, which continues at its position");
+        var changes = new SinkFlags(command);
+        var reset = command.Flag<string[]>("--reset", "An option that returns to its default; may be repeated", "KEY");
+        var name = Names.One(command, "SINK", "Its name");
+        return command.Runs(async (client, output, cancellation) =>
+        {
+            if (!changes.Given.Any() && reset.Value.Length == 0) throw new UsageException($"Give an option to change, or {reset.Name}");
+            var (topic, options, sink) = await FindAsync(client, name.Required, cancellation);
+            foreach (var key in reset.Value)
+                if (!options.Remove(key)) throw new UsageException($"Sink '{sink.Name}' does not set the option '{key}'");
+            foreach (var (key, value) in changes.Given) options[key] = value;
+            await ChangeAsync(client, SinkOperation.Update, sink.Name, topic, options, cancellation);
+            output.Result(new { sink = sink.Name, altered = true }, $"Altered sink {sink.Name}.");
+        });
     }
 
     public static Command List(CommandIo io)
@@ -51,7 +52,7 @@ internal static class SinksCommands
         return command.Runs(async (client, output, cancellation) =>
         {
             List<object?[]> rows = [];
-            foreach (var (topic, _, sink) in await AllAsync(client, cancellation))
+            foreach (var (topic, _, sink) in (await new SinkAdmin(client).ListAsync(cancellation)).Select(Read))
             {
                 try
                 {
@@ -78,8 +79,8 @@ internal static class SinksCommands
         var name = Names.One(command, "SINK", "Its name");
         return command.Runs(async (client, output, cancellation) =>
         {
-            var (topic, text, sink) = await FindAsync(client, name.Required, cancellation);
-            var options = Sink.OptionsIn(text).ToDictionary(o => o.Key, o => o.Key == Sink.UrlKey ? TargetOf(sink) : o.Value);
+            var (topic, options, sink) = await FindAsync(client, name.Required, cancellation);
+            if (sink.Url is not null) options[Sink.UrlKey] = TargetOf(sink);
             var partitions = (await PartitionsAsync(client, topic, sink, cancellation)).Select(p => new
             {
                 Partition = p.Index,
@@ -107,8 +108,8 @@ internal static class SinksCommands
         var name = Names.One(command, "SINK", "Its name");
         return command.Runs(async (client, output, cancellation) =>
         {
-            var (topic, text, sink) = await FindAsync(client, name.Required, cancellation);
-            await ChangeAsync(client, topic, ConfigOperation.Subtract, text, cancellation);
+            var (topic, _, sink) = await FindAsync(client, name.Required, cancellation);
+            await new SinkAdmin(client).AlterAsync(new(SinkOperation.Delete, sink.Name, topic, Options: []), cancellation);
             var groups = new GroupAdmin(client);
             try
             {
@@ -125,29 +126,25 @@ internal static class SinksCommands
     /// <summary>The output has no query, because a query may contain a token.</summary>
     private static string TargetOf(Sink sink) => sink.Url?.GetLeftPart(UriPartial.Path) ?? sink.Format!;
 
-    /// <summary>Adds or removes one element, so that concurrent changes of other clients are kept.</summary>
     private static Task ChangeAsync(
-        KafkaClient client, string topic, ConfigOperation operation, string text, CancellationToken cancellation) =>
-        new ConfigAdmin(client).AlterAsync(ConfigResourceType.Topic, topic, [new(Sink.ConfigKey, operation, text)], cancellation);
-
-    /// <summary>Returns the sinks of the topics whose configs the user may describe, in the order of their names.</summary>
-    private static async Task<List<Found>> AllAsync(KafkaClient client, CancellationToken cancellation)
+        KafkaClient client, SinkOperation operation, string name, string topic, Dictionary<string, string> options,
+        CancellationToken cancellation)
     {
-        var topics = (await new TopicAdmin(client).AllAsync(cancellation)).Select(topic => topic.Name).OfType<string>();
-        return
-        [
-            .. from topic in await new ConfigAdmin(client).OwnAsync(ConfigResourceType.Topic, [.. topics], cancellation)
-               from config in topic.Value
-               where config.Name == Sink.ConfigKey
-               from text in ConfigRule.Elements(config.Value ?? "")
-               orderby text
-               select new Found(topic.Key, text, Sink.Of(text)),
-        ];
+        if (Sink.Read(name, options, out _) is { } problem) throw new UsageException(problem);
+        var request = new AlterSinkRequest(operation, name, topic, [.. options.Select(option => new SinkOption(option.Key, option.Value))]);
+        return new SinkAdmin(client).AlterAsync(request, cancellation);
     }
 
     private static async Task<Found> FindAsync(KafkaClient client, string name, CancellationToken cancellation) =>
-        (await AllAsync(client, cancellation)).Find(found => found.Sink.Name == name)
-        ?? throw new InvalidDataException($"There is no sink {name}");
+        Read(await new SinkAdmin(client).FindAsync(name, cancellation));
+
+    private static Found Read(DescribeSinksResponse.Sink described)
+    {
+        var options = described.Options.ToDictionary(option => option.Key, option => option.Value);
+        return Sink.Read(described.Name, options, out var sink) is { } problem
+            ? throw new InvalidDataException(problem)
+            : new(described.Topic, options, sink!);
+    }
 
     /// <summary>Returns all partitions of the topic. A partition has no lag until the sink has committed its first offset.</summary>
     private static async Task<List<(int Index, GroupLag? Lag, string? Problem)>> PartitionsAsync(
@@ -167,5 +164,5 @@ internal static class SinksCommands
         ];
     }
 
-    private sealed record Found(string Topic, string Text, Sink Sink);
+    private sealed record Found(string Topic, Dictionary<string, string> Options, Sink Sink);
 }

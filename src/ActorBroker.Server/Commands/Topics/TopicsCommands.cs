@@ -1,6 +1,7 @@
 using System.CommandLine;
 using ActorBroker.Client;
 using ActorBroker.Client.Admin;
+using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Server.Commands;
@@ -12,12 +13,16 @@ internal static class TopicsCommands
     {
         var command = new ClusterVerb(io, "list", "List all topics");
         var excludeInternal = command.Switch("--exclude-internal", "Leave out internal topics, such as __consumer_offsets");
+        var kinds = command.Switch("--kinds", "Show the kind and the owner of each topic");
         return command.Runs(async (client, output, cancellation) =>
         {
-            var names = (await new TopicAdmin(client).AllAsync(cancellation)).Where(t => !(t.IsInternal && excludeInternal.Value))
-                .Select(t => t.Name).OfType<string>().Order(StringComparer.Ordinal).ToArray();
-            if (output.IsJson) output.Json(names);
-            else foreach (var name in names) output.Line(name);
+            var topics = (await new TopicAdmin(client).AllAsync(cancellation))
+                .Where(t => t.Name is not null && !(t.IsInternal && excludeInternal.Value)).OrderBy(t => t.Name, StringComparer.Ordinal);
+            if (kinds.Value)
+                output.Rows(
+                    ["TOPIC", "KIND", "OWNER"], topics.Select(object?[] (t) => [t.Name, t.Kind.Name(), t.Owner is "" ? null : t.Owner]));
+            else if (output.IsJson) output.Json(topics.Select(t => t.Name).ToArray());
+            else foreach (var topic in topics) output.Line(topic.Name!);
         });
     }
 

@@ -5,6 +5,7 @@ using ActorBroker.Client.Connections;
 using ActorBroker.Client.Consuming;
 using ActorBroker.Client.Producing;
 using ActorBroker.Core.Configs;
+using ActorBroker.Core.Kinds;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
@@ -75,12 +76,17 @@ internal static class TopicsCopy
         var metadata = await topics.ListAsync([to], cancellation);
         if (from == to && metadata.Response.ClusterId == reading.Metadata.Response.ClusterId)
             throw new UsageException("The source and the target are the same topic");
+        var source = reading.Metadata.RequireTopic(from);
         if (metadata.Topic(to) is null or { ErrorCode: ErrorCode.UnknownTopicOrPartition })
         {
             var own = await new ConfigAdmin(reading).OwnAsync(ConfigResourceType.Topic, [from], cancellation);
             var configs = (own.GetValueOrDefault(from) ?? []).Where(c => Inherited.Contains(c.Name));
+            // The copy of a journal or a snapshot store can replace the original, so it needs the same protection.
+            var isRestorable = Enum.IsDefined(source.Kind) && TopicKinds.Of(source.Kind).CopyTo.Allowed == Allowed.Owner;
             var request = new CreateTopicsRequest.Topic
             {
+                Kind = isRestorable ? source.Kind : TopicKind.Plain,
+                Owner = isRestorable ? source.Owner : "",
                 Name = to,
                 NumPartitions = TopicLookup.PartitionsOf(reading, from).Count,
                 ReplicationFactor = -1,
@@ -91,6 +97,7 @@ internal static class TopicsCopy
             return request.NumPartitions;
         }
         var partitions = TopicLookup.PartitionsOf(writing, to).Count;
+        await CheckKindAsync(writing, source, metadata.RequireTopic(to), cancellation);
         try
         {
             var configs = await new ConfigAdmin(writing).DescribeAsync(ConfigResourceType.Topic, to, cancellation);
@@ -109,13 +116,27 @@ internal static class TopicsCopy
         return partitions;
     }
 
+    private static async Task CheckKindAsync(
+        KafkaClient writing, MetadataResponse.Topic source, MetadataResponse.Topic target, CancellationToken cancellation)
+    {
+        if (ManagedTopics.ProblemWith(target, TopicOperation.CopyTo) is null) return;
+        var isRestore = source.Kind == target.Kind && await new OwnedTopics(writing).IsEmptyAsync(target, cancellation);
+        if (ManagedTopics.ProblemWith(target, TopicOperation.CopyTo, asOwner: isRestore) is { } problem) throw new UsageException(problem);
+    }
+
     private static bool KeepsSequences(DescribeConfigsResponse.Config[] configs) =>
         Array.Exists(configs, c => c.Name == TopicConfigs.CompactionStrategy.Name && c.Value == "sequence");
 
     private static async Task<long> CopyAsync(
         CommandIo io, TopicRange range, KafkaClient writing, Func<ConsumedRecord, ProducerRecord> copy, CancellationToken cancellation)
     {
-        var options = new ProducerOptions(writing.Options.Settings) { Acks = -1, Partitioner = null, MaxRequestBytes = MaxRecordBytes };
+        var options = new ProducerOptions(writing.Options.Settings)
+        {
+            Acks = -1,
+            Partitioner = null,
+            MaxRequestBytes = MaxRecordBytes,
+            AsOwner = true, // PrepareAsync has checked the target's kind.
+        };
         await using var producer = new RecordProducer(writing, options);
         using var progress = new ProgressLine(io, "records");
         var size = range.Size;

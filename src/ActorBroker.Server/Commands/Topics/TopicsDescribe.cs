@@ -59,6 +59,8 @@ internal static class TopicsDescribe
             topic = topic.Name,
             topicId = topic.TopicId.IsNone ? null : topic.TopicId.ToString(),
             isInternal = topic.IsInternal,
+            kind = topic.Kind.Name(),
+            owner = topic.Owner is "" ? null : topic.Owner,
             configs = configs.ToDictionary(c => c.Name, c => c.Value),
             partitions = topic.Partitions.Where(p => wanted(topic, p)).Select(p => new
             {
@@ -82,6 +84,8 @@ internal static class TopicsDescribe
         output.Line(string.Join(kafkaLines ? "\t" : "  ",
             $"Topic: {topic.Name}", $"TopicId: {topic.TopicId}", $"PartitionCount: {topic.Partitions.Length}",
             $"ReplicationFactor: {factor}", $"Configs: {string.Join(',', configs.Select(c => $"{c.Name}={c.Value}"))}"));
+        if (!kafkaLines && topic.Kind != TopicKind.Plain)
+            output.Line($"Kind: {topic.Kind.Name()}{(topic.Owner is "" ? "" : $"  Owner: {topic.Owner}")}");
         if (topic.ErrorCode != ErrorCode.None) output.Line($"  {ErrorTexts.NameOf(topic.ErrorCode)}");
         if (kafkaLines) foreach (var p in partitions)
             output.Line("\t" + string.Join('\t',

@@ -24,9 +24,10 @@ internal static class PageRows
     /// <param name="LagSeconds">The largest lag that a group has in this topic.</param>
     /// <param name="Waiting">Delayed records that are not due yet.</param>
     /// <param name="DeadLetters">The records of a dead-letter topic that were not sent back.</param>
+    /// <param name="Kind">The kind of a managed topic, or null for a plain topic.</param>
     public sealed record Topic(
         string Name, bool IsInternal, int Partitions, int Replicas, string? Problem, double PerSecond, double[] Rates, long Bytes,
-        long? LastRecord, int Groups, double? LagSeconds, long Waiting, long DeadLetters);
+        long? LastRecord, int Groups, double? LagSeconds, long Waiting, long DeadLetters, string? Kind, string? Owner);
 
     public sealed record TopicDetails(Topic Topic, Dictionary<string, string?> Configs, List<Partition> Partitions, Group[] Groups);
 

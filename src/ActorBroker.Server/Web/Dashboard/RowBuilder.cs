@@ -59,7 +59,8 @@ internal sealed class RowBuilder(ClusterHistory history, long nowMs)
     public PageRows.Topic Topic(TopicHistory topic) => new(
         topic.Metadata.Name!, topic.Metadata.IsInternal, topic.Partitions.Count, topic.Metadata.Partitions.Max(p => p.ReplicaNodes.Length),
         ProblemOf(topic), Rate(topic.Ends), topic.Ends.Rates, BytesOf(topic), LastRecordOf(topic), topic.Readers.Count, LagSecondsOf(topic),
-        topic.Waiting, topic.DeadLetters);
+        topic.Waiting, topic.DeadLetters, topic.Metadata.Kind == TopicKind.Plain ? null : topic.Metadata.Kind.Name(),
+        topic.Metadata.Owner is "" ? null : topic.Metadata.Owner);
 
     public PageRows.TopicDetails TopicDetails(TopicHistory topic, IEnumerable<DescribeConfigsResponse.Config> configs, Query query)
     {

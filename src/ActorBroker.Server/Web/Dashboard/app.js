@@ -18,7 +18,7 @@ const badge = (text, kind) => el(`span.badge.${kind}`, null, text);
 const topicLink = name => el('a', { href: link('topics', name) }, name);
 
 const topicColumns = [
-  { title: 'Topic', key: t => t.name, sort: 'name', cell: t => [topicLink(t.name), t.problem && [' ', badge(t.problem, 'bad')],
+  { title: 'Topic', key: t => t.name, sort: 'name', cell: t => [topicLink(t.name), t.kind && [' ', badge(t.kind, 'quiet')], t.problem && [' ', badge(t.problem, 'bad')],
     t.deadLetters > 0 && [' ', badge(`${number(t.deadLetters)} dead letters`, 'warn')], t.waiting > 0 && [' ', badge(`${number(t.waiting)} waiting`, 'quiet')]] },
   { title: 'Records/s', sort: 'rate', right: true, cell: t => [sparkline(t.rates), ' ', el('span.wide', null, short(t.perSecond))] },
   { title: 'Size', sort: 'size', right: true, cell: t => bytes(t.bytes) },
@@ -94,6 +94,7 @@ const pages = {
         change('alterTopic', { topic: name, partitions: t.partitions }, 'Change…'), change('deleteTopic', { topic: name }, 'Delete…')),
       el('dl.figures', null, [
         ['Records/s', [short(t.perSecond), sparkline(t.rates, 160, 28)]], ['Size', bytes(t.bytes)], ['Last record', ago(t.lastRecord)], ['Replicas', t.replicas],
+        ...(t.kind ? [['Kind', t.kind]] : []), ...(t.owner ? [['Owner', t.owner]] : []),
         ...(t.waiting > 0 ? [['Waiting', number(t.waiting)]] : []), ...(t.deadLetters > 0 ? [['Dead letters', number(t.deadLetters)]] : []),
       ].map(([title, value]) => el('div', null, el('dt', null, title), el('dd', null, value)))),
       table('Groups that read it', groupColumns.filter(c => c.title !== 'Reads'), groups, null, 'No group has committed offsets here.'),

@@ -1,11 +1,9 @@
 using ActorBroker.Appending;
-using ActorBroker.Client;
 using ActorBroker.Core;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Leading;
 using ActorBroker.Protocol;
-using ActorBroker.Protocol.Exchanges;
 using ActorBroker.Queues;
 using ActorBroker.Reading;
 using ActorBroker.Replicas;
@@ -19,10 +17,10 @@ namespace ActorBroker.Exchanges;
 /// epoch.</summary>
 /// <remarks>
 /// <code>
-/// InitProducer → ReadPosition → AddPosition → EndTransaction → read the log → actors → temporary queues → topics → AddPosition → ...
+/// InitProducer → ReadPosition → AddPosition → EndTransaction → read the log → temporary queues → topics → AddPosition → ...
 /// </code>
 /// The records and the position in the exchange are committed in one transaction, so consumers with read_committed get each record once.
-/// Actors and the targets of <see cref="ExchangeRound.ForPublisher"/> answer before the position advances, so they get each record at least
+/// The targets of <see cref="ExchangeRound.ForPublisher"/> answer before the position advances, so they get each record at least
 /// once. After a failure that does not pass within
 /// <see cref="Patience"/> the forwarder stops, and its runner starts another one. That one takes over the transactional id before it reads
 /// the position, so neither this forwarder nor an earlier leader can commit any more.
@@ -51,7 +49,6 @@ internal sealed class ExchangeForwarder : ReceiveActor, IWithTimers
     private readonly RecordWriter _writer;
     private readonly RecordRoutes _routes;
     private readonly KnownRules _rules;
-    private readonly BoundActors _actors;
     private QueuePublisher? _publisher;
 
     /// <summary>The topics whose first refusal was logged. Their further refusals are only counted.</summary>
@@ -81,8 +78,6 @@ internal sealed class ExchangeForwarder : ReceiveActor, IWithTimers
         Idle,
     }
 
-    private sealed record ActorsAnswered(List<(string Path, Record<byte[]> Record, Exception Why)> Refused);
-
     public static Props Props(Leadership partition, ExchangesEnvironment environment) =>
         Akka.Actor.Props.Create(() => new ExchangeForwarder(partition, environment)).WithDispatcher(ReplicaDispatchers.Log);
 
@@ -95,23 +90,16 @@ internal sealed class ExchangeForwarder : ReceiveActor, IWithTimers
         _reader = new(partition, Self, environment.Log) { MaxBytes = ReadBytes, OnlyCommitted = true };
         _writer = new(environment.Appender, Self, environment.Time, Patience, (topic, record, why) => Refused(topic, record.Offset, why));
         (_routes, _rules) = (new(_source.Topic), new(environment.Self, environment.Replicas.Metadata, environment.Settings));
-        _actors = new(Context.System);
         Receive<Answer>(Answered, _ => _call is not null);
         Receive<LogReader.Request>(request =>
         {
             if (_reader.IsReady(request)) Route();
-        });
-        Receive<ActorsAnswered>(answered =>
-        {
-            foreach (var (path, record, why) in answered.Refused) Refused(path, new(record.Offset), why.Message);
-            Publish();
         });
         Receive<ISignal>(signal =>
         {
             _publisher!.Receive(signal);
             _publisher.Flush();
         });
-        Receive<Status.Failure>(failure => GiveUp(failure.Cause.Message));
         Receive<RecordWriter.Append>(Written);
         Receive<Tick>(Ticked);
     }
@@ -128,7 +116,6 @@ internal sealed class ExchangeForwarder : ReceiveActor, IWithTimers
     protected override void PostStop()
     {
         _reader.Dispose();
-        _actors.Dispose();
         _publisher?.Dispose();
         // If the exchange is gone, no other forwarder ends the transaction, and consumers of the bound topics would wait for its timeout.
         if (_isInTransaction) _route.Send(new EndTransaction(_transactionalId, _producer, Commits: false), ActorRefs.NoSender);
@@ -145,7 +132,7 @@ internal sealed class ExchangeForwarder : ReceiveActor, IWithTimers
                 GiveUp("its coordinator has moved");
                 break;
             case Tick.Retry when _call is var (request, _): Send(request); break;
-            case Tick.Retry when _round is { } round && !_isInTransaction: Deliver(round); break;
+            case Tick.Retry when _round is not null && !_isInTransaction: Deliver(); break;
             case Tick.Retry when _writer.IsDone: _reader.Read(_position, waits: true); break;
             case Tick.Retry: _writer.Retry(); break;
         }
@@ -233,12 +220,12 @@ internal sealed class ExchangeForwarder : ReceiveActor, IWithTimers
         }
         _round = round;
         Timers.CancelAll();
-        Deliver(round);
+        Deliver();
     }
 
     /// <summary>No target gets the records while one of their partitions would refuse them. Each failed attempt would repeat them for
-    /// actors and for readers of uncommitted records, and its transaction would hold up the readers of the healthy topics.</summary>
-    private void Deliver(ExchangeRound round)
+    /// readers of uncommitted records, and its transaction would hold up the readers of the healthy topics.</summary>
+    private void Deliver()
     {
         foreach (var partition in _writer.Partitions)
         {
@@ -248,9 +235,7 @@ internal sealed class ExchangeForwarder : ReceiveActor, IWithTimers
             return;
         }
         Timers.Cancel(Tick.Deadline);
-        // The actors come first, so that no transaction is open while the exchange waits for them.
-        if (round.ForActors.Count == 0) Publish();
-        else _actors.DeliverAsync(round.ForActors).PipeTo(Self, success: static refused => new ActorsAnswered(refused));
+        Publish();
     }
 
     /// <summary>This step has no deadline, because the publisher retries by itself, and a new forwarder would repeat the records.</summary>
@@ -302,7 +287,7 @@ internal sealed class ExchangeForwarder : ReceiveActor, IWithTimers
     {
         _refused++;
         if (_refusing.Count == MaxRefusing) _refusing.Clear();
-        if (Exchange.IsActor(target) || _refusing.Add(target)) Log.Refused(_environment.Log, target, offset, _source, why);
+        if (_refusing.Add(target)) Log.Refused(_environment.Log, target, offset, _source, why);
     }
 
     private void Await(string problem)

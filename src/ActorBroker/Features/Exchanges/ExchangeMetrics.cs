@@ -7,7 +7,7 @@ internal static class ExchangeMetrics
 {
     public static void AddTo(Meter meter, ExchangeCounts exchanges)
     {
-        Of("actorbroker_exchange_routed_total", "Records that the exchange has sent to topics and actors, counted for each", counts =>
+        Of("actorbroker_exchange_routed_total", "Records that the exchange has sent to topics and queues, counted for each", counts =>
             counts.Routed);
         Of("actorbroker_exchange_unrouted_total", "Records that match no binding of the exchange", counts => counts.Unrouted);
         Of("actorbroker_exchange_refused_total", "Records that a bound topic or actor does not accept", counts => counts.Refused);

@@ -1,6 +1,5 @@
 using System.Text;
 using ActorBroker.Appending;
-using ActorBroker.Client;
 using ActorBroker.Core.Exchanges;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Queues;
@@ -11,8 +10,7 @@ using ActorBroker.Reading;
 
 namespace ActorBroker.Exchanges;
 
-/// <summary>Routes the records of one transaction of an exchange. Records for topics go to a <see cref="RecordWriter"/>, and records for
-/// actors go to <see cref="ForActors"/>.</summary>
+/// <summary>Routes the records of one transaction of an exchange. Records for topics go to a <see cref="RecordWriter"/>.</summary>
 /// <param name="turn">Selects the partition for records without a key. It differs from one transaction to the next.</param>
 /// <param name="unreadable">Receives the first offset of a malformed batch, which an earlier version has stored without validation.</param>
 /// <param name="refused">Receives the exchange, the offset and the reason for a record that can't be routed.</param>
@@ -23,17 +21,12 @@ internal sealed class ExchangeRound(
     /// <summary>A transaction with this many bytes gets no further records, because it must end within its timeouts.</summary>
     private const int MaxBytes = 4 << 20;
 
-    /// <summary>After this many records, the actors must answer before they get more.</summary>
-    private const int MaxForActors = 1000;
-
     /// <summary>A change of the codec needs a new batch, which takes about as long as writing this many bytes.</summary>
     private const int CodecChangeBytes = 64 << 10;
 
     private readonly ExchangeImage _exchange = image.Routes.OfInbox(source.Topic)!;
     private long _bytes;
     private CompressionCodec _codec;
-
-    public List<(string Path, Record<byte[]> Record)> ForActors { get; } = [];
 
     /// <summary>The records for targets that take no part in a transaction: queues in memory, queues that refuse records when they are
     /// full, and topics that delay records.</summary>
@@ -61,7 +54,7 @@ internal sealed class ExchangeRound(
                 foreach (var record in records)
                 {
                     if (record.Offset < from) continue;
-                    if (_bytes >= MaxBytes || ForActors.Count >= MaxForActors) return record.Offset;
+                    if (_bytes >= MaxBytes) return record.Offset;
                     Route(record, batch.Header.Attributes.Codec);
                 }
             }
@@ -92,7 +85,6 @@ internal sealed class ExchangeRound(
             _bytes += record.Length + RecordBatchHeader.SizeBytes;
             switch (target)
             {
-                case (TargetKind.Actor, var path): ForActors.Add((path, MessageOf(record))); break;
                 case (TargetKind.Queue, var name) when image.Queue(name) is { IsDurable: true, Settings.RejectsPublish: false }:
                     writer.Add(new(name, 0), rules.Of(name), forQueues ??= Labelled(record, keepsDelay: false), codec);
                     break;
@@ -131,13 +123,4 @@ internal sealed class ExchangeRound(
         for (var tried = 1; tried < count && topic.Partitions[index].Leader.IsNone; tried++) index = (index + 1) % count;
         return new(topic.Name, index);
     }
-
-    private Record<byte[]> MessageOf(in RecordView record) =>
-        new(source.Topic, record.HasKey ? record.Key.ToArray() : null, record.HasValue ? record.Value.ToArray() : null)
-        {
-            Partition = source.Partition,
-            Offset = record.Offset.Value,
-            Timestamp = record.Timestamp,
-            Headers = RecordRoutes.HeadersOf(record),
-        };
 }

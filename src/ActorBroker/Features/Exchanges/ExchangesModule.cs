@@ -27,6 +27,7 @@ internal sealed class ExchangesModule(BrokerParts parts, IController controller,
 
     public IEnumerable<IApiHandler> CreateHandlers() =>
     [
+        new CreateExchangeHandler(controller, new(parts.Environment.NewId), parts.Options.Settings),
         new DescribeExchangesHandler(parts.Metadata),
         new AlterBindingHandler(parts.Metadata, controller),
         new DeleteExchangeHandler(controller),

@@ -13,7 +13,7 @@ internal sealed class RecordRoutes(string inbox)
 
     public ExchangeRouter Router { get; } = new();
 
-    /// <returns>The queues, topics and actors, valid until the next call.</returns>
+    /// <returns>The queues and topics, valid until the next call.</returns>
     public List<Target> Find(MetadataImage image, ExchangeImage exchange, in RecordView record) =>
         Router.Forward(image, exchange, inbox, _key.AsSpan(0, Encoding.UTF8.GetChars(ExchangeRouter.KeyOf(record), _key)), record);
 

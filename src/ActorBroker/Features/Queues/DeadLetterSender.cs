@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using System.Text;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Exchanges;
+using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Queues;
 using ActorBroker.Core.Security;
 using ActorBroker.Diagnostics;

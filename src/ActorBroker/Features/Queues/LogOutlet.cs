@@ -1,4 +1,5 @@
 using ActorBroker.Appending;
+using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Queues;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;

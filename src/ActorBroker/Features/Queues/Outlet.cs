@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 using ActorBroker.Core.Controller;
+using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Queues;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;

@@ -1,4 +1,5 @@
 using ActorBroker.Core.Controller;
+using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Queues;
 using ActorBroker.Threads;
 using Akka.Actor;

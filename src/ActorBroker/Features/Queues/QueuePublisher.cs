@@ -1,7 +1,6 @@
 using System.Runtime.InteropServices;
 using ActorBroker.Appending;
 using ActorBroker.Core.Controller;
-using ActorBroker.Core.Exchanges;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Queues;
 using ActorBroker.Protocol;

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using ActorBroker.Core.Metadata;
-using ActorBroker.Core.Sinks;
 
 namespace ActorBroker.Sinks;
 
@@ -24,7 +23,7 @@ internal sealed class SinkMetrics
     public void RemoveDeleted(MetadataImage image)
     {
         foreach (var (key, _) in _sinks)
-            if (!Sink.TextsOf(image, key.Topic).Select(Sink.NameIn).Contains(key.Sink)) _sinks.TryRemove(key, out _);
+            if (image.Sink(key.Sink) is not { } sink || image.Topic(sink.Topic)!.Name != key.Topic) _sinks.TryRemove(key, out _);
     }
 
     public void AddTo(Meter meter)

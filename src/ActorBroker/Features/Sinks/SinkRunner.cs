@@ -14,7 +14,7 @@ using Microsoft.Extensions.Logging;
 namespace ActorBroker.Sinks;
 
 /// <summary><c>/user/broker/sinks</c>: runs a <see cref="PartitionSink"/> for each sink of each partition that this broker leads. A run is
-/// named by the whole text of its sink, so a changed sink gets a new run.</summary>
+/// named by the id and the revision of its sink, so a changed sink gets a new run.</summary>
 internal sealed class SinkRunner : PartitionRunner
 {
     private readonly SinksEnvironment _environment;
@@ -51,13 +51,14 @@ internal sealed class SinkRunner : PartitionRunner
 
     protected override TimeSpan Pause => TimeSpan.FromSeconds(1);
 
-    protected override bool Selects(TopicImage topic) => Image.ConfigsOf(ConfigResource.Topic(topic.Name)).ContainsKey(Sink.ConfigKey);
+    protected override bool Selects(TopicImage topic) => !Image.SinksOf(topic.Id).IsEmpty;
 
-    protected override string[] GroupsOf(TopicImage topic) => Sink.TextsOf(Image, topic.Name);
+    protected override string[] GroupsOf(TopicImage topic) => [.. Image.SinksOf(topic.Id).Select(RunNameOf)];
 
     protected override IActorRef Begin(RunKey key, Leadership leadership)
     {
-        var (sink, partition) = (Sink.Of(key.Group), leadership.Log.Partition);
+        var sink = Sink.Of(Image.SinksOf(key.Topic).First(each => RunNameOf(each) == key.Group));
+        var partition = leadership.Log.Partition;
         ISinkTarget target = sink.Url is null
             ? new FileTarget(sink, key.Topic, partition, _environment, Context.System.Dispatchers.Lookup(FileTarget.Dispatcher))
             : new HttpTarget(sink, partition, _http ??= new(), _environment);
@@ -76,10 +77,12 @@ internal sealed class SinkRunner : PartitionRunner
 
     protected override void Updated(MetadataImage before, ImmutableArray<TopicChange> changes)
     {
-        if (!ReferenceEquals(before.Configs, Image.Configs)) _environment.Counts.RemoveDeleted(Image);
+        if (!ReferenceEquals(before.Sinks, Image.Sinks)) _environment.Counts.RemoveDeleted(Image);
     }
 
     protected override void PostStop() => _http?.Dispose();
+
+    private static string RunNameOf(SinkImage sink) => $"{sink.Id}/{sink.Revision}";
 }
 
 /// <summary>Where one partition of a sink sends its batches. A target gets one batch at a time.</summary>

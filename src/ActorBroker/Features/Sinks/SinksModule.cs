@@ -1,14 +1,18 @@
 using System.Diagnostics.Metrics;
+using ActorBroker.Apis;
+using ActorBroker.Controller;
 using ActorBroker.DeadLetters;
 using ActorBroker.Exchanges;
 using ActorBroker.Journal.Files;
 using ActorBroker.Modules;
+using ActorBroker.Sinks.Handlers;
 
 namespace ActorBroker.Sinks;
 
 /// <summary>Sinks, which write the records of a topic to files or post them to HTTP servers.</summary>
 /// <param name="files">The disk for the files of sinks.</param>
-internal sealed class SinksModule(BrokerParts parts, DeadLetterEnvironment deadLetters, ILogFileSystem files) : IBrokerModule
+internal sealed class SinksModule(BrokerParts parts, IController controller, DeadLetterEnvironment deadLetters, ILogFileSystem files)
+    : IBrokerModule
 {
     private readonly SinkMetrics _metrics = new();
 
@@ -19,6 +23,9 @@ internal sealed class SinksModule(BrokerParts parts, DeadLetterEnvironment deadL
             files, parts.Environment.NewId, parts.Environment.Time, parts.Environment.ClientTime, parts.LogOf<SinkRunner>());
         actors.StartWithMetadata(SinkRunner.Props(environment), "sinks");
     }
+
+    public IEnumerable<IApiHandler> CreateHandlers() =>
+        [new DescribeSinksHandler(parts.Metadata), new AlterSinkHandler(controller, new(parts.Environment.NewId))];
 
     public void AddMetrics(Meter meter) => _metrics.AddTo(meter);
 }

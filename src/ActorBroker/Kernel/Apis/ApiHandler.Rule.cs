@@ -86,18 +86,13 @@ internal abstract partial class ApiHandler<TRequest, TResponse>
         }
 
         /// <summary>The configs of a topic or group need a right for it, and all other configs need that right for the cluster.</summary>
-        /// <param name="changes">Returns the new values. It is null if the API changes no configs.</param>
         public Rule Configs<TPart>(
             AclOperation operation, Func<TRequest, TPart[]> parts, Func<TPart, ConfigResource> resourceOf,
-            Func<TRequest, TPart[], TRequest> with, Func<TResponse, TPart[], Need, TResponse> add,
-            Func<TPart, IEnumerable<(string Key, string? Value)>>? changes = null)
+            Func<TRequest, TPart[], TRequest> with, Func<TResponse, TPart[], Need, TResponse> add)
         {
             foreach (var type in new[] { AclResourceType.Topic, AclResourceType.Group, AclResourceType.Cluster })
                 Parts(new(operation, type), parts, (part, _) => Access.NameOf(resourceOf(part), type), with, add);
-            if (changes is null) return this;
-            return Parts(Right.ReadTopic, parts, (part, _) => Access.SourceOf(resourceOf(part).Name, changes(part)), with, add)
-                .Parts(Right.WriteTopic, parts, (part, access) => access.MayBind(changes(part)), with, add)
-                .Parts(Right.ReadGroup, parts, (part, access) => access.MayCommitForSinks(changes(part)), with, add);
+            return this;
         }
 
         /// <summary>Replaces a request for all resources with a request for the resources that the client may see.</summary>

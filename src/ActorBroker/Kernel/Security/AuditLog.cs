@@ -85,6 +85,10 @@ internal static partial class AuditLog
             (_, ControllerCommand.DeleteAcls.Answer a) =>
                 a.Results.SelectMany(result => result.Acls.Select(acl => ($"deletion of the ACL {TextOf(acl)}", result.Verdict))),
             (ControllerCommand.ChangeRoutes c, RoutesAnswer a) => [(c.Describe(), a.Verdict)],
+            (ControllerCommand.ChangeSink c, ControllerCommand.ChangeSink.Answer a) =>
+                [($"{c.Operation} of sink {c.Name} of topic {c.Topic}", a.Verdict)],
+            (ControllerCommand.ChangeTopicKind c, ControllerCommand.ChangeTopicKind.Answer a) =>
+                [($"change of the kind of topic {c.Topic} to {c.Kind.Name()}", a.Verdict)],
             _ => Refusals.All(answer),
         };
 

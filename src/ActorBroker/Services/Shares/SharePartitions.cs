@@ -1,5 +1,4 @@
 using ActorBroker.Core.Metadata;
-using ActorBroker.Core.Queues;
 using ActorBroker.Core.Shares;
 using ActorBroker.Leading;
 using ActorBroker.Protocol;

@@ -62,7 +62,8 @@ public sealed class AccessTests
     {
         await using var broker = await StartAsync("sasl.users.alice=secret", "authorizer.class.name=acls", "super.users=User:ANONYMOUS");
         using var admin = await BrokerClient.ConnectAsync(broker);
-        await admin.AskAsync(new CreateTopicsRequest([new() { Name = "shop--t", Configs = [new("exchange.type", "fanout")] }]));
+        await admin.AskAsync(
+            new CreateExchangeRequest(new() { Name = "shop--t" }, ActorBroker.Protocol.Exchanges.ExchangeType.Fanout, null, []));
         using var client = await OpenAsync(broker, Opening(Login("alice", "secret"), host: "shop"));
         (string Rights, byte[] Bytes)[] all =
         [

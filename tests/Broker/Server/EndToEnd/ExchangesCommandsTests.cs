@@ -1,3 +1,6 @@
+using ActorBroker.Client;
+using ActorBroker.Protocol.Exchanges;
+
 namespace ActorBroker.Tests.Broker.Server.EndToEnd;
 
 public sealed class ExchangesCommandsTests(RunningBroker broker) : IClassFixture<RunningBroker>
@@ -31,10 +34,8 @@ public sealed class ExchangesCommandsTests(RunningBroker broker) : IClassFixture
         await UntilAsync(async () => (await broker.RunAsync("groups list")).Lines.Contains("exchange-orders"));
         Assert.Empty((await broker.RunAsync("groups describe exchange-orders")).Error);
 
-        // As in Kafka's script, brackets keep a list together.
-        await broker.RunAsync(
-            "configs alter topic files --add exchange.bindings=[reports?all&format=pdf,rest?any&urgent=1],retention.ms=1000");
-        Assert.Equal(["all&format=pdf", "any&urgent=1"], (await ListAsync()).Where(row => row[0] == "files").Select(row => row[3]));
+        Assert.Contains("actorbroker exchanges bind", await broker.FailAsync("configs alter topic files --add exchange.bindings=rest"));
+        Assert.Contains("actorbroker exchanges delete", await broker.FailAsync("topics delete orders"));
         await broker.RunAsync("exchanges unbind orders invoices --key *.paid");
         await broker.RunAsync("exchanges delete orders");
         Assert.Equal(["EXCHANGE", "files"], (await ListAsync()).Select(row => row[0]).Distinct());
@@ -46,20 +47,14 @@ public sealed class ExchangesCommandsTests(RunningBroker broker) : IClassFixture
     [InlineData("exchanges bind direct t", "has the type direct: give --key")]
     [InlineData("exchanges bind direct t --header a=b", "has the type direct: give --key")]
     [InlineData("exchanges unbind direct t --key 1", "has no such binding")]
+    [InlineData("exchanges bind direct /user/mailer --key 2", "bind a topic and consume it with workers")]
     [InlineData("exchanges delete t", "There is no exchange t")]
     public async Task Mistakes_are_explained(string command, string error)
     {
         await broker.RunAsync("topics create t --partitions 1 --if-not-exists");
-        await broker.RunAsync("topics create direct --partitions 1 --config exchange.type=direct --if-not-exists");
+        await using var client = await ActorBrokerClient.ConnectAsync($"kafka://{broker.Servers}");
+        await client.Admin.CreateExchangeAsync("direct", ExchangeType.Direct);
         Assert.Contains(error, await broker.FailAsync(command), StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public async Task A_binding_to_an_actor_warns_that_the_exchange_waits_for_it()
-    {
-        await broker.RunAsync("topics create direct --partitions 1 --config exchange.type=direct --if-not-exists");
-        Assert.Contains("direct sends no records", (await broker.RunAsync("exchanges bind direct /user/mailer --key 2")).Error,
-            StringComparison.Ordinal);
     }
 
     /// <summary>The table without the exchange of the other tests.</summary>

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using ActorBroker.Journal.Files;
+using ActorBroker.Protocol.Kafka;
 using ActorBroker.Tests.Simulation.Simulator.World;
 
 namespace ActorBroker.Tests.Simulation.Simulator.Brokers;
@@ -21,8 +22,9 @@ internal sealed class SinkDisk
 
     public FaultyFileSystem Files { get; }
 
-    /// <summary>The config that gives a topic a sink with the topic's name. Both the time and the size end its batches.</summary>
-    public static (string Key, string Value) ConfigOf(string topic) => ("sinks", $"{topic}?format=jsonl&linger.ms=1000&batch.records=50");
+    /// <summary>The request that gives a topic a sink with the topic's name. Both the time and the size end its batches.</summary>
+    public static AlterSinkRequest SinkOf(string topic) =>
+        new(SinkOperation.Create, topic, topic, [new("format", "jsonl"), new("linger.ms", "1000"), new("batch.records", "50")]);
 
     /// <summary>Returns the values in those files of a sink that Hadoop would read.</summary>
     public List<string> ValuesOf(string sink)

@@ -1,9 +1,7 @@
 using ActorBroker.Core.Controller;
-using ActorBroker.Core.Exchanges;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Exchanges;
-using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
 using FsCheck;
 using FsCheck.Fluent;
@@ -21,15 +19,16 @@ internal static class AnyRoutes
     public static Gen<ControllerCommand> One =>
         from name in Gen.Elements("a", "b", "e")
         from other in Gen.Elements("a", "b", "e")
-        from target in Gen.Elements(other, "queue:" + other, "exchange:" + other, "/user/a")
+        from target in Gen.Elements(other, "queue:" + other, "exchange:" + other)
         from flag in Gen.Elements(false, true)
         from home in Gen.Elements(-1, 0, 1)
         from command in Gen.Elements<ControllerCommand>(
             Queue(name, home), new DeleteQueue(name, NewId()), Fanout(name, flag, delays: home == 0, alternate: home == 1 ? other : null),
             new DeleteExchange(name, flag), Bound(name, target), Bound(other, target), Bound(name, target, flag ? "key" : ""),
             new Unbind(name, Bound(name, target).Binding), new DeleteTopics([new(name, TopicId.None), new(other, TopicId.None)]),
-            new CreateTopics([NewTopic.Named(name, NewId(), configs: flag ? [new(Exchange.TypeKey, "fanout")] : [])]),
-            Set(name, Exchange.TypeKey, flag ? "fanout" : "topic"), Set(name, flag ? Exchange.BindingsKey : Exchange.AlternateKey, target),
+            flag ? AutoCreate(name) : new CreateTopics([NewTopic.Named(name, NewId())]), Queue(name) with { MayAdopt = true },
+            Inbox(name, flag ? ExchangeType.Fanout : ExchangeType.Topic), Inbox(name, ExchangeType.Fanout, alternate: other),
+            Inbox(name, ExchangeType.Fanout, alternate: null, target), new ChangeTopicKind(name, TopicKind.Plain, ""),
             new ChangeConfigs([new(ConfigResource.Topic(name), [], Replace: true)]))
         select command;
 
@@ -43,8 +42,16 @@ internal static class AnyRoutes
 
     public static Bind Bound(string exchange, string target, string key = "") => new(exchange, BindingImage.Of(new(target, key)));
 
-    private static ChangeConfigs Set(string topic, string key, string value) =>
-        new([new(ConfigResource.Topic(topic), [new(key, ConfigOperation.Set, value)], Replace: false)]);
+    /// <param name="bindings">The bindings as text.</param>
+    public static CreateInbox Inbox(
+        string name, ExchangeType type = ExchangeType.Fanout, string? alternate = null, params string[] bindings) =>
+        new(NewTopic.Named(name, NewId()), type, alternate, [.. bindings.Select(text => BindingOf(text, type))], MayAdopt: true);
+
+    public static CreateTopics AutoCreate(string name, int partitions = -1) =>
+        new([NewTopic.Named(name, NewId(), partitions)]) { Roles = [new(name, TopicRole.AutoCreated)] };
+
+    private static BindingImage BindingOf(string text, ExchangeType type) =>
+        Binding.Read(text, type, out var binding) is { } problem ? throw new FormatException(problem) : BindingImage.Of(binding!);
 
     /// <summary>The ids are even, because a scheduled topic takes the next one.</summary>
     private static TopicId NewId() => new((UInt128)Interlocked.Add(ref _lastId, 2));

@@ -164,6 +164,17 @@ internal sealed record Clusters
             Assert.IsType<ControllerCommand.DeleteTopics.Answer>(
                 Do(new ControllerCommand.DeleteTopics([new TopicRef(name, TopicId.None)]))).Topics);
 
+    public Verdict Route(ControllerCommand.ChangeRoutes command) => Assert.IsType<RoutesAnswer>(Do(command)).Verdict;
+
+    public Verdict SetKind(string topic, TopicKind kind, string owner = "") =>
+        Assert.IsType<ControllerCommand.ChangeTopicKind.Answer>(Do(new ControllerCommand.ChangeTopicKind(topic, kind, owner))).Verdict;
+
+    /// <summary>Commits events as an earlier release has decided them.</summary>
+    public void Replay(params MetadataEvent[] events)
+    {
+        foreach (var change in events) State = State.Apply(change);
+    }
+
     public TopicResult Grow(string name, int count, ImmutableArray<ImmutableArray<BrokerId>> assignment = default) =>
         Assert.Single(Assert.IsType<ControllerCommand.CreatePartitions.Answer>(
             Do(new ControllerCommand.CreatePartitions([new MorePartitions(name, count, assignment)]))).Topics);
@@ -195,7 +206,8 @@ internal sealed record Clusters
         foreach (var t in image.Topics.Values.OrderBy(t => t.Name, StringComparer.Ordinal))
         {
             Assert.Same(t, image.Topic(t.Id));
-            text.AppendLine(CultureInfo.InvariantCulture, $"{t.Name} {t.Id}");
+            text.AppendLine(CultureInfo.InvariantCulture, $"{t.Name} {t.Id} {image.RoleOf(t.Name)}");
+            foreach (var sink in image.SinksOf(t.Id)) text.Append(sink).AppendJoin(',', sink.Options).AppendLine();
             foreach (var p in t.Partitions) text.AppendLine(CultureInfo.InvariantCulture, $"  {Show(p)} {p.Health}");
         }
         foreach (var (resource, configs) in image.Configs.OrderBy(c => (c.Key.Type, c.Key.Name)))

@@ -5,6 +5,7 @@ using ActorBroker.Core.Scheduling;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Exchanges;
 using ActorBroker.Protocol.Kafka;
+using static ActorBroker.Tests.Unit.Core.Controller.AnyRoutes;
 
 namespace ActorBroker.Tests.Unit.Core.Controller;
 
@@ -17,43 +18,53 @@ public sealed class ExchangeRulesTests
         foreach (var topic in (string[])["a", "b", "c"]) Assert.True(_cluster.Create(topic).Verdict.IsOk);
     }
 
-    [Theory]
-    [InlineData("fanout", "missing", "'missing', because there is no such topic")]
-    [InlineData("fanout", "/system/x", "'/system/x' is no path of an actor")]
-    [InlineData("fanout", "akka.tcp://other@host:1/user/a", "is no path of an actor")]
-    [InlineData("fanout", "/user/../remote/akka.tcp/other@host:1/user/a", "is no path of an actor")]
-    [InlineData("fanout", "/user/*", "is no path of an actor")]
-    [InlineData("fanout", "a,a?key", "has no routing keys")]
-    [InlineData("headers", "a", "after 'a?' follows all or any")]
-    [InlineData("headers", "a?any", "no record has any of no headers")]
-    [InlineData("headers", "a?all&=1", "a header has no name")]
-    [InlineData("fanout", "x", "would come back to it: x to x")]
-    [InlineData("topic", "a?eu.p*", "stand for whole words")]
-    [InlineData("random", "a", "one of direct, fanout, topic, headers")]
-    public void Wrong_bindings_are_refused(string type, string bindings, string message)
+    public static TheoryData<ExchangeType, Binding, string> WrongBindings => new()
     {
-        var refused = Create("x", type, bindings);
+        { ExchangeType.Fanout, new("missing"), "'missing', because there is no such topic" },
+        { ExchangeType.Fanout, new("/user/mailer"), "bind a topic and consume it with workers" },
+        { ExchangeType.Fanout, new("akka.tcp://other@host:1/user/a"), "is not a topic" },
+        { ExchangeType.Fanout, new("a", "key"), "has no routing keys" },
+        { ExchangeType.Headers, new("a", "key"), "does not fit an exchange of the type headers" },
+        { ExchangeType.Headers, new("a", "", [], MatchesAny: true), "no record has any of no headers" },
+        { ExchangeType.Headers, new("a", "", [new("", "1")], MatchesAny: false), "a header has no name" },
+        { ExchangeType.Fanout, new("x"), "would come back to it: x to x" },
+        { ExchangeType.Topic, new("a", "eu.p*"), "stand for whole words" },
+        { ExchangeType.Direct, new("a", new string('k', 256)), "255 bytes" },
+    };
+
+    [Theory]
+    [MemberData(nameof(WrongBindings), DisableDiscoveryEnumeration = true)]
+    public void Wrong_bindings_are_refused(ExchangeType type, Binding binding, string message)
+    {
+        var refused = _cluster.Route(Inbox("x", type) with { Bindings = [BindingImage.Of(binding)] });
         Assert.Equal(ErrorCode.InvalidConfig, refused.Error);
         Assert.Contains(message, refused.Message, StringComparison.Ordinal);
         Assert.Null(_cluster.Image.Topic("x"));
+        Assert.True(_cluster.Route(Inbox("x", type)).IsOk);
+        Assert.Equal(refused, _cluster.Route(new ControllerCommand.Bind("x", BindingImage.Of(binding))));
     }
 
     [Fact]
-    public void Long_keys_and_too_many_bindings_are_refused()
+    public void An_unknown_type_is_refused() => Assert.Equal(ErrorCode.InvalidRequest, _cluster.Route(Inbox("x", (ExchangeType)9)).Error);
+
+    [Theory]
+    [InlineData("exchange.type", "actorbroker exchanges create")]
+    [InlineData("exchange.alternate", "actorbroker exchanges create")]
+    [InlineData("exchange.bindings", "actorbroker exchanges bind")]
+    [InlineData("sinks", "actorbroker sinks create")]
+    public void The_former_configs_are_refused_with_the_right_command(string key, string command)
     {
-        Assert.True(Create("x", "direct", $"a?{new string('k', 255)}").IsOk);
-        Assert.Contains("255 bytes", Change("x", Exchange.BindingsKey, $"a?{new string('k', 256)}").Message, StringComparison.Ordinal);
-        var many = string.Join(',', Enumerable.Range(0, 6000).Select(i => $"a?{i}"));
-        Assert.Contains("32767 characters", Change("x", Exchange.BindingsKey, many).Message, StringComparison.Ordinal);
+        Assert.EndsWith(command, Change("a", key, "b").Message, StringComparison.Ordinal);
+        Assert.EndsWith(command, _cluster.Create("x", configs: [new(key, "b")]).Verdict.Message, StringComparison.Ordinal);
     }
 
     [Fact]
     public void Only_the_exchange_itself_can_delay_records()
     {
-        Assert.True(Create("x", "fanout", "a").IsOk);
+        Assert.True(Create("x", "a").IsOk);
         Assert.Equal(ErrorCode.InvalidConfig, Change("a", TopicConfigs.DeliveryDelay, "5").Error);
         Assert.True(Change("b", TopicConfigs.DeliveryDelay, "5").IsOk);
-        Assert.Equal(ErrorCode.InvalidConfig, Change("x", Exchange.BindingsKey, "a,b").Error);
+        Assert.Equal(ErrorCode.InvalidConfig, _cluster.Route(Bound("x", "b")).Error);
         Assert.True(Change("x", TopicConfigs.DeliveryDelay, "5").IsOk);
     }
 
@@ -62,44 +73,43 @@ public sealed class ExchangeRulesTests
     {
         Assert.True(Change("a", TopicConfigs.DeliveryDelay, "5").IsOk);
         var waiting = ScheduledTopic.NameOf(_cluster.Image.Topic("a")!.Id);
-        Assert.Contains("is internal", Change(waiting, Exchange.TypeKey, "fanout").Message, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public void Only_exchanges_have_bindings()
-    {
-        Assert.Equal(ErrorCode.InvalidConfig, Change("a", Exchange.BindingsKey, "b").Error);
-        Assert.True(Create("x", "fanout", "a").IsOk);
-        Assert.Equal(ErrorCode.InvalidConfig, Change("x", Exchange.TypeKey, null).Error);
+        Assert.All([waiting, TopicImage.ConsumerOffsets], name => Assert.Contains("is internal", Create(name).Message));
     }
 
     [Fact]
     public void A_circle_of_exchanges_is_refused()
     {
-        Assert.True(Create("x", "fanout", "a").IsOk);
-        Assert.True(Create("y", "fanout", "x").IsOk);
-        Assert.True(Create("z", "fanout", "y").IsOk);
-        Assert.Contains("x to z to y to x", Change("x", Exchange.BindingsKey, "a,z").Message, StringComparison.Ordinal);
-        Assert.Contains("x to z to y to x", Change("x", Exchange.AlternateKey, "z").Message, StringComparison.Ordinal);
-        Assert.True(Change("z", Exchange.BindingsKey, "a,x").IsOk);
+        Assert.True(Create("x", "a").IsOk);
+        Assert.True(Create("y", "x").IsOk);
+        Assert.True(Create("z", "y").IsOk);
+        Assert.Contains("x to z to y to x", _cluster.Route(Bound("x", "z")).Message, StringComparison.Ordinal);
+        Assert.True(_cluster.Route(Bound("z", "x")).IsOk);
+
+        _cluster.Do(AutoCreate("w"));
+        Assert.True(_cluster.Route(Bound("x", "w")).IsOk);
+        Assert.Contains("w to x to w", _cluster.Route(Inbox("w", alternate: "x")).Message, StringComparison.Ordinal);
     }
 
     [Fact]
     public void A_deleted_topic_is_no_longer_bound()
     {
-        Assert.True(Create("x", "topic", "a?1,b?%2C,a?2,c").IsOk);
-        Assert.True(Change("x", Exchange.AlternateKey, "a").IsOk);
+        Assert.True(_cluster.Route(Inbox("x", ExchangeType.Topic, alternate: "a", "a?1", "b?%2C", "a?2", "c")).IsOk);
         Assert.True(_cluster.Delete("a").Verdict.IsOk);
-        Assert.Equal(
-            [new(Exchange.BindingsKey, "b?%2C,c"), new(Exchange.TypeKey, "topic")], _cluster.Image.ConfigsOf(ConfigResource.Topic("x")));
-        Assert.True(_cluster.Delete("b").Verdict.IsOk);
-        Assert.True(_cluster.Delete("c").Verdict.IsOk);
-        Assert.Equal([new(Exchange.TypeKey, "topic")], _cluster.Image.ConfigsOf(ConfigResource.Topic("x")));
+        Assert.Equal([new("b", ","), new("c")], _cluster.Image.Exchange("x")!.Bindings.Select(binding => binding.ToBinding()));
+        Assert.Null(_cluster.Image.Exchange("x")!.Alternate);
     }
 
-    private Verdict Create(string name, string type, string bindings) =>
-        _cluster.Create(name, configs: [new(Exchange.TypeKey, type), new(Exchange.BindingsKey, bindings)]).Verdict;
+    [Fact]
+    public void Replacing_all_configs_of_an_inbox_keeps_its_bindings()
+    {
+        Assert.True(Create("x", "a").IsOk);
+        ConfigEdit[] all = [.. _cluster.Image.ConfigsOf(ConfigResource.Topic("x")).Select(c => new ConfigEdit(c.Key, default, c.Value))];
+        Assert.True(_cluster.Configure(ConfigResource.Topic("x"), replace: true, [.. all, new("segment.ms", default, "5")]).IsOk);
+        Assert.Single(_cluster.Image.Exchange("x")!.Bindings);
+    }
 
-    private Verdict Change(string topic, string key, string? value) => _cluster.Configure(
-        ConfigResource.Topic(topic), false, new ConfigEdit(key, value is null ? ConfigOperation.Delete : ConfigOperation.Set, value));
+    private Verdict Create(string name, params string[] topics) => _cluster.Route(Inbox(name, bindings: topics));
+
+    private Verdict Change(string topic, string key, string value) =>
+        _cluster.Configure(ConfigResource.Topic(topic), false, new ConfigEdit(key, ConfigOperation.Set, value));
 }

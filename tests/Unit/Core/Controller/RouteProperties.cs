@@ -1,7 +1,7 @@
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Exchanges;
 using ActorBroker.Core.Metadata;
-using ActorBroker.Protocol.Exchanges;
+using ActorBroker.Protocol;
 using FsCheck;
 using FsCheck.Fluent;
 
@@ -10,7 +10,7 @@ namespace ActorBroker.Tests.Unit.Core.Controller;
 public sealed class RouteProperties
 {
     [Fact]
-    public void After_any_commands_the_routes_agree_with_topics_configs_and_snapshots_and_no_record_circulates() =>
+    public void After_any_commands_the_routes_agree_with_topics_kinds_and_snapshots_and_no_record_circulates() =>
         Prop.ForAll(AnyRoutes.One.ArrayOf(80).ToArbitrary(), commands =>
         {
             var cluster = Clusters.Of(2);
@@ -27,22 +27,22 @@ public sealed class RouteProperties
     private static void Check(MetadataImage image)
     {
         foreach (var queue in image.Queues.Values) Assert.Equal(queue.IsDurable, image.Topic(queue.Id) is not null);
-        foreach (var topic in image.Topics.Keys) Drain(image, topic, hops: 0);
+        foreach (var topic in image.Topics.Keys)
+        {
+            Assert.Equal(image.Queue(topic) is { IsDurable: true }, image.RoleOf(topic).Kind == TopicKind.Queue);
+            Assert.Equal(image.Exchange(topic) is { HasOwnTopic: true }, image.RoleOf(topic).Kind == TopicKind.ExchangeInbox);
+            Drain(image, topic, hops: 0);
+        }
         foreach (var exchange in image.Routes.Exchanges.Values)
         {
-            Assert.Null(Exchange.Read(image.ConfigsOf(ConfigResource.Topic(exchange.Name)), out var shown));
-            Assert.Equal(exchange.HasOwnTopic ? exchange.Type : null, shown?.Type);
-            Assert.Equal(
-                exchange.Bindings.Where(b => exchange.ShowsInConfigs(b.Target)).ToHashSet(),
-                (shown?.Bindings ?? []).Select(BindingImage.Of).ToHashSet());
+            Assert.Equal(exchange.HasOwnTopic, image.RoleOf(exchange.Name).Kind == TopicKind.ExchangeInbox);
             if (exchange.Alternate is { Kind: TargetKind.Topic } alternate) Assert.NotNull(image.Topic(alternate.Name));
             foreach (var (kind, name) in exchange.Bindings.Select(binding => binding.Target))
                 Assert.True(kind switch
                 {
                     TargetKind.Topic => image.Topic(name) is not null,
                     TargetKind.Queue => image.Queue(name) is not null,
-                    TargetKind.Exchange => image.Exchange(name) is not null,
-                    _ => exchange.HasOwnTopic,
+                    _ => image.Exchange(name) is not null,
                 });
         }
     }

@@ -24,7 +24,7 @@ public sealed class RouteRulesTests
         Assert.Equal((first.Queue.Id, 3), (Image.Topic("q")!.Id, Image.Topic("q")!.ReplicationFactor));
         Assert.Equal(("2", "1"), (Config("q", "min.insync.replicas"), Config("q", "flush.messages")));
         Do(new DeleteQueue("q", first.Queue.Id));
-        _cluster.Delete("a.b");
+        Do(new DeleteQueue("a.b", Image.Queue("a.b")!.Id));
         Assert.Equal(["a_b"], Image.Queues.Keys);
         Assert.Equal(["a_b"], Image.Topics.Keys);
     }
@@ -38,7 +38,7 @@ public sealed class RouteRulesTests
         foreach (var topic in (string[])["q", "__delay_q"])
         {
             Assert.Equal(ErrorCode.InvalidPartitions, _cluster.Grow(topic, 2).Verdict.Error);
-            Assert.Equal(ErrorCode.InvalidConfig, Set(topic, Exchange.TypeKey, "fanout"));
+            Assert.Equal(ErrorCode.TopicAlreadyExists, Try(Inbox(topic)));
             Assert.Equal(ErrorCode.InvalidConfig, Set(topic, "delivery.delay.ms", "5"));
         }
         Assert.False(_cluster.Delete("__delay_q").Verdict.IsOk);
@@ -78,7 +78,7 @@ public sealed class RouteRulesTests
         for (var i = 0; i < 5000; i++) Do(Fanout($"x{i}", autoDelete: true), Bound($"x{i}", i == 0 ? "queue:q" : $"exchange:x{i - 1}"));
         Assert.Equal(["queue:q"], Route("x4999"));
         Assert.Equal(ErrorCode.InvalidRequest, Try(new DeleteExchange("x0", IfUnused: true)));
-        _cluster.Delete("q");
+        Do(new DeleteQueue("q", Image.Queue("q")!.Id));
         Assert.Equal(new RouteUsage(0, 1, 0), Image.Routes.UsageOf("u"));
     }
 
@@ -97,16 +97,14 @@ public sealed class RouteRulesTests
     }
 
     [Fact]
-    public void Below_level_4_only_configs_make_exchanges()
+    public void Below_level_6_no_queue_or_exchange_has_a_topic()
     {
+        _cluster = Clusters.Of(1, versions: new(MetadataVersion.V1, MetadataVersion.V5));
+        Assert.All<ChangeRoutes>(
+            [Queue("q"), Inbox("x"), Fanout("x", delays: true)], command => Assert.Equal(ErrorCode.UnsupportedVersion, Try(command)));
+        Do(Queue("q", home: 0), Fanout("x"), Bound("x", "queue:q"));
         _cluster = Clusters.Of(1, versions: new(MetadataVersion.V1, MetadataVersion.V3));
-        Assert.Equal(ErrorCode.UnsupportedVersion, Try(Queue("q")));
-        _cluster.Create("t");
-        GiveTopic("x");
-        Set("x", Exchange.BindingsKey, "t");
-        Assert.Equal(["t"], Route("x"));
-        _cluster.Delete("t");
-        Assert.Empty(Route("x"));
+        Assert.Equal(ErrorCode.UnsupportedVersion, Try(Queue("q", home: 0)));
     }
 
     [Fact]
@@ -115,13 +113,13 @@ public sealed class RouteRulesTests
         _cluster.Create("t");
         Do(Fanout("x"), Queue("q"), Bound("x", "queue:q"), Bound("x", "t"));
         Do(new DeclareExchange(Fanout("inner").Exchange with { IsInternal = true }, default));
-        Assert.False(GiveTopic("inner") || GiveTopic("x", "direct"));
+        Assert.False(GiveTopic("inner") || GiveTopic("x", ExchangeType.Direct));
         Assert.True(GiveTopic("x"));
         Do(Bound("x", "q"));
-        Assert.Equal("q,t", Config("x", Exchange.BindingsKey));
         Assert.Equal(["queue:q", "t"], Route("x"));
-        Set("x", Exchange.BindingsKey, "");
-        Assert.Equal(["queue:q"], Route("x"));
+        Assert.True(_cluster.SetKind("x", TopicKind.Plain).IsOk);
+        Assert.False(Image.Exchange("x")!.HasOwnTopic);
+        Assert.Equal(["queue:q", "t"], Route("x"));
     }
 
     [Fact]
@@ -153,28 +151,17 @@ public sealed class RouteRulesTests
         Assert.Equal([Target.Parse("queue:q")], router.Forward(Image, exchange, "__delay_x", "", Delayed.View));
     }
 
-    [Fact]
-    public void A_published_record_for_an_actor_goes_through_the_topic_of_the_exchange()
-    {
-        Do(Fanout("x"), Queue("q"), Bound("x", "queue:q"));
-        Assert.Equal(ErrorCode.InvalidConfig, Try(Bound("x", "/user/a")));
-        GiveTopic("x");
-        Do(Bound("x", "/user/a"));
-        Assert.Equal(["x"], Route("x"));
-    }
-
     private IEnumerable<string> Route(string exchange, params string[] keys) => new ExchangeRouter()
         .Route(Image, Image.Exchange(exchange)!, "", RecordCopy.Of(default, 0, default, default, []).View, keys).Select(t => t.ToString());
 
-    private bool GiveTopic(string name, string type = "fanout") =>
-        _cluster.Create(name, configs: [new(Exchange.TypeKey, type)]).Verdict.IsOk;
+    private bool GiveTopic(string name, ExchangeType type = ExchangeType.Fanout) => _cluster.Route(Inbox(name, type)).IsOk;
 
     private string Config(string topic, string key) => Image.ConfigsOf(ConfigResource.Topic(topic))[key];
 
     private ErrorCode Set(string topic, string key, string value) =>
         _cluster.Configure(ConfigResource.Topic(topic), false, new ConfigEdit(key, ConfigOperation.Set, value)).Error;
 
-    private ErrorCode Try(ChangeRoutes command) => Assert.IsType<RoutesAnswer>(_cluster.Do(command)).Verdict.Error;
+    private ErrorCode Try(ChangeRoutes command) => _cluster.Route(command).Error;
 
     private void Do(params ChangeRoutes[] commands) => Assert.All(commands, command => Assert.Equal(ErrorCode.None, Try(command)));
 }

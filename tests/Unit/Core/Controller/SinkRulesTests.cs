@@ -4,6 +4,7 @@ using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Sinks;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Tests.Unit.Core.Sinks;
 
 namespace ActorBroker.Tests.Unit.Core.Controller;
 
@@ -37,10 +38,9 @@ public sealed class SinkRulesTests
     [InlineData("s?url=http://api.example.com", "is not in sinks.http.allowed.origins")]
     [InlineData("s?url=https://api.example.com:444", "is not in")]
     [InlineData("s?url=https://api.example.com.evil.org", "is not in")]
-    [InlineData("s?url=https://evil.org%23@api.example.com", "is not in")]
+    [InlineData("s?url=https://evil.org#@api.example.com", "is not in")]
     [InlineData("s?url=https://api.example.com@evil.org", "no user or password")]
     [InlineData("s?url=file:///etc/passwd", "begins with http")]
-    [InlineData("s?url=https://api.example.com&url=https://evil.org", "has url twice")]
     [InlineData("..?format=jsonl", "The name of a sink")]
     [InlineData("a/b?format=jsonl", "The name of a sink")]
     [InlineData("_s?format=jsonl", "The name of a sink")]
@@ -57,22 +57,57 @@ public sealed class SinkRulesTests
     [Theory]
     [InlineData("s?format=jsonl", "has no sinks.files.dir")]
     [InlineData("s?url=http://127.0.0.1", "is not in sinks.http.allowed.origins")]
-    public void By_default_no_target_is_allowed(string sink, string message) => Assert.Contains(
-        message, Clusters.Of(1).Create("t", configs: [new(Sink.ConfigKey, sink)]).Verdict.Message, StringComparison.Ordinal);
+    public void By_default_no_target_is_allowed(string sink, string message)
+    {
+        var cluster = Clusters.Of(1);
+        cluster.Create("t");
+        Assert.Contains(message, Change(cluster, SinkOperation.Create, "t", sink).Message, StringComparison.Ordinal);
+    }
 
     [Fact]
     public void A_cluster_with_an_older_broker_has_no_sinks() => Assert.Equal(
         ErrorCode.UnsupportedVersion,
-        Clusters.Of(1, versions: new(MetadataVersion.V1, MetadataVersion.V2)).Create("t", configs: [new(Sink.ConfigKey, "s?format=jsonl")])
-            .Verdict.Error);
+        Change(Clusters.Of(1, versions: new(MetadataVersion.V1, MetadataVersion.V5)), SinkOperation.Create, "t", "s?format=jsonl").Error);
+
+    [Fact]
+    public void A_sink_keeps_its_id_until_it_is_deleted_and_each_change_marks_its_topic()
+    {
+        var topic = _cluster.Image.Topic("a")!.Id;
+        var created = Assert.Single(Changed(SinkOperation.Create, "s?format=jsonl"));
+        var updated = Assert.Single(Changed(SinkOperation.Update, "s?format=parquet"));
+        Assert.Equal((created.Id, 1, "parquet"), (updated.Id, updated.Revision, Sink.Of(updated).Format));
+        Assert.Equal(Clusters.Show(_cluster.State), Clusters.Show(ClusterSnapshot.Of(_cluster.State).Restore()));
+        Assert.Empty(Changed(SinkOperation.Delete, "s"));
+        Assert.NotEqual(created.Id, Assert.Single(Changed(SinkOperation.Create, "s?format=jsonl")).Id);
+
+        ImmutableArray<SinkImage> Changed(SinkOperation operation, string sink)
+        {
+            var before = _cluster.Image;
+            Assert.Equal(Verdict.Ok, Change(_cluster, operation, "a", sink));
+            Assert.Equal(topic, Assert.Single(_cluster.Image.TopicsChangedSince(before)).Id);
+            return _cluster.Image.SinksOf(topic);
+        }
+    }
+
+    /// <summary>The client's permissions are checked for the topic that it names.</summary>
+    [Fact]
+    public void Neither_configs_nor_a_command_for_another_topic_change_a_sink()
+    {
+        Assert.True(Add("a", "s?format=jsonl").IsOk);
+        var sink = _cluster.Image.Sink("s");
+        Assert.True(_cluster.Configure(ConfigResource.Topic("a"), replace: true, new ConfigEdit("retention.ms", default, "5")).IsOk);
+        Assert.Equal(ErrorCode.ResourceNotFound, Change(_cluster, SinkOperation.Update, "b", "s?format=parquet").Error);
+        Assert.True(Change(_cluster, SinkOperation.Delete, "b", "s").IsOk);
+        Assert.Same(sink, _cluster.Image.Sink("s"));
+    }
 
     [Fact]
     public void A_name_belongs_to_one_sink_until_its_topic_is_deleted()
     {
         Assert.True(Add("a", "s?format=jsonl").IsOk);
         Assert.True(Add("a", "s?format=jsonl").IsOk); // A client may repeat its request.
-        Assert.Equal("There is already a sink s.", Add("a", "s?format=parquet").Message);
-        Assert.Equal("There is already a sink s.", Add("b", "s?format=jsonl").Message);
+        Assert.Equal("Sink 's' already exists.", Add("a", "s?format=parquet").Message);
+        Assert.Equal("Sink 's' already exists.", Add("b", "s?format=jsonl").Message);
         _cluster.Delete("a");
         Assert.True(Add("b", "s?format=jsonl").IsOk);
     }
@@ -98,6 +133,12 @@ public sealed class SinkRulesTests
         Assert.StartsWith("A cluster has at most", Add("a", "s?format=jsonl").Message, StringComparison.Ordinal);
     }
 
-    private Verdict Add(string topic, string sink) =>
-        _cluster.Configure(ConfigResource.Topic(topic), false, new ConfigEdit(Sink.ConfigKey, ConfigOperation.Append, sink));
+    private static Verdict Change(Clusters cluster, SinkOperation operation, string topic, string text)
+    {
+        var sink = SinkTexts.ImageOf(text);
+        var command = new ControllerCommand.ChangeSink(operation, sink.Name, topic, new((UInt128)cluster.Image.Version), sink.Options);
+        return Assert.IsType<ControllerCommand.ChangeSink.Answer>(cluster.Do(command)).Verdict;
+    }
+
+    private Verdict Add(string topic, string sink) => Change(_cluster, SinkOperation.Create, topic, sink);
 }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Diagnostics;
 using System.Globalization;
 using System.Text;
@@ -132,7 +133,7 @@ public sealed class ExchangeRouterProperties
         private readonly ExchangeImage _image = new ExchangeImage(
                 "x", "/", "x", exchange.Type, exchange.Alternate is { } other ? Target.Parse(other) : null, true, false, false, false,
                 "", "")
-            .With(BindingIndex.Empty.Bindings.Union(exchange.Bindings.Select(BindingImage.Of)));
+            .With(exchange.Bindings.Select(BindingImage.Of).ToImmutableSortedSet(BindingImage.Order));
 
         public IEnumerable<string> Route(string key, RecordHeader[] headers) =>
             _router.Route(MetadataImage.Empty, _image, key, RecordCopy.Of(default, 0, default, default, headers).View).Select(t => t.Name);

@@ -137,9 +137,10 @@ public class MetadataLoaderTests
     [Fact]
     public void Few_events_with_long_values_are_split_too()
     {
-        var bindings = ImmutableSortedDictionary<string, string?>.Empty.Add("exchange.bindings", new string('x', 32_000));
+        var configs = ImmutableSortedDictionary<string, string?>.Empty
+            .Add("leader.replication.throttled.replicas", new string('x', 32_000));
         var parts = MetadataEvents.Split(
-            [.. Enumerable.Range(0, 200).Select(i => new MetadataEvent.ConfigChanged(ConfigResource.Topic($"t{i}"), bindings))]);
+            [.. Enumerable.Range(0, 200).Select(i => new MetadataEvent.ConfigChanged(ConfigResource.Topic($"t{i}"), configs))]);
         Assert.All(parts, part => Assert.InRange(part.Length * 32_000, 1, 1 << 20));
     }
 

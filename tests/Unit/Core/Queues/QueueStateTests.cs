@@ -1,3 +1,4 @@
+using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Queues;
 using ActorBroker.Protocol.Records;
 using FsCheck;

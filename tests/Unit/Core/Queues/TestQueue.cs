@@ -1,4 +1,5 @@
 using System.Text;
+using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Queues;
 using ActorBroker.Protocol.Records;
 using static ActorBroker.Core.Queues.QueueMessage;

@@ -10,16 +10,9 @@ namespace ActorBroker.Tests.Unit.Core.Sinks;
 
 public sealed class SinkTests
 {
-    private static readonly Sink Http = Sink.Of("s?url=http://h&batch.records=8&dead.letters=d");
+    private static readonly Sink Http = SinkTexts.SinkOf("s?url=http://h&batch.records=8&dead.letters=d");
     private static readonly SinkFailure Refusal = SinkFailure.OfStatus("h", 400, default)!;
     private static readonly SinkFailure Outage = SinkFailure.OfStatus("h", 503, default)!;
-
-    [Fact]
-    public void A_url_survives_the_text_of_its_sink()
-    {
-        var text = Sink.TextOf("s", [new(Sink.UrlKey, "https://h/a?b=1,2&c=%26%2F")]);
-        Assert.Equal("https://h/a?b=1,2&c=%26%2F", Sink.Of(Assert.Single(ConfigRule.Elements(text))).Url!.OriginalString);
-    }
 
     [Theory]
     [InlineData("https://a/in", "Basic dTpw==")]
@@ -72,7 +65,7 @@ public sealed class SinkTests
         Assert.Equal(SinkRetries.Step.DeadLetter, retries.After(Refusal, 1));
         for (var i = 0; i < 5; i++) retries.Advanced(isAccepted: true);
         Assert.Equal(8, retries.MaxRecords);
-        Assert.Equal(SinkRetries.Step.Retry, new SinkRetries(Sink.Of("s?url=http://h")).After(Refusal, 1));
+        Assert.Equal(SinkRetries.Step.Retry, new SinkRetries(SinkTexts.SinkOf("s?url=http://h")).After(Refusal, 1));
     }
 
     [Fact]
@@ -95,7 +88,7 @@ public sealed class SinkTests
     [InlineData("s?url=http://h", 500)]
     public void A_batch_is_limited_by_records_bytes_and_the_dates_of_its_files(string text, int records)
     {
-        var sink = Sink.Of(text);
+        var sink = SinkTexts.SinkOf(text);
         var batch = new SinkBatch(sink, sink.BatchRecords);
         for (var day = 0L; !batch.IsFull; day++) batch.Add(RecordOf([], day * 86_400_000).View);
         Assert.Equal(records, batch.Records);

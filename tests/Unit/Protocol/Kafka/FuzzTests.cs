@@ -67,7 +67,7 @@ public class FuzzTests
             var bytes = Damaged(codec.Write(messages.Next(codec, version), version), messages.Random);
             Assert.Equal(
                 IsRead(() => codec.Read(bytes, version)),
-                IsRead(() => new ProduceRequestReader(new WireReader(bytes.AsSpan()), version).CountPartitions()));
+                IsRead(() => new ProduceRequestReader(new WireReader(bytes.AsSpan()), version).CountPartitions(out _)));
         }
     }
 

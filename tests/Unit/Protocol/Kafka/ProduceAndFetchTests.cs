@@ -28,7 +28,7 @@ public class ProduceAndFetchTests
 
             Assert.Equal((request.TransactionalId, request.Acks, request.TimeoutMs),
                 (walk.TransactionalId, walk.Acks, walk.TimeoutMs));
-            Assert.Equal(request.TopicData.Sum(topic => topic.PartitionData.Length), walk.CountPartitions());
+            Assert.Equal(request.TopicData.Sum(topic => topic.PartitionData.Length), walk.CountPartitions(out _));
             foreach (var topic in request.TopicData)
             {
                 Assert.True(walk.NextTopic());

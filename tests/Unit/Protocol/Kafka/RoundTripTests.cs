@@ -59,6 +59,10 @@ public class RoundTripTests
         FetchRequest fetch => fetch.ClusterId is not null || !fetch.ReplicaId.IsNone || fetch.ReplicaEpoch != -1,
         FetchResponse fetch => fetch.NodeEndpoints.Length > 0,
         ShareFetchRequest fetch => fetch.StartsAtOldest,
+        ProduceRequest produce => produce.AsOwner,
+        MetadataRequest metadata => metadata.IncludeKinds,
+        DeleteRecordsRequest delete => delete.AsOwner,
+        CreatePartitionsRequest create => create.AsOwner,
         ApiVersionsResponse => true,
         _ => false,
     };

@@ -12,6 +12,7 @@ internal readonly record struct Right(AclOperation Operation, AclResourceType Ty
     public static Right CreateTopic => new(AclOperation.Create, AclResourceType.Topic);
     public static Right DeleteTopic => new(AclOperation.Delete, AclResourceType.Topic);
     public static Right AlterTopic => new(AclOperation.Alter, AclResourceType.Topic);
+    public static Right AlterTopicConfigs => new(AclOperation.AlterConfigs, AclResourceType.Topic);
     public static Right DescribeTopic => new(AclOperation.Describe, AclResourceType.Topic);
     public static Right DescribeTopicConfigs => new(AclOperation.DescribeConfigs, AclResourceType.Topic);
     public static Right ReadGroup => new(AclOperation.Read, AclResourceType.Group);
@@ -79,6 +80,9 @@ internal sealed class ClientRights(
         CollectionsMarshal.GetValueRefOrAddDefault(known, name, out _) |= Bit(right);
         return true;
     }
+
+    /// <summary>True if the client may turn an auto-created topic into a queue or an exchange, which can delete its records.</summary>
+    public bool MayAdopt(string topic) => Has(Right.AlterTopic, topic) && Has(Right.DeleteTopic, topic);
 
     /// <summary>True if the client has the right for any resource, existing or not.</summary>
     public bool HasForAny(Right right) => _hasAll || acls().AllowsAny(_principal, host, right.Operation, right.Type)

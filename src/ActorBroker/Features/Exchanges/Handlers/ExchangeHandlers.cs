@@ -1,11 +1,13 @@
 using ActorBroker.Apis;
 using ActorBroker.Controller;
+using ActorBroker.Core.Configs;
 using ActorBroker.Core.Controller;
-using ActorBroker.Core.Exchanges;
+using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Security.Acls;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Security.Acls;
 
 namespace ActorBroker.Exchanges.Handlers;
 
@@ -35,12 +37,44 @@ internal sealed class DescribeExchangesHandler(MetadataCache metadata) : ApiHand
     }
 }
 
-/// <summary>A client needs the same rights as for a change of <c>exchange.bindings</c>.</summary>
+/// <summary>An exchange copies records on behalf of the client, so the client must be allowed to read them and to write to the
+/// targets.</summary>
+internal sealed class CreateExchangeHandler(IController controller, TopicIds ids, BrokerSettings settings)
+    : ApiHandler<CreateExchangeRequest, CreateExchangeResponse>
+{
+    /// <summary>The controller checks the bindings one by one, and serves no other broker meanwhile.</summary>
+    private const int MaxBindings = 1000;
+
+    protected override Rule Rights => new Rule()
+        .Request(Right.CreateTopic, Denied, (r, access) =>
+            access.MayOnCluster(AclOperation.Create) || access.Rights.Check(Right.CreateTopic, r.Inbox.Name))
+        .Request(Right.ReadTopic, r => r.Inbox.Name, Denied)
+        .Request(Right.WriteTopic, r => r.Alternate, Denied)
+        .Request(Right.WriteTopic, Denied, (r, access) => r.Bindings.All(binding => access.Rights.Check(Right.WriteTopic, binding.Target)));
+
+    protected override async ValueTask<CreateExchangeResponse> HandleAsync(CreateExchangeRequest request, RequestContext context)
+    {
+        var bindings = Array.ConvertAll(request.Bindings, BindingImage.Of);
+        if (bindings.Length > MaxBindings || bindings.Sum(binding => binding.Length) > short.MaxValue)
+            return new(ErrorCode.InvalidRequest, "The request has too many or too long bindings. Add them with AlterBinding.");
+        var verdict = NewTopics.Read(request.Inbox, ids.Next(), out var topic);
+        if (verdict.IsOk) verdict = context.CountMutations(NewTopics.PartitionsOf(request.Inbox, settings), strictFrom: 0);
+        if (!verdict.IsOk) return new(verdict.Error, verdict.Message);
+        var mayAdopt = context.Rights?.MayAdopt(request.Inbox.Name) ?? true;
+        var command = new ControllerCommand.CreateInbox(topic!, request.Type, request.Alternate, [.. bindings], mayAdopt);
+        var answer = await controller.AskAsync(context, command, timeoutMs: 0, failure => new RoutesAnswer(failure)).ConfigureAwait(false);
+        return new(answer.Verdict.Error, answer.Verdict.Message);
+    }
+
+    private static CreateExchangeResponse Denied(CreateExchangeRequest request, Need need) => new(need.Error, need.Message);
+}
+
+/// <inheritdoc cref="CreateExchangeHandler"/>
 internal sealed class AlterBindingHandler(MetadataCache metadata, IController controller)
     : ApiHandler<AlterBindingRequest, AlterBindingResponse>
 {
     protected override Rule Rights => new Rule()
-        .Request(new(AclOperation.AlterConfigs, AclResourceType.Topic), r => r.Exchange, (_, need) => new(need.Error, need.Message))
+        .Request(Right.AlterTopicConfigs, r => r.Exchange, (_, need) => new(need.Error, need.Message))
         .Request(Right.ReadTopic, r => r.Exchange, (_, need) => new(need.Error, need.Message))
         .Request(Right.WriteTopic, r => Target.Parse(r.Binding.Target).Name, (_, need) => new(need.Error, need.Message));
 

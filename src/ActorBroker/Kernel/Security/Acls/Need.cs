@@ -1,11 +1,8 @@
 using System.Collections.Immutable;
-using ActorBroker.Core.Configs;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Scheduling;
 using ActorBroker.Core.Security.Acls;
-using ActorBroker.Core.Sinks;
 using ActorBroker.Protocol;
-using ActorBroker.Protocol.Exchanges;
 using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Security.Acls;
@@ -78,34 +75,11 @@ internal sealed record Access(ClientRights Rights, MetadataImage Image, bool Cre
         && (image.Routes.OfDelayTopic(topic) is not { } exchange || rights.Check(Right.ReadTopic, exchange.Name))
         && (!ScheduledTopic.TryParse(topic, out var id) || (image.Topic(id) is { } target && MayRead(rights, image, target.Name)));
 
-    /// <summary>Exchanges and sinks send the records of their topic elsewhere. So a client that changes them must have the right to read
-    /// the topic.</summary>
-    /// <returns>Null if the configs are not those of an exchange or a sink.</returns>
-    public static string? SourceOf(string topic, IEnumerable<(string Key, string? Value)> configs) =>
-        configs.Any(config => Exchange.IsConfig(config.Key) || config.Key == Sink.ConfigKey) ? topic : null;
-
-    /// <summary>True if the client may write to all topics to which these configs bind an exchange, or to which their sinks send
-    /// dead letters. Without this check it could write to any topic through the broker.</summary>
-    public bool MayBind(IEnumerable<(string Key, string? Value)> configs) => configs
-        .Where(config => config.Key is Exchange.BindingsKey or Exchange.AlternateKey)
-        .SelectMany(config => ConfigRule.Elements(config.Value ?? ""))
-        .Select(binding => binding.Split('?')[0])
-        .Concat(SinksIn(configs).SelectMany(Sink.OptionsIn).Where(option => option.Key == Sink.DeadLettersKey).Select(o => o.Value))
-        .All(target => Rights.Check(Right.WriteTopic, target));
-
-    /// <summary>True if the client may commit offsets for the groups of the sinks in these configs. Without this check it could move the
-    /// offsets of a group that is not its own.</summary>
-    public bool MayCommitForSinks(IEnumerable<(string Key, string? Value)> configs) =>
-        SinksIn(configs).All(sink => Rights.Check(Right.ReadGroup, Sink.GroupPrefix + Sink.NameIn(sink)));
-
     /// <summary>Returns the allowed operations among those that the handler found possible.</summary>
     public int Among(int operations, AclResourceType type, string name) =>
         operations == AuthorizedOperations.NotRequested ? operations : Rights.Among(operations, type, name);
 
     public int AmongOfCluster(int operations) => Among(operations, AclResourceType.Cluster, AclMatching.ClusterName);
-
-    private static IEnumerable<string> SinksIn(IEnumerable<(string Key, string? Value)> configs) =>
-        configs.Where(config => config.Key == Sink.ConfigKey).SelectMany(config => ConfigRule.Elements(config.Value ?? ""));
 }
 
 /// <summary>The rights that the requests of one API need.</summary>

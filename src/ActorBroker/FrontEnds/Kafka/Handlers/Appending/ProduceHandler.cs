@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text;
 using ActorBroker.Appending;
+using ActorBroker.Core.Kinds;
 using ActorBroker.Core.Security.Acls;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
@@ -49,7 +50,7 @@ internal sealed class ProduceHandler(LocalReplicas replicas, LogAppender appende
     public void Start(PendingProduce request, WireReader body, ClientRights? rights)
     {
         var produce = new ProduceRequestReader(body, request.Version);
-        var partitions = produce.CountPartitions(); // It throws for a malformed request, before a replica gets a batch.
+        var partitions = produce.CountPartitions(out var asOwner); // It throws for a malformed request, before any batch is appended.
         request.Expect(partitions, produce.Acks, TimeSpan.FromMilliseconds(Math.Max(produce.TimeoutMs, 0)));
         var scanBytesLeft = ScanBytes + (ScanRatio * request.Frame.Length);
         while (produce.NextTopic())
@@ -64,7 +65,7 @@ internal sealed class ProduceHandler(LocalReplicas replicas, LogAppender appende
                     : replicas.TryFind(produce.TopicNameUtf8, produce.PartitionIndex, out replica);
                 if (scanBytesLeft < 0) part.Refusal = ErrorCode.RequestTimedOut;
                 else if (isHere && failure is not null) part.Refusal = failure(replica!.Partition.Topic);
-                if (isHere) Append(part, request, produce, replica!, rights);
+                if (isHere) Append(part, request, produce, replica!, rights, asOwner);
                 else part.Refused(WhyMissing(name ??= NameOf(produce, request.Version), produce.PartitionIndex, rights));
                 scanBytesLeft -= part.ScannedBytes;
             }
@@ -72,7 +73,8 @@ internal sealed class ProduceHandler(LocalReplicas replicas, LogAppender appende
     }
 
     private void Append(
-        PartitionAppend part, PendingProduce request, in ProduceRequestReader produce, LocalReplica replica, ClientRights? rights)
+        PartitionAppend part, PendingProduce request, in ProduceRequestReader produce, LocalReplica replica, ClientRights? rights,
+        bool asOwner)
     {
         var batch = produce.Records is { } range ? request.Frame.Memory.Slice(range.Start, range.Length) : default;
         (part.Batch, part.Acks, part.Timeout) = (batch, request.Acks, request.Timeout);
@@ -80,7 +82,17 @@ internal sealed class ProduceHandler(LocalReplicas replicas, LogAppender appende
         if (request.Version < FirstVersionWithZstd && LogAppender.CheckRight(rights, replica.Partition.Topic).IsNone
             && RecordBatchHeader.TryRead(batch.Span, out var header) && header.Attributes.Codec == CompressionCodec.Zstd)
             part.Refused(ErrorCode.UnsupportedCompressionType, "zstd needs Produce version 7 or later");
+        else if (!TopicKinds.Of(replica.Rules.Kind).Allows(TopicOperation.Produce, asOwner)) part.Refused(WhyManaged(replica, rights));
         else appender.Append(part, replica, rights);
+    }
+
+    /// <summary>Does not reveal the owner to a client that may not write to the topic.</summary>
+    private BatchError WhyManaged(LocalReplica replica, ClientRights? rights)
+    {
+        var topic = replica.Partition.Topic;
+        if (LogAppender.CheckRight(rights, topic) is { IsNone: false } forbidden) return forbidden;
+        // The replica learns of a new kind a moment before the image is published, and then the error has no message.
+        return new(ErrorCode.InvalidTopicException, TopicKinds.ProblemWith(replicas.Metadata.Current, topic, TopicOperation.Produce));
     }
 
     /// <returns>Null if the request has the id of a topic that does not exist.</returns>

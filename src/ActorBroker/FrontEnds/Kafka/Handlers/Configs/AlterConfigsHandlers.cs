@@ -18,8 +18,7 @@ internal sealed class AlterConfigsHandler(IController controller) : ApiHandler<A
         {
             Responses = [.. response.Responses, .. refused.Select(resource =>
                 new AlterConfigsResponse.Result(need.Error, need.Message, resource.ResourceType, resource.ResourceName))],
-        },
-        changes: resource => resource.Configs.Select(config => (config.Name, config.Value)));
+        });
 
     protected override async ValueTask<AlterConfigsResponse> HandleAsync(AlterConfigsRequest request, RequestContext context)
     {
@@ -48,8 +47,7 @@ internal sealed class IncrementalAlterConfigsHandler(IController controller, Bro
         {
             Responses = [.. response.Responses, .. refused.Select(resource =>
                 new IncrementalAlterConfigsResponse.Result(need.Error, need.Message, resource.ResourceType, resource.ResourceName))],
-        },
-        changes: resource => resource.Configs.Select(config => (config.Name, config.Value)));
+        });
 
     protected override async ValueTask<IncrementalAlterConfigsResponse> HandleAsync(
         IncrementalAlterConfigsRequest request, RequestContext context)

@@ -12,6 +12,7 @@ internal static class ControllerApis
         new CreateTopicsHandler(parts.Metadata, controller, new TopicIds(parts.Environment.NewId), parts.Options),
         new DeleteTopicsHandler(parts.Metadata, controller),
         new CreatePartitionsHandler(parts.Metadata, controller),
+        new AlterTopicKindHandler(controller),
         new ElectLeadersHandler(controller),
         new DescribeHealthHandler(parts.Options.Id, parts.Metadata, () => parts.StalledDirectories),
         new AcceptDataLossHandler(controller),

@@ -4,6 +4,7 @@ using ActorBroker.Configuration;
 using ActorBroker.Controller;
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Controller;
+using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Security.Acls;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;
@@ -20,9 +21,6 @@ internal sealed class CreateTopicsHandler(MetadataCache metadata, IController co
 
     protected override Rule Rights => new Rule(none: new([]))
         .Parts(Right.CreateTopic, request => request.Topics, (topic, _) => topic.Name, With, AddRefused, orCluster: true)
-        .Parts(Right.ReadTopic, request => request.Topics, (topic, _) => Access.SourceOf(topic.Name, ConfigsOf(topic)), With, AddRefused)
-        .Parts(Right.WriteTopic, request => request.Topics, (topic, access) => access.MayBind(ConfigsOf(topic)), With, AddRefused)
-        .Parts(Right.ReadGroup, request => request.Topics, (topic, access) => access.MayCommitForSinks(ConfigsOf(topic)), With, AddRefused)
         .Hides(Right.DescribeTopicConfigs, (_, response, access) => response with
         {
             Topics = Array.ConvertAll(response.Topics, topic =>
@@ -38,16 +36,20 @@ internal sealed class CreateTopicsHandler(MetadataCache metadata, IController co
     protected override async ValueTask<CreateTopicsResponse> HandleAsync(CreateTopicsRequest request, RequestContext context)
     {
         var topics = ImmutableArray.CreateBuilder<NewTopic>(request.Topics.Length);
+        var roles = ImmutableArray.CreateBuilder<NamedRole>();
         var refused = new Dictionary<int, Verdict>();
         for (var i = 0; i < request.Topics.Length; i++)
         {
-            var verdict = ToNewTopic(request.Topics[i], out var topic);
-            if (verdict.IsOk && !request.ValidateOnly) verdict = context.CountMutations(PartitionsOf(request.Topics[i]), StrictFrom);
+            var given = request.Topics[i];
+            var verdict = NewTopics.Read(given, ids.Next(), out var topic);
+            if (verdict.IsOk && !request.ValidateOnly)
+                verdict = context.CountMutations(NewTopics.PartitionsOf(given, options.Settings), StrictFrom);
+            if (verdict.IsOk && given.Kind != TopicKind.Plain) roles.Add(new(given.Name, new(given.Kind, given.Owner)));
             if (verdict.IsOk) topics.Add(topic!);
             else refused.Add(i, verdict);
         }
 
-        var command = new ControllerCommand.CreateTopics(topics.DrainToImmutable(), request.ValidateOnly);
+        var command = new ControllerCommand.CreateTopics(topics.DrainToImmutable(), request.ValidateOnly) { Roles = roles.ToImmutable() };
         var results = command.Topics.IsEmpty ? [] : (await controller.AskAsync(context, command, request.TimeoutMs, verdict =>
             new ControllerCommand.CreateTopics.Answer([.. command.Topics.Select(t => new TopicResult(t.Name, TopicId.None, verdict))]))
             .ConfigureAwait(false)).Topics;
@@ -56,32 +58,11 @@ internal sealed class CreateTopicsHandler(MetadataCache metadata, IController co
             refused.TryGetValue(i, out var verdict) ? Refused(topic.Name, verdict) : ToResponse(topic, results[next++]))]);
     }
 
-    private int PartitionsOf(CreateTopicsRequest.Topic topic) =>
-        topic.Assignments.Length > 0 ? topic.Assignments.Length
-        : topic.NumPartitions > 0 ? topic.NumPartitions
-        : BrokerConfigs.NumPartitions.Of(options.Settings);
-
-    private Verdict ToNewTopic(CreateTopicsRequest.Topic topic, out NewTopic? created)
-    {
-        created = null;
-        var assignment = ImmutableSortedDictionary.CreateBuilder<int, ImmutableArray<BrokerId>>();
-        foreach (var (partition, brokers) in topic.Assignments)
-        {
-            if (!assignment.TryAdd(partition, [.. brokers]))
-                return new Verdict(ErrorCode.InvalidReplicaAssignment, $"Partition {partition} is assigned more than once.");
-        }
-        foreach (var repeated in topic.Configs.GroupBy(c => c.Name, StringComparer.Ordinal).Where(g => g.Count() > 1))
-            return new Verdict(ErrorCode.InvalidConfig, $"The config {repeated.Key} is given more than once.");
-        created = new NewTopic(
-            topic.Name, ids.Next(), topic.NumPartitions, topic.ReplicationFactor, assignment.ToImmutable(),
-            [.. topic.Configs.Select(c => KeyValuePair.Create(c.Name, c.Value))]);
-        return Verdict.Ok;
-    }
-
     private CreateTopicsResponse.Topic ToResponse(CreateTopicsRequest.Topic request, TopicResult result)
     {
         if (!result.Verdict.IsOk) return Refused(request.Name, result.Verdict);
-        var overrides = request.Configs.ToImmutableSortedDictionary(c => c.Name, c => c.Value!.Trim());
+        var overrides = metadata.Current.ConfigsOf(ConfigResource.Topic(request.Name)) // The topic's kind may have added configs.
+            .SetItems(request.Configs.Select(c => KeyValuePair.Create(c.Name, c.Value!.Trim())));
         return new CreateTopicsResponse.Topic
         {
             Name = request.Name,
@@ -104,9 +85,6 @@ internal sealed class CreateTopicsHandler(MetadataCache metadata, IController co
 
     private static CreateTopicsResponse AddRefused(CreateTopicsResponse response, CreateTopicsRequest.Topic[] refused, Need need) =>
         response with { Topics = [.. response.Topics, .. refused.Select(topic => Refused(topic.Name, new(need.Error, need.Message)))] };
-
-    private static IEnumerable<(string, string?)> ConfigsOf(CreateTopicsRequest.Topic topic) =>
-        topic.Configs.Select(config => (config.Name, config.Value));
 }
 
 internal sealed class CreatePartitionsHandler(MetadataCache metadata, IController controller)
@@ -127,8 +105,8 @@ internal sealed class CreatePartitionsHandler(MetadataCache metadata, IControlle
         var verdicts = Array.ConvertAll(request.Topics, topic => request.ValidateOnly
             ? Verdict.Ok
             : context.CountMutations(Math.Max(topic.Count - (metadata.Current.Topic(topic.Name)?.Partitions.Length ?? 0), 0), StrictFrom));
-        var command = new ControllerCommand.CreatePartitions(
-            [.. request.Topics.Where((_, i) => verdicts[i].IsOk).Select(ToCommand)], request.ValidateOnly);
+        ImmutableArray<MorePartitions> topics = [.. request.Topics.Where((_, i) => verdicts[i].IsOk).Select(ToCommand)];
+        var command = new ControllerCommand.CreatePartitions(topics, request.ValidateOnly) { AsOwner = request.AsOwner };
         var answer = await controller.AskAsync(context, command, request.TimeoutMs, verdict =>
             new ControllerCommand.CreatePartitions.Answer([.. command.Topics.Select(t => new TopicResult(t.Topic, default, verdict))]))
             .ConfigureAwait(false);
@@ -176,5 +154,22 @@ internal sealed class DeleteTopicsHandler(MetadataCache metadata, IController co
                 .Select(
                     pair => new DeleteTopicsResponse.Topic(pair.First.Name, pair.First.TopicId, pair.Second.Error, pair.Second.Message)),
         ]);
+    }
+}
+
+/// <summary>Without its kind a topic's records can be destroyed, and a new kind can lock its clients out. So the client needs the
+/// permissions to alter and to delete the topic.</summary>
+internal sealed class AlterTopicKindHandler(IController controller) : ApiHandler<AlterTopicKindRequest, AlterTopicKindResponse>
+{
+    protected override Rule Rights => new Rule()
+        .Request(Right.AlterTopic, request => request.Topic, (_, need) => new(need.Error, need.Message))
+        .Request(Right.DeleteTopic, request => request.Topic, (_, need) => new(need.Error, need.Message));
+
+    protected override async ValueTask<AlterTopicKindResponse> HandleAsync(AlterTopicKindRequest request, RequestContext context)
+    {
+        var command = new ControllerCommand.ChangeTopicKind(request.Topic, request.Kind, request.Owner);
+        var answer = await controller.AskAsync(
+            context, command, timeoutMs: 0, failure => new ControllerCommand.ChangeTopicKind.Answer(failure)).ConfigureAwait(false);
+        return new(answer.Verdict.Error, answer.Verdict.Message);
     }
 }

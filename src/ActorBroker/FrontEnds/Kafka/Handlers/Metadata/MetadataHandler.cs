@@ -86,8 +86,12 @@ internal sealed class MetadataHandler(MetadataCache metadata, IController contro
             .Where(name => TopicNames.Problem(name) is null).ToArray();
         if (missing.Length == 0) return ImmutableDictionary<string, ErrorCode>.Empty;
         var brokers = Placement.UsableBrokers(image);
-        var command = new ControllerCommand.CreateTopics(
-            [.. missing.Take(MaxCreatedTopics).Select(name => InternalTopics.Auto(name, ids.Next(), options, brokers))]);
+        ImmutableArray<NewTopic> created =
+            [.. missing.Take(MaxCreatedTopics).Select(name => InternalTopics.Auto(name, ids.Next(), options, brokers))];
+        var command = new ControllerCommand.CreateTopics(created)
+        {
+            Roles = [.. created.Select(topic => new NamedRole(topic.Name, TopicRole.AutoCreated))],
+        };
         // No version of Metadata has an error for an exceeded quota, so the client is only throttled.
         _ = context.CountMutations(command.Topics.Length * BrokerConfigs.NumPartitions.Of(options.Settings), strictFrom: short.MaxValue);
         try
@@ -138,11 +142,15 @@ internal sealed class MetadataHandler(MetadataCache metadata, IController contro
     {
         var partitions = new MetadataResponse.Partition[topic.Partitions.Length];
         for (var i = 0; i < partitions.Length; i++) partitions[i] = Partition(topic.Partitions[i], image, lease, version);
+        var role = request.IncludeKinds ? image.RoleOf(topic.Name) : TopicRole.Plain;
         return new MetadataResponse.Topic
         {
             Name = topic.Name,
             TopicId = topic.Id,
             IsInternal = topic.IsInternal,
+            Kind = role.Kind,
+            Owner = role.Owner,
+            IsAutoCreated = role.IsAutoCreated,
             Partitions = partitions,
             TopicAuthorizedOperations = Operations(request),
         };

@@ -1,4 +1,5 @@
 using ActorBroker.Apis;
+using ActorBroker.Core.Kinds;
 using ActorBroker.Core.Security.Acls;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
@@ -25,20 +26,21 @@ internal sealed class DeleteRecordsHandler(LocalReplicas replicas) : ApiHandler<
 
     protected override async ValueTask<DeleteRecordsResponse> HandleAsync(DeleteRecordsRequest request, RequestContext context) =>
         new(await request.Topics.ByTopicAsync(
-            topic => topic.Partitions.Select(partition => DeleteAsync(topic.Name, partition, request.TimeoutMs, context)),
+            topic => topic.Partitions.Select(partition => DeleteAsync(topic.Name, partition, request, context)),
             (topic, deleted) => new DeleteRecordsResponse.Topic(topic.Name, deleted)).ConfigureAwait(false));
 
     private async Task<DeleteRecordsResponse.Partition> DeleteAsync(
-        string topic, DeleteRecordsRequest.Partition requested, int timeoutMs, RequestContext context)
+        string topic, DeleteRecordsRequest.Partition requested, DeleteRecordsRequest request, RequestContext context)
     {
         var refusal = !replicas.TryFind(topic, requested.Index, out var replica) ? ErrorCode.None
-            : replica.IsInternal ? ErrorCode.InvalidTopicException
+            : !TopicKinds.Of(replica.Rules.Kind).Allows(TopicOperation.DeleteRecords, request.AsOwner)
+                ? replica.IsInternal ? ErrorCode.InvalidTopicException : ErrorCode.PolicyViolation
             // The oldest records of a topic that is only compacted may be the only values of their keys.
             : replica.Rules.AllowsDeletion ? ErrorCode.None : ErrorCode.PolicyViolation;
         var deleted = refusal is not ErrorCode.None
             ? new Replica.RecordsDeleted(refusal, Offset.None)
             : await replicas.AskAsync(topic, requested.Index, new Replica.DeleteRecords(requested.Offset),
-                static error => new Replica.RecordsDeleted(error, Offset.None), timeoutMs).ConfigureAwait(false);
+                static error => new Replica.RecordsDeleted(error, Offset.None), request.TimeoutMs).ConfigureAwait(false);
         AuditLog.Changed(
             context, $"deletion of records of {new TopicPartition(topic, requested.Index)} below {requested.Offset}", deleted.Error);
         return new(requested.Index, deleted.LogStart, deleted.Error);

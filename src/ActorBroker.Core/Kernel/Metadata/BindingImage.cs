@@ -2,28 +2,24 @@ using System.Collections.Immutable;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Exchanges;
 
-namespace ActorBroker.Core.Exchanges;
+namespace ActorBroker.Core.Metadata;
 
 internal enum TargetKind : sbyte
 {
     Topic,
     Queue,
     Exchange,
-    Actor,
 }
 
 /// <summary>The end of a binding. Queues and exchanges have separate name spaces, so a name alone is not enough.</summary>
 internal readonly record struct Target(TargetKind Kind, string Name)
 {
-    /// <summary>True if the configs of an exchange's topic can name this target.</summary>
-    public bool FitsConfigs => Kind is TargetKind.Topic or TargetKind.Actor;
-
     /// <param name="text">A <see cref="Binding.Target"/>.</param>
     public static Target Parse(string text) =>
         text.StartsWith(Binding.QueuePrefix, StringComparison.Ordinal) ? new(TargetKind.Queue, text[Binding.QueuePrefix.Length..])
         : text.StartsWith(Binding.ExchangePrefix, StringComparison.Ordinal)
             ? new(TargetKind.Exchange, text[Binding.ExchangePrefix.Length..])
-        : new(Exchange.IsActor(text) ? TargetKind.Actor : TargetKind.Topic, text);
+        : new(TargetKind.Topic, text);
 
     public override string ToString() =>
         Kind switch { TargetKind.Queue => Binding.QueuePrefix, TargetKind.Exchange => Binding.ExchangePrefix, _ => "" } + Name;
@@ -43,7 +39,7 @@ internal sealed record BindingImage(Target Target, string Key, ImmutableArray<He
     public static BindingImage Of(Binding binding) =>
         new(Target.Parse(binding.Target), binding.Key, binding.Headers, binding.MatchesAny, "");
 
-    /// <summary>The binding as an element of <c>exchange.bindings</c>.</summary>
+    /// <summary>The binding in the notation of <see cref="Binding"/>.</summary>
     public string ToText(ExchangeType type) => ToBinding().ToText(type);
 
     public Binding ToBinding() => new(Target.ToString(), Key, Headers, MatchesAny);

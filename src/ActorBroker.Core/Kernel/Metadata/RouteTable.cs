@@ -1,17 +1,16 @@
 using System.Collections.Immutable;
-using ActorBroker.Core.Metadata;
-using ActorBroker.Core.Queues;
 using ActorBroker.Protocol;
-using ActorBroker.Protocol.Exchanges;
 
-namespace ActorBroker.Core.Exchanges;
+namespace ActorBroker.Core.Metadata;
 
 /// <summary>The queues, exchanges and bindings of all protocols, as a part of the <see cref="MetadataImage"/>.</summary>
-/// <remarks>Invariants: the target of each binding exists, because the controller removes bindings first. The configs <c>exchange.*</c> of
-/// an exchange's own topic show exactly its bindings to topics and actors. The journal stores these bindings as changes of the configs,
-/// which older releases can read.</remarks>
+/// <remarks>Invariants: the target of each binding exists, because the controller removes bindings first. An exchange
+/// has its own topic exactly if that topic has the kind <see cref="TopicKind.ExchangeInbox"/>.</remarks>
 internal sealed record RouteTable
 {
+    /// <summary>The virtual host of exchanges that no AMQP client has declared.</summary>
+    public const string DefaultHost = "/";
+
     public static readonly RouteTable Empty = new();
 
     /// <summary>A binding counts once more for each this many characters, so that the limit of bindings also limits their memory.</summary>
@@ -23,7 +22,7 @@ internal sealed record RouteTable
     public ImmutableDictionary<string, ExchangeImage> Exchanges { get; private init; } =
         ImmutableDictionary.Create<string, ExchangeImage>(NameComparer.Instance);
 
-    /// <summary>All bindings, and the alternates from configs, in the order of their targets.</summary>
+    /// <summary>All bindings, and the alternates that are topics, in the order of their targets.</summary>
     private ImmutableSortedSet<Route> ByTarget { get; init; } = ImmutableSortedSet.Create<Route>(Route.Order);
 
     private ImmutableDictionary<string, RouteUsage> Usage { get; init; } = ImmutableDictionary<string, RouteUsage>.Empty;
@@ -60,34 +59,19 @@ internal sealed record RouteTable
         MetadataEvent.QueueDeleted(var name) => Count(Queues[name].User, queues: -1) with { Queues = Queues.Remove(name) },
         MetadataEvent.ExchangeDeclared(var exchange) => Count(exchange.User, exchanges: 1).With(exchange),
         MetadataEvent.ExchangeDeleted(var name) => Count(Exchanges[name].User, exchanges: -1).Without(name),
-        MetadataEvent.BindingChanged e => WithBinding(e.Exchange, e.Binding, e.IsBound),
+        MetadataEvent.InboxChanged e => WithInbox(e),
+        // The journal of an earlier release can have bindings of exchanges that existed only as topic configs: see ObsoleteState.
+        MetadataEvent.BindingChanged e => Exchanges.ContainsKey(e.Exchange) ? WithBinding(e.Exchange, e.Binding, e.IsBound) : this,
         _ => throw new ArgumentOutOfRangeException(nameof(change), change, "An event that this version does not know."),
     };
 
-    /// <summary>One event deletes a topic and its durable queue, so that no image has only one of them.</summary>
-    public RouteTable WithoutTopic(string topic) => Queues.GetValueOrDefault(topic) is { IsDurable: true }
-        ? Apply(new MetadataEvent.QueueDeleted(topic))
-        : WithConfigs(topic, ImmutableSortedDictionary<string, string>.Empty);
-
-    /// <summary>Makes the exchange of a topic agree with the topic's configs.</summary>
-    public RouteTable WithConfigs(string topic, ImmutableSortedDictionary<string, string> configs)
+    /// <summary>Removes the queue or the inbox that a topic was. One event does this and deletes or releases the topic, so that no image
+    /// has only one of the changes.</summary>
+    public RouteTable WithoutTopic(string topic)
     {
-        _ = Exchange.Read(configs, out var given); // A part of a snapshot may have the bindings before the type.
-        var exchange = Exchanges.GetValueOrDefault(topic);
-        if (given is null && exchange is not { HasOwnTopic: true }) return this;
-        exchange ??= new ExchangeImage(
-            topic, QueueNames.DefaultHost, topic, given!.Type, Alternate: null, IsDurable: true, AutoDelete: false, IsInternal: false,
-            Delays: false, User: "", Declaration: "").With(ExchangeOrigins.None);
-        exchange = exchange.With(given is null ? exchange.Origins & ~ExchangeOrigins.Topic : exchange.Origins | ExchangeOrigins.Topic);
-        var table = exchange.IsDeclared
-            ? With(exchange)
-            : WithAlternate(exchange with { Type = given?.Type ?? exchange.Type }, given?.Alternate);
-        if (exchange.Origins == ExchangeOrigins.None) return table.Without(topic);
-
-        var added = (given?.Bindings ?? []).Select(BindingImage.Of).ToHashSet();
-        foreach (var binding in exchange.Bindings)
-            if (binding.Target.FitsConfigs && !added.Remove(binding)) table = table.WithBinding(topic, binding, isBound: false);
-        return added.Aggregate(table, (next, binding) => next.WithBinding(topic, binding, isBound: true));
+        if (Queues.GetValueOrDefault(topic) is { IsDurable: true }) return Apply(new MetadataEvent.QueueDeleted(topic));
+        if (Exchanges.GetValueOrDefault(topic) is not { HasOwnTopic: true } exchange) return this;
+        return exchange.IsDeclared ? With(exchange.With(ExchangeOrigins.Declaration)) : WithAlternate(exchange, null).Without(topic);
     }
 
     /// <summary>The events of a snapshot that come before the topics.</summary>
@@ -98,10 +82,23 @@ internal sealed record RouteTable
             .Select(e => new MetadataEvent.ExchangeDeclared(e.AsDeclared())),
     ];
 
-    /// <summary>The events of a snapshot that come after the configs.</summary>
-    public IEnumerable<MetadataEvent> BindingsBesideConfigs() => ByTarget
-        .Where(route => !Exchanges[route.Exchange].ShowsInConfigs(route.Target))
-        .Select(route => new MetadataEvent.BindingChanged(route.Exchange, route.Binding!, IsBound: true));
+    /// <summary>The events of a snapshot that come after the topics.</summary>
+    public IEnumerable<MetadataEvent> InboxesAndBindings() =>
+    [
+        .. Exchanges.Values.Where(e => e.HasOwnTopic).OrderBy(e => e.Name, StringComparer.Ordinal)
+            .Select(e => new MetadataEvent.InboxChanged(e.Name, e.Type, e.IsDeclared ? null : e.Alternate?.Name)),
+        .. ByTarget.Where(route => route.Binding is not null)
+            .Select(route => new MetadataEvent.BindingChanged(route.Exchange, route.Binding!, IsBound: true)),
+    ];
+
+    private RouteTable WithInbox(MetadataEvent.InboxChanged inbox)
+    {
+        var exchange = Exchanges.GetValueOrDefault(inbox.Exchange) ?? new ExchangeImage(
+            inbox.Exchange, DefaultHost, inbox.Exchange, inbox.Type, Alternate: null, IsDurable: true, AutoDelete: false, IsInternal: false,
+            Delays: false, User: "", Declaration: "").With(ExchangeOrigins.None);
+        exchange = exchange.With(exchange.Origins | ExchangeOrigins.Topic);
+        return exchange.IsDeclared ? With(exchange) : WithAlternate(exchange, inbox.Alternate);
+    }
 
     private RouteTable With(ExchangeImage exchange) => this with { Exchanges = Exchanges.SetItem(exchange.Name, exchange) };
 
@@ -114,7 +111,7 @@ internal sealed record RouteTable
     private RouteTable WithAlternate(ExchangeImage exchange, string? name)
     {
         var routes = exchange.Alternate is { } before ? ByTarget.Remove(new(before, exchange.Name, null)) : ByTarget;
-        exchange = exchange with { Alternate = name is null ? null : Target.Parse(name) };
+        exchange = exchange with { Alternate = name is null ? null : new(TargetKind.Topic, name) };
         return With(exchange) with { ByTarget = exchange.Alternate is { } now ? routes.Add(new(now, exchange.Name, null)) : routes };
     }
 

@@ -1,11 +1,11 @@
 using System.Collections.Immutable;
 using ActorBroker.Protocol.Exchanges;
 
-namespace ActorBroker.Core.Exchanges;
+namespace ActorBroker.Core.Metadata;
 
 /// <summary>An exchange in the metadata. It can have two inboxes, which are topics whose records a forwarder routes: the topic of its own
 /// name for Kafka's producers, and <see cref="DelayTopic"/>.</summary>
-/// <param name="Name">The name in the cluster, from <see cref="Queues.QueueNames.Of"/>.</param>
+/// <param name="Name">The name in the cluster, which is a legal topic name.</param>
 /// <param name="Alternate">The target for records that no binding matches. An alternate exchange need not exist.</param>
 /// <param name="AutoDelete">True if the controller deletes the exchange with its last binding, unless the exchange has its own
 /// topic.</param>
@@ -20,13 +20,13 @@ internal sealed record ExchangeImage(
     /// <summary>No name of a queue starts with two underscores.</summary>
     public const string DelayPrefix = "__delay_";
 
+    private static readonly ImmutableSortedSet<BindingImage> NoBindings = ImmutableSortedSet.Create<BindingImage>(BindingImage.Order);
+
     // Other events than the declaration set these fields. The generated codec would write properties.
-    private BindingIndex _index = BindingIndex.Empty;
+    private ImmutableSortedSet<BindingImage> _bindings = NoBindings;
     private ExchangeOrigins _origins = ExchangeOrigins.Declaration;
 
-    public ImmutableSortedSet<BindingImage> Bindings => _index.Bindings;
-
-    public BindingIndex Index => _index;
+    public ImmutableSortedSet<BindingImage> Bindings => _bindings;
 
     public ExchangeOrigins Origins => _origins;
 
@@ -38,14 +38,11 @@ internal sealed record ExchangeImage(
     public string? DelayTopic => Delays ? DelayPrefix + Name : null;
 
     /// <summary>The exchange as its declaration has created it.</summary>
-    public ExchangeImage AsDeclared() => this with { _index = BindingIndex.Empty, _origins = ExchangeOrigins.Declaration };
+    public ExchangeImage AsDeclared() => this with { _bindings = NoBindings, _origins = ExchangeOrigins.Declaration };
 
-    public ExchangeImage With(ImmutableSortedSet<BindingImage> bindings) => this with { _index = new(bindings) };
+    public ExchangeImage With(ImmutableSortedSet<BindingImage> bindings) => this with { _bindings = bindings };
 
     public ExchangeImage With(ExchangeOrigins origins) => this with { _origins = origins };
-
-    /// <summary>True if the config <c>exchange.bindings</c> shows the bindings to this target.</summary>
-    public bool ShowsInConfigs(Target target) => HasOwnTopic && target.FitsConfigs;
 }
 
 /// <summary>The reasons why an exchange exists.</summary>
@@ -57,6 +54,6 @@ internal enum ExchangeOrigins
     /// <summary>A client has declared the exchange.</summary>
     Declaration = 1,
 
-    /// <summary>The topic of the same name has <c>exchange.type</c>.</summary>
+    /// <summary>The topic of the same name is the exchange's inbox.</summary>
     Topic = 2,
 }

@@ -1,10 +1,10 @@
 using ActorBroker.Protocol;
 
-namespace ActorBroker.Core.Queues;
+namespace ActorBroker.Core.Metadata;
 
 /// <summary>A queue in the metadata. A durable queue is the topic with the same name and id, and its deliveries are those of the share
 /// group <see cref="Group"/>. A temporary queue is in the memory of one broker.</summary>
-/// <param name="Name">The name in the cluster, from <see cref="QueueNames.Of"/>.</param>
+/// <param name="Name">The name in the cluster, which is a legal topic name.</param>
 /// <param name="Id">A random id. A queue that is declared again after its deletion has another id.</param>
 /// <param name="VirtualHost">The name space of <paramref name="Label"/>, and of the dead-letter exchange.</param>
 /// <param name="Label">The name by which the client has declared the queue.</param>

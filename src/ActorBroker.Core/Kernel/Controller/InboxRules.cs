@@ -1,0 +1,72 @@
+using ActorBroker.Core.Configs;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Exchanges;
+
+namespace ActorBroker.Core.Controller;
+
+/// <summary>Creates or adopts the topic through which Kafka producers publish to an exchange.</summary>
+internal static class InboxRules
+{
+    /// <summary>Adds the events to the edit, which the caller must discard after an error.</summary>
+    public static Verdict Create(RouteEdit edit, ControllerCommand.CreateInbox command, ControllerPolicy policy, Epoch firstEpoch)
+    {
+        var topic = WithDefaults(command.Topic);
+        if (!Enum.IsDefined(command.Type)) return new(ErrorCode.InvalidRequest, $"Unknown exchange type {command.Type}.");
+        if (TopicImage.IsInternalName(topic.Name))
+            return new(ErrorCode.InvalidTopicException, $"Topic '{topic.Name}' is internal, so it can't be an exchange.");
+        var role = new TopicRole(TopicKind.ExchangeInbox, topic.Name);
+        var verdict = edit.Image.Topic(topic.Name) is { } existing
+            ? Adopt(edit, existing, topic, role, command.MayAdopt)
+            : CreateTopic(edit, topic, role, policy, firstEpoch);
+        if (!verdict.IsOk) return verdict;
+        if (edit.Image.Exchange(topic.Name) is { } declared && Conflict(declared, command) is { } conflict)
+            return new(ErrorCode.InvalidConfig, $"A client has declared the exchange '{topic.Name}' {conflict}.");
+        edit.Add(new MetadataEvent.InboxChanged(topic.Name, command.Type, command.Alternate));
+        return command.Alternate is { } alternate ? ExchangeRules.CheckTarget(edit.Image, topic.Name, alternate) : Verdict.Ok;
+    }
+
+    /// <summary>By default an inbox deletes the records that it has routed, and no others: a limit of time or size could delete records
+    /// that wait, such as replayed records with old timestamps.</summary>
+    private static NewTopic WithDefaults(NewTopic topic)
+    {
+        var keepsRouted = topic.Configs.Any(config => config.Key == TopicConfigs.RetentionConsumed && config.Value?.Trim() != "true");
+        KeyValuePair<string, string?>[] defaults = keepsRouted
+            ? []
+            : [new(TopicConfigs.RetentionConsumed, "true"), new(TopicConfigs.RetentionBytes, "-1"), new(TopicConfigs.RetentionMs, "-1")];
+        return topic with { Configs = [.. topic.Configs.UnionBy(defaults, config => config.Key)] };
+    }
+
+    private static Verdict CreateTopic(RouteEdit edit, NewTopic topic, TopicRole role, ControllerPolicy policy, Epoch firstEpoch)
+    {
+        if (topic.Assignment.Count > TopicRules.MaxPartitionsPerRequest) return TopicRules.TooManyPartitions;
+        var verdict = TopicRules.CreateOne(edit.Image, topic, role, policy, firstEpoch, out var events);
+        foreach (var change in events) edit.Add(change);
+        return verdict;
+    }
+
+    private static Verdict Adopt(RouteEdit edit, TopicImage existing, NewTopic wanted, TopicRole role, bool mayAdopt)
+    {
+        if (TopicKindRules.CheckAdoption(edit.Image, existing.Name, mayAdopt) is { IsOk: false } taken) return taken;
+        if (!wanted.Assignment.IsEmpty || (wanted.Partitions != -1 && wanted.Partitions != existing.Partitions.Length)
+            || (wanted.ReplicationFactor != -1 && wanted.ReplicationFactor != existing.ReplicationFactor))
+            return new(
+                ErrorCode.InvalidRequest,
+                $"Topic '{existing.Name}' was auto-created with {existing.Partitions.Length} partitions and the replication factor "
+                + $"{existing.ReplicationFactor}. Create the exchange without these options, and then alter or reassign the topic.");
+        var verdict = ConfigRules.ForNewTopic(wanted.Configs, out var configs);
+        configs = TopicKindRules.Complete(role.Kind, configs);
+        if (verdict.IsOk) verdict = TopicKindRules.CheckFits(edit.Image, existing.Name, role.Kind, configs);
+        if (verdict.IsOk) verdict = ConfigRules.CheckTopic(edit.Image, existing.Name, configs);
+        if (!verdict.IsOk) return verdict;
+        edit.Add(new MetadataEvent.ConfigChanged(ConfigResource.Topic(existing.Name), configs));
+        edit.Add(new MetadataEvent.TopicRoleChanged(existing.Id, role));
+        return Verdict.Ok;
+    }
+
+    private static string? Conflict(ExchangeImage declared, ControllerCommand.CreateInbox command) =>
+        declared.Type != command.Type ? $"with the type {Exchange.TypeNames[(int)declared.Type]}"
+        : declared.IsInternal ? "as internal, so producers can't write to it"
+        : command.Alternate is not null ? "already, so its alternate can't change"
+        : null;
+}

@@ -1,0 +1,116 @@
+using System.Collections.Immutable;
+using ActorBroker.Core.Kinds;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Protocol;
+
+namespace ActorBroker.Core.Controller;
+
+/// <summary>Applies the table in <see cref="TopicKinds"/> to the controller's commands, and sets and removes kinds.</summary>
+internal static class TopicKindRules
+{
+    private const int MaxOwnerLength = 255;
+
+    /// <param name="error">The error of a rejection. As in Kafka, an internal topic is reported as invalid instead.</param>
+    public static Verdict Check(MetadataImage image, string topic, TopicOperation operation, ErrorCode error, bool asOwner = false) =>
+        TopicKinds.ProblemWith(image, topic, operation, asOwner) is { } problem
+            ? new(TopicImage.IsInternalName(topic) ? ErrorCode.InvalidTopicException : error, problem)
+            : Verdict.Ok;
+
+    /// <summary>Checks a change of an existing topic's configs.</summary>
+    /// <param name="changes">A null value deletes the key.</param>
+    public static Verdict CheckChanges(MetadataImage image, string topic, ImmutableSortedDictionary<string, string?> changes)
+    {
+        var role = image.RoleOf(topic);
+        if (role.Kind == TopicKind.Plain)
+            return ImpliesJournal(changes) ? CheckFits(image, topic, TopicKind.Journal, changes) : Verdict.Ok;
+        var rules = TopicKinds.Of(role.Kind);
+        var locked = changes.Keys.Where(key => !rules.AllowsChange(key, changes[key])).ToList();
+        if (locked.Count == 0) return Verdict.Ok;
+        // AlterConfigs resets each config that the request omits, which its sender may not expect.
+        var advice = locked.TrueForAll(key => changes[key] is null)
+            ? "To change other configs, use IncrementalAlterConfigs, which keeps those that it does not name."
+            : rules.ConfigAdvice;
+        return new(ErrorCode.InvalidConfig, rules.Rejection(topic, role, $"you can't change its {string.Join(", ", locked)}", advice));
+    }
+
+    /// <summary>Checks that a new or plain topic can get a kind.</summary>
+    /// <param name="changes">The configs that change together with the kind. A null value deletes the key.</param>
+    public static Verdict CheckFits(MetadataImage image, string topic, TopicKind kind, ImmutableSortedDictionary<string, string?> changes)
+    {
+        var rules = TopicKinds.Of(kind);
+        var configs = changes.Aggregate(
+            image.ConfigsOf(ConfigResource.Topic(topic)),
+            (all, change) => change.Value is { } value ? all.SetItem(change.Key, value) : all.Remove(change.Key));
+        var missing = rules.FixedConfigs.Where(config => configs.GetValueOrDefault(config.Key) != config.Value).ToList();
+        var forbidden = configs.Where(config => !rules.AllowsInitially(config.Key, config.Value)).ToList();
+        var problem = missing.Count > 0 ? $"needs {TextOf(missing)}"
+            : forbidden.Count > 0 ? $"can't have {TextOf(forbidden)}"
+            : !rules.Allows(TopicOperation.RouteTo) && image.Routes.To(new(TargetKind.Topic, topic)).Any() ? "can't be bound to an exchange"
+            : null;
+        return problem is null ? Verdict.Ok : new(ErrorCode.InvalidConfig, $"As {rules.Description}, topic '{topic}' {problem}.");
+
+        static string TextOf(List<KeyValuePair<string, string>> configs) => string.Join(", ", configs.Select(c => $"{c.Key}={c.Value}"));
+    }
+
+    /// <summary>Checks a role that a client asks for.</summary>
+    public static Verdict CheckDeclared(string topic, TopicRole role) =>
+        !Enum.IsDefined(role.Kind) || !TopicKinds.Of(role.Kind).IsDeclaredByClients
+            ? new(ErrorCode.InvalidRequest, $"Only the broker gives a topic the kind {role.Kind.Name()}.")
+        : role.Kind != TopicKind.Plain && TopicImage.IsInternalName(topic)
+            ? new(ErrorCode.InvalidTopicException, $"Topic '{topic}' is internal, so its name implies its kind.")
+        : role.Owner.Length > MaxOwnerLength || role.Owner.Any(char.IsControl)
+            ? new(ErrorCode.InvalidRequest, $"The name of an owner has at most {MaxOwnerLength} printable characters.")
+        : Verdict.Ok;
+
+    public static bool ImpliesJournal(ImmutableSortedDictionary<string, string?> changes) =>
+        changes.GetValueOrDefault(TopicRole.JournalKey) == TopicRole.JournalValue;
+
+    /// <summary>Adds the fixed configs of a kind that are missing.</summary>
+    public static ImmutableSortedDictionary<string, string?> Complete(TopicKind kind, ImmutableSortedDictionary<string, string?> configs) =>
+        TopicKinds.Of(kind).FixedConfigs.Where(config => !configs.ContainsKey(config.Key))
+            .Aggregate(configs, (all, config) => all.Add(config.Key, config.Value));
+
+    /// <summary>Checks that a queue or an exchange may take over an existing topic.</summary>
+    /// <param name="mayAdopt">True if the user may alter and delete the topic.</param>
+    public static Verdict CheckAdoption(MetadataImage image, string topic, bool mayAdopt)
+    {
+        var role = image.RoleOf(topic);
+        var problem = role.Kind != TopicKind.Plain ? $"and has the kind {role.Kind.Name()}. Use another name."
+            : !role.IsAutoCreated ? "and was not auto-created. Use another name, or delete the topic."
+            : !mayAdopt ? "and adopting it requires the permissions Alter and Delete on it."
+            : null;
+        return problem is null ? Verdict.Ok : new(ErrorCode.TopicAlreadyExists, $"Topic '{topic}' already exists, {problem}");
+    }
+
+    public static Decision Change(MetadataImage image, ControllerCommand.ChangeTopicKind command)
+    {
+        var edit = new RouteEdit(image);
+        var role = command.Kind == TopicKind.Plain ? TopicRole.Plain : new(command.Kind, command.Owner);
+        var verdict = image.Topic(command.Topic) is not { } topic
+            ? new(ErrorCode.UnknownTopicOrPartition, $"Topic '{command.Topic}' does not exist.")
+            : role.Kind == TopicKind.Plain ? Remove(edit, topic) : Set(edit, topic, role);
+        return new(edit.Finish(), new ControllerCommand.ChangeTopicKind.Answer(verdict));
+    }
+
+    private static Verdict Remove(RouteEdit edit, TopicImage topic)
+    {
+        var verdict = Check(edit.Image, topic.Name, TopicOperation.RemoveKind, ErrorCode.PolicyViolation);
+        if (verdict.IsOk && edit.Image.RoleOf(topic.Name).Kind != TopicKind.Plain) edit.Release(topic);
+        return verdict;
+    }
+
+    /// <summary>The topic must already have the configs of the kind, so that a mistaken command can't start to compact it.</summary>
+    private static Verdict Set(RouteEdit edit, TopicImage topic, TopicRole role)
+    {
+        if (CheckDeclared(topic.Name, role) is { IsOk: false } invalid) return invalid;
+        var current = edit.Image.RoleOf(topic.Name);
+        if (current == role) return Verdict.Ok;
+        if (current.Kind != TopicKind.Plain && current.Kind != role.Kind)
+            return new(
+                ErrorCode.PolicyViolation,
+                TopicKinds.Of(current.Kind).Rejection(topic.Name, current, "you can't give it another kind", "Check the topic's name."));
+        var verdict = CheckFits(edit.Image, topic.Name, role.Kind, ImmutableSortedDictionary<string, string?>.Empty);
+        if (verdict.IsOk) edit.Add(new MetadataEvent.TopicRoleChanged(topic.Id, role));
+        return verdict;
+    }
+}

@@ -1,0 +1,248 @@
+using System.Collections.Frozen;
+using System.Collections.Immutable;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Protocol;
+using static ActorBroker.Core.Configs.TopicConfigs;
+
+namespace ActorBroker.Core.Kinds;
+
+#pragma warning disable CS8524 // The switch has no default arm, so that a new kind does not compile without its row.
+
+/// <summary>The one table of what each kind of topic allows. The controller, the request handlers and the commands all consult it, and
+/// docs/reference/managed-topics.md is generated from it.</summary>
+internal static class TopicKinds
+{
+    private static readonly OperationRule Yes = new(Allowed.Anyone, "");
+
+    /// <summary>These configs decide how and where records are stored, but not which records a reader finds. A size limit can reject
+    /// writes, but the writer gets an error, and the change can be reverted.</summary>
+    private static readonly string[] Storage =
+    [
+        CompressionType, CompressionGzipLevel, CompressionLz4Level, CompressionZstdLevel, DeleteRetentionMs, FileDeleteDelayMs,
+        FlushMessages, FlushMs, FollowerReplicationThrottledReplicas, IndexIntervalBytes, LeaderReplicationThrottledReplicas,
+        MaxCompactionLagMs, MaxMessageBytes, MinCleanableDirtyRatio, MinCompactionLagMs, MinInSyncReplicas, Preallocate, SegmentBytes,
+        SegmentIndexBytes, SegmentJitterMs, SegmentMs, UncleanLeaderElectionEnable, .. WithoutEffect,
+    ];
+
+    /// <summary>These limits have no effect on a topic that is only compacted.</summary>
+    private static readonly string[] Retention = [RetentionBytes, RetentionMs];
+
+    private static readonly string[] TimestampLimits = [MessageTimestampAfterMaxMs, MessageTimestampBeforeMaxMs];
+    private static readonly string[] Timestamps = [MessageTimestampType, TimestampDifference, .. TimestampLimits];
+
+    /// <summary>With these configs, records are deleted only when the owner no longer needs them.</summary>
+    private static readonly (string, string)[] NoExpiry = [(CleanupPolicy, "delete"), (RetentionBytes, "-1"), (RetentionMs, "-1")];
+
+    private static readonly KindRules Plain = new()
+    {
+        Description = "a plain topic",
+        OwnerNoun = "",
+        IsDeclaredByClients = true,
+        Produce = Yes,
+        RouteTo = Yes,
+        RedriveTo = Yes,
+        CopyTo = Yes,
+        AddSink = Yes,
+        AddPartitions = Yes,
+        DeleteRecords = Yes,
+        DeleteTopic = Yes,
+        RemoveKind = Yes,
+        FixedConfigs = Values([]),
+        InitialConfigs = Keys([]),
+        AdjustableConfigs = Keys([.. ByName.Keys]),
+        ConfigAdvice = "",
+    };
+
+    private static readonly KindRules Queue = new()
+    {
+        Description = "a message log",
+        OwnerNoun = "queue",
+        IsDeclaredByClients = false,
+        Produce = Yes,
+        RouteTo = Yes,
+        RedriveTo = Yes,
+        CopyTo = Yes,
+        AddSink = Yes,
+        AddPartitions = No("A queue has one partition; add consumers or queues instead."),
+        DeleteRecords = No("Purge the queue with an AMQP client."),
+        DeleteTopic = No("Delete the queue with an AMQP client."),
+        RemoveKind = Yes,
+        FixedConfigs = Values(NoExpiry),
+        InitialConfigs = Keys(TimestampLimits),
+        AdjustableConfigs = Keys([.. Storage, AcceptsDeadLetters, MessageTimestampType, RetentionConsumed]),
+        ConfigAdvice = "Limit a queue with the arguments x-message-ttl and x-max-length.",
+    };
+
+    private static readonly KindRules ExchangeInbox = new()
+    {
+        Description = "an inbox",
+        OwnerNoun = "exchange",
+        IsDeclaredByClients = false,
+        Produce = Yes,
+        RouteTo = Yes,
+        RedriveTo = Yes,
+        CopyTo = Yes,
+        AddSink = Yes,
+        AddPartitions = Yes,
+        DeleteRecords = No("With retention.consumed=true, the broker deletes the records that it has routed."),
+        DeleteTopic = No("Delete the exchange with 'actorbroker exchanges delete'."),
+        RemoveKind = Yes,
+        FixedConfigs = Values([(CleanupPolicy, "delete")]),
+        InitialConfigs = Keys(Retention),
+        AdjustableConfigs = Keys([.. Storage, .. Timestamps, AcceptsDeadLetters, DeliveryDelay, RetentionConsumed]),
+        ConfigAdvice = "Configure the bound topics instead, or set retention limits with 'actorbroker exchanges create --config'.",
+    };
+
+    private static readonly KindRules DelayLog = new()
+    {
+        Description = "a log of delayed records",
+        OwnerNoun = "exchange",
+        IsDeclaredByClients = false,
+        Produce = No("Produce to the topic or exchange that delays the records."),
+        RouteTo = No("Use the topic or exchange that delays the records."),
+        RedriveTo = No("Produce the records to the topic or exchange that delays them."),
+        CopyTo = No("Copy to the topic or exchange that delays the records."),
+        AddSink = No("Add the sink to the topic that receives the records."),
+        AddPartitions = No("The broker chooses its partitions."),
+        DeleteRecords = No("The broker deletes the records that it has delivered."),
+        DeleteTopic = No("It is deleted with the topic or exchange that delays the records."),
+        RemoveKind = No("It is deleted with the topic or exchange that delays the records."),
+        FixedConfigs = Values(NoExpiry),
+        InitialConfigs = Keys([.. Timestamps, DeliveryDelay, RetentionConsumed]),
+        AdjustableConfigs = Keys(Storage),
+        ConfigAdvice = "Configure the topic that receives the records instead.",
+    };
+
+    private static readonly KindRules Journal = new()
+    {
+        Description = "an event journal",
+        OwnerNoun = "application",
+        IsDeclaredByClients = true,
+        // Any client may append conditionally. The leader checks the sequence numbers, and readers skip records that have none.
+        Produce = Yes,
+        RouteTo = No("Persist events through their entity."),
+        RedriveTo = No("The journal still has the events; reset the offsets of the group that failed to process them."),
+        CopyTo = OwnerOnly("Copy a journal into a new or empty journal."),
+        AddSink = Yes,
+        AddPartitions = No("Keys would lose their sequence numbers; use 'actorbroker topics copy --by-key' with a new journal."),
+        DeleteRecords = No("Delete events with DeleteMessages, or with the header ab-delete-to."),
+        DeleteTopic = No("Its events are the state of the application."),
+        RemoveKind = Yes,
+        FixedConfigs = Values([(CleanupPolicy, "compact"), (CompactionStrategy, TopicRole.JournalValue), (KeyIndex, "true")]),
+        InitialConfigs = Keys([]),
+        AdjustableConfigs = Keys([.. Storage, .. Retention, .. Timestamps]),
+        ConfigAdvice = "Delete events with DeleteMessages, or with the header ab-delete-to.",
+    };
+
+    private static readonly KindRules Snapshots = new()
+    {
+        Description = "a snapshot store",
+        OwnerNoun = "application",
+        IsDeclaredByClients = true,
+        Produce = OwnerOnly("Save snapshots with SaveSnapshot."),
+        RouteTo = No("Save snapshots with SaveSnapshot."),
+        RedriveTo = No("Save snapshots with SaveSnapshot."),
+        CopyTo = OwnerOnly("Copy a snapshot store into a new or empty snapshot store."),
+        AddSink = Yes,
+        AddPartitions = No("Entities would not find their snapshots; configure a new topic for the snapshot store."),
+        DeleteRecords = No("Delete snapshots with DeleteSnapshots."),
+        DeleteTopic = No("Its snapshots are the state of the application."),
+        RemoveKind = Yes,
+        FixedConfigs = Values([(CleanupPolicy, "compact"), (CompactionStrategy, "offset"), (KeyIndex, "true")]),
+        InitialConfigs = Keys([]),
+        AdjustableConfigs = Keys([.. Storage, .. Retention, .. Timestamps]),
+        ConfigAdvice = "Delete snapshots with DeleteSnapshots.",
+    };
+
+    private static readonly KindRules Changelog = new()
+    {
+        Description = "a changelog",
+        OwnerNoun = "stream step",
+        IsDeclaredByClients = true,
+        Produce = OwnerOnly("Produce to the step's input."),
+        RouteTo = No("Use the step's input."),
+        RedriveTo = No("A failed timer can't be redriven; produce a record with its key to the step's input."),
+        CopyTo = No("Copy the step's input, from which the step rebuilds its state."),
+        AddSink = Yes,
+        AddPartitions = OwnerOnly("It has the partitions of the step's input."),
+        DeleteRecords = No("Clear keys in the step's handler."),
+        DeleteTopic = No("It is the state of the step; to start over, stop all instances and also delete the step's group."),
+        RemoveKind = Yes,
+        FixedConfigs = Values([(CleanupPolicy, "compact")]),
+        InitialConfigs = Keys([]),
+        AdjustableConfigs = Keys([.. Storage, .. Retention, MessageTimestampType]),
+        ConfigAdvice = "Clear keys in the step's handler.",
+    };
+
+    private static readonly KindRules Repartition = new()
+    {
+        Description = "a repartition topic",
+        OwnerNoun = "stream step",
+        IsDeclaredByClients = true,
+        Produce = OwnerOnly("Produce to the step's input."),
+        RouteTo = No("Use the step's input."),
+        // The dead letters of the following steps are records that the owner has written to this topic.
+        RedriveTo = Yes,
+        CopyTo = No("Copy to the step's input."),
+        AddSink = Yes,
+        AddPartitions = No("Keys would move away from their state; give the step a new name and the new number of partitions."),
+        DeleteRecords = OwnerOnly("The application deletes the records that all its steps have processed."),
+        DeleteTopic = No("Steps may not have processed its records yet; to start over, stop all instances."),
+        RemoveKind = Yes,
+        FixedConfigs = Values([.. NoExpiry, (MessageTimestampType, "CreateTime")]),
+        InitialConfigs = Keys(TimestampLimits),
+        AdjustableConfigs = Keys(Storage),
+        ConfigAdvice = "The application deletes the records that all its steps have processed.",
+    };
+
+    private static readonly KindRules Internal = new()
+    {
+        Description = "an internal topic of the broker's coordinators",
+        OwnerNoun = "",
+        IsDeclaredByClients = false,
+        Produce = No("Use the APIs for groups and transactions."),
+        RouteTo = No("Choose another topic."),
+        RedriveTo = No("Use the APIs for groups and transactions."),
+        CopyTo = No("Set offsets with 'actorbroker groups reset-offsets'."),
+        AddSink = No("Read offsets with 'actorbroker groups describe'."),
+        AddPartitions = No("Its number of partitions determines the coordinator of each group and transaction."),
+        DeleteRecords = No("Delete groups with 'actorbroker groups delete'."),
+        DeleteTopic = No("Delete groups with 'actorbroker groups delete'."),
+        RemoveKind = No("Its name implies the kind."),
+        FixedConfigs = Values([(CleanupPolicy, "compact")]),
+        InitialConfigs = Keys([]),
+        AdjustableConfigs = Keys([.. Storage, .. Retention]),
+        ConfigAdvice = "The broker expires this state itself, for example after offsets.retention.minutes.",
+    };
+
+    public static KindRules Of(TopicKind kind) => kind switch
+    {
+        TopicKind.Plain => Plain,
+        TopicKind.Queue => Queue,
+        TopicKind.ExchangeInbox => ExchangeInbox,
+        TopicKind.DelayLog => DelayLog,
+        TopicKind.Journal => Journal,
+        TopicKind.Snapshots => Snapshots,
+        TopicKind.Changelog => Changelog,
+        TopicKind.Repartition => Repartition,
+        TopicKind.Internal => Internal,
+    };
+
+    /// <summary>Returns why the topic's kind rejects an operation, or null if it allows the operation.</summary>
+    /// <param name="asOwner">True if the request is marked as the owner's.</param>
+    public static string? ProblemWith(MetadataImage image, string topic, TopicOperation operation, bool asOwner = false) =>
+        ProblemWith(topic, image.RoleOf(topic), operation, asOwner);
+
+    /// <inheritdoc cref="ProblemWith(MetadataImage, string, TopicOperation, bool)"/>
+    public static string? ProblemWith(string topic, TopicRole role, TopicOperation operation, bool asOwner = false) =>
+        Of(role.Kind) is var rules && rules.Allows(operation, asOwner) ? null : rules.Rejection(topic, role, operation);
+
+    private static OperationRule No(string advice) => new(Allowed.Nobody, advice);
+
+    private static OperationRule OwnerOnly(string advice) => new(Allowed.Owner, advice);
+
+    private static FrozenSet<string> Keys(string[] keys) => keys.ToFrozenSet(StringComparer.Ordinal);
+
+    private static ImmutableSortedDictionary<string, string> Values((string Key, string Value)[] configs) =>
+        configs.ToImmutableSortedDictionary(config => config.Key, config => config.Value, StringComparer.Ordinal);
+}

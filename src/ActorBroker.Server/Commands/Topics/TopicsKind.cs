@@ -1,0 +1,40 @@
+using System.CommandLine;
+using ActorBroker.Client.Admin;
+using ActorBroker.Core.Kinds;
+using ActorBroker.Protocol;
+
+namespace ActorBroker.Server.Commands;
+
+/// <summary><c>topics set-kind</c> and <c>remove-kind</c>.</summary>
+internal static class TopicsKind
+{
+    public static Command Set(CommandIo io)
+    {
+        var kinds = Enum.GetValues<TopicKind>().Where(each => each != TopicKind.Plain && TopicKinds.Of(each).IsDeclaredByClients)
+            .ToDictionary(each => each.Name());
+        var command = new ClusterVerb(io, "set-kind", "Protect an existing topic that holds the state of an application");
+        var kind = command.Flag<string>("--kind", "What the topic is used for", required: true);
+        kind.AcceptOnlyFromAmong([.. kinds.Keys]);
+        var owner = command.Flag<string?>("--owner", "The name of the application or step, which rejections show", "NAME");
+        var topic = Names.One(command, "TOPIC", "The topic's name");
+        return command.Runs(async (client, output, cancellation) =>
+        {
+            var name = topic.Required;
+            await new TopicAdmin(client).SetKindAsync(name, kinds[kind.Value], owner.Value ?? "", cancellation);
+            output.Result(new { topic = name, kind = kind.Value }, $"Topic {name} has the kind {kind.Value}.");
+        });
+    }
+
+    public static Command Remove(CommandIo io)
+    {
+        var command = new ClusterVerb(
+            io, "remove-kind", "Make a managed topic plain. It keeps its records, but its queue is deleted, or its exchange loses it");
+        var topic = Names.One(command, "TOPIC", "The topic's name");
+        return command.Runs(async (client, output, cancellation) =>
+        {
+            var name = topic.Required;
+            await new TopicAdmin(client).SetKindAsync(name, TopicKind.Plain, owner: "", cancellation);
+            output.Result(new { topic = name, kind = TopicKind.Plain.Name() }, $"Topic {name} is a plain topic.");
+        });
+    }
+}

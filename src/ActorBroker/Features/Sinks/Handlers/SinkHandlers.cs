@@ -1,0 +1,53 @@
+using System.Collections.Immutable;
+using ActorBroker.Apis;
+using ActorBroker.Controller;
+using ActorBroker.Core.Controller;
+using ActorBroker.Core.Security.Acls;
+using ActorBroker.Core.Sinks;
+using ActorBroker.Metadata;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+using ActorBroker.Security.Acls;
+
+namespace ActorBroker.Sinks.Handlers;
+
+internal sealed class DescribeSinksHandler(MetadataCache metadata) : ApiHandler<DescribeSinksRequest, DescribeSinksResponse>
+{
+    protected override Rule Rights => new Rule().Hides(Right.DescribeTopicConfigs, (_, all, access) =>
+        all with { Sinks = Array.FindAll(all.Sinks, sink => access.May(Right.DescribeTopicConfigs, sink.Topic)) });
+
+    protected override ValueTask<DescribeSinksResponse> HandleAsync(DescribeSinksRequest request, RequestContext context)
+    {
+        var image = metadata.Shown;
+        var sinks = image.Sinks.ByName.Values.Where(sink => request.Name is null || sink.Name == request.Name).Select(sink =>
+            new DescribeSinksResponse.Sink(
+                sink.Name, sink.Id, image.Topic(sink.Topic)!.Name, [.. sink.Options.Select(o => new SinkOption(o.Key, o.Value))]));
+        return new(new DescribeSinksResponse([.. sinks]));
+    }
+}
+
+/// <summary>A sink reads its topic and writes dead letters on behalf of the client, so the client needs these permissions itself.</summary>
+internal sealed class AlterSinkHandler(IController controller, TopicIds ids) : ApiHandler<AlterSinkRequest, AlterSinkResponse>
+{
+    protected override Rule Rights => new Rule()
+        .Request(Right.AlterTopicConfigs, request => request.Topic, Denied)
+        .Request(Right.ReadTopic, request => request.Topic, Denied)
+        .Request(Right.ReadGroup, request => Sink.GroupPrefix + request.Name, Denied)
+        .Request(Right.WriteTopic, request => Array.Find(request.Options, option => option.Key == Sink.DeadLettersKey).Value, Denied);
+
+    protected override async ValueTask<AlterSinkResponse> HandleAsync(AlterSinkRequest request, RequestContext context)
+    {
+        var options = ImmutableSortedDictionary.CreateBuilder<string, string>(StringComparer.Ordinal);
+        foreach (var (key, value) in request.Options)
+        {
+            if (options.ContainsKey(key)) return new(ErrorCode.InvalidRequest, $"The option '{key}' is given more than once.");
+            options.Add(key, value);
+        }
+        var command = new ControllerCommand.ChangeSink(request.Operation, request.Name, request.Topic, ids.Next(), options.ToImmutable());
+        var answer = await controller.AskAsync(context, command, timeoutMs: 0, failure => new ControllerCommand.ChangeSink.Answer(failure))
+            .ConfigureAwait(false);
+        return new(answer.Verdict.Error, answer.Verdict.Message);
+    }
+
+    private static AlterSinkResponse Denied(AlterSinkRequest request, Need need) => new(need.Error, need.Message);
+}
