@@ -34,6 +34,8 @@ internal sealed class Samples(int seed)
             { Name: "ImmutableHashSet`1" } => Collect(typeof(ImmutableHashSet), items, items[0]),
             { Name: "ImmutableSortedDictionary`2" } =>
                 Collect(typeof(ImmutableSortedDictionary), items, typeof(KeyValuePair<,>).MakeGenericType(items), count: 1),
+            // Reflection reports each type argument as nullable, but not every map allows null values.
+            { Name: "KeyValuePair`2" } => Activator.CreateInstance(type, Next(items[0]), Next(items[1]))!,
             _ => Record(type),
         };
     }

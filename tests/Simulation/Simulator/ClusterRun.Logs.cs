@@ -1,4 +1,3 @@
-using ActorBroker.Core.Controller;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Tests.Simulation.Simulator.Brokers;
@@ -36,7 +35,7 @@ internal sealed partial class ClusterRun
     /// <summary>Describes a replica whose first records are gone although nobody deleted them. Returns null if there is none.</summary>
     private string? Shortened() => (
         from topic in Brokers[0].Metadata.Topics.Values
-        where !IsCompacted(topic) && QueueTopics.OwnerOf(Brokers[0].Metadata, topic.Name) is null
+        where !IsCompacted(topic) && !IsOfAmqp(Brokers[0].Metadata, topic.Name)
         from replica in ReplicasOf(topic)
         let start = replica.Files().Start
         where start > _recorder.DeletedBefore(replica.Partition)
@@ -129,7 +128,7 @@ internal sealed partial class ClusterRun
         var image = Brokers[0].Metadata;
         return _recorder.History(
             from topic in image.Topics.Values
-            where !topic.IsInternal && !CheckedInOtherWays.Contains(topic.Name) && QueueTopics.OwnerOf(image, topic.Name) is null
+            where !topic.IsInternal && !CheckedInOtherWays.Contains(topic.Name) && !IsOfAmqp(image, topic.Name)
             from log in Logs(topic)
             select log,
             from topic in image.Topics.Values
@@ -172,4 +171,8 @@ internal sealed partial class ClusterRun
 
         public CommittedLog Committed() => new(Disk(), Path.Combine(Directory, Partition.ToString()));
     }
+
+    /// <summary>The AMQP workload checks the topics of its queues and delayed exchanges by their deliveries.</summary>
+    private static bool IsOfAmqp(MetadataImage image, string topic) =>
+        image.Queue(topic) is { IsDurable: true } || image.Routes.OfDelayTopic(topic) is not null;
 }
