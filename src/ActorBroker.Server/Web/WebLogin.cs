@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text;
 using ActorBroker.Configuration;
+using ActorBroker.Core.Configs;
 using ActorBroker.Core.Security.Acls;
 using ActorBroker.Diagnostics;
 using ActorBroker.Protocol;
@@ -29,7 +30,7 @@ internal sealed class WebLogin(SaslOptions options, UserDirectory users, AclPoli
         var options = broker.Host.Options;
         return options.Http.Sasl is { } sasl
             ? new(
-                sasl, new UserDirectory(sasl.Passwords, () => broker.Host.Metadata.Current), AclPolicy.From(options.Settings),
+                sasl, new UserDirectory(sasl.Passwords, () => broker.Host.Metadata.Current), AclConfigs.PolicyOf(options.Settings),
                 TimeProvider.System, logging.CreateLogger(AuditLog.Category))
             : null;
     }

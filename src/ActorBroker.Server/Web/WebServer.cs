@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using ActorBroker.Client.Connections;
 using ActorBroker.Configuration;
-using ActorBroker.Core.Security.Acls;
+using ActorBroker.Core.Configs;
 using ActorBroker.Gateway;
 using ActorBroker.Protocol.Tls;
 using ActorBroker.Server.Web.Dashboard;
@@ -137,7 +137,7 @@ internal sealed class WebServer : IAsyncDisposable
     /// others.</summary>
     /// <returns>Null if HTTP needs no login.</returns>
     private static string? WhyLogin(BrokerOptions options) =>
-        AclPolicy.From(options.Settings) is not null ? "ACLs are in use"
+        AclConfigs.PolicyOf(options.Settings) is not null ? "ACLs are in use"
         : options.Http.Tls is { NeedsClient: true } ? null
         : options.Listeners.Any(listener => listener.NeedsLogin) ? "Kafka clients must log in"
         : null;

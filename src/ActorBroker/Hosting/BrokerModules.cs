@@ -1,4 +1,10 @@
+using System.Collections.Immutable;
 using ActorBroker.Controller;
+using ActorBroker.Core.Controller;
+using ActorBroker.Core.Exchanges;
+using ActorBroker.Core.Queues;
+using ActorBroker.Core.Scheduling;
+using ActorBroker.Core.Sinks;
 using ActorBroker.DeadLetters;
 using ActorBroker.Exchanges;
 using ActorBroker.Groups;
@@ -15,6 +21,10 @@ namespace ActorBroker.Hosting;
 /// <summary>The list of all services and features. Each module can use only the modules above it in this list.</summary>
 internal sealed class BrokerModules
 {
+    /// <summary>The rules of the features that take part in the controller's decisions. The controller starts before the modules.</summary>
+    public static readonly ImmutableArray<IControllerRules> ControllerRules =
+        [new QueueRules(), new ExchangeRules(), new SinkRules(), new ScheduledTopicRules()];
+
     private readonly List<IBrokerModule> _all = [];
 
     public BrokerModules(BrokerParts parts, BrokerEnvironment environment, IController controller, WaitingRecords waiting)

@@ -3,7 +3,7 @@ using ActorBroker.Controller;
 using ActorBroker.Controller.Quorum;
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Controller;
-using ActorBroker.Core.Controller.Quorum;
+using ActorBroker.Core.Metadata;
 using ActorBroker.Membership;
 using ActorBroker.Modules;
 using ActorBroker.Protocol;
@@ -42,6 +42,7 @@ internal static class ControllerStart
         var controller = ControllerActor.Props(new ControllerParts(
             options.Id, ControllerPolicy.From(options.Settings) with
             {
+                Features = BrokerModules.ControllerRules,
                 Voters = [.. cluster.Voters.Select(v => v.Id)],
                 BrokerSessionTimeout = cluster.SessionTimeout,
             },

@@ -1,4 +1,4 @@
-using ActorBroker.Core.Scheduling;
+using ActorBroker.Core.Metadata;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;

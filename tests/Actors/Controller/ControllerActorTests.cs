@@ -2,6 +2,7 @@ using ActorBroker.Controller;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Membership;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Hosting;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
@@ -17,8 +18,12 @@ public class ControllerActorTests : ControllerKit
     private static readonly BrokerId Self = new(0), Voter = new(9);
 
     /// <summary>Sessions end only when a test lets the time pass.</summary>
-    private static readonly ControllerPolicy Policy =
-        ControllerPolicy.From(Reference.Settings) with { BrokerSessionTimeout = TimeSpan.FromHours(1), Voters = [Voter] };
+    private static readonly ControllerPolicy Policy = ControllerPolicy.From(Reference.Settings) with
+    {
+        BrokerSessionTimeout = TimeSpan.FromHours(1),
+        Features = BrokerModules.ControllerRules,
+        Voters = [Voter],
+    };
 
     private static readonly Address Here = new("akka.tcp", "s", "here", 1);
     private static readonly Address There = new("akka.tcp", "s", "there", 1);

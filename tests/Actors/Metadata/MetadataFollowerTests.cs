@@ -1,3 +1,4 @@
+using ActorBroker.Core.Controller;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Metadata;
 using ActorBroker.MetadataSync;

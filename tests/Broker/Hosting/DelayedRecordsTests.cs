@@ -1,5 +1,4 @@
 using ActorBroker.Core.Metadata;
-using ActorBroker.Core.Scheduling;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Tests.Broker.Acceptance;

@@ -1,5 +1,5 @@
+using ActorBroker.Core.Configs;
 using ActorBroker.Core.Metadata;
-using ActorBroker.Core.Replicas;
 
 namespace ActorBroker.Tests.Broker.Replication;
 

@@ -1,5 +1,5 @@
 using ActorBroker.Core.Controller;
-using ActorBroker.Core.Scheduling;
+using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Security.Acls;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;

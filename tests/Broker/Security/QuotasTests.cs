@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using ActorBroker.Core.Security.Quotas;
+using ActorBroker.Core.Quotas;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Tests.Broker.Acceptance;

@@ -1,3 +1,4 @@
+using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using static ActorBroker.Core.Scheduling.SchedulerEffect;

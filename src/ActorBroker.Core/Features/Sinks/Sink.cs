@@ -1,4 +1,5 @@
 using System.Globalization;
+using ActorBroker.Core.Configs;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
 
@@ -67,7 +68,7 @@ internal sealed record Sink(string Name, Uri? Url, string? Format)
         options.Remove(FormatKey, out var format);
         if (address is null == format is null) return $"The sink {name} needs either {UrlKey} or {FormatKey}.";
         if (format is not (null or JsonLines or Parquet)) return $"The {FormatKey} of a sink is {JsonLines} or {Parquet}.";
-        var url = address is null ? null : SinkPolicy.UrlOf(address);
+        var url = address is null ? null : HttpTargets.UrlOf(address);
         if (address is not null && url is null)
             return $"The {UrlKey} of a sink begins with http:// or https://, and has only ASCII characters and no user or password.";
         string? deadLetters = null;

@@ -1,4 +1,3 @@
-using System.Text;
 using ActorBroker.Core.Configs;
 
 namespace ActorBroker.Core.Sinks;
@@ -27,18 +26,6 @@ internal static class SinkPolicy
     /// <summary>Returns scheme, host and port. Messages show only these, because a path or a query may contain a token.</summary>
     public static string OriginOf(Uri url) => url.GetLeftPart(UriPartial.Authority);
 
-    /// <returns>Null if the text is no URL for a sink.</returns>
-    public static Uri? UrlOf(string text) =>
-        Ascii.IsValid(text) && Uri.TryCreate(text, UriKind.Absolute, out var url) && url is { Scheme: "http" or "https", UserInfo: "" }
-            ? url
-            : null;
-
-    /// <summary>An origin has no path, because the operator would take it for a restriction.</summary>
-    public static bool IsOrigin(string text) => UrlOf(text.Trim()) is { PathAndQuery: "/", Fragment: "" };
-
-    /// <summary>True for <c>ORIGIN=VALUE</c> with a value that fits into a header.</summary>
-    public static bool IsAuthorization(string entry) =>
-        entry.Split('=', 2) is [var origin, [_, ..] value] && IsOrigin(origin) && !value.AsSpan().ContainsAnyExceptInRange(' ', '~');
-
-    private static bool Has(Uri url, string origin) => UrlOf(origin.Trim()) is { } allowed && OriginOf(allowed) == OriginOf(url);
+    private static bool Has(Uri url, string origin) =>
+        HttpTargets.UrlOf(origin.Trim()) is { } allowed && OriginOf(allowed) == OriginOf(url);
 }

@@ -9,7 +9,7 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Core.Sinks;
 
 /// <summary>The controller's rules for sinks. A name belongs to one sink in the cluster, because it is also that of a folder.</summary>
-internal static class SinkRules
+internal sealed class SinkRules : IControllerRules
 {
     /// <summary>These limits bound the memory that batches need on a broker.</summary>
     public const int MaxPerTopic = 16, MaxInCluster = 256;
@@ -17,13 +17,16 @@ internal static class SinkRules
     /// <summary>The most characters in the options of one sink.</summary>
     private const int MaxOptionsLength = 8192;
 
-    public static Decision Change(MetadataImage image, ControllerCommand.ChangeSink command, BrokerSettings settings)
+    public Decision? Decide(ClusterState state, ControllerCommand command, ControllerPolicy policy) =>
+        command is ControllerCommand.ChangeSink change ? Change(state.Image, change, policy.Settings) : null;
+
+    private static Decision Change(MetadataImage image, ControllerCommand.ChangeSink command, BrokerSettings settings)
     {
-        var verdict = Decide(image, command, settings, out var change);
+        var verdict = Check(image, command, settings, out var change);
         return new(verdict.IsOk && change is not null ? [change] : [], new ControllerCommand.ChangeSink.Answer(verdict));
     }
 
-    private static Verdict Decide(
+    private static Verdict Check(
         MetadataImage image, ControllerCommand.ChangeSink command, BrokerSettings settings, out MetadataEvent? change)
     {
         change = null;

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using ActorBroker.Core.Controller;
 using ActorBroker.Protocol;
 using static ActorBroker.Core.Balancing.Layout;
 

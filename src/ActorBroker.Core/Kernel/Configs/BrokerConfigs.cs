@@ -1,7 +1,5 @@
 using System.Collections.Frozen;
 using System.Collections.Immutable;
-using ActorBroker.Core.Replicas;
-using ActorBroker.Core.Sinks;
 using ActorBroker.Protocol;
 using static ActorBroker.Core.Configs.ConfigRule;
 using static ActorBroker.Core.Configs.ConfigTypes;
@@ -218,9 +216,9 @@ internal static class BrokerConfigs
     // Sinks.
     public static readonly BrokerKey<string?> SinksFilesDir = new(OptionalText("sinks.files.dir"));
     public static readonly BrokerKey<string[]> SinksHttpAllowedOrigins =
-        new(Items("sinks.http.allowed.origins", Each(SinkPolicy.IsOrigin, "of http://HOST[:PORT] or https://HOST[:PORT]")));
+        new(Items("sinks.http.allowed.origins", Each(HttpTargets.IsOrigin, "of http://HOST[:PORT] or https://HOST[:PORT]")));
     public static readonly BrokerKey<string?> SinksHttpAuthorization =
-        new(Secret("sinks.http.authorization") with { Rule = Each(SinkPolicy.IsAuthorization, "ORIGIN=VALUE, separated by commas") });
+        new(Secret("sinks.http.authorization") with { Rule = Each(HttpTargets.IsAuthorization, "ORIGIN=VALUE, separated by commas") });
 
     // Groups.
     public static readonly GroupKey<string> GroupAssignment =

@@ -1,5 +1,4 @@
 using System.Globalization;
-using ActorBroker.Core.Replicas;
 
 namespace ActorBroker.Core.Configs;
 

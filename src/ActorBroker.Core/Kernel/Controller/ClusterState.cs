@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Metadata;
-using ActorBroker.Core.Sinks;
 using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Controller;
@@ -28,6 +27,9 @@ internal sealed record ControllerPolicy(
 
     /// <summary>The settings of automatic balancing, or null if the controller does not balance replicas by itself.</summary>
     public BalancePolicy? Balance { get; init; }
+
+    /// <summary>The rules of the features, which decide the commands that the kernel does not.</summary>
+    public ImmutableArray<IControllerRules> Features { get; init; } = [];
 
     public static ControllerPolicy From(BrokerSettings settings) => new(
         NumPartitions: BrokerConfigs.NumPartitions.Of(settings),
@@ -66,9 +68,9 @@ internal sealed record ClusterState(MetadataImage Image, long NextProducerId, Ep
     {
         if (VersionGate.Refusal(Image, command) is { } refusal) return new Decision([], refusal);
         policy = SharedSettings.Apply(policy, Image);
-        // The topics of waiting records come after the growth of other topics, because they inherit its replicas and configs.
-        var decision = InternalTopicRules.After(Image, RouteRules.After(Image, Decide(command, policy)), policy);
-        decision = ScheduledTopicRules.WithReplicas(Image, ScheduledTopicRules.After(Image, decision, FirstEpoch), policy);
+        var decision = InternalTopicRules.After(Image, RouteCleanup.After(Image, Decide(command, policy)), policy);
+        // Features come after the growth of topics, because a delay log inherits the replicas and configs of its topic.
+        foreach (var feature in policy.Features) decision = feature.After(this, decision, policy);
         decision = ThrottleRules.AfterMoves(Image, decision);
         var level = Image.MetadataVersion;
         foreach (var change in decision.Events)
@@ -92,9 +94,7 @@ internal sealed record ClusterState(MetadataImage Image, long NextProducerId, Ep
         ControllerCommand.DeleteTopics c => TopicRules.Delete(Image, c, policy),
         ControllerCommand.CreatePartitions c => PartitionRules.Create(Image, c, FirstEpoch),
         ControllerCommand.ChangeConfigs c => ElectionRules.AfterConfigs(Image, ConfigRules.Change(Image, c, policy), policy),
-        ControllerCommand.ChangeRoutes c => new RouteRules(Image, policy, FirstEpoch).Decide(c),
         ControllerCommand.ChangeTopicKind c => TopicKindRules.Change(Image, c),
-        ControllerCommand.ChangeSink c => SinkRules.Change(Image, c, policy.Settings),
         ControllerCommand.AlterCredentials c => CredentialRules.Alter(Image, c),
         ControllerCommand.CreateAcls c => AclRules.Create(Image, c),
         ControllerCommand.DeleteAcls c => AclRules.Delete(Image, c),
@@ -107,7 +107,8 @@ internal sealed record ClusterState(MetadataImage Image, long NextProducerId, Ep
         ControllerCommand.Balance c => BalanceRules.Balance(Image, c, policy),
         ControllerCommand.ReportSizes => new([], new ControllerCommand.ReportSizes.Answer(Verdict.Ok)), // The shell keeps the sizes.
         ControllerCommand.AllocateProducerIds c => Allocate(c),
-        _ => throw new ArgumentOutOfRangeException(nameof(command), command, "A command that this version does not know."),
+        _ => policy.Features.Select(feature => feature.Decide(this, command, policy)).FirstOrDefault(decision => decision is not null)
+            ?? throw new ArgumentOutOfRangeException(nameof(command), command, "A command that this version does not know."),
     };
 
     private Epoch FirstEpochAfter(TopicImage deleted)

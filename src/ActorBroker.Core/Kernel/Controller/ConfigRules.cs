@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Metadata;
-using ActorBroker.Core.Security.Quotas;
+using ActorBroker.Core.Quotas;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Configs;
 using ActorBroker.Protocol.Kafka;
@@ -56,8 +56,13 @@ internal static class ConfigRules
     }
 
     /// <summary>Checks the configs of a topic that depend on the cluster's state.</summary>
-    internal static Verdict CheckTopic(MetadataImage image, string topic, ImmutableSortedDictionary<string, string?> changes) =>
-        ExchangeRules.CheckDelay(image, topic, changes) is { IsOk: false } delayed ? delayed : KeyIndexRules.Check(image, changes);
+    internal static Verdict CheckTopic(
+        MetadataImage image, string topic, ImmutableSortedDictionary<string, string?> changes, ControllerPolicy policy)
+    {
+        foreach (var feature in policy.Features)
+            if (feature.CheckConfigs(image, topic, changes) is { IsOk: false } rejection) return rejection;
+        return KeyIndexRules.Check(image, changes);
+    }
 
     private static IEnumerable<MetadataEvent> EventsOf(
         MetadataImage image, ConfigResource resource, ImmutableSortedDictionary<string, string?> changes)
@@ -108,7 +113,7 @@ internal static class ConfigRules
             ConfigResourceType.ClientQuota => GroupConfigRules.CheckCount(image, change.Resource),
             ConfigResourceType.Topic => TopicKindRules.CheckChanges(image, change.Resource.Name, changes) is { IsOk: false } locked
                 ? locked
-                : CheckTopic(image, change.Resource.Name, changes),
+                : CheckTopic(image, change.Resource.Name, changes, policy),
             _ => Verdict.Ok,
         };
     }

@@ -24,7 +24,7 @@ internal sealed record InternalReplication(string Topic, int Replicas, int? MinI
 }
 
 /// <summary>An internal topic is created with the brokers that are there, so that its first client need not wait. These rules add
-/// the missing replicas when brokers arrive, also to the <see cref="QueueTopics"/>.</summary>
+/// the missing replicas when brokers arrive, also to the <see cref="IControllerRules.GrowingTopics"/> of features.</summary>
 internal static class InternalTopicRules
 {
     /// <summary>Adds the reassignments to the decision that makes a broker usable or creates the topic.</summary>
@@ -33,7 +33,7 @@ internal static class InternalTopicRules
         if (!decision.Events.Any(MayAllowGrowth)) return decision;
         var after = decision.Events.Aggregate(image, (i, e) => i.Apply(e));
         var brokers = Placement.UsableBrokers(after);
-        var growing = policy.InternalTopics.Concat(QueueTopics.Replication(after, policy.Settings))
+        var growing = policy.InternalTopics.Concat(policy.Features.SelectMany(feature => feature.GrowingTopics(after, policy.Settings)))
             .Where(wanted => after.Topic(wanted.Topic)?.Partitions.Any(p => p.Target.Length < Math.Min(wanted.Replicas, brokers)) == true)
             .ToDictionary(wanted => wanted.Topic, wanted => wanted with { Replicas = Math.Min(wanted.Replicas, brokers) });
         if (growing.Count == 0) return decision;

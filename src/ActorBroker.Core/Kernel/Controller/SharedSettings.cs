@@ -41,6 +41,7 @@ internal static class SharedSettings
             given = given.SetItem(TopicPolicy.MinInSyncKey, lowest);
         return ControllerPolicy.From(policy.Settings with { Given = given }) with
         {
+            Features = policy.Features,
             Voters = policy.Voters,
             BrokerSessionTimeout = policy.BrokerSessionTimeout,
         };

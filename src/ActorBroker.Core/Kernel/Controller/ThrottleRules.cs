@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using ActorBroker.Core.Balancing;
+using ActorBroker.Core.Configs;
 using ActorBroker.Core.Metadata;
-using ActorBroker.Core.Replicas;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Kinds;
 using ActorBroker.Core.Metadata;
-using ActorBroker.Core.Scheduling;
 using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Controller;
@@ -115,7 +114,7 @@ internal static class TopicRules
             ?? (role.Kind == TopicKind.Plain && TopicKindRules.ImpliesJournal(configs) ? TopicKind.Journal : role.Kind);
         configs = TopicKindRules.Complete(kind, configs);
         if (verdict.IsOk) verdict = TopicKindRules.CheckFits(image, topic.Name, kind, configs);
-        if (verdict.IsOk) verdict = ConfigRules.CheckTopic(image, topic.Name, configs);
+        if (verdict.IsOk) verdict = ConfigRules.CheckTopic(image, topic.Name, configs, policy);
         if (!verdict.IsOk) return verdict;
         verdict = Assign(image, topic, policy, out var assignment); // The placement comes last, because it costs the most.
         if (!verdict.IsOk) return verdict;

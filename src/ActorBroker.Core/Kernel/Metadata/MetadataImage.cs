@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using ActorBroker.Core.Controller.Quorum;
 using ActorBroker.Core.Security.Acls;
 using ActorBroker.Core.Security.Sasl;
 using ActorBroker.Protocol;

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using ActorBroker.Core.Scheduling;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 

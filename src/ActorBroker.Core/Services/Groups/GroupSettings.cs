@@ -1,6 +1,5 @@
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Groups.Consumers;
-using ActorBroker.Core.Security.Acls;
 using static ActorBroker.Core.Configs.BrokerConfigs;
 
 namespace ActorBroker.Core.Groups;
@@ -24,7 +23,7 @@ internal sealed record GroupSettings(
             GroupMinSessionTimeout.Of(settings), GroupMaxSessionTimeout.Of(settings), GroupMaxSize.Of(settings),
             GroupInitialRebalanceDelay.Of(settings), NewMemberJoinTimeout: TimeSpan.FromMinutes(5), GroupConfigValues.OfBroker(settings),
             OffsetMetadataMaxBytes.Of(settings), BrokerConfigs.OffsetsRetention.Of(settings),
-            consumers with { Acls = AclPolicy.From(settings) }, GroupShareMaxSize.Of(settings), settings);
+            consumers with { Acls = AclConfigs.PolicyOf(settings) }, GroupShareMaxSize.Of(settings), settings);
     }
 
     /// <summary>Reports the configs of the broker that contradict each other.</summary>

@@ -3,6 +3,7 @@ using ActorBroker.Client.Admin;
 using ActorBroker.Client.Connections;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Controller.Quorum;
+using ActorBroker.Core.Metadata;
 using ActorBroker.Hosting;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;

@@ -1,5 +1,5 @@
 using ActorBroker.Appending;
-using ActorBroker.Core.Scheduling;
+using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Replicas;

@@ -1,7 +1,6 @@
 using ActorBroker.Appending;
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Metadata;
-using ActorBroker.Core.Scheduling;
 using ActorBroker.Leading;
 using ActorBroker.Protocol;
 using ActorBroker.Replicas;

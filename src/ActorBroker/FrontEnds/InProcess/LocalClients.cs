@@ -1,7 +1,7 @@
 using ActorBroker.Client;
 using ActorBroker.Client.Connections;
 using ActorBroker.Configuration;
-using ActorBroker.Core.Security.Acls;
+using ActorBroker.Core.Configs;
 using ActorBroker.Protocol.Sasl;
 using Akka.Actor;
 
@@ -41,7 +41,7 @@ internal static class LocalClients
     }
 
     private static string? SuperUserOf(BrokerOptions options) =>
-        AclPolicy.From(options.Settings)?.SuperUsers.Order(StringComparer.Ordinal).FirstOrDefault() is { } principal
+        AclConfigs.PolicyOf(options.Settings)?.SuperUsers.Order(StringComparer.Ordinal).FirstOrDefault() is { } principal
             ? principal[(principal.IndexOf(':', StringComparison.Ordinal) + 1)..]
             : null;
 }

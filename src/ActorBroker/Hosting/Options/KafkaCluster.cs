@@ -2,7 +2,7 @@ using System.Net;
 using System.Text.RegularExpressions;
 using ActorBroker.Configuration;
 using ActorBroker.Core.Configs;
-using ActorBroker.Core.Controller.Quorum;
+using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
 using Akka.Configuration;
 

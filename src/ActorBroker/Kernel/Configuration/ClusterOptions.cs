@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Controller.Quorum;
+using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
 using Akka.Actor;
 using Akka.Configuration;

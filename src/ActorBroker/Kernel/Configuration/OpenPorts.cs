@@ -1,6 +1,5 @@
 using System.Net;
 using ActorBroker.Core.Configs;
-using ActorBroker.Core.Security.Acls;
 using ActorBroker.Hosting;
 using Akka.Configuration;
 
@@ -27,7 +26,7 @@ internal static class OpenPorts
                 warnings.Add($"{guarded.Name} needs a login, but each program on this machine can use {name} without one. {advice}");
             else if (guarded is not null)
                 problem("listeners", $"{guarded.Name} needs a login, but other machines can use {name} without one. {advice}");
-            else if (name == ClusterTls.Name && AclPolicy.From(options.Settings) is not null && !IsLoopback(host))
+            else if (name == ClusterTls.Name && AclConfigs.PolicyOf(options.Settings) is not null && !IsLoopback(host))
                 warnings.Add($"ACLs do not apply to the programs that reach {name}. {advice}");
         }
         return warnings;

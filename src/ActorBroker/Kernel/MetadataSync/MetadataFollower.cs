@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorBroker.Core.Controller;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Diagnostics;
 using ActorBroker.Metadata;

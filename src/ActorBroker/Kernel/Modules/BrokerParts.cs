@@ -1,7 +1,6 @@
 using ActorBroker.Appending;
 using ActorBroker.Configuration;
 using ActorBroker.Controller.Quorum;
-using ActorBroker.Core.Controller.Quorum;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Replicas;
 using ActorBroker.Logs;

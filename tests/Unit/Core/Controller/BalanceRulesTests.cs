@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Balancing;
+using ActorBroker.Core.Configs;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Metadata;
-using ActorBroker.Core.Replicas;
 using ActorBroker.Protocol;
 
 namespace ActorBroker.Tests.Unit.Core.Controller;

@@ -4,6 +4,7 @@ using System.Text;
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Hosting;
 using ActorBroker.Protocol;
 
 namespace ActorBroker.Tests.Unit.Core.Controller;
@@ -57,7 +58,10 @@ internal sealed record Clusters
             ["group.share.retry.backoff.multiplier"] = "2",
             ["group.share.session.timeout.ms"] = "45000",
         }.ToImmutableDictionary(),
-        _ => ""));
+        _ => ""))
+    {
+        Features = BrokerModules.ControllerRules,
+    };
 
     public ControllerPolicy Policy { get; init; } = DefaultPolicy;
 

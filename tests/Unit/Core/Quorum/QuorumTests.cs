@@ -1,4 +1,5 @@
 using ActorBroker.Core.Controller.Quorum;
+using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
 
 namespace ActorBroker.Tests.Unit.Core.Quorum;

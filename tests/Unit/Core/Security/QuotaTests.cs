@@ -1,5 +1,5 @@
 using ActorBroker.Core.Metadata;
-using ActorBroker.Core.Security.Quotas;
+using ActorBroker.Core.Quotas;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Tests.Unit.Core.Controller;
 

@@ -64,7 +64,7 @@ internal sealed class JournalRecovery
         var voters = new VoterSet(
             JournalId.After(_voter.Voters!.Journal, random),
             ImmutableSortedDictionary<BrokerId, VoterDisk>.Empty.Add(_self, new VoterDisk(_voter.Meta.Disk, IsFounding: true)));
-        var changes = RouteRules.After(Image, new([.. Changes()], new RoutesAnswer(Verdict.Ok))).Events;
+        var changes = RouteCleanup.After(Image, new([.. Changes()], new RoutesAnswer(Verdict.Ok))).Events;
         var state = changes.Aggregate(_state, (before, change) => before.Apply(change));
         using var wire = new WireWriter();
         (ClusterSnapshot.Of(state) with { Version = Image.Version + CounterJump, FirstEpoch = Jumped(state.FirstEpoch) }).Write(wire);

@@ -19,13 +19,6 @@ internal sealed partial record QuorumEntry(Epoch Epoch, ReadOnlyMemory<byte> Eve
 [BrokerStructure]
 internal sealed partial record QuorumSnapshot(Offset End, Epoch LastEpoch, VoterSet Voters, ReadOnlyMemory<byte> State);
 
-/// <summary>The end of a log. The log whose last entry has the higher epoch is newer. With equal epochs, the longer log is newer.</summary>
-internal readonly record struct LogTail(Epoch LastEpoch, Offset End)
-{
-    public bool IsNewerThan(LogTail other) =>
-        LastEpoch > other.LastEpoch || (LastEpoch == other.LastEpoch && End > other.End);
-}
-
 /// <summary>One run of one broker's candidate.</summary>
 /// <param name="Run">A random number for each <see cref="QuorumCandidate"/>, because an earlier candidate of this broker may have written
 /// other entries in the same epoch.</param>

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 

@@ -1,3 +1,4 @@
+using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Controller.Quorum;

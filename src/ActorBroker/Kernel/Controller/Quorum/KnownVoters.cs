@@ -1,10 +1,11 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Controller.Quorum;
+using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
 
 namespace ActorBroker.Controller.Quorum;
 
-/// <summary>The voters as far as this broker knows them; see <see cref="RecordedVoters.Known"/>. Any thread may read them. Only
+/// <summary>The voters as far as this broker knows them; see <see cref="VoterKnowledge.Known"/>. Any thread may read them. Only
 /// <see cref="QuorumVoterActor"/> sets the voters of its log, and only <see cref="VotersFile"/> sets the voters of the metadata.</summary>
 /// <param name="configured">The voters of <c>controller.quorum.voters</c>.</param>
 internal sealed class KnownVoters(BrokerId self, ImmutableArray<VoterAddress> configured)

@@ -1,4 +1,3 @@
-using ActorBroker.Core.Controller.Quorum;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Journal.Files;
 using ActorBroker.Protocol.Kafka;

@@ -22,7 +22,7 @@ internal sealed class Authorizer
 
     /// <returns>Null if clients may do everything.</returns>
     public static Authorizer? From(BrokerSettings settings, MetadataCache metadata) =>
-        AclPolicy.From(settings) is { } policy
+        AclConfigs.PolicyOf(settings) is { } policy
             ? new(policy, metadata, BrokerConfigs.AutoCreateTopicsEnable.Of(settings))
             : null;
 

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Metadata;
-using ActorBroker.Core.Scheduling;
 using ActorBroker.Core.Security.Acls;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Quotas;
 using ActorBroker.Core.Replicas;
-using ActorBroker.Core.Security.Quotas;
 using ActorBroker.Metadata;
 using ActorBroker.Threads;
 

@@ -1,7 +1,7 @@
 using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Quotas;
 using ActorBroker.Core.Replicas;
 using ActorBroker.Core.Security;
-using ActorBroker.Core.Security.Quotas;
 
 namespace ActorBroker.Security.Quotas;
 

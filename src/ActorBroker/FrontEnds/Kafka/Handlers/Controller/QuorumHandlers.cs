@@ -2,6 +2,7 @@ using ActorBroker.Apis;
 using ActorBroker.Controller;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Controller.Quorum;
+using ActorBroker.Core.Metadata;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;

@@ -1,5 +1,5 @@
 using ActorBroker.Apis;
-using ActorBroker.Core.Scheduling;
+using ActorBroker.Core.Metadata;
 using ActorBroker.Logs;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;

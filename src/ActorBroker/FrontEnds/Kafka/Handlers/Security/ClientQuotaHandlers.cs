@@ -3,7 +3,7 @@ using System.Net;
 using ActorBroker.Apis;
 using ActorBroker.Controller;
 using ActorBroker.Core.Controller;
-using ActorBroker.Core.Security.Quotas;
+using ActorBroker.Core.Quotas;
 using ActorBroker.Kafka.Handlers.Configs;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;

@@ -1,8 +1,7 @@
 using System.Globalization;
-using ActorBroker.Core.Configs;
 using ActorBroker.Protocol;
 
-namespace ActorBroker.Core.Replicas;
+namespace ActorBroker.Core.Configs;
 
 /// <summary>The configs that name the throttled replicas of a topic (KIP-73): empty, <c>*</c> for all, or a comma-separated list
 /// of <c>PARTITION:BROKER</c>.</summary>

@@ -2,7 +2,7 @@ using System.Globalization;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 
-namespace ActorBroker.Core.Controller.Quorum;
+namespace ActorBroker.Core.Metadata;
 
 /// <summary>A voter of the metadata quorum with the address of its actor system.</summary>
 [BrokerStructure]

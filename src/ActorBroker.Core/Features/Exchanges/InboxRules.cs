@@ -1,9 +1,10 @@
 using ActorBroker.Core.Configs;
+using ActorBroker.Core.Controller;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Exchanges;
 
-namespace ActorBroker.Core.Controller;
+namespace ActorBroker.Core.Exchanges;
 
 /// <summary>Creates or adopts the topic through which Kafka producers publish to an exchange.</summary>
 internal static class InboxRules
@@ -17,7 +18,7 @@ internal static class InboxRules
             return new(ErrorCode.InvalidTopicException, $"Topic '{topic.Name}' is internal, so it can't be an exchange.");
         var role = new TopicRole(TopicKind.ExchangeInbox, topic.Name);
         var verdict = edit.Image.Topic(topic.Name) is { } existing
-            ? Adopt(edit, existing, topic, role, command.MayAdopt)
+            ? Adopt(edit, existing, topic, role, command.MayAdopt, policy)
             : CreateTopic(edit, topic, role, policy, firstEpoch);
         if (!verdict.IsOk) return verdict;
         if (edit.Image.Exchange(topic.Name) is { } declared && Conflict(declared, command) is { } conflict)
@@ -45,7 +46,8 @@ internal static class InboxRules
         return verdict;
     }
 
-    private static Verdict Adopt(RouteEdit edit, TopicImage existing, NewTopic wanted, TopicRole role, bool mayAdopt)
+    private static Verdict Adopt(
+        RouteEdit edit, TopicImage existing, NewTopic wanted, TopicRole role, bool mayAdopt, ControllerPolicy policy)
     {
         if (TopicKindRules.CheckAdoption(edit.Image, existing.Name, mayAdopt) is { IsOk: false } taken) return taken;
         if (!wanted.Assignment.IsEmpty || (wanted.Partitions != -1 && wanted.Partitions != existing.Partitions.Length)
@@ -57,7 +59,7 @@ internal static class InboxRules
         var verdict = ConfigRules.ForNewTopic(wanted.Configs, out var configs);
         configs = TopicKindRules.Complete(role.Kind, configs);
         if (verdict.IsOk) verdict = TopicKindRules.CheckFits(edit.Image, existing.Name, role.Kind, configs);
-        if (verdict.IsOk) verdict = ConfigRules.CheckTopic(edit.Image, existing.Name, configs);
+        if (verdict.IsOk) verdict = ConfigRules.CheckTopic(edit.Image, existing.Name, configs, policy);
         if (!verdict.IsOk) return verdict;
         edit.Add(new MetadataEvent.ConfigChanged(ConfigResource.Topic(existing.Name), configs));
         edit.Add(new MetadataEvent.TopicRoleChanged(existing.Id, role));

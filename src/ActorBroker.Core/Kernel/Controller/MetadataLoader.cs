@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
-using ActorBroker.Core.Controller;
+using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol.Kafka;
 
-namespace ActorBroker.Core.Metadata;
+namespace ActorBroker.Core.Controller;
 
 /// <summary>One of the messages that make up a <see cref="ClusterSnapshot"/>.</summary>
 /// <param name="Version">The version of the whole snapshot.</param>

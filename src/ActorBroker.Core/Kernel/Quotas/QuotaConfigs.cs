@@ -4,7 +4,7 @@ using ActorBroker.Core.Configs;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol.Kafka;
 
-namespace ActorBroker.Core.Security.Quotas;
+namespace ActorBroker.Core.Quotas;
 
 /// <summary>The quotas of clients, with Kafka's names (KIP-13, 124, 546, 599 and 612).</summary>
 internal static class QuotaConfigs

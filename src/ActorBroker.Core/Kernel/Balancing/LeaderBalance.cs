@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using ActorBroker.Protocol;
 
-namespace ActorBroker.Core.Controller;
+namespace ActorBroker.Core.Balancing;
 
 /// <summary>Chooses the preferred leader of each partition, so that all brokers lead equally many.</summary>
 /// <remarks>

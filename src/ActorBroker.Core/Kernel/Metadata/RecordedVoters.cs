@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 
-namespace ActorBroker.Core.Controller.Quorum;
+namespace ActorBroker.Core.Metadata;
 
 /// <summary>The committed voters as the metadata have them, for the brokers that do not store the journal.</summary>
 /// <param name="Voters">The voters, or empty if no controller has recorded them yet.</param>
@@ -20,13 +20,4 @@ internal sealed partial record RecordedVoters(ImmutableArray<VoterAddress> Voter
     public RecordedVoters? Next(ImmutableArray<VoterAddress> voters, ImmutableArray<BrokerId> configured, LogTail at) =>
         voters.SequenceEqual(Voters) ? null
             : new(voters, [.. (Voters.IsEmpty ? configured : Awaited).Except(voters.Select(v => v.Id))], at);
-
-    /// <summary>Returns the voters that one broker knows: those of its own log, committed or not, unless this record is newer. If neither
-    /// has voters, the configured voters apply.</summary>
-    /// <param name="own">The newest voters in the broker's log, or null if the broker has no journal.</param>
-    /// <param name="ownTail">The end of that log.</param>
-    public ImmutableArray<VoterAddress> Known(VoterSet? own, LogTail ownTail, ImmutableArray<VoterAddress> configured) =>
-        own is not null && !At.IsNewerThan(ownTail) ? own.Addresses([.. configured, .. Voters])
-        : Voters.IsEmpty ? configured
-        : Voters;
 }

@@ -1,6 +1,6 @@
 using ActorBroker.Protocol;
 
-namespace ActorBroker.Core.Scheduling;
+namespace ActorBroker.Core.Metadata;
 
 /// <summary>The internal topic in which the records of a topic with <c>delivery.delay.ms</c> wait. It has the same partitions.</summary>
 internal static class ScheduledTopic

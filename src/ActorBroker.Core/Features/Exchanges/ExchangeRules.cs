@@ -1,19 +1,28 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Configs;
+using ActorBroker.Core.Controller;
 using ActorBroker.Core.Kinds;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Routing;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Exchanges;
 
-namespace ActorBroker.Core.Controller;
+namespace ActorBroker.Core.Exchanges;
 
-/// <summary>The rules for bindings to topics. Each must lead to an existing topic that accepts routed records, and no record may return
-/// to an exchange's inbox.</summary>
-internal static class ExchangeRules
+/// <summary>The controller's rules for exchanges. Each binding to a topic must lead to an existing topic that accepts routed records, and
+/// no record may return to an exchange's inbox.</summary>
+internal sealed class ExchangeRules : IControllerRules
 {
-    /// <param name="topic">The topic, which need not exist yet.</param>
-    /// <param name="changes">The changes of the topic's configs. A null value deletes the key.</param>
-    public static Verdict CheckDelay(MetadataImage image, string topic, ImmutableSortedDictionary<string, string?> changes) =>
+    public Decision? Decide(ClusterState state, ControllerCommand command, ControllerPolicy policy) =>
+        command is ControllerCommand.DeclareExchange or ControllerCommand.CreateInbox or ControllerCommand.DeleteExchange
+            or ControllerCommand.Bind or ControllerCommand.Unbind
+            ? new RouteRules(state.Image, policy, state.FirstEpoch).Decide(command)
+            : null;
+
+    public IEnumerable<InternalReplication> GrowingTopics(MetadataImage image, BrokerSettings settings) => QueueTopics.Replication(
+        [.. image.Routes.Exchanges.Values.Select(exchange => exchange.DelayTopic).OfType<string>()], image, settings);
+
+    public Verdict CheckConfigs(MetadataImage image, string topic, ImmutableSortedDictionary<string, string?> changes) =>
         Delays(changes) && image.Routes.To(new(TargetKind.Topic, topic)).Any()
             ? Refuse($"{topic} gets records from an exchange, so it can't delay them. Set {TopicConfigs.DeliveryDelay} for the exchange.")
             : Verdict.Ok;

@@ -1,7 +1,7 @@
 using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol.Kafka;
 
-namespace ActorBroker.Core.Security.Quotas;
+namespace ActorBroker.Core.Quotas;
 
 /// <summary>The clients that a quota is for: a user, a client id, both, or an address. A part that is null does not matter.
 /// <see cref="Default"/> means each user, client id or address without a quota of its own.</summary>

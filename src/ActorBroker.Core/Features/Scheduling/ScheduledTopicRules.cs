@@ -1,15 +1,15 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using ActorBroker.Core.Configs;
+using ActorBroker.Core.Controller;
 using ActorBroker.Core.Metadata;
-using ActorBroker.Core.Scheduling;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 
-namespace ActorBroker.Core.Controller;
+namespace ActorBroker.Core.Scheduling;
 
 /// <summary>Keeps a <see cref="ScheduledTopic"/> for each topic that has, or had, <c>delivery.delay.ms</c>.</summary>
-internal static class ScheduledTopicRules
+internal sealed class ScheduledTopicRules : IControllerRules
 {
     /// <summary>A closed segment is deleted when none of its records waits.</summary>
     private const int SegmentBytes = 128 << 20;
@@ -17,8 +17,11 @@ internal static class ScheduledTopicRules
     /// <summary>These configs say what an acknowledgement means, so they hold for a waiting record as for any other of its topic.</summary>
     private static readonly string[] Inherited = ["flush.messages", "flush.ms", "min.insync.replicas", "unclean.leader.election.enable"];
 
+    public Decision After(ClusterState state, Decision decision, ControllerPolicy policy) =>
+        WithReplicas(state.Image, WithTopics(state.Image, decision, state.FirstEpoch), policy);
+
     /// <summary>Adds the internal topic in the same decision that sets the config, and deletes it with its topic.</summary>
-    public static Decision After(MetadataImage image, Decision decision, Epoch firstEpoch)
+    private static Decision WithTopics(MetadataImage image, Decision decision, Epoch firstEpoch)
     {
         var events = decision.Events.ToBuilder();
         var after = image;
@@ -38,7 +41,7 @@ internal static class ScheduledTopicRules
 
     /// <summary>Adds replicas for a partition's waiting records when the partition gets more replicas. Otherwise an acknowledged record
     /// would have fewer copies than its topic promises.</summary>
-    public static Decision WithReplicas(MetadataImage image, Decision decision, ControllerPolicy policy)
+    private static Decision WithReplicas(MetadataImage image, Decision decision, ControllerPolicy policy)
     {
         var targets = new Dictionary<TopicPartition, ImmutableArray<BrokerId>>();
         foreach (var changed in decision.Events.OfType<MetadataEvent.PartitionsChanged>())

@@ -1,10 +1,11 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using ActorBroker.Core.Configs;
+using ActorBroker.Core.Controller;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
 
-namespace ActorBroker.Core.Controller;
+namespace ActorBroker.Core.Routing;
 
 /// <summary>The rules for the topics of durable queues, and for the topics in which exchanges delay records.</summary>
 internal static class QueueTopics
@@ -61,10 +62,8 @@ internal static class QueueTopics
     }
 
     /// <summary>The replication to which these topics grow when brokers join the cluster.</summary>
-    public static IEnumerable<InternalReplication> Replication(MetadataImage image, BrokerSettings settings)
+    public static IEnumerable<InternalReplication> Replication(List<string> topics, MetadataImage image, BrokerSettings settings)
     {
-        var topics = image.Queues.Values.Where(queue => queue.IsDurable).Select(queue => queue.Name)
-            .Concat(image.Routes.Exchanges.Values.Select(exchange => exchange.DelayTopic).OfType<string>()).ToList();
         if (topics.Count == 0) return [];
         var replicas = Math.Min(BrokerConfigs.QueueReplicationFactor.Of(settings), Placement.UsableBrokers(image));
         return topics.Select(topic => new InternalReplication(topic, replicas, Majority(replicas)));

@@ -1,0 +1,16 @@
+using System.Collections.Frozen;
+using ActorBroker.Core.Security.Acls;
+
+namespace ActorBroker.Core.Configs;
+
+/// <summary>Reads the configs of the authorizer.</summary>
+internal static class AclConfigs
+{
+    /// <returns>Null if there is no authorizer, so each client has all rights.</returns>
+    public static AclPolicy? PolicyOf(BrokerSettings settings) => BrokerConfigs.AuthorizerClassName.Of(settings) is null
+        ? null
+        : new(
+            (BrokerConfigs.SuperUsers.Of(settings) ?? "")
+                .Split(';', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).ToFrozenSet(),
+            BrokerConfigs.AllowEveryoneIfNoAclFound.Of(settings));
+}
