@@ -15,24 +15,21 @@ internal static class ClusterTls
 {
     private const string Akka = "akka.remote.dot-netty.tcp";
 
-    /// <summary>The listener name under which these connections have their own <c>ssl.</c> keys, with the prefix
-    /// <c>listener.name.cluster.</c></summary>
-    public const string Name = "CLUSTER";
-
     /// <summary>Adds the certificates if the connections between brokers are encrypted, and Akka's own configuration has none.</summary>
     /// <exception cref="BrokerConfigException">Certificates are missing, or they can't be read.</exception>
     public static ActorSystemSetup WithClusterTls(this ActorSystemSetup setup, BrokerOptions options, ILogger log)
     {
         if (!options.Config.GetBoolean($"{Akka}.enable-ssl")) return setup;
         if (options.Config.GetString($"{Akka}.ssl.certificate.path", "").Length > 0) return setup;
-        var settings = options.Settings.OfListener(Name);
+        var settings = options.Settings.OfListener(ClusterOptions.ListenerName);
         try
         {
             var tls = TlsSettings.From(key => settings[key]);
             if (tls.Own is null) throw new FormatException("set ssl.keystore.location");
             // Otherwise all issuers of the operating system would be trusted, and anyone can get a certificate from one of them.
             if (tls.Trusted is null) throw new FormatException("set ssl.truststore.location to the issuer of the brokers' certificates");
-            var certificates = new TlsCertificates(tls, TimeProvider.System, e => Security.Log.CertificatesNotRead(log, e, Name));
+            var certificates = new TlsCertificates(
+                tls, TimeProvider.System, e => Security.Log.CertificatesNotRead(log, e, ClusterOptions.ListenerName));
             return setup.And(DotNettySslSetup.FromSource(
                 TlsCertificateSource.FromCallback(() => certificates.Own!), suppressValidation: false, requireMutualAuthentication: true,
                 validateCertificateHostname: false,

@@ -1,4 +1,5 @@
 using System.Globalization;
+using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 
@@ -11,9 +12,6 @@ namespace ActorBroker.Core.Scheduling;
 /// <param name="Problem">A sentence for the client, or null if the headers are valid.</param>
 internal readonly record struct DueTime(long DueMs, bool Cancels = false, ErrorCode Error = ErrorCode.None, string? Problem = null)
 {
-    /// <summary>A record waits at most 366 days.</summary>
-    public const long LongestDelayMs = 366L * 24 * 3600 * 1000;
-
     /// <param name="nowMs">When the broker received the record.</param>
     /// <param name="defaultMs">When a record without these headers is due.</param>
     public static DueTime Of(in RecordView record, long nowMs, long defaultMs)
@@ -42,7 +40,7 @@ internal readonly record struct DueTime(long DueMs, bool Cancels = false, ErrorC
                 : record.HasKey ? new(0, Cancels: true)
                 : Invalid($"A record with {DeliveryHeaders.Cancel} needs the key of the records to cancel.");
         var due = given ?? defaultMs;
-        return due - nowMs > LongestDelayMs
+        return due - nowMs > ScheduledTopic.LongestDelayMs
             ? new(0, Error: ErrorCode.InvalidTimestamp, Problem: "A record can wait for 366 days, not longer.")
             : new(due > nowMs ? due : 0);
     }

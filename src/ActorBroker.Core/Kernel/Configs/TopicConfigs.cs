@@ -1,6 +1,6 @@
 using System.Collections.Frozen;
 using System.Collections.Immutable;
-using ActorBroker.Core.Scheduling;
+using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
@@ -70,7 +70,7 @@ internal static class TopicConfigs
     public static readonly TopicKey<long> DeleteRetentionMs = new(Long("delete.retention.ms", AtLeast(0)),
         "How long a tombstone of a compacted topic stays readable.", "log.cleaner.delete.retention.ms");
     public static readonly OwnTopicKey<long?> DeliveryDelay = new(
-        Optional(Long(DeliveryHeaders.DelayConfig, Between(-1, DueTime.LongestDelayMs))),
+        Optional(Long(DeliveryHeaders.DelayConfig, Between(-1, ScheduledTopic.LongestDelayMs))),
         "How long records wait before consumers get them; 0: only those with the header ab-deliver-at or ab-deliver-after; "
         + "-1 or not set: none, and the headers have no effect.");
     // Without this config, a client could write to any topic by a group's config (KIP-1191).

@@ -5,6 +5,9 @@ namespace ActorBroker.Core.Metadata;
 /// <summary>The internal topic in which the records of a topic with <c>delivery.delay.ms</c> wait. It has the same partitions.</summary>
 internal static class ScheduledTopic
 {
+    /// <summary>A record waits at most 366 days.</summary>
+    public const long LongestDelayMs = 366L * 24 * 3600 * 1000;
+
     private const string Prefix = "__scheduled_";
 
     /// <summary>The name contains the topic's id, so that a new topic with the same name never gets the records of a deleted

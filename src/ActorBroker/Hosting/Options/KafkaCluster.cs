@@ -147,7 +147,7 @@ internal sealed partial class KafkaCluster(BrokerSettings settings, List<string>
         if (protocol is not ("PLAINTEXT" or "SASL_PLAINTEXT"))
             problem(
                 "listener.security.protocol.map", $"{name} speaks {protocol}: allowed are PLAINTEXT, SSL, SASL_PLAINTEXT and SASL_SSL.");
-        if (akka.GetBoolean($"{Tcp}.enable-ssl") || OpenPorts.IsMeant(_settings, ClusterTls.Name)) return Config.Empty;
+        if (akka.GetBoolean($"{Tcp}.enable-ssl") || OpenPorts.IsMeant(_settings, ClusterOptions.ListenerName)) return Config.Empty;
         var advice =
             $"Map {name} to SSL in listener.security.protocol.map, or add {name} to {OpenPorts.Key} if the network protects the port.";
         if (isAlone && (protocol == "SASL_PLAINTEXT"

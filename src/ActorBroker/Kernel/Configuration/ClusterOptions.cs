@@ -22,6 +22,10 @@ internal sealed record ClusterOptions(
     TimeSpan ControllerRetry, TimeSpan QuorumRequestTimeout, TimeSpan QuorumElectionTimeout, QuorumLimits QuorumLimits,
     int? ShutdownRetries, TimeSpan ShutdownBackoff)
 {
+    /// <summary>The listener name under which the connections between the brokers' actor systems have their own <c>ssl.</c> keys, with the
+    /// prefix <c>listener.name.cluster.</c></summary>
+    public const string ListenerName = "CLUSTER";
+
     /// <summary>Nodes other than the voters that this broker asks for the controller.</summary>
     public ImmutableArray<Address> SeedNodes { get; init; } = [];
 

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Configs;
-using ActorBroker.Hosting;
 using ActorBroker.Protocol.Sasl;
 
 namespace ActorBroker.Configuration;
@@ -88,7 +87,7 @@ internal sealed record ListenerOptions(string Name, string Host, int Port, (stri
     /// <summary>Returns the first of <c>controller.listener.names</c>. A broker-only node has only its name and protocol.</summary>
     internal static (ListenerOptions? Listener, string Name, string Protocol) OfController(BrokerSettings settings)
     {
-        var name = BrokerConfigs.ControllerListenerNames.Of(settings).FirstOrDefault(ClusterTls.Name);
+        var name = BrokerConfigs.ControllerListenerNames.Of(settings).FirstOrDefault(ClusterOptions.ListenerName);
         (string Host, int Port)? Find(string key) => Parse(key, settings, static (_, _) => { }, minPort: 0)
             .Where(l => l.Name.Equals(name, StringComparison.OrdinalIgnoreCase)).Select(l => ((string, int)?)(l.Host, l.Port))
                 .FirstOrDefault();

@@ -1,6 +1,5 @@
 using System.Net;
 using ActorBroker.Core.Configs;
-using ActorBroker.Hosting;
 using Akka.Configuration;
 
 namespace ActorBroker.Configuration;
@@ -26,7 +25,7 @@ internal static class OpenPorts
                 warnings.Add($"{guarded.Name} needs a login, but each program on this machine can use {name} without one. {advice}");
             else if (guarded is not null)
                 problem("listeners", $"{guarded.Name} needs a login, but other machines can use {name} without one. {advice}");
-            else if (name == ClusterTls.Name && AclConfigs.PolicyOf(options.Settings) is not null && !IsLoopback(host))
+            else if (name == ClusterOptions.ListenerName && AclConfigs.PolicyOf(options.Settings) is not null && !IsLoopback(host))
                 warnings.Add($"ACLs do not apply to the programs that reach {name}. {advice}");
         }
         return warnings;
@@ -35,7 +34,8 @@ internal static class OpenPorts
     /// <summary>True if the port is allowed to be open. The brokers' port also has the name of Kafka's controller listener.</summary>
     public static bool IsMeant(BrokerSettings settings, string port) => ConfigRule.Elements(settings[Key] ?? "").Any(name =>
         name.Equals(port, StringComparison.OrdinalIgnoreCase)
-        || (port == ClusterTls.Name && name.Equals(ListenerOptions.OfController(settings).Name, StringComparison.OrdinalIgnoreCase)));
+        || (port == ClusterOptions.ListenerName
+            && name.Equals(ListenerOptions.OfController(settings).Name, StringComparison.OrdinalIgnoreCase)));
 
     private static IEnumerable<(string Name, string Host, string Remedy)> Of(BrokerOptions options)
     {
@@ -44,13 +44,13 @@ internal static class OpenPorts
         var config = options.Config;
         if (!options.Cluster.IsClustered || ChecksPeers(config)) yield break;
         yield return (
-            ClusterTls.Name,
+            ClusterOptions.ListenerName,
             config.GetString($"{Tcp}.bind-hostname", "") is { Length: > 0 } bound ? bound : config.GetString($"{Tcp}.hostname", ""),
             $"This is the brokers' port {config.GetString($"{Tcp}.port")}, where a program can control the cluster. Set {Tcp}.enable-ssl");
     }
 
-    /// <summary>With the broker's certificates, <see cref="ClusterTls"/> always checks the peer. Akka's own settings can switch that check
-    /// off.</summary>
+    /// <summary>With the broker's certificates, <see cref="Hosting.ClusterTls"/> always checks the peer. Akka's own settings can switch
+    /// that check off.</summary>
     private static bool ChecksPeers(Config config) => config.GetBoolean($"{Tcp}.enable-ssl")
         && (config.GetString($"{Tcp}.ssl.certificate.path", "").Length == 0
             || (config.GetBoolean($"{Tcp}.ssl.require-mutual-authentication", true)

@@ -1,10 +1,9 @@
-using ActorBroker.Hosting;
 using Akka.Actor.Setup;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Diagnostics;
 
-/// <summary>Passes the host's logging to <see cref="ActorLogger"/>.</summary>
+/// <summary>Passes the host's logging to <see cref="Hosting.ActorLogger"/>.</summary>
 internal sealed class LoggingSetup(ILoggerFactory factory) : Setup
 {
     public ILoggerFactory Factory { get; } = factory;

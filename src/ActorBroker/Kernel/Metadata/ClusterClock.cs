@@ -1,11 +1,10 @@
 using ActorBroker.Core.Membership;
-using ActorBroker.MetadataSync;
 
 namespace ActorBroker.Metadata;
 
 /// <summary>Checks this broker's wall clock against the time that at least two brokers have reached (<see cref="ClusterTime"/>), so that
 /// one wrong clock deletes no data. Between the controller's responses, that time advances by the monotonic clock. Only
-/// <see cref="MetadataFollower"/> updates it; any thread may read it, without a lock.</summary>
+/// <see cref="MetadataSync.MetadataFollower"/> updates it; any thread may read it, without a lock.</summary>
 /// <remarks>All times are milliseconds since 1970. Callers pass the broker's own wall clock as <c>ownMs</c>.</remarks>
 internal sealed class ClusterClock(TimeProvider time)
 {

@@ -1,11 +1,11 @@
 using ActorBroker.Core.Metadata;
-using ActorBroker.MetadataSync;
 using ActorBroker.Protocol;
 using ActorBroker.Threads;
 
 namespace ActorBroker.Metadata;
 
-/// <summary>The image that this broker has published. Any thread reads it; only <see cref="MetadataActor"/> publishes.</summary>
+/// <summary>The image that this broker has published. Any thread reads it; only <see cref="MetadataSync.MetadataActor"/>
+/// publishes.</summary>
 /// <param name="pool">Runs the continuations that await an image. Null means the thread pool.</param>
 internal sealed class MetadataCache(WorkPool? pool = null)
 {

@@ -1,9 +1,7 @@
-using ActorBroker.Appending;
-
 namespace ActorBroker.Replicas;
 
-/// <summary>The kind of writer of a batch. It decides which rules <see cref="LogAppender"/> applies. Brokers send these numbers to each
-/// other.</summary>
+/// <summary>The kind of writer of a batch. It decides which rules <see cref="Appending.LogAppender"/> applies. Brokers send these numbers
+/// to each other.</summary>
 internal enum AppendOrigin : sbyte
 {
     /// <summary>A producer of any protocol, or the broker in its place (dead letters, exchanges). All rules of the topic apply.</summary>

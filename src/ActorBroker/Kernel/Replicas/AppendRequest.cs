@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using ActorBroker.Appending;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 
@@ -9,8 +8,8 @@ namespace ActorBroker.Replicas;
 /// A request to a replica to append one batch, and its answer. The replica answers exactly once. Until then it owns the batch's
 /// bytes, and writes offset and leader epoch into them.
 /// </summary>
-/// <remarks>Only <see cref="LogAppender"/> sends it to a replica, after it has checked the batch's format, its CRC and the topic's rules.
-/// The replica checks role, leader epoch, acks and sequence.</remarks>
+/// <remarks>Only <see cref="Appending.LogAppender"/> sends it to a replica, after it has checked the batch's format, its CRC and the
+/// topic's rules. The replica checks role, leader epoch, acks and sequence.</remarks>
 internal abstract class AppendRequest(AppendOrigin origin)
 {
     public AppendOrigin Origin => origin;
@@ -18,10 +17,10 @@ internal abstract class AppendRequest(AppendOrigin origin)
     /// <summary>The whole batch.</summary>
     public Memory<byte> Batch { get; set; }
 
-    /// <summary>The batch's header, which <see cref="LogAppender"/> sets.</summary>
+    /// <summary>The batch's header, which <see cref="Appending.LogAppender"/> sets.</summary>
     public RecordBatchHeader Header { get; set; }
 
-    /// <summary>The uncompressed bytes that <see cref="LogAppender"/> has read to check the batch.</summary>
+    /// <summary>The uncompressed bytes that <see cref="Appending.LogAppender"/> has read to check the batch.</summary>
     public int ScannedBytes { get; set; }
 
     /// <summary>With 0 or 1, the request is answered when the leader has the records. With -1, it is answered when the whole ISR has
@@ -45,8 +44,8 @@ internal abstract class AppendRequest(AppendOrigin origin)
     /// <summary>True if the first batch of a transaction adds the partition to it (KIP-890). Otherwise the client has added it.</summary>
     public bool AddsPartition { get; set; }
 
-    /// <summary>The conditions that the leader checks in a topic with a key index, or null or empty for none. <see cref="LogAppender"/>
-    /// sets them.</summary>
+    /// <summary>The conditions that the leader checks in a topic with a key index, or null or empty for none.
+    /// <see cref="Appending.LogAppender"/> sets them.</summary>
     public List<KeyCondition>? Conditions { get; set; }
 
     /// <summary>True if the broker has copied the records from another topic, so that their conditions concern that topic.</summary>

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using ActorBroker.Metadata;
-using ActorBroker.MetadataSync;
 using ActorBroker.Protocol;
 
 namespace ActorBroker.Replicas;
@@ -90,8 +89,8 @@ internal sealed class LocalReplicas
     }
 
     /// <summary>Hides a replica that does not answer, so that connections do not wait for it, or shows it again.</summary>
-    /// <remarks>Only <see cref="MetadataActor"/> calls this. If the replica showed itself when it answers, the actor could hide it
-    /// afterwards, while that answer is still in the mailbox.</remarks>
+    /// <remarks>Only <see cref="MetadataSync.MetadataActor"/> calls this. If the replica showed itself when it answers, the actor could
+    /// hide it afterwards, while that answer is still in the mailbox.</remarks>
     public void SetStuck(TopicPartition partition, bool isStuck)
     {
         lock (_changes)

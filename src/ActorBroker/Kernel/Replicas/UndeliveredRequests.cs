@@ -2,7 +2,6 @@ using ActorBroker.Journal.Epochs;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Replicas.Fetching;
-using ActorBroker.Shares;
 using Akka.Actor;
 using Akka.Event;
 

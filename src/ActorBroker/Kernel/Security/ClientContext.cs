@@ -1,4 +1,3 @@
-using ActorBroker.Apis;
 using ActorBroker.Core.Security;
 using ActorBroker.Core.Security.Acls;
 using ActorBroker.Security.Acls;

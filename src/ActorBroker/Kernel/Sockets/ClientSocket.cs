@@ -1,7 +1,6 @@
 using System.Net.Sockets;
 using ActorBroker.Core.Security;
 using ActorBroker.Journal.Segments;
-using ActorBroker.Security;
 
 namespace ActorBroker.Sockets;
 
@@ -11,7 +10,7 @@ internal abstract class ClientSocket : IDisposable
 {
     /// <summary>Prepares the connection for its first bytes. It is called once, before any other method.</summary>
     /// <returns>The user that the client's certificate names, or null without a certificate.</returns>
-    /// <exception cref="LoginException">The client does not complete its handshake in time.</exception>
+    /// <exception cref="Security.LoginException">The client does not complete its handshake in time.</exception>
     public virtual ValueTask<KafkaPrincipal?> OpenAsync() => default;
 
     /// <param name="buffer">The target of the bytes. If it is empty, the method waits until bytes have arrived and returns 0.</param>

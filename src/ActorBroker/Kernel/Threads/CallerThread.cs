@@ -1,9 +1,7 @@
-using ActorBroker.Replicas;
-
 namespace ActorBroker.Threads;
 
 /// <summary>
-/// Lends the thread of a connection to <see cref="PartitionDispatcher"/> while the connection sends messages to replicas. An idle
+/// Lends the thread of a connection to <see cref="Replicas.PartitionDispatcher"/> while the connection sends messages to replicas. An idle
 /// replica runs on it at once. Then the connections that the replica has answered send their responses on it.
 /// </summary>
 /// <remarks>

@@ -1,4 +1,5 @@
 using System.Text;
+using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Scheduling;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
@@ -16,7 +17,7 @@ public class DueTimeTests
     [InlineData(DeliveryHeaders.At, "0", 0)]
     [InlineData(DeliveryHeaders.After, "1", Now + 1)]
     [InlineData(DeliveryHeaders.After, "0", 0)]
-    [InlineData(DeliveryHeaders.After, "31622400000", Now + DueTime.LongestDelayMs)]
+    [InlineData(DeliveryHeaders.After, "31622400000", Now + ScheduledTopic.LongestDelayMs)]
     [InlineData("ab-deliver-other", "x", Default)]
     public void The_header_decides_when_a_record_is_due(string header, string value, long dueMs) =>
         Assert.Equal(new DueTime(dueMs), Of((header, value)));
