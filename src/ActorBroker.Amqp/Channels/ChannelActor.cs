@@ -83,7 +83,7 @@ internal sealed class ChannelActor : UntypedActor
             _consuming.Close(() => _isClosed = true);
         }
 
-        _consuming.Queues.Flush();
+        _consuming.Queues.Consumers.Flush();
         if (_channel.Out.Take() is { } output) Context.Parent.Tell(output);
         if (_isClosed && _publishing.IsIdle) Context.Stop(Self);
     }
@@ -214,7 +214,7 @@ internal sealed class ChannelActor : UntypedActor
                 _channel.Answer(answer);
                 break;
             case Step.Ask ask:
-                _consuming.Queues.Ask(ask.Queue, ask.Operation, answer =>
+                _consuming.Queues.Consumers.Ask(ask.Queue, ask.Operation, answer =>
                 {
                     if (ask.What is not null && answer.Error == QueueError.None) Changed(ask.What, ErrorCode.None);
                     self.Tell(new Continue(() => ask.Then(answer)));

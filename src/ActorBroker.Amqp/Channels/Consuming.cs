@@ -26,7 +26,7 @@ internal sealed class Consuming : IQueueEvents, IDisposable
     {
         _channel = channel;
         Queues = new(channel.Server.Queues, channel.Self, this);
-        Deliveries = new(channel, Queues);
+        Deliveries = new(channel, Queues.Consumers);
     }
 
     public QueueClient Queues { get; }
@@ -44,7 +44,7 @@ internal sealed class Consuming : IQueueEvents, IDisposable
         if (qos.Global || _channel.Session.Agreed.HasChannelQos) Deliveries.Limit = qos.PrefetchCount;
         else (_prefetch, Deliveries.Limit) = (qos.PrefetchCount, 0);
         if (Deliveries.Limit != before)
-            foreach (var link in _links.Values) Queues.SetPrefetch(link, PrefetchOf((Consumer)link.Tag!));
+            foreach (var link in _links.Values) Queues.Consumers.SetPrefetch(link, PrefetchOf((Consumer)link.Tag!));
         _channel.Answer(new BasicQosOk());
     }
 
@@ -63,8 +63,8 @@ internal sealed class Consuming : IQueueEvents, IDisposable
         var queue = _channel.Host.QueueToRead(consume.Queue);
         var priority = QueueArguments.PriorityOf(consume.Arguments, _channel.Host.Describe(Resource.Queue(queue.Label)));
         var consumer = ConsumerOf(tag, consume.NoAck, queue);
-        Queues.WindowBytes = Math.Min(AllWindowsBytes / CountConsumer(), MaxWindowBytes);
-        _links[tag] = Queues.Consume(queue, PrefetchOf(consumer), consume.Exclusive, priority, answer =>
+        Queues.Consumers.WindowBytes = Math.Min(AllWindowsBytes / CountConsumer(), MaxWindowBytes);
+        _links[tag] = Queues.Consumers.Consume(queue, PrefetchOf(consumer), consume.Exclusive, priority, answer =>
         {
             if (_channel.Host.ErrorOf(queue, answer) is { } error) _channel.Fail(error);
             else _channel.Answer(new BasicConsumeOk(tag));
@@ -78,7 +78,7 @@ internal sealed class Consuming : IQueueEvents, IDisposable
         if (Remove(tag) is not { } link) _channel.Answer(new BasicCancelOk(tag));
         else
         {
-            Queues.Cancel(link, () => _channel.Answer(new BasicCancelOk(tag)));
+            Queues.Consumers.Cancel(link, () => _channel.Answer(new BasicCancelOk(tag)));
             Deliveries.ReturnHeld(link);
         }
     }
@@ -86,7 +86,7 @@ internal sealed class Consuming : IQueueEvents, IDisposable
     public void Get(BasicGet get)
     {
         var queue = _channel.Host.QueueToRead(get.Queue);
-        Queues.Get(queue, (answer, delivery, record) =>
+        Queues.Consumers.Get(queue, (answer, delivery, record) =>
         {
             if (_channel.Host.ErrorOf(queue, answer) is { } error) _channel.Fail(error);
             else if (delivery is not { } found) _channel.Out.Send(new BasicGetEmpty());

@@ -17,7 +17,7 @@ internal sealed record Consumer(string Tag, bool NoAck, int Prefetch, TimeSpan T
 
 /// <summary>The deliveries of a channel, from their queue to their acknowledgement. A delivery is held back while the channel's prefetch
 /// limit or the client's quota is used up. Its queue counts it as unsent meanwhile, which limits the held deliveries.</summary>
-internal sealed class Deliveries(ChannelState channel, QueueClient queues) : IDisposable
+internal sealed class Deliveries(ChannelState channel, QueueConsumers queues) : IDisposable
 {
     /// <summary>Direct replies have no queue that could wait, so they are dropped above this many unsent bytes.</summary>
     private const int MaxReplyBytes = 16 << 20;

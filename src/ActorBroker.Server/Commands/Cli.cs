@@ -93,13 +93,15 @@ internal static class Cli
         new("exchanges", "Create, list, bind and delete exchanges, which send records on to topics")
         {
             ExchangesCommands.Create(io), ExchangesCommands.List(io), ExchangesCommands.Bind(io), ExchangesCommands.Unbind(io),
-            ExchangesCommands.Delete(io),
+            ExchangesCommands.ResetOffsets(io), ExchangesCommands.Delete(io),
         },
         new("queues", "List the queues that AMQP clients have declared") { ExchangesCommands.ListQueues(io) },
         new("sinks", "Create, list, describe, alter and delete sinks, which send records to HTTP servers or into files")
         {
-            SinksCommands.Create(io), SinksCommands.List(io), SinksCommands.Describe(io), SinksCommands.Alter(io), SinksCommands.Delete(io),
+            SinksCommands.Create(io), SinksCommands.List(io), SinksCommands.Describe(io), SinksCommands.Alter(io),
+            SinksCommands.ResetOffsets(io), SinksCommands.Delete(io),
         },
+        new("positions", "Show how far queues, exchanges and sinks have consumed their topics") { PositionsCommands.List(io) },
         new("configs",
             "Describe and alter the configs of topics, brokers and groups") { ConfigsDescribe.Create(io), ConfigsAlter.Create(io) },
         new("acls", "List, add and remove ACLs, the rights of users")

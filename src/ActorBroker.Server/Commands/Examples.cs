@@ -56,6 +56,7 @@ internal static class Examples
         ["exchanges bind"] =
             ["exchanges bind orders invoices --key '*.paid'", "exchanges bind files reports --header format=pdf --header type=report"],
         ["exchanges unbind"] = ["exchanges unbind orders invoices --key '*.paid'"],
+        ["exchanges reset-offsets"] = ["exchanges reset-offsets sales --to-latest --execute"],
         ["exchanges delete"] = ["exchanges delete orders"],
         ["queues list"] = ["queues list"],
         ["sinks create"] =
@@ -66,7 +67,10 @@ internal static class Examples
         ["sinks list"] = ["sinks list"],
         ["sinks describe"] = ["sinks describe billing"],
         ["sinks alter"] = ["sinks alter billing --batch-records 100", "sinks alter billing --reset max.attempts"],
-        ["sinks delete"] = ["sinks delete billing", "sinks delete archive --keep-offsets"],
+        ["sinks reset-offsets"] =
+            ["sinks reset-offsets billing --topic orders:0 --shift-by 1 --execute", "sinks reset-offsets archive --to-earliest"],
+        ["sinks delete"] = ["sinks delete billing"],
+        ["positions list"] = ["positions list", "positions list --topic orders"],
         ["configs describe"] = ["configs describe topic orders", "configs describe broker 1 --all", "configs describe groups --json"],
         ["configs alter"] =
         [

@@ -9,6 +9,7 @@ using ActorBroker.DeadLetters;
 using ActorBroker.Exchanges;
 using ActorBroker.Groups;
 using ActorBroker.Modules;
+using ActorBroker.Positions;
 using ActorBroker.Queues;
 using ActorBroker.Retention;
 using ActorBroker.Scheduling;
@@ -33,23 +34,26 @@ internal sealed class BrokerModules
         Groups = GroupsModule.GatewayOf(parts);
 
         // Services
-        Transactions = Add(new TransactionsModule(parts, controller, internalTopics, Groups));
+        Positions = Add(new PositionsModule(parts, internalTopics)).Store;
+        Transactions = Add(new TransactionsModule(parts, controller, internalTopics, Groups, Positions.Coordinators));
         var deadLetters = Add(new DeadLettersModule(parts)).Environment;
-        Shares = Add(new SharesModule(parts, internalTopics, Groups, deadLetters));
+        Shares = Add(new SharesModule(parts, internalTopics, Groups, Positions, deadLetters));
         Add(new GroupsModule(parts, internalTopics, Groups, Shares.Offsets));
 
         // Features
         Add(new RetentionModule(parts));
-        Add(new SchedulingModule(parts, waiting));
-        Queues = Add(new QueuesModule(parts, controller, internalTopics, Shares)).Queues;
-        Add(new ExchangesModule(parts, controller, Transactions.Gateways, Queues));
-        Add(new SinksModule(parts, controller, deadLetters, environment.SinkFiles));
+        Add(new SchedulingModule(parts, waiting, Positions.Skipped));
+        Queues = Add(new QueuesModule(parts, controller, internalTopics, Positions)).Queues;
+        Add(new ExchangesModule(parts, controller, Transactions.Gateways, Positions, Queues));
+        Add(new SinksModule(parts, controller, Positions, deadLetters, environment.SinkFiles));
     }
 
     /// <summary>All modules, in the order in which they start.</summary>
     public IReadOnlyList<IBrokerModule> All => _all;
 
     public GroupGateway Groups { get; }
+
+    public PositionStore Positions { get; }
 
     public TransactionsModule Transactions { get; }
 

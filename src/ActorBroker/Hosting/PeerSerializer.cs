@@ -1,13 +1,13 @@
 using System.Runtime.Serialization;
 using ActorBroker.Appending;
 using ActorBroker.Controller;
+using ActorBroker.Coordinators;
 using ActorBroker.Core.Controller.Quorum;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Exchanges;
+using ActorBroker.Positions;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Queues;
-using ActorBroker.Retention;
-using ActorBroker.Shares;
 using ActorBroker.Transactions;
 using Akka.Actor;
 using Akka.Serialization;
@@ -49,8 +49,8 @@ internal sealed class ControllerSerializer(ExtendedActorSystem system)
 internal sealed class QuorumSerializer(ExtendedActorSystem system)
     : PeerSerializer<IQuorumMessage>(system, 9203, IQuorumMessage.Codec);
 
-internal sealed class ShareSerializer(ExtendedActorSystem system)
-    : PeerSerializer<IShareMessage>(system, 9205, IShareMessage.Codec);
+internal sealed class PositionSerializer(ExtendedActorSystem system)
+    : PeerSerializer<IPositionMessage>(system, 9205, IPositionMessage.Codec);
 
 internal sealed class TransactionSerializer(ExtendedActorSystem system)
     : PeerSerializer<ITransactionMessage>(system, 9206, ITransactionMessage.Codec);
@@ -61,8 +61,8 @@ internal sealed class AppendSerializer(ExtendedActorSystem system)
 internal sealed class ConsumedSerializer(ExtendedActorSystem system)
     : PeerSerializer<IConsumedMessage>(system, 9209, IConsumedMessage.Codec);
 
-internal sealed class PositionSerializer(ExtendedActorSystem system)
-    : PeerSerializer<IPositionMessage>(system, 9210, IPositionMessage.Codec);
+internal sealed class ForwarderSerializer(ExtendedActorSystem system)
+    : PeerSerializer<IForwarderMessage>(system, 9210, IForwarderMessage.Codec);
 
 internal sealed class GuardedAppendSerializer(ExtendedActorSystem system)
     : PeerSerializer<IGuardedAppendMessage>(system, 9211, IGuardedAppendMessage.Codec);

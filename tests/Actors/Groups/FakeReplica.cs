@@ -17,6 +17,7 @@ internal sealed class FakeReplica : ReceiveActor
     private int _uncommitted;
     private bool _canCommit = true;
     private int _reads;
+    private Offset _deletedBefore;
 
     /// <summary>Write appends, but do not answer them until <see cref="Release"/>.</summary>
     public sealed record Hold;
@@ -30,6 +31,9 @@ internal sealed class FakeReplica : ReceiveActor
     /// <summary>Keep the high watermark this number of records below the log end.</summary>
     /// <param name="CanCommit">Enough replicas are in sync to commit them.</param>
     public sealed record Uncommitted(int Records, bool CanCommit = true);
+
+    /// <summary>Report this offset as the start of the log.</summary>
+    public sealed record DeleteBefore(Offset Offset);
 
     /// <summary>The answer is the number of reads.</summary>
     public sealed record CountReads;
@@ -49,6 +53,8 @@ internal sealed class FakeReplica : ReceiveActor
             else append.Appended(at, Offset.Zero);
         });
         Receive<ReadRequest>(Read);
+        Receive<Replica.FindEpochEnd>(find => Sender.Tell(new Replica.EpochEndFound(ErrorCode.None, new(find.Epoch, _log.LogEndOffset))));
+        Receive<DeleteBefore>(delete => _deletedBefore = delete.Offset);
         Receive<Hold>(_ => _holds = true);
         Receive<Release>(release =>
         {
@@ -77,10 +83,16 @@ internal sealed class FakeReplica : ReceiveActor
     {
         _reads++;
         var end = _log.LogEndOffset;
+        var start = Offset.Max(_log.LogStartOffset, _deletedBefore);
+        if (read.From < _deletedBefore)
+        {
+            read.Answer(ErrorCode.OffsetOutOfRange, end, end, start, end);
+            return;
+        }
         var found = _log.TryRead(read.From, end, read.MaxBytes, read.MinOneBatch, out var range);
         read.Found(found && !range.IsEmpty ? range : null, endsEarly: false, null);
         var committed = new Offset(end.Value - _uncommitted);
         read.CanCommit = _canCommit;
-        read.Answer(ErrorCode.None, committed, committed, _log.LogStartOffset, Offset.Max(end, committed));
+        read.Answer(ErrorCode.None, committed, committed, start, Offset.Max(end, committed));
     }
 }

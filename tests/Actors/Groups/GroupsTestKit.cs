@@ -18,9 +18,9 @@ using ActorBroker.Protocol.Partitioning;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Replicas;
 using ActorBroker.Security;
-using ActorBroker.Shares;
 using ActorBroker.Shares.Handlers;
 using ActorBroker.Tests.Actors.Appending;
+using ActorBroker.Tests.Actors.Positions;
 using Akka.Actor;
 using Akka.TestKit.Xunit2;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -205,7 +205,7 @@ public abstract class GroupsTestKit : TestKit, IDisposable
         var groups = new GroupGateway(Self, _metadata, _coordinators);
         _handlers = GroupApis.All(
             groups, _metadata, new InternalTopicCreation(_metadata, new FakeController(this), new TopicIds(() => 12345), options),
-            new ShareOffsets(new LocalShares(_lease), groups, _metadata),
+            new ShareOffsets(TestPositions.StoreOf(ActorRefs.Nobody), groups, _metadata),
             () => new Guid(Interlocked.Increment(ref _lastId), 0, 0, new byte[8])).ToDictionary(handler => handler.Key);
     }
 

@@ -87,8 +87,8 @@ public sealed class PartitionSchedulerTests() : TestKit(TestDispatchers.Config)
         var replicas = new LocalReplicas { Metadata = metadata };
         replicas.Add(new LocalReplica(new(Target.Name, 0), Target.Id, TestActor, TopicRecordRules.Default));
         Sys.ActorOf(PartitionScheduler.Props(new(Epoch.Zero, replica), new(Target.Name, 0), new SchedulingEnvironment(
-            Self, OptionsLoader.Load().Settings, replicas, TestAppender.Of(replicas), new(max: 10), TimeProvider.System,
-            NullLogger.Instance)));
+            Self, OptionsLoader.Load().Settings, replicas, TestAppender.Of(replicas), new(max: 10), new(NullLogger.Instance),
+            TimeProvider.System, TimeProvider.System, NullLogger.Instance)));
     }
 
     private static List<string> ValuesOf(AppendRequest delivered)

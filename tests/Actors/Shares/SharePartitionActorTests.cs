@@ -1,12 +1,17 @@
+using ActorBroker.Core.Positions;
 using ActorBroker.Core.Shares;
 using ActorBroker.Hosting.Options;
+using ActorBroker.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Replicas;
 using ActorBroker.Shares;
+using ActorBroker.Tests.Actors.DeadLetters;
+using ActorBroker.Tests.Actors.Positions;
 using Akka.Actor;
 using Akka.TestKit.Xunit2;
-using static ActorBroker.Shares.ShareMessages;
+using Microsoft.Extensions.Logging.Abstractions;
+using static ActorBroker.Positions.PositionMessages;
 
 namespace ActorBroker.Tests.Actors.Shares;
 
@@ -15,15 +20,19 @@ public sealed class SharePartitionActorTests() : TestKit(TestDispatchers.Config)
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
     private static readonly ShareKey Key = new("g", new TopicId(8), 0);
 
+    private SharesEnvironment Environment => new(
+        new BrokerId(1), OptionsLoader.Load().Settings, new LocalReplicas(), new MetadataCache(), TestPositions.StoreOf(TestActor),
+        TestDeadLetters.Environment(new MetadataCache()), TimeProvider.System, NullLogger.Instance);
+
     [Fact]
     public async Task A_fetch_does_not_wait_until_the_stored_state_is_available()
     {
         var replica = new LocalReplica(new("t", 0), Key.Topic, TestActor, TopicRecordRules.Default);
-        var partition = Sys.ActorOf(SharePartitionActor.Props(Key, new(Epoch.Zero, replica), ShareCoordinatorTests.Environment, TestActor));
+        var partition = Sys.ActorOf(SharePartitionActor.Props(Key, new(Epoch.Zero, replica), Environment));
         var acquire = new AcquireRecords(Key, "a", maxRecords: 10, maxBytes: 1000);
         partition.Tell(acquire);
-        ExpectMsg<ReadState>(Patience);
-        partition.Tell(new StateRead(ErrorCode.CoordinatorNotAvailable, null));
+        ExpectMsg<ReadPosition>(Patience);
+        partition.Tell(new PositionRead(ErrorCode.CoordinatorNotAvailable, null));
         var answer = await acquire.Answer.WaitAsync(Patience);
         Assert.Equal((ErrorCode.None, 0), (answer.Error, answer.Records.Length));
     }
@@ -32,17 +41,17 @@ public sealed class SharePartitionActorTests() : TestKit(TestDispatchers.Config)
     public void A_new_group_delivers_records_when_its_start_is_stored()
     {
         var replica = new LocalReplica(new("t", 0), Key.Topic, TestActor, TopicRecordRules.Default) { HighWatermark = new(9) };
-        var partition = Sys.ActorOf(SharePartitionActor.Props(Key, new(Epoch.Zero, replica), ShareCoordinatorTests.Environment, TestActor));
+        var partition = Sys.ActorOf(SharePartitionActor.Props(Key, new(Epoch.Zero, replica), Environment));
         partition.Tell(new AcquireRecords(Key, "a", maxRecords: 10, maxBytes: 1000));
-        ExpectMsg<ReadState>(Patience);
-        partition.Tell(new StateRead(ErrorCode.None, null));
+        ExpectMsg<ReadPosition>(Patience);
+        partition.Tell(new PositionRead(ErrorCode.None, null));
         ExpectMsg<Replica.FindOffset>(Patience);
         partition.Tell(new Replica.OffsetFound(ErrorCode.None, new(5), 0, Epoch.Zero));
-        var written = ExpectMsg<WriteState>(Patience);
-        Assert.Equal((new(5), true), (written.State.State.Start, written.IsNew));
-        partition.Tell(new StateWritten(ErrorCode.None, written.Id));
-        ExpectMsg<ReadState>(Patience);
-        partition.Tell(new StateRead(ErrorCode.None, written.State));
+        var written = ExpectMsg<WriteGroupPosition>(Patience);
+        Assert.Equal((new(5), true), (written.Position.State.Start, written.IsNew));
+        partition.Tell(new PositionWritten(ErrorCode.None, written.Sequence));
+        ExpectMsg<ReadPosition>(Patience);
+        partition.Tell(new PositionRead(ErrorCode.None, written.Position));
         Assert.Equal(new(5), ExpectMsg<ReadRequest>(Patience).From);
     }
 
@@ -51,12 +60,12 @@ public sealed class SharePartitionActorTests() : TestKit(TestDispatchers.Config)
     public async Task Requests_that_waited_for_the_state_come_before_later_ones()
     {
         var replica = new LocalReplica(new("t", 0), Key.Topic, TestActor, TopicRecordRules.Default) { HighWatermark = new(9) };
-        var partition = Sys.ActorOf(SharePartitionActor.Props(Key, new(Epoch.Zero, replica), ShareCoordinatorTests.Environment, TestActor));
-        ExpectMsg<ReadState>(Patience);
+        var partition = Sys.ActorOf(SharePartitionActor.Props(Key, new(Epoch.Zero, replica), Environment));
+        ExpectMsg<ReadPosition>(Patience);
         AcquireRecords early = new(Key, "a", maxRecords: 10, maxBytes: 1000), late = new(Key, "b", maxRecords: 10, maxBytes: 2000);
         ((IInternalActorRef)partition).Suspend();
         partition.Tell(early);
-        partition.Tell(new StateRead(ErrorCode.None, new(0, Epoch.Zero, new(Offset.Zero, []))));
+        partition.Tell(new PositionRead(ErrorCode.None, new(0, Epoch.Zero, new(Offset.Zero, []))));
         partition.Tell(late);
         ((IInternalActorRef)partition).Resume();
         Assert.Equal(early.MaxBytes, (await ExpectMsgAsync<ReadRequest>(Patience)).MaxBytes);
@@ -67,14 +76,14 @@ public sealed class SharePartitionActorTests() : TestKit(TestDispatchers.Config)
     public void With_read_committed_a_member_waits_for_the_end_of_an_open_transaction()
     {
         var replica = new LocalReplica(new("t", 0), Key.Topic, TestActor, TopicRecordRules.Default) { HighWatermark = new(5) };
-        var environment = ShareCoordinatorTests.Environment with
+        var environment = Environment with
         {
             Settings = OptionsLoader.Load(
                 keys: new Dictionary<string, string?> { ["group.share.isolation.level"] = "read_committed" }).Settings,
         };
-        var partition = Sys.ActorOf(SharePartitionActor.Props(Key, new(Epoch.Zero, replica), environment, TestActor));
-        ExpectMsg<ReadState>(Patience);
-        partition.Tell(new StateRead(ErrorCode.None,
+        var partition = Sys.ActorOf(SharePartitionActor.Props(Key, new(Epoch.Zero, replica), environment));
+        ExpectMsg<ReadPosition>(Patience);
+        partition.Tell(new PositionRead(ErrorCode.None,
             new(0, Epoch.Zero, new(Offset.Zero, [new(Offset.Zero, Offset.Zero, DeliveryState.Available, 1, default, default)]))));
         var wait = new ShareWait();
         partition.Tell(new AwaitRecords(Key, "a", wait));
@@ -138,9 +147,9 @@ public sealed class SharePartitionActorTests() : TestKit(TestDispatchers.Config)
     private (IActorRef Partition, LocalReplica Replica, ShareWait[] Waits, ReadRequest Watch) WaitingInLine(params string[] members)
     {
         var replica = new LocalReplica(new("t", 0), Key.Topic, TestActor, TopicRecordRules.Default) { HighWatermark = Offset.Zero };
-        var partition = Sys.ActorOf(SharePartitionActor.Props(Key, new(Epoch.Zero, replica), ShareCoordinatorTests.Environment, TestActor));
-        ExpectMsg<ReadState>(Patience);
-        partition.Tell(new StateRead(ErrorCode.None, new(0, Epoch.Zero, new(Offset.Zero, []))));
+        var partition = Sys.ActorOf(SharePartitionActor.Props(Key, new(Epoch.Zero, replica), Environment));
+        ExpectMsg<ReadPosition>(Patience);
+        partition.Tell(new PositionRead(ErrorCode.None, new(0, Epoch.Zero, new(Offset.Zero, []))));
         AwaitRecords[] requests = [.. members.Select(member => new AwaitRecords(Key, member, new()))];
         foreach (var request in requests) partition.Tell(request);
         return (partition, replica, [.. requests.Select(request => request.Wait)], ExpectMsg<ReadRequest>(Patience));

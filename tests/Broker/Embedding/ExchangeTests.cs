@@ -242,18 +242,8 @@ public sealed class ExchangeTests : IAsyncLifetime
         await ExchangeAsync("x", "direct", "a?mail");
         using var holding = await HoldAsync("x");
         await SendAsync("x", "mail", "1");
-        using var group = Clients.Consumer(_broker, "exchange-x");
-        await Waiting.UntilAsync(() =>
-        {
-            try
-            {
-                return group.Committed([new("x", 0)], Clients.Patience)[0].Offset == 0;
-            }
-            catch (Confluent.Kafka.KafkaException) // The coordinator is starting.
-            {
-                return false;
-            }
-        });
+        await Waiting.UntilAsync(async () =>
+            (await _broker.Host.Modules.Positions.DescribeAsync(default)).Positions is [{ Owner: "x", Offset.Value: 0 }]);
     }
 
     /// <summary>With Akka.Remote, the actor can be in another process.</summary>

@@ -55,7 +55,7 @@ public sealed class FileSinkTests : SinkTest
             await UntilAtAsync(i);
         }
         Assert.Equal(3, Files(Root).Count);
-        await RunAsync("groups reset-offsets sink-s --topic t --to-earliest --execute");
+        await RunAsync("sinks reset-offsets s --to-earliest --execute");
         await UntilAtAsync(3);
         Assert.Equal(["date=1970-01-01 0: 1 2 3"], Files(Root));
     }

@@ -3,8 +3,6 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using ActorBroker.Client;
 using ActorBroker.Client.Connections;
-using ActorBroker.Client.Consuming;
-using ActorBroker.Core.Sinks;
 using ActorBroker.Journal.Files;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
@@ -35,15 +33,17 @@ public sealed class HttpSinkTests : SinkTest
             (await RunAsync("sinks list")).Lines[1].Split(' ', StringSplitOptions.RemoveEmptyEntries));
         foreach (var command in (string[])["sinks describe s", "configs describe topic t", $"configs describe broker {Broker.Id} --all"])
             Assert.DoesNotContain("c2VjcmV0", (await RunAsync(command)).Out, StringComparison.Ordinal);
-        Assert.Empty((await RunAsync("groups describe sink-s")).Error);
+        Assert.Equal(
+            ["sink", "s", "t", "0", "5", "5", "0"],
+            (await RunAsync("positions list")).Lines[1].Split(' ', StringSplitOptions.RemoveEmptyEntries)[..7]);
 
         await RunAsync("sinks delete s");
         Assert.Single((await RunAsync("sinks list")).Lines);
-        Assert.DoesNotContain("sink-s", (await RunAsync("groups list")).Lines);
+        Assert.Single((await RunAsync("positions list")).Lines);
     }
 
     [Fact]
-    public async Task A_sink_continues_after_a_restart_and_where_its_offsets_were_kept()
+    public async Task A_sink_continues_after_a_restart_and_after_a_change_of_its_options()
     {
         await CreateAsync();
         await Client.ProduceAsync("t", 0, "1");
@@ -51,9 +51,8 @@ public sealed class HttpSinkTests : SinkTest
         await RestartAsync();
         await Client.ProduceAsync("t", 0, "2");
         await UntilAtAsync(2);
-        await RunAsync("sinks delete s --keep-offsets");
+        await RunAsync("sinks alter s --batch-records 7");
         await Client.ProduceAsync("t", 0, "3");
-        await CreateAsync("--batch-records 7");
         await UntilAtAsync(3);
         Assert.Equal(["1", "2", "3"], Server.Values);
     }
@@ -130,7 +129,7 @@ public sealed class HttpSinkTests : SinkTest
         await UntilProblemAsync("answers 422 to offset 1, and the sink has no dead-letter topic");
         Assert.Equal(1, Metric("failing_partitions"));
         Assert.EndsWith("failing 2", (await RunAsync("sinks list")).Lines[1], StringComparison.Ordinal);
-        await RunAsync("groups reset-offsets sink-s --topic t:0 --to-offset 2 --execute");
+        await RunAsync("sinks reset-offsets s --topic t:0 --shift-by 1 --execute");
         await UntilAtAsync(3);
         Assert.Equal(["1", "3"], Server.Values);
         Assert.Equal(0, Metric("failing_partitions"));
@@ -217,8 +216,8 @@ public sealed class HttpSinkTests : SinkTest
         await UntilProblemAsync("answers 503");
         await Client.DeleteRecordsAsync("t", 0, before: 2);
         await UntilAtAsync(2);
-        Assert.True(Log.Has("Error Sink s skips the offsets 0 to 1 of t-0"));
-        Assert.Equal(2, Metric("skipped_total"));
+        Assert.True(Log.Has("Warning Skipping 2 offsets of t-0 below offset 2: they were deleted before sink 's'"));
+        Assert.Equal(2, Metric("offsets_total", prefix: "actorbroker_skipped"));
     }
 
     [Fact]
@@ -237,7 +236,7 @@ public sealed class HttpSinkTests : SinkTest
         await CreateAsync();
         await UntilAtAsync(3);
         Assert.Equal(["1", "3"], Server.Values);
-        Assert.True(Log.Has("Error Sink s skips the offsets 1 to 1 of t-0: their batch can't be read"));
+        Assert.True(Log.Has("Error Skipping offsets 1 to 1 of t-0, which sink 's' can't read"));
     }
 
     [Fact]
@@ -252,56 +251,64 @@ public sealed class HttpSinkTests : SinkTest
         await CreateAsync();
         await UntilAtAsync(3);
         Assert.Equal(["1", "3"], Server.Values);
-        Assert.Equal(1, Metric("skipped_total"));
+        Assert.Equal(1, Metric("offsets_total", prefix: "actorbroker_skipped"));
     }
 
     [Fact]
     public async Task A_sink_without_an_offset_is_not_listed_as_caught_up()
     {
-        Configs["offset.metadata.max.bytes"] = "1"; // The coordinator refuses each commit of the sink.
-        await RestartAsync();
+        await Client.CreateAsync("first", 1);
+        await RunAsync($"sinks create first --topic first --url {Server.Origin}");
+        await UntilAtAsync(0, "first");
+        await RunAsync("sinks delete first");
+        await RunAsync("configs alter topic __share_group_state --add max.message.bytes=70"); // The store rejects each write.
         await Client.ProduceAsync("t", 0, "1");
         await CreateAsync();
-        await UntilAsync(() => Log.Has("OffsetMetadataTooLarge"));
+        await UntilAsync(() => Log.Has("The position of sink 's' in t-0 can't be loaded or stored"));
         Assert.EndsWith("starting -", (await RunAsync("sinks list")).Lines[1], StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_sink_waits_while_consumers_use_its_group()
+    public async Task A_group_with_a_similar_name_neither_stops_nor_moves_a_sink()
     {
         await using var client = await ActorBrokerClient.ConnectAsync(Broker.BootstrapServers);
-        await Client.ProduceAsync("t", 0, "1");
+        await Client.ProduceAsync("t", 0, "1", "2");
+        await RunAsync("groups reset-offsets sink-s --topic t --to-offset 1 --execute");
         await using (var consumer = client.CreateConsumer<string>("sink-s"))
         {
             consumer.Subscribe("t");
             await consumer.JoinedAsync();
             await CreateAsync();
-            await UntilAsync(() => Log.Has("consumers are members of its group sink-s"));
-            Assert.Contains("failing", (await RunAsync("sinks list")).Out, StringComparison.Ordinal);
-            Assert.Contains("consumers are members", (await RunAsync("sinks describe s")).Out, StringComparison.Ordinal);
-            Assert.Empty(Server.Batches);
+            await UntilAtAsync(2);
         }
-        await UntilAtAsync(1);
-        Assert.Equal(["1"], Server.Values);
+        await RunAsync("groups delete sink-s");
+        await RestartAsync();
+        await Client.ProduceAsync("t", 0, "3");
+        await UntilAtAsync(3);
+        Assert.Equal(["1", "2", "3"], Server.Values);
     }
 
     [Fact]
-    public async Task A_sink_ignores_an_offset_that_was_committed_for_an_earlier_topic_of_this_name()
+    public async Task A_sink_that_is_created_again_starts_at_the_oldest_record()
     {
         await Client.ProduceAsync("t", 0, "1", "2");
-        await using var client = new KafkaClient(new(ClientSettings.For(Broker.BootstrapServers, null)));
-        var note = (SinkNote.None with { Topic = new(7) }).ToString();
-        await new GroupCoordinator(client, "sink-s").SendAsync(
-            new OffsetCommitRequest
-            {
-                GroupId = "sink-s",
-                GenerationIdOrMemberEpoch = -1,
-                Topics = [new("t", [new(0, new(1), Epoch.None, note)])],
-            },
-            response => response.Topics[0].Partitions[0].ErrorCode, CancellationToken.None, 9);
         await CreateAsync();
         await UntilAtAsync(2);
-        Assert.Equal(["1", "2"], Server.Values);
+        await RunAsync("sinks delete s");
+        await CreateAsync();
+        await UntilAsync(() => Server.Values.Count == 4);
+    }
+
+    [Fact]
+    public async Task An_idle_sink_follows_a_reset_at_once()
+    {
+        await Client.ProduceAsync("t", 0, "1", "2");
+        await CreateAsync();
+        await UntilAtAsync(2);
+        await RunAsync("sinks reset-offsets s --to-earliest");
+        await RunAsync("sinks reset-offsets s --to-offset 1 --execute");
+        await UntilAsync(() => Server.Values.Count == 3);
+        Assert.Equal(["1", "2", "2"], Server.Values);
     }
 
     [Fact]
@@ -341,13 +348,8 @@ public sealed class HttpSinkTests : SinkTest
         await using var groups = new GroupMetrics(Broker, NullLoggerFactory.Instance);
         await using var web = WebServer.Start(Broker, groups, new HostAndPort("127.0.0.1", 0), NullLoggerFactory.Instance);
         using var http = new HttpClient { BaseAddress = new((await web.UrlAsync())!) };
-        await UntilShownAsync("overview", "sink s fails: the request to", "\"name\":\"sink-s\",\"state\":\"Failing sink\"", "\"lag\":3");
-        await UntilShownAsync("group?name=sink-s", "actorbroker sinks describe s");
-        await using var client = await ActorBrokerClient.ConnectAsync(Broker.BootstrapServers);
-        await using var consumer = client.CreateConsumer<string>("sink-s");
-        consumer.Subscribe("t");
-        await consumer.JoinedAsync();
-        await UntilShownAsync("overview", "sink s fails: consumers are members");
+        await UntilShownAsync("overview", "sink s fails: the request to", "\"name\":\"sink:s\",\"state\":\"Failing sink\"", "\"lag\":3");
+        await UntilShownAsync("group?name=sink:s", "actorbroker sinks describe s");
 
         async Task UntilShownAsync(string page, params string[] texts)
         {
@@ -361,13 +363,13 @@ public sealed class HttpSinkTests : SinkTest
     private Task<TestIo> CreateAsync(string options = "") =>
         RunAsync($"sinks create s --topic t --url {Server.Origin} {options}".TrimEnd());
 
-    private long Metric(string name)
+    private long Metric(string name, string prefix = "actorbroker_sink")
     {
         var sum = 0L;
         using var listener = new MeterListener();
         listener.InstrumentPublished = (instrument, _) =>
         {
-            if (instrument.Meter == Broker.Host.Metrics.Meter && instrument.Name == $"actorbroker_sink_{name}")
+            if (instrument.Meter == Broker.Host.Metrics.Meter && instrument.Name == $"{prefix}_{name}")
                 listener.EnableMeasurementEvents(instrument);
         };
         listener.SetMeasurementEventCallback<long>((_, value, _, _) => sum += value);

@@ -1,101 +1,89 @@
-using ActorBroker.Core.Shares;
 using ActorBroker.Protocol;
-using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Core.Queues;
 
-/// <summary>Moves the records of a durable queue's log into its backlog, as the only member of the queue's share group.</summary>
-/// <remarks>Invariants: the queue has acquired or finished each record before <see cref="Next"/>. <see cref="Backlog.Unread"/> is the
-/// number of unfinished records from there to <see cref="Counted"/>. Offsets alone don't give that number, because markers and aborted
-/// transactions have offsets too.</remarks>
+/// <summary>Moves the records of a durable queue's log into its backlog, and the finished messages into its position.</summary>
+/// <remarks>Invariants: each record before <see cref="Next"/> is finished or in flight, which means in the backlog or with a consumer.
+/// <see cref="Backlog.Unread"/> is the number of unfinished records from there to <see cref="Counted"/>. Offsets alone don't give that
+/// number, because markers and aborted transactions have offsets too.</remarks>
 /// <param name="deliveredBelow">An earlier leader may have delivered the records before this offset.</param>
-internal sealed class QueueCursor(SharePartition partition, Backlog backlog, Offset deliveredBelow)
+internal sealed class QueueCursor(FinishedOffsets finished, Backlog backlog, Offset deliveredBelow)
 {
-    public const string Member = "queue";
-
-    /// <summary>The share partition's time stays at zero, so no lock ends: a consumer holds a message as long as its session.</summary>
-    public static readonly ShareSettings Settings = new(
-        TimeSpan.FromDays(1), MaxDeliveries: int.MaxValue, MaxLocks: int.MaxValue, TimeSpan.Zero, 1, TimeSpan.Zero, false);
-
-    /// <summary>Each message in flight can become a range of the stored state, which must fit into one batch.</summary>
+    /// <summary>Each message in flight can become a range of the position, whose snapshot must fit into one batch.</summary>
     private const int MaxRanges = 30_000;
 
-    private readonly List<AcquiredRecords> _acquired = [];
-    private readonly DeliverySize _unlimited = new();
-    private readonly AcknowledgementBatch[] _accepted = [new(default, default, [AcknowledgeType.Accept])];
+    public Offset Next { get; private set; } = finished.Start;
 
-    public Offset Next { get; private set; } = partition.Start;
+    public Offset Counted { get; private set; } = finished.Start;
 
-    public Offset Counted { get; private set; } = partition.Start;
+    /// <summary>False while too many messages are in flight. The gaps of a restored position are in flight already.</summary>
+    public bool HasRoom => Next < finished.End || finished.CountUnfinished(finished.Start, Next) + finished.RangeCount < MaxRanges;
 
-    /// <summary>False while too many messages are in flight. Those of the restored state are in flight already.</summary>
-    public bool HasRoom => Next < partition.End || partition.InFlight + partition.RangeCount < MaxRanges;
+    /// <summary>Counts the unfinished offsets from <see cref="Counted"/> to before the end. An earlier leader's records always count,
+    /// because a new leader may not know yet that they are committed.</summary>
+    public long UncountedBefore(Offset end) => finished.CountUnfinished(Counted, Offset.Max(end, deliveredBelow));
 
-    /// <summary>Adds the records of a batch from <see cref="Next"/> on, until the backlog has enough bytes.</summary>
-    /// <returns>False if it has stopped within the batch.</returns>
-    public bool TryLoad(in RecordBatchReader records, long maxBytes)
+    /// <summary>Adds the log's next record to the backlog, unless it is finished.</summary>
+    /// <returns>False if the backlog has enough bytes, or too many messages are in flight.</returns>
+    public bool TryLoad(in RecordView record, long maxBytes)
     {
-        foreach (var record in records)
+        if (record.Offset < Next) return true;
+        if (backlog.NewBytes >= maxBytes || !HasRoom) return false;
+        finished.Add(Next, record.Offset);
+        if (finished.NextUnfinished(record.Offset) == record.Offset)
         {
-            if (record.Offset < Next) continue;
-            if (backlog.NewBytes >= maxBytes || !HasRoom) return false;
-            partition.Skip(Next, record.Offset);
-            _acquired.Clear();
-            if (partition.Acquire(Member, record.Offset, record.Offset + 1, TimeSpan.Zero, _acquired, _unlimited) > 0)
-            {
-                backlog.Add(record.Offset, record.Copy(), isRedelivered: record.Offset < deliveredBelow, maxKeptBytes: maxBytes);
-                backlog.Unread = Math.Max(backlog.Unread - 1, 0);
-            }
-
-            MoveTo(record.Offset + 1);
+            backlog.Add(record.Offset, record.Copy(), isRedelivered: record.Offset < deliveredBelow, maxKeptBytes: maxBytes);
+            backlog.Unread = Math.Max(backlog.Unread - 1, 0);
         }
-
+        MoveTo(record.Offset + 1);
         return true;
     }
 
     /// <summary>Finishes the offsets from <see cref="Next"/> to the end, and moves past those that an earlier leader finished.</summary>
     public void SkipTo(Offset end)
     {
-        partition.Skip(Next, end);
-        MoveTo(Offset.Max(Next, end));
-        if (Next < partition.End) MoveTo(partition.NextAvailable(TimeSpan.Zero));
+        finished.Add(Next, end);
+        MoveTo(finished.NextUnfinished(Offset.Max(Next, end)));
     }
 
-    /// <summary>An administrator or a limit of the topic may have deleted records that were counted.</summary>
-    public void LogStartsAt(Offset start)
+    /// <summary>Skips the records that were deleted before the queue had loaded them.</summary>
+    /// <returns>The number of offsets that were not finished.</returns>
+    public long SkipDeleted(Offset logStart)
     {
-        if (start <= Next) return;
-        Counted = Next;
-        SkipTo(start);
+        if (logStart <= Next) return 0;
+        var lost = finished.CountUnfinished(Next, logStart);
+        Counted = Next; // The count may include deleted records, so it starts again.
+        SkipTo(logStart);
+        return lost;
     }
 
-    public void Count(in RecordBatchHeader batch)
+    public void Count(RecordBatchHeader batch)
     {
-        if (batch.Attributes.IsControl || batch.NextOffset <= Counted) return;
-        backlog.Unread += Math.Min(partition.CountUnfinished(Offset.Max(batch.BaseOffset, Counted), batch.NextOffset), batch.RecordCount);
+        if (batch.NextOffset <= Counted) return;
+        backlog.Unread += Math.Min(finished.CountUnfinished(Offset.Max(batch.BaseOffset, Counted), batch.NextOffset), batch.RecordCount);
     }
 
     public void CountedTo(Offset end) => Counted = Offset.Max(Counted, end);
 
-    /// <summary>Acknowledges the backlog's finished messages, neighbours together.</summary>
+    /// <summary>Moves the backlog's finished messages into the position, neighbours together.</summary>
     public void Finish()
     {
-        var finished = backlog.Finished;
-        for (int first = 0, last = 0; first < finished.Count; first = ++last)
+        var entries = backlog.Finished;
+        for (int first = 0, last = 0; first < entries.Count; first = ++last)
         {
-            while (last + 1 < finished.Count && finished[last + 1].Offset == finished[last].Offset + 1) last++;
-            _accepted[0] = _accepted[0] with { FirstOffset = finished[first].Offset, LastOffset = finished[last].Offset };
-            var error = partition.Acknowledge(Member, _accepted, TimeSpan.Zero);
-            Invariant.Holds(error is ErrorCode.None);
+            while (last + 1 < entries.Count && entries[last + 1].Offset == entries[last].Offset + 1) last++;
+            Invariant.Holds(entries[last].Offset < Next);
+            finished.Add(entries[first].Offset, entries[last].Offset + 1);
         }
-
-        finished.Clear();
+        entries.Clear();
     }
 
     private void MoveTo(Offset next)
     {
         Next = next;
-        if (Counted <= next) (Counted, backlog.Unread) = (next, 0);
+        if (Counted > next) return;
+        Counted = next;
+        backlog.Unread = 0;
     }
 }

@@ -9,6 +9,31 @@ namespace ActorBroker.Core.Queues;
 /// <inheritdoc cref="Delivered"/>
 internal readonly record struct QueueDelivery(QueueLink Link, long Session, Offset Offset, int Bytes, bool IsRedelivered, int Returns);
 
+/// <summary>The states of a <see cref="QueueLink"/>.</summary>
+/// <remarks>
+/// <code>
+/// state                input                                               next state
+/// Attaching            the queue confirms the session                      Attached
+/// Attached             the session breaks, or the queue moves              Attaching
+/// Attaching, Attached  a cancellation, an error, or the answer to a get    Draining
+/// Draining             the next get                                        Attached, or Attaching without a session
+/// Draining             all requests are answered, all deliveries settled   Detached
+/// </code>
+/// </remarks>
+internal enum LinkState
+{
+    /// <summary>The owner wants deliveries, but no queue has confirmed a session.</summary>
+    Attaching,
+
+    /// <summary>The session has credit.</summary>
+    Attached,
+
+    /// <summary>The session, if there is one, has no credit, and only carries the settlements of earlier deliveries.</summary>
+    Draining,
+
+    Detached,
+}
+
 /// <summary>A client's side of one consumer, or of its single gets from one queue. It outlives its sessions, so the deliveries of a
 /// broken session count for the prefetch until the client settles them.</summary>
 internal sealed class QueueLink(QueueImage queue, QueueOperation operation, int priority = 0)
@@ -32,8 +57,10 @@ internal sealed class QueueLink(QueueImage queue, QueueOperation operation, int 
     /// <summary>The most unsettled deliveries, or 0 for <see cref="MaxPrefetch"/>.</summary>
     public int Prefetch { get; set; }
 
+    public LinkState State { get; private set; }
+
     /// <summary>True while the owner wants deliveries: until a consumer is cancelled, or during a get.</summary>
-    public bool IsWanted { get; set; } = true;
+    public bool IsWanted => State is LinkState.Attaching or LinkState.Attached;
 
     /// <summary>True if the next flush must send a flow.</summary>
     public bool IsChanged { get; set; }
@@ -41,7 +68,7 @@ internal sealed class QueueLink(QueueImage queue, QueueOperation operation, int 
     public long Session { get; private set; }
 
     /// <summary>The broker and leader epoch that have the session, or null until the queue has confirmed it.</summary>
-    public QueuePlace? Place { get; set; }
+    public QueuePlace? Place { get; private set; }
 
     /// <summary>The heartbeat intervals since the last message of the queue.</summary>
     public int Silence { get; set; }
@@ -57,11 +84,39 @@ internal sealed class QueueLink(QueueImage queue, QueueOperation operation, int 
     /// <summary>Both sides must count alike, so the size does not depend on how the record's lengths are encoded.</summary>
     public static int WindowBytesOf(RecordCopy record) => record.View.Length + RecordCopy.OverheadBytes;
 
+    /// <summary>Replaces the session with one that no queue has confirmed yet.</summary>
     public void Begin(long session)
     {
+        if (State is LinkState.Attached) State = LinkState.Attaching;
         (Session, Place, Silence, _flows, _messages, _count, _bytes) = (session, null, 0, 0, 0, 0, 0);
         _settled.Clear();
         if (Got is not null) (Got, Unsettled) = (null, Unsettled - 1);
+    }
+
+    /// <summary>The queue at this place has confirmed the session.</summary>
+    public void Confirm(QueuePlace place)
+    {
+        Invariant.Holds(State is not LinkState.Detached);
+        Place = place;
+        if (State is LinkState.Attaching) State = LinkState.Attached;
+    }
+
+    public void Drain()
+    {
+        if (IsWanted) State = LinkState.Draining;
+    }
+
+    /// <summary>A get uses the session of the previous get, if its deliveries are not all settled.</summary>
+    public void Reuse()
+    {
+        Invariant.Holds(State is not LinkState.Detached);
+        State = Place is null ? LinkState.Attaching : LinkState.Attached;
+    }
+
+    public void Detach()
+    {
+        State = LinkState.Detached;
+        Place = null;
     }
 
     /// <returns>False if an earlier message was lost.</returns>

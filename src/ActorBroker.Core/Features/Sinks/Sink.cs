@@ -49,7 +49,7 @@ internal sealed record Sink(string Name, Uri? Url, string? Format)
     /// <summary>After this many failed requests, a batch counts as refused. Zero means no limit.</summary>
     public int MaxAttempts { get; private init; }
 
-    /// <summary>The group whose offsets are the positions of the sink.</summary>
+    /// <summary>The Group resource in ACLs, and the group in the headers of dead letters. No such group exists.</summary>
     public string Group => GroupPrefix + Name;
 
     /// <summary>Reads a sink that the controller has accepted.</summary>

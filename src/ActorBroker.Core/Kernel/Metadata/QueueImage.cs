@@ -2,8 +2,8 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Metadata;
 
-/// <summary>A queue in the metadata. A durable queue is the topic with the same name and id, and its deliveries are those of the share
-/// group <see cref="Group"/>. A temporary queue is in the memory of one broker.</summary>
+/// <summary>A queue in the metadata. A durable queue is the topic with the same name and id, and its progress is in the position
+/// store. A temporary queue is in the memory of one broker.</summary>
 /// <param name="Name">The name in the cluster, which is a legal topic name.</param>
 /// <param name="Id">A random id. A queue that is declared again after its deletion has another id.</param>
 /// <param name="VirtualHost">The name space of <paramref name="Label"/>, and of the dead-letter exchange.</param>
@@ -16,11 +16,11 @@ internal sealed record QueueImage(
     string Name, TopicId Id, string VirtualHost, string Label, BrokerId Home, string User, string Owner, QueueSettings Settings,
     string Declaration)
 {
+    /// <summary>Consuming needs the Read permission for a Group resource with this prefix and the queue's name. No such group
+    /// exists.</summary>
     public const string GroupPrefix = "queue-";
 
     public bool IsDurable => Home.IsNone;
-
-    public string Group => GroupPrefix + Name;
 }
 
 /// <summary>The rules of a queue. A limit of -1 means that the queue has no such limit.</summary>

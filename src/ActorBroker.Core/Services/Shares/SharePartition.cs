@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorBroker.Core.Positions;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 
@@ -6,8 +7,8 @@ namespace ActorBroker.Core.Shares;
 
 /// <summary>
 /// The deliveries of one topic partition to one share group (KIP-932): which records are available, which member has acquired which records
-/// until when, and which are done. It has no clock and no log: the caller passes the time, reads the records, and stores
-/// <see cref="Snapshot"/> whenever <see cref="Version"/> has changed.
+/// until when, and which are done. It has no clock and no log: the caller passes the time, reads the records, and stores the
+/// changes whenever <see cref="Version"/> has grown.
 /// </summary>
 /// <remarks>
 /// Invariants: a record has at most one holder. All records before <see cref="Start"/> are done, and none from <see cref="End"/> on was
@@ -15,7 +16,7 @@ namespace ActorBroker.Core.Shares;
 /// ranges is limited by <see cref="ShareSettings.MaxLocks"/> and <see cref="MaxDeadLetterRanges"/>. Times are positions of a clock that
 /// never jumps.
 /// </remarks>
-internal sealed class SharePartition
+internal sealed class SharePartition : IPositionSource
 {
     /// <summary>Limits the ranges that waiting dead letters add, with the finished ranges between them. Such records don't count as in
     /// flight, but each range needs memory and is part of the stored state.</summary>
@@ -23,6 +24,8 @@ internal sealed class SharePartition
 
     /// <summary>The consecutive ranges from <see cref="Start"/> to <see cref="End"/>. The first range is not done.</summary>
     private readonly List<Range> _ranges = [];
+
+    private readonly ChangedOffsets _changed = new();
 
     /// <summary>The log start offset. Acknowledgements of earlier records are ignored, because those records are deleted.</summary>
     private Offset _logStart = Offset.Zero;
@@ -82,7 +85,7 @@ internal sealed class SharePartition
     /// <summary>The number of ranges, which decides the size of the stored state.</summary>
     public int RangeCount => _ranges.Count;
 
-    public static SharePartition Restore(ShareState state, ShareSettings settings, TimeSpan now)
+    public static SharePartition Restore(PositionState state, ShareSettings settings, TimeSpan now)
     {
         var partition = new SharePartition(state.Start, settings);
         foreach (var stored in state.Ranges)
@@ -97,26 +100,27 @@ internal sealed class SharePartition
         return partition;
     }
 
-    /// <summary>The state to store. A record that is acquired now is available after a restore, as if this delivery had not
-    /// happened.</summary>
-    public ShareState Snapshot(TimeSpan now)
+    /// <summary>The complete state to store, for a coordinator that can't read deltas.</summary>
+    public PositionState Snapshot(TimeSpan now)
     {
         var stored = ImmutableArray.CreateBuilder<StoredRange>(_ranges.Count);
-        foreach (var range in _ranges)
-        {
-            var next = range.State is DeliveryState.Acquired
-                ? new StoredRange(
-                    range.First, range.End + -1, DeliveryState.Available, (short)(range.Deliveries - 1), TimeSpan.Zero, default)
-                : new StoredRange(
-                    range.First, range.End + -1, range.State, range.Deliveries,
-                    range.Until > now ? range.Until - now : TimeSpan.Zero, range.Cause);
-            if (stored.Count > 0 && stored[^1] with { First = next.First, Last = next.Last } == next)
-                stored[^1] = stored[^1] with { Last = next.Last };
-            else stored.Add(next);
-        }
+        Describe(Start, End, now, stored);
         if (stored.Count > 0 && stored[^1] is { State: DeliveryState.Available, Deliveries: 0 }) stored.RemoveAt(stored.Count - 1);
         return new(Start, stored.ToImmutable());
     }
+
+    public PositionDelta BeginWrite(TimeSpan now)
+    {
+        var stored = ImmutableArray.CreateBuilder<StoredRange>();
+        foreach (var (first, end) in _changed.BeginWrite(Start))
+        {
+            Describe(first, end, now, stored);
+            if (end > End) stored.Add(StoredRange.Of(Offset.Max(first, End), end, DeliveryState.Available));
+        }
+        return new(Start, stored.ToImmutable());
+    }
+
+    public void ConfirmWrite() => _changed.ConfirmWrite();
 
     /// <returns>The first record that a member can acquire now. It is <see cref="End"/> if no old one is available, and none if too many
     /// records are in flight.</returns>
@@ -125,17 +129,6 @@ internal sealed class SharePartition
         foreach (var range in _ranges)
             if (range.State is DeliveryState.Available && range.Until <= now) return range.First;
         return InFlight < Settings.MaxLocks && !IsFullOfDeadLetters ? End : Offset.None;
-    }
-
-    /// <summary>Counts the offsets from <paramref name="first"/> to before <paramref name="end"/> that are not done.</summary>
-    public long CountUnfinished(Offset first, Offset end)
-    {
-        first = Offset.Max(first, Start);
-        if (end <= first) return 0;
-        var count = end - first;
-        for (var i = Find(first); i < _ranges.Count && _ranges[i].First < end; i++)
-            if (_ranges[i].IsDone) count -= Offset.Min(_ranges[i].End, end) - Offset.Max(_ranges[i].First, first);
-        return count;
     }
 
     /// <summary>Lets the member acquire the available records of a batch.</summary>
@@ -216,28 +209,12 @@ internal sealed class SharePartition
     }
 
     /// <summary>Finishes the records that retention or an administrator has deleted from the start of the log.</summary>
-    public void LogStartsAt(Offset logStart)
+    /// <returns>The number of offsets that were available or acquired. <see cref="TakeDeletedDeadLetters"/> counts the others.</returns>
+    public long SkipDeleted(Offset logStart)
     {
-        if (logStart <= _logStart) return;
-        _logStart = logStart;
-        if (logStart <= Start) return;
-        if (logStart >= End)
-        {
-            _ranges.Clear();
-            Start = logStart;
-            InFlight = 0;
-            _deletedDeadLetters += WaitingDeadLetters;
-            WaitingDeadLetters = 0;
-            Version++;
-            return;
-        }
-        var to = Split(logStart);
-        for (var i = 0; i < to; i++)
-        {
-            if (_ranges[i].State is DeliveryState.Archiving) _deletedDeadLetters += _ranges[i].Count;
-            if (!_ranges[i].IsDone) Finish(i, DeliveryState.Archived);
-        }
-        Tidy(0, to);
+        var unfinished = InFlight + Math.Max(logStart - End, 0);
+        LogStartsAt(logStart);
+        return unfinished - InFlight;
     }
 
     /// <summary>Discards the state of the offsets from <paramref name="logEnd"/> on, because new records will get these offsets. An unclean
@@ -245,6 +222,7 @@ internal sealed class SharePartition
     public void LogEndsAt(Offset logEnd)
     {
         if (logEnd >= End) return;
+        Changed(logEnd, End);
         var kept = Split(logEnd);
         for (var i = kept; i < _ranges.Count; i++)
         {
@@ -253,7 +231,6 @@ internal sealed class SharePartition
         }
         _ranges.RemoveRange(kept, _ranges.Count - kept);
         Start = Offset.Min(Start, logEnd);
-        Version++;
     }
 
     /// <summary>Applies all acknowledgements of a request, or none.</summary>
@@ -367,6 +344,54 @@ internal sealed class SharePartition
         return deleted;
     }
 
+    private void LogStartsAt(Offset logStart)
+    {
+        if (logStart <= _logStart) return;
+        _logStart = logStart;
+        if (logStart <= Start) return;
+        if (logStart >= End)
+        {
+            _ranges.Clear();
+            Start = logStart;
+            InFlight = 0;
+            _deletedDeadLetters += WaitingDeadLetters;
+            WaitingDeadLetters = 0;
+            Version++;
+            return;
+        }
+        var to = Split(logStart);
+        for (var i = 0; i < to; i++)
+        {
+            if (_ranges[i].State is DeliveryState.Archiving) _deletedDeadLetters += _ranges[i].Count;
+            if (!_ranges[i].IsDone) Finish(i, DeliveryState.Archived);
+        }
+        Tidy(0, to);
+    }
+
+    /// <summary>A record that is acquired now is available after a restore, as if this delivery had not happened.</summary>
+    private void Describe(Offset first, Offset end, TimeSpan now, ImmutableArray<StoredRange>.Builder stored)
+    {
+        for (var i = Find(first); i < _ranges.Count && _ranges[i].First < end; i++)
+        {
+            var range = _ranges[i];
+            // All finished records are stored alike, so that the store can join their ranges as this class does.
+            var state = range.IsDone ? DeliveryState.Acknowledged : range.State;
+            var next = StoredRange.Of(Offset.Max(range.First, first), Offset.Min(range.End, end), state);
+            var backoff = range.Until > now ? range.Until - now : TimeSpan.Zero;
+            next = range.State is DeliveryState.Acquired
+                ? next with { State = DeliveryState.Available, Deliveries = (short)(range.Deliveries - 1) }
+                : next with { Deliveries = range.Deliveries, RetryAfter = backoff, Cause = range.Cause };
+            if (stored.Count > 0 && next.Continues(stored[^1])) stored[^1] = stored[^1] with { Last = next.Last };
+            else stored.Add(next);
+        }
+    }
+
+    private void Changed(Offset first, Offset end)
+    {
+        _changed.Add(first, end);
+        Version++;
+    }
+
     private bool Holds(string member, in AcknowledgementBatch each)
     {
         var first = Offset.Max(each.FirstOffset, _logStart);
@@ -413,7 +438,7 @@ internal sealed class SharePartition
         _ranges[index] =
             range with { State = DeliveryState.Available, Member = null, Until = delay > TimeSpan.Zero ? now + delay : TimeSpan.Zero };
         if (delay > TimeSpan.Zero) Wake(now + delay);
-        Version++;
+        Changed(range.First, range.End);
     }
 
     private void Discard(int index, DeadLetterCause cause)
@@ -426,7 +451,7 @@ internal sealed class SharePartition
         Count(_ranges[index], sign: -1);
         _ranges[index] = _ranges[index] with { State = DeliveryState.Archiving, Member = null, Until = TimeSpan.Zero, Cause = cause };
         Count(_ranges[index], sign: 1);
-        Version++;
+        Changed(_ranges[index].First, _ranges[index].End);
     }
 
     private void Finish(int index, DeliveryState state)
@@ -434,7 +459,7 @@ internal sealed class SharePartition
         var range = _ranges[index];
         Count(range, sign: -1);
         _ranges[index] = new(range.First, range.End, state, 0, null, TimeSpan.Zero, default);
-        Version++;
+        Changed(range.First, range.End);
     }
 
     /// <summary>Makes new records available up to this offset, or until too many are in flight.</summary>

@@ -67,6 +67,13 @@ internal static class ExchangesCommands
 
     public static Command Unbind(CommandIo io) => Change(io, "unbind", "Remove a binding, given as for bind", isBound: false);
 
+    public static Command ResetOffsets(CommandIo io) => PositionsCommands.ResetOffsets(
+        io, OwnerKind.Exchange, async (client, name, cancellation) =>
+        {
+            await new ExchangeAdmin(client).DescribeAsync(name, cancellation);
+            return name;
+        });
+
     public static Command Delete(CommandIo io)
     {
         var command = new ClusterVerb(io, "delete", "Delete an exchange, but not the topics that are bound to it");

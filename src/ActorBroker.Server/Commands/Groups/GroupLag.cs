@@ -28,7 +28,14 @@ internal sealed record GroupLag(
         var owners = new Dictionary<TopicPartition, DescribeGroupsResponse.Member>();
         foreach (var member in described.Group.Members)
             foreach (var partition in described.Assignments[member.MemberId]) owners[partition] = member;
+        return await ReadAsync(client, committed, owners, cancellation);
+    }
 
+    /// <summary>All partitions that have an offset or an owner, in order.</summary>
+    public static async Task<List<GroupLag>> ReadAsync(
+        KafkaClient client, Dictionary<TopicPartition, Offset> committed, Dictionary<TopicPartition, DescribeGroupsResponse.Member> owners,
+        CancellationToken cancellation)
+    {
         var partitions = committed.Keys.Union(owners.Keys).OrderBy(p => p.Topic, StringComparer.Ordinal).ThenBy(p => p.Partition)
             .ToList();
         var ends = await EndsAsync(client, partitions, cancellation);

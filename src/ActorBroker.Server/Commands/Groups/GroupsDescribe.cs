@@ -2,8 +2,6 @@ using System.CommandLine;
 using ActorBroker.Client;
 using ActorBroker.Client.Admin;
 using ActorBroker.Client.Connections;
-using ActorBroker.Core.Sinks;
-using ActorBroker.Exchanges;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 
@@ -53,7 +51,7 @@ internal static class GroupsDescribe
             else
             {
                 if (!output.IsJson)
-                    foreach (var idle in groups.Where(g => g.Group.Group.Members.Length == 0 && !g.IsOfBroker))
+                    foreach (var idle in groups.Where(g => g.Group.Group.Members.Length == 0))
                         io.Warn($"Consumer group '{idle.Group.Group.GroupId}' has no active members.");
                 tables.Offsets(groups);
             }
@@ -89,9 +87,4 @@ internal static class GroupsDescribe
 }
 
 /// <summary>A group and its lag in each partition.</summary>
-internal sealed record GroupLags(GroupDescription Group, List<GroupLag> Partitions)
-{
-    /// <summary>True for the group of an exchange or a sink. It has no members, because the broker itself forwards the records.</summary>
-    public bool IsOfBroker => Group.Group.GroupId.StartsWith(Sink.GroupPrefix, StringComparison.Ordinal)
-        || Partitions.Exists(p => ExchangeForwarder.GroupOf(p.Partition.Topic) == Group.Group.GroupId);
-}
+internal sealed record GroupLags(GroupDescription Group, List<GroupLag> Partitions);

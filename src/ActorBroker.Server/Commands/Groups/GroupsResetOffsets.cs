@@ -25,11 +25,7 @@ internal static class GroupsResetOffsets
         var onlyShare = KafkaScripts.OnlyShare(command);
         var topic = new TopicFlag(command);
         var target = new OffsetTarget(command);
-        command.Validators.Add(result =>
-        {
-            if (target.All.Count(flag => result.GetResult(flag) is not null) != 1)
-                result.AddError($"Give exactly one of {string.Join(", ", target.All.Select(flag => flag.Name))}");
-        });
+        target.RequireOne();
         var group = Names.Any(command, "GROUP", "One group or several, which must have no members", "-g");
         return command.Runs(async (client, output, cancellation) =>
         {
@@ -56,7 +52,9 @@ internal static class GroupsResetOffsets
                     ? named ?? await CommittedAsync(coordinator, io, cancellation)
                     : await TopicFlag.RequireAsync(
                         client, "--from-file", [.. given.Keys.Select(p => (p.Topic, (int[]?)[p.Partition]))], cancellation);
-                var offsets = await target.ResolveAsync(coordinator, partitions, given, io, cancellation);
+                var offsets = await target.ResolveAsync(
+                    client, $"group {name}", () => ShareGroupOffsets.FetchAsync(coordinator, partitions, cancellation), partitions, given,
+                    io, cancellation);
                 var sorted = offsets.OrderBy(o => o.Key.Topic, StringComparer.Ordinal).ThenBy(o => o.Key.Partition);
                 resets.Add(new(coordinator, isShare, [.. sorted]));
             }

@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Globalization;
 using System.Xml;
 using ActorBroker.Client;
-using ActorBroker.Client.Admin;
 using ActorBroker.Client.Connections;
 using ActorBroker.Client.Consuming;
 using ActorBroker.Protocol;
@@ -25,7 +24,16 @@ internal sealed class OffsetTarget(Verb command)
     private readonly Flag<string?> _file = command.Flag<string?>(
         "--from-file", "To the offsets in this CSV file, as --export writes it", "FILE");
 
-    public Option[] All => [_earliest, _latest, _current, _offset, _datetime, _duration, _shift, _file];
+    /// <summary>Makes the command reject a command line without exactly one of the flags.</summary>
+    public void RequireOne()
+    {
+        Option[] all = [_earliest, _latest, _current, _offset, _datetime, _duration, _shift, _file];
+        command.Validators.Add(result =>
+        {
+            if (all.Count(flag => result.GetResult(flag) is not null) != 1)
+                result.AddError($"Give exactly one of {string.Join(", ", all.Select(flag => flag.Name))}");
+        });
+    }
 
     /// <summary>The offsets of each group in the file of <c>--from-file</c>, or null without this flag.</summary>
     /// <param name="onlyGroup">The group of the command line, if it is the only one.</param>
@@ -44,13 +52,14 @@ internal sealed class OffsetTarget(Verb command)
     }
 
     /// <summary>The new offset of each partition, within its log. Warns if this is not the offset that the flag asks for.</summary>
+    /// <param name="owner">Names the owner of the offsets in a message, for example <c>group billing</c>.</param>
+    /// <param name="readCurrent">Reads the owner's current offsets.</param>
     /// <param name="file">The offsets of the group in the file, or null without <c>--from-file</c>.</param>
     /// <exception cref="UsageException">The time can't be parsed, or there is no committed offset to shift.</exception>
     public async Task<Dictionary<TopicPartition, Offset>> ResolveAsync(
-        GroupCoordinator group, List<TopicPartition> partitions, Dictionary<TopicPartition, Offset>? file,
-        CommandIo io, CancellationToken cancellation)
+        KafkaClient client, string owner, Func<Task<Dictionary<TopicPartition, Offset>>> readCurrent, List<TopicPartition> partitions,
+        Dictionary<TopicPartition, Offset>? file, CommandIo io, CancellationToken cancellation)
     {
-        var client = group.Client;
         var first = await ListAsync(client, partitions, OffsetQueries.Earliest, cancellation);
         var end = await ListAsync(client, partitions, OffsetQueries.Latest, cancellation);
         Dictionary<TopicPartition, Offset> wanted;
@@ -70,10 +79,10 @@ internal sealed class OffsetTarget(Verb command)
         }
         else
         {
-            var current = await ShareGroupOffsets.FetchAsync(group, partitions, cancellation);
+            var current = await readCurrent();
             var shift = _shift.Value;
             if (shift is not null && partitions.FirstOrDefault(p => !current.ContainsKey(p)) is { Topic: not null } missing)
-                throw new UsageException($"{_shift.Name}: group {group.GroupId} has no committed offset in {missing}");
+                throw new UsageException($"{_shift.Name}: {owner} has no committed offset in {missing}");
             wanted = partitions.ToDictionary(p => p, p => current.TryGetValue(p, out var known) ? known + (shift ?? 0) : end[p]);
         }
         foreach (var partition in partitions)

@@ -1,10 +1,7 @@
 using System.CommandLine;
-using ActorBroker.Client;
 using ActorBroker.Client.Admin;
 using ActorBroker.Client.Connections;
-using ActorBroker.Client.Consuming;
 using ActorBroker.Core.Sinks;
-using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Server.Commands;
@@ -12,9 +9,6 @@ namespace ActorBroker.Server.Commands;
 /// <summary><c>sinks</c>: the broker sends the records of a topic to an HTTP server or into files.</summary>
 internal static class SinksCommands
 {
-    /// <summary>From version 10 on, OffsetFetch has topic ids instead of names.</summary>
-    private const short MaxOffsetFetchVersion = 9;
-
     public static Command Create(CommandIo io)
     {
         var command = new ClusterVerb(io, "create", "Create a sink, which starts at the oldest record of its topic");
@@ -52,22 +46,16 @@ internal static class SinksCommands
         return command.Runs(async (client, output, cancellation) =>
         {
             List<object?[]> rows = [];
+            var positions = await PositionsAsync(client, topic: null, cancellation);
             foreach (var (topic, _, sink) in (await new SinkAdmin(client).ListAsync(cancellation)).Select(Read))
             {
-                try
-                {
-                    var partitions = await PartitionsAsync(client, topic, sink, cancellation);
-                    var state = partitions.Exists(p => p.Problem is not null) ? "failing"
-                        : partitions.Exists(p => p.Lag is null) ? "starting"
-                        : partitions.Exists(p => p.Lag!.LogEnd is null) ? "offline"
-                        : "running";
-                    var lags = partitions.ConvertAll(p => p.Lag?.Records);
-                    rows.Add([sink.Name, topic, TargetOf(sink), state, lags.Contains(null) ? null : lags.Sum()]);
-                }
-                catch (KafkaException e) when (e.Code == ErrorCode.GroupAuthorizationFailed)
-                {
-                    rows.Add([sink.Name, topic, TargetOf(sink), null, null]); // The user may see the topic's configs, but not the group.
-                }
+                var partitions = await PartitionsAsync(client, topic, positions[sink.Name], cancellation);
+                var state = partitions.Exists(p => p.Problem is not null) ? "failing"
+                    : partitions.Exists(p => p.Lag is null) ? "starting"
+                    : partitions.Exists(p => p.Lag!.LogEnd is null) ? "offline"
+                    : "running";
+                var lags = partitions.ConvertAll(p => p.Lag?.Records);
+                rows.Add([sink.Name, topic, TargetOf(sink), state, lags.Contains(null) ? null : lags.Sum()]);
             }
             output.Rows(["SINK", "TOPIC", "TARGET", "STATE", "LAG"], rows);
         });
@@ -81,7 +69,8 @@ internal static class SinksCommands
         {
             var (topic, options, sink) = await FindAsync(client, name.Required, cancellation);
             if (sink.Url is not null) options[Sink.UrlKey] = TargetOf(sink);
-            var partitions = (await PartitionsAsync(client, topic, sink, cancellation)).Select(p => new
+            var positions = await PositionsAsync(client, topic, cancellation);
+            var partitions = (await PartitionsAsync(client, topic, positions[sink.Name], cancellation)).Select(p => new
             {
                 Partition = p.Index,
                 Offset = p.Lag?.Current?.Value,
@@ -92,33 +81,25 @@ internal static class SinksCommands
             });
             if (output.IsJson)
             {
-                output.Json(new { sink = sink.Name, topic, group = sink.Group, options, partitions });
+                output.Json(new { sink = sink.Name, topic, options, partitions });
                 return;
             }
-            output.Fields(
-                "", [("Sink", sink.Name), ("Topic", topic), ("Group", sink.Group), .. options.Select(o => (o.Key, (object?)o.Value))]);
+            output.Fields("", [("Sink", sink.Name), ("Topic", topic), .. options.Select(o => (o.Key, (object?)o.Value))]);
             output.Objects(["PARTITION", "OFFSET", "END", "LAG", "LAG-SECONDS", "PROBLEM"], partitions);
         });
     }
 
+    public static Command ResetOffsets(CommandIo io) => PositionsCommands.ResetOffsets(
+        io, OwnerKind.Sink, async (client, name, cancellation) => (await FindAsync(client, name, cancellation)).Topic);
+
     public static Command Delete(CommandIo io)
     {
-        var command = new ClusterVerb(io, "delete", "Delete a sink and its offsets, but not its files");
-        var keep = command.Switch("--keep-offsets", "Keep the offsets, so that a new sink with this name continues there");
+        var command = new ClusterVerb(io, "delete", "Delete a sink and its position, but not its files");
         var name = Names.One(command, "SINK", "Its name");
         return command.Runs(async (client, output, cancellation) =>
         {
             var (topic, _, sink) = await FindAsync(client, name.Required, cancellation);
             await new SinkAdmin(client).AlterAsync(new(SinkOperation.Delete, sink.Name, topic, Options: []), cancellation);
-            var groups = new GroupAdmin(client);
-            try
-            {
-                if (!keep.Value && await groups.ExistsAsync(sink.Group, cancellation)) await groups.DeleteAsync(sink.Group, cancellation);
-            }
-            catch (KafkaException e)
-            {
-                io.Warn($"The offsets of the sink stay until they expire, or until: actorbroker groups delete {sink.Group}. {e.Message}");
-            }
             output.Result(new { sink = sink.Name, deleted = true }, $"Deleted sink {sink.Name}.");
         });
     }
@@ -146,21 +127,21 @@ internal static class SinksCommands
             : new(described.Topic, options, sink!);
     }
 
-    /// <summary>Returns all partitions of the topic. A partition has no lag until the sink has committed its first offset.</summary>
+    /// <summary>Returns the positions of sinks, by the name of the sink.</summary>
+    private static async Task<ILookup<string, DescribedPosition>> PositionsAsync(
+        KafkaClient client, string? topic, CancellationToken cancellation) =>
+        (await new PositionAdmin(client).ListAsync(topic, cancellation)).Where(p => p.Kind is OwnerKind.Sink).ToLookup(p => p.Owner);
+
+    /// <summary>Returns all partitions of the topic. A partition has no lag until the sink has stored its first position.</summary>
     private static async Task<List<(int Index, GroupLag? Lag, string? Problem)>> PartitionsAsync(
-        KafkaClient client, string topic, Sink sink, CancellationToken cancellation)
+        KafkaClient client, string topic, IEnumerable<DescribedPosition> positions, CancellationToken cancellation)
     {
         var count = (await new TopicAdmin(client).ListAsync([topic], cancellation)).Response.Topics.Sum(t => t.Partitions.Length);
-        var groups = await GroupsDescribe.ReadAsync(client, [sink.Group], areListed: true, needLags: true, cancellation);
-        var lags = groups.SelectMany(group => group.Partitions).ToDictionary(lag => lag.Partition);
-        var shared = groups.Exists(group => group.Group.Group.Members.Length > 0) ? SinkNote.SharedGroup(sink.Group) : null;
-        var committed = await new GroupCoordinator(client, sink.Group).SendAsync(
-            new OffsetFetchRequest([new(sink.Group, [new(topic, [.. Enumerable.Range(0, count)])])]),
-            response => response.Groups[0].ErrorCode, cancellation, MaxOffsetFetchVersion);
+        var known = (await PositionsCommands.WithLagsAsync(client, positions, cancellation)).ToDictionary(each => each.Position.Partition);
         return
         [
-            .. committed.Groups[0].Topics.SelectMany(t => t.Partitions).OrderBy(p => p.Index)
-                .Select(p => (p.Index, lags.GetValueOrDefault(new(topic, p.Index)), shared ?? SinkNote.Read(p.Metadata)?.Problem)),
+            .. Enumerable.Range(0, count).Select<int, (int, GroupLag?, string?)>(
+                index => known.TryGetValue(index, out var each) ? (index, each.Lag, each.Position.Problem) : (index, null, null)),
         ];
     }
 

@@ -81,13 +81,17 @@ internal sealed class ClusterHistory
                 partition.LastRecordMs = Math.Max(partition.LastRecordMs ?? 0, record.Timestamp);
     }
 
-    public void AddGroups(List<ListGroupsResponse.Group> groups)
+    /// <param name="owners">The queues, exchanges and sinks, which are listed among the groups.</param>
+    public void AddGroups(List<ListGroupsResponse.Group> groups, Dictionary<string, OwnerState>? owners = null)
     {
+        owners ??= [];
+        groups = [.. groups, .. owners.Select(owner => new ListGroupsResponse.Group(owner.Key, "", "", owner.Value.Noun))];
         var names = groups.Select(g => g.GroupId).ToHashSet();
         foreach (var gone in Groups.Keys.Where(name => !names.Contains(name)).ToList()) Groups.Remove(gone);
         foreach (var group in groups)
             if (Groups.TryGetValue(group.GroupId, out var known)) known.Listed = group;
             else Groups[group.GroupId] = new(group);
+        foreach (var (name, group) in Groups) group.Owner = owners.GetValueOrDefault(name);
     }
 
     /// <param name="offsets">The committed offsets of each group.</param>

@@ -19,9 +19,10 @@ internal static class ClusterProblems
             .Where(g => g.Listed.GroupId != DlqRedrive.Group)
             .OrderByDescending(g => g.Lag.Seconds.Last).ToList();
         // A group that reads the dead letters handles them, so only its lag is a problem.
-        var dead = history.Topics.Values.Where(t => t.DeadLetters > 0 && !t.Readers.Exists(g => g.State != "Empty"))
+        var dead = history.Topics.Values
+            .Where(t => t.DeadLetters > 0 && !t.Readers.Exists(g => g.State is not ("Empty" or "Queue")))
             .OrderByDescending(t => t.DeadLetters).ToList();
-        var failing = history.Groups.Values.Select(g => g.Sink).OfType<SinkState>().Where(sink => sink.Problem is not null)
+        var failing = history.Groups.Values.Select(g => g.Owner).OfType<OwnerState>().Where(sink => sink.Problem is not null)
             .OrderBy(sink => sink.Name, StringComparer.Ordinal).ToList();
         return
         [
@@ -29,12 +30,15 @@ internal static class ClusterProblems
             .. Some(failing, "sinks fail", sink => $"sink {sink.Name} fails: {sink.Problem}"),
             .. Some(behind, "groups are behind", g => string.Create(
                 CultureInfo.InvariantCulture,
-                $"group {g.Listed.GroupId} is {g.Lag.Seconds.Last / 60:N0} minutes behind: its page says what helps")),
+                $"{NameOf(g)} is {g.Lag.Seconds.Last / 60:N0} minutes behind{(g.Owner is null ? ": its page says what helps" : "")}")),
             .. Some(dead, "topics have dead letters", t => string.Create(
                 CultureInfo.InvariantCulture,
                 $"topic {t.Metadata.Name} has {t.DeadLetters:N0} dead letters: `actorbroker dlq show {t.Metadata.Name}` says why")),
         ];
     }
+
+    private static string NameOf(GroupHistory group) =>
+        group.Owner is { } owner ? $"{owner.Noun} {owner.Name}" : $"group {group.Listed.GroupId}";
 
     private static IEnumerable<string> Some<T>(List<T> all, string rest, Func<T, string> problemOf) =>
         all.Take(Named).Select(problemOf).Concat(all.Count > Named ? [$"{all.Count - Named} more {rest}"] : []);

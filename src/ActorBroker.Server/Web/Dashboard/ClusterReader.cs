@@ -39,6 +39,7 @@ internal sealed class ClusterReader(KafkaClient client, Action<Action<ClusterHis
     {
         // The listing runs in parallel, because thousands of groups take as long as all else that the first screen needs.
         var listing = Task.Run(() => new GroupAdmin(client).ListAsync(cancellation), cancellation);
+        var positions = new PositionAdmin(client).ListAsync(topic: null, cancellation);
         var topics = await new TopicAdmin(client).AllAsync(cancellation);
         var described = await _cluster.DescribeAsync(cancellation);
         var isSlowTurn = _slowAt is not { } last || client.Options.Time.GetElapsedTime(last) >= SlowInterval;
@@ -46,23 +47,20 @@ internal sealed class ClusterReader(KafkaClient client, Action<Action<ClusterHis
             _minInSync = await _cluster.MinInSyncAsync(topics.Select(t => t.Name!), cancellation);
         var health = await ClusterHealth.ReadAsync(_cluster, described, _silent, topics, _minInSync, _brokers, cancellation);
         var groups = await listing;
+        var owners = OwnerState.ByListedName(await positions, groups);
         update(history =>
         {
             history.Add(health.WithFull(_full), described, topics, _minInSync);
-            history.AddGroups(groups);
+            history.AddGroups(groups, owners);
         });
         published();
 
         var ends = await OffsetsAsync(topics, ListOffsetsRequest.LatestTimestamp, cancellation);
         update(history => history.AddEnds(NowMs, ends));
-        Dictionary<string, SinkState> sinks = [];
-        var offsets = await CommittedAsync(groups, sinks, cancellation);
-        update(history =>
-        {
-            history.AddOffsets(NowMs, offsets);
-            foreach (var (name, _) in offsets)
-                if (history.Groups.TryGetValue(name, out var group)) group.Sink = sinks.GetValueOrDefault(name);
-        });
+        var offsets = await CommittedAsync(groups, cancellation);
+        offsets.AddRange(owners.Select(owner => KeyValuePair.Create(owner.Key, owner.Value.Offsets())));
+        update(history => history.AddOffsets(NowMs, offsets));
+
         if (isSlowTurn)
         {
             _silent = await _cluster.SilentAsync([.. described.Brokers.Where(b => !b.IsFenced)], cancellation);
@@ -142,9 +140,8 @@ internal sealed class ClusterReader(KafkaClient client, Action<Action<ClusterHis
         return found;
     }
 
-    /// <param name="sinks">Gets the state of each group that belongs to a sink.</param>
     private async Task<List<KeyValuePair<string, Dictionary<TopicPartition, long>>>> CommittedAsync(
-        List<ListGroupsResponse.Group> groups, Dictionary<string, SinkState> sinks, CancellationToken cancellation)
+        List<ListGroupsResponse.Group> groups, CancellationToken cancellation)
     {
         var found = new List<KeyValuePair<string, Dictionary<TopicPartition, long>>>(groups.Count);
         var shares = groups.Where(g => g.GroupType == ShareGroupOffsets.GroupType).Select(g => g.GroupId).ToHashSet();
@@ -161,7 +158,6 @@ internal sealed class ClusterReader(KafkaClient client, Action<Action<ClusterHis
                     MaxOffsetFetchVersion);
                 foreach (var group in response.Groups.Where(g => g.ErrorCode == ErrorCode.None))
                 {
-                    if (SinkState.Of(group) is { } sink) sinks[group.GroupId] = sink;
                     found.Add(new(group.GroupId, group.Topics
                         .SelectMany(t => t.Partitions.Where(p => !p.CommittedOffset.IsNone), (t, p) =>
                             (Id: new TopicPartition(t.Name, p.Index), p.CommittedOffset))

@@ -1,4 +1,3 @@
-using ActorBroker.Core.Sinks;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 
@@ -12,14 +11,10 @@ internal sealed class GroupHistory(ListGroupsResponse.Group listed)
 
     public ListGroupsResponse.Group Listed { get; set; } = listed;
 
-    /// <summary>The sink whose positions are the group's offsets, or null for the group of a program.</summary>
-    public SinkState? Sink
-    {
-        get => field is null || Listed.GroupState == "Empty" ? field : field with { Problem = SinkNote.SharedGroup(Listed.GroupId) };
-        set;
-    }
+    /// <summary>The queue, exchange or sink that this entry stands for, or null for a real group.</summary>
+    public OwnerState? Owner { get; set; }
 
-    public string State => Sink is null ? Listed.GroupState : Sink.Problem is null ? "Sink" : "Failing sink";
+    public string State => Owner?.State ?? Listed.GroupState;
 
     public Dictionary<TopicPartition, Progress> Offsets { get; } = [];
 

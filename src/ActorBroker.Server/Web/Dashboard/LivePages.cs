@@ -72,8 +72,11 @@ internal sealed class LivePages(KafkaClient client, ClusterObserver observer)
         try
         {
             var admin = new GroupAdmin(client);
-            var described = await admin.DescribeAsync(name, CancellationToken.None);
-            var rebalances = await admin.HistoryAsync(name, CancellationToken.None);
+            var isGroup = observer.Read(h => h.Groups.GetValueOrDefault(name)?.Owner is null);
+            var described = isGroup
+                ? await admin.DescribeAsync(name, CancellationToken.None)
+                : new(new() { GroupId = name }, default, new Dictionary<string, List<TopicPartition>>());
+            var rebalances = isGroup ? await admin.HistoryAsync(name, CancellationToken.None) : [];
             page = observer.Read(h => new PageRows.Page<PageRows.GroupDetails>(
                 h.Groups.TryGetValue(name, out var group) ? new RowBuilder(h, NowMs)
                     .GroupDetails(group, described, rebalances, query) : null, h.Failure));

@@ -134,10 +134,10 @@ internal sealed class RowBuilder(ClusterHistory history, long nowMs)
             _ => paces,
         };
         return new(
-            Group(group), [.. paces.Select(p => p.Lag.Partition.Topic).Distinct()], described.Coordinator.ToString(),
-            described.Group.ProtocolData,
+            Group(group), [.. paces.Select(p => p.Lag.Partition.Topic).Distinct()],
+            group.Owner is null ? described.Coordinator.ToString() : "", described.Group.ProtocolData,
             [
-                .. (group.Sink?.Advice ?? LagAdvisor.For(
+                .. (group.Owner?.Advice ?? LagAdvisor.For(
                     group.Listed.GroupId, paces, described.Group.Members.Length, group.Listed.GroupType == ShareGroupOffsets.GroupType))
                     .Select(a => new PageRows.Advice(a.Text, a.Command, a.Partition?.Topic, a.Partition?.Partition, a.Record)),
             ],

@@ -156,7 +156,7 @@ const pages = {
         { title: 'Client', cell: m => [m.clientId, m.instance && ` (${m.instance})`] }, { title: 'Host', cell: m => el('code', null, m.host) },
         { title: 'Partitions', right: true, cell: m => m.partitions }, { title: 'Records behind', right: true, cell: m => number(m.lag) },
         { title: 'Id', cell: m => el('code.quiet', null, m.id) },
-      ], g.members, null, /sink$/i.test(g.group.state) ? 'The leaders of the partitions run this sink.' : 'No member runs.'),
+      ], g.members, null, /(sink|queue|exchange)$/i.test(g.group.state) ? 'The leaders of the partitions consume this topic.' : 'No member runs.'),
       table('Partitions', [
         { title: 'Partition', key: p => `${p.topic} ${p.partition}`, cell: p => [topicLink(p.topic), ' ', String(p.partition)] },
         { title: 'Lag', sort: 'lag', right: true, cell: p => p.lag > 0 && p.lagSeconds === null ? '?' : lag(p.lagSeconds) },
@@ -170,7 +170,7 @@ const pages = {
         { title: 'Time (UTC)', cell: r => el('code', null, time(r.time).slice(0, 19)) }, { title: 'Generation', right: true, cell: r => r.generation },
         { title: 'Members', right: true, cell: r => r.members }, { title: 'Why', cell: r => r.reasons.join('; ') },
       ], g.rebalances, null, 'None since the coordinator started.'),
-      el('p.quiet', null, 'Coordinator ', el('code', null, g.coordinator), g.assignor && [', assignor ', el('code', null, g.assignor)]),
+      g.coordinator && el('p.quiet', null, 'Coordinator ', el('code', null, g.coordinator), g.assignor && [', assignor ', el('code', null, g.assignor)]),
     ],
   },
 };

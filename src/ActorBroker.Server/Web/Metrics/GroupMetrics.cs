@@ -5,13 +5,14 @@ using ActorBroker.Client.Connections;
 using ActorBroker.Core.Groups;
 using ActorBroker.Hosting;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 using ActorBroker.Replicas;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Server.Web.Metrics;
 
-/// <summary>Metrics of the groups that this broker coordinates. They are those of the last <see cref="RefreshAsync"/>, because the lag
-/// needs answers of actors and of other brokers.</summary>
+/// <summary>Metrics of the groups and positions that this broker coordinates. They are those of the last <see cref="RefreshAsync"/>,
+/// because the lag needs answers of actors and of other brokers.</summary>
 internal sealed class GroupMetrics : IAsyncDisposable
 {
     /// <summary>A reader waits at most this long, and then gets the values of the previous refresh.</summary>
@@ -29,10 +30,14 @@ internal sealed class GroupMetrics : IAsyncDisposable
     private readonly Lock _lock = new();
     private readonly CancellationTokenSource _disposed = new();
     private volatile Group[] _groups = [];
+    private volatile Owner[] _owners = [];
     private Task _refresh = Task.CompletedTask;
 
     /// <summary>A group at one time.</summary>
     private sealed record Group(string Id, GroupState State, int Members, int Generation, Committed[] Offsets);
+
+    /// <summary>A queue, an exchange or a sink at one time.</summary>
+    private sealed record Owner(OwnerKind Kind, string Name, Committed[] Offsets);
 
     /// <param name="End">The end of the log, or none if the partition has no leader that answers.</param>
     /// <param name="AgeMs">The age of the first record after the offset, or null if it is unknown.</param>
@@ -57,6 +62,8 @@ internal sealed class GroupMetrics : IAsyncDisposable
         OfTopic("kafka_consumergroup_lag_sum", "Records after the committed offsets of all partitions", offset => offset.Lag);
         OfPartition(
             "actorbroker_consumergroup_lag_seconds", "Age of the first record after the committed offset", offset => offset.AgeMs / 1000.0);
+        OfPosition("actorbroker_position_lag", "Offsets after the position of a queue, an exchange or a sink", offset => offset.Lag);
+        OfPosition("actorbroker_position_lag_seconds", "Age of the first record after that position", offset => offset.AgeMs / 1000.0);
         OfGroup("kafka_consumergroup_members", "Number of members", group => group.Members);
         Meter.CreateObservableGauge(
             "actorbroker_consumergroup_state",
@@ -108,20 +115,23 @@ internal sealed class GroupMetrics : IAsyncDisposable
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         limit.CancelAfter(LongestRequests);
         var groups = (await Task.WhenAll(listed.Groups.Select(group => ReadAsync(group, limit.Token)))).OfType<Group>().ToArray();
-        var ends = await _ends.FindAsync(
-            groups.SelectMany(group => group.Offsets, (_, offset) => offset.Partition).ToHashSet(), limit.Token);
-        foreach (var group in groups)
-            foreach (ref var offset in group.Offsets.AsSpan())
+        var owners = await OwnersAsync(limit.Token);
+        List<Committed[]> all = [.. groups.Select(group => group.Offsets), .. owners.Select(owner => owner.Offsets)];
+        var ends = await _ends.FindAsync(all.SelectMany(offsets => offsets, (_, offset) => offset.Partition).ToHashSet(), limit.Token);
+        foreach (var offsets in all)
+            foreach (ref var offset in offsets.AsSpan())
                 offset = offset with { End = ends.GetValueOrDefault(offset.Partition, Offset.None) };
+
         var times = await _times.FindAsync(
-            [.. groups.SelectMany(group => group.Offsets).Where(offset => offset.Lag > 0).OrderByDescending(offset => offset.Lag)
+            [.. all.SelectMany(offsets => offsets).Where(offset => offset.Lag > 0).OrderByDescending(offset => offset.Lag)
                 .Select(offset => (offset.Partition, offset.Offset)).Distinct()],
             limit.Token);
         var nowMs = _client.Options.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        foreach (var group in groups)
-            foreach (ref var offset in group.Offsets.AsSpan())
+        foreach (var offsets in all)
+            foreach (ref var offset in offsets.AsSpan())
                 offset = offset with { AgeMs = AgeOf(offset) };
         _groups = groups;
+        _owners = owners;
 
         long? AgeOf(in Committed offset) => offset.Lag == 0 ? 0
             : times.TryGetValue((offset.Partition, offset.Offset), out var writtenMs) && writtenMs >= 0 ? Math.Max(0, nowMs - writtenMs)
@@ -149,6 +159,24 @@ internal sealed class GroupMetrics : IAsyncDisposable
         {
             _errors.Add($"group {id} does not answer in time");
             return null;
+        }
+    }
+
+    private async Task<Owner[]> OwnersAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            var (_, positions) = await _broker.Host.Modules.Positions.DescribeAsync(cancellation);
+            return
+            [
+                .. positions.GroupBy(p => (p.Kind, p.Owner), p => new Committed(new(p.Topic, p.Partition), p.Offset, Offset.None, null))
+                    .Select(own => new Owner(own.Key.Kind, own.Key.Owner, [.. own])),
+            ];
+        }
+        catch (OperationCanceledException)
+        {
+            _errors.Add("the positions of queues, exchanges and sinks can't be read in time");
+            return [];
         }
     }
 
@@ -183,6 +211,15 @@ internal sealed class GroupMetrics : IAsyncDisposable
 
     /// <returns>Null if a value is unknown, because the sum would be too low without it.</returns>
     internal static long? SumOf(IEnumerable<long?> values) => values.Aggregate((long?)0, (sum, value) => sum + value);
+
+    private void OfPosition<T>(string name, string description, Func<Committed, T?> value)
+        where T : struct => Meter.CreateObservableGauge(
+        name,
+        () => _owners.SelectMany(owner => owner.Offsets.Where(offset => value(offset) is not null).Select(offset => new Measurement<T>(
+            value(offset)!.Value,
+            [new("kind", owner.Kind.ToString().ToLowerInvariant()), new("owner", owner.Name),
+                .. PartitionMetrics.TagsOf(offset.Partition)]))),
+        description: description);
 
     private void OfPartition<T>(string name, string description, Func<Committed, T?> value)
         where T : struct => Meter.CreateObservableGauge(

@@ -2,6 +2,7 @@ using ActorBroker.Appending;
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Leading;
+using ActorBroker.Positions;
 using ActorBroker.Protocol;
 using ActorBroker.Queues;
 using ActorBroker.Replicas;
@@ -29,4 +30,4 @@ internal sealed class ExchangeForwarders(ExchangesEnvironment environment)
 /// <param name="CallsAt">Returns the <see cref="CoordinatorCalls"/> of a broker, or null if its node is not known.</param>
 internal sealed record ExchangesEnvironment(
     BrokerId Self, BrokerSettings Settings, LocalReplicas Replicas, LogAppender Appender, Func<BrokerId, ICanTell?> CallsAt,
-    ExchangeCounts Counts, LocalQueues Queues, TimeProvider Time, ILogger Log);
+    PositionStore Positions, ExchangeCounts Counts, LocalQueues Queues, TimeProvider Time, ILogger Log);

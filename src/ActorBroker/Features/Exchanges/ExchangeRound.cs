@@ -2,21 +2,21 @@ using System.Text;
 using ActorBroker.Appending;
 using ActorBroker.Core.Exchanges;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Positions;
 using ActorBroker.Core.Queues;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Partitioning;
 using ActorBroker.Protocol.Records;
-using ActorBroker.Reading;
 
 namespace ActorBroker.Exchanges;
 
-/// <summary>Routes the records of one transaction of an exchange. Records for topics go to a <see cref="RecordWriter"/>.</summary>
+/// <summary>Routes the records of one transaction of an exchange, to a <see cref="RecordWriter"/> or to
+/// <see cref="ForPublisher"/>.</summary>
 /// <param name="turn">Selects the partition for records without a key. It differs from one transaction to the next.</param>
-/// <param name="unreadable">Receives the first offset of a malformed batch, which an earlier version has stored without validation.</param>
 /// <param name="refused">Receives the exchange, the offset and the reason for a record that can't be routed.</param>
 internal sealed class ExchangeRound(
     TopicPartition source, MetadataImage image, RecordRoutes routes, KnownRules rules, RecordWriter writer, uint turn,
-    Action<Offset, string> unreadable, Action<string, Offset, string> refused)
+    Action<string, Offset, string> refused) : IRecordVisitor
 {
     /// <summary>A transaction with this many bytes gets no further records, because it must end within its timeouts.</summary>
     private const int MaxBytes = 4 << 20;
@@ -40,31 +40,12 @@ internal sealed class ExchangeRound(
 
     public long Unrouted { get; private set; }
 
-    /// <summary>Routes the records that the reader has read, until the transaction is full.</summary>
-    /// <returns>The offset after the last record that was routed.</returns>
-    public Offset Route(LogReader reader)
+    /// <summary>Routes the record, unless the transaction is full.</summary>
+    public bool TryTake(in RecordView record, CompressionCodec codec)
     {
-        var from = reader.Position;
-        foreach (var batch in reader.Batches)
-        {
-            if (batch.Header.Attributes.IsControl) continue;
-            try
-            {
-                using var records = RecordBatchReader.Open(batch.Bytes, TopicRecordRules.Default.MaxDecompressedBytes);
-                foreach (var record in records)
-                {
-                    if (record.Offset < from) continue;
-                    if (_bytes >= MaxBytes) return record.Offset;
-                    Route(record, batch.Header.Attributes.Codec);
-                }
-            }
-            catch (RecordFormatException e)
-            {
-                Records++;
-                unreadable(batch.Header.BaseOffset, e.Message);
-            }
-        }
-        return reader.Position;
+        if (_bytes >= MaxBytes) return false;
+        Route(record, codec);
+        return true;
     }
 
     private void Route(in RecordView record, CompressionCodec codec)

@@ -3,16 +3,17 @@ using ActorBroker.Apis;
 using ActorBroker.Controller;
 using ActorBroker.Exchanges.Handlers;
 using ActorBroker.Modules;
+using ActorBroker.Positions;
 using ActorBroker.Queues;
 using ActorBroker.Transactions;
 
 namespace ActorBroker.Exchanges;
 
 /// <summary>Exchanges, which route the records of their inbox to topics and queues.</summary>
-internal sealed class ExchangesModule(BrokerParts parts, IController controller, CoordinatorGateways gateways, LocalQueues queues)
-    : IBrokerModule
+internal sealed class ExchangesModule(
+    BrokerParts parts, IController controller, CoordinatorGateways gateways, PositionStore positions, LocalQueues queues) : IBrokerModule
 {
-    public const string CallsName = "coordinator-calls";
+    private const string CallsName = "coordinator-calls";
 
     private readonly ExchangeCounts _counts = new();
 
@@ -20,8 +21,8 @@ internal sealed class ExchangesModule(BrokerParts parts, IController controller,
     {
         actors.Start(CoordinatorCalls.Props(gateways), CallsName);
         var environment = new ExchangesEnvironment(
-            parts.Options.Id, parts.Options.Settings, parts.Replicas, parts.Appender, actors.PeersOf(CallsName), _counts, queues,
-            parts.Environment.Time, parts.LogOf<ExchangeForwarder>());
+            parts.Options.Id, parts.Options.Settings, parts.Replicas, parts.Appender, actors.PeersOf(CallsName), positions, _counts,
+            queues, parts.Environment.Time, parts.LogOf<ExchangeForwarder>());
         actors.StartWithMetadata(ExchangeForwarders.Props(environment), "exchanges");
     }
 

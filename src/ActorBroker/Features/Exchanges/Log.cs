@@ -13,8 +13,4 @@ internal static partial class Log
 
     [LoggerMessage(13003, LogLevel.Warning, "{Target} refuses the record at offset {Offset} of exchange {Partition}: {Reason}")]
     public static partial void Refused(ILogger log, string target, Offset offset, TopicPartition partition, string reason);
-
-    [LoggerMessage(13004, LogLevel.Error,
-        "The batch at offset {Offset} of exchange {Partition} can't be read, so its records are not routed: {Reason}")]
-    public static partial void Unreadable(ILogger log, Offset offset, TopicPartition partition, string reason);
 }

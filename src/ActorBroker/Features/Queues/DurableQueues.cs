@@ -1,6 +1,6 @@
 using ActorBroker.Core.Metadata;
 using ActorBroker.Leading;
-using ActorBroker.Shares;
+using ActorBroker.Positions;
 using Akka.Actor;
 
 namespace ActorBroker.Queues;
@@ -10,15 +10,16 @@ namespace ActorBroker.Queues;
 internal sealed class DurableQueues : PartitionRunner
 {
     private readonly LocalQueues _queues;
-    private readonly SharesEnvironment _shares;
+    private readonly PositionStore _positions;
 
-    public static Props Props(LocalQueues queues, SharesEnvironment shares) =>
-        Akka.Actor.Props.Create(() => new DurableQueues(queues, shares));
+    public static Props Props(LocalQueues queues, PositionStore positions) =>
+        Akka.Actor.Props.Create(() => new DurableQueues(queues, positions));
 
-    public DurableQueues(LocalQueues queues, SharesEnvironment shares)
-        : base(queues.Self, shares.Replicas, queues.Log)
+    public DurableQueues(LocalQueues queues, PositionStore positions)
+        : base(queues.Self, queues.Parts.Replicas, queues.Log)
     {
-        (_queues, _shares) = (queues, shares);
+        _queues = queues;
+        _positions = positions;
         Receive<Letter>(letter =>
         {
             if (ActorOf(new(letter.To.Id, 0)) is { } actor) actor.Tell(letter);
@@ -32,6 +33,6 @@ internal sealed class DurableQueues : PartitionRunner
     {
         var queue = Image.Queue(leadership.Log.Partition.Topic)!;
         return Context.ActorOf(
-            QueueActor.Props(queue, _queues, (backlog, self) => new LogStorage(queue, backlog, leadership, _queues, _shares, self)));
+            QueueActor.Props(queue, _queues, (backlog, self) => new LogStorage(queue, backlog, leadership, _positions, self)));
     }
 }

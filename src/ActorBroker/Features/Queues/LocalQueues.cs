@@ -7,7 +7,6 @@ using ActorBroker.Core.Queues;
 using ActorBroker.Diagnostics;
 using ActorBroker.Modules;
 using ActorBroker.Protocol;
-using ActorBroker.Shares;
 using Akka.Actor;
 using Microsoft.Extensions.Logging;
 
@@ -15,7 +14,7 @@ namespace ActorBroker.Queues;
 
 /// <summary>A broker's way to all queues of the cluster, for any protocol: it changes queues and routes, and carries the messages between
 /// queues and their clients (<see cref="QueueClient"/>, <see cref="QueuePublisher"/>). It checks no rights. Thread-safe.</summary>
-internal sealed class LocalQueues(BrokerParts parts, IController controller, InternalTopicCreation internalTopics, LocalShares shares)
+internal sealed class LocalQueues(BrokerParts parts, IController controller, InternalTopicCreation internalTopics)
 {
     private static readonly TimeSpan ControllerTimeout = TimeSpan.FromSeconds(15);
 
@@ -30,8 +29,6 @@ internal sealed class LocalQueues(BrokerParts parts, IController controller, Int
     private int _lostQueues;
 
     public BrokerParts Parts => parts;
-
-    public LocalShares Shares => shares;
 
     public BrokerId Self => parts.Options.Id;
 

@@ -15,9 +15,6 @@ internal static partial class Log
     [LoggerMessage(19003, LogLevel.Warning, "The queue {Queue} can't be deleted now: {Why}")]
     public static partial void NotDeleted(ILogger log, string queue, string? why);
 
-    [LoggerMessage(19004, LogLevel.Error, "The queue {Queue} skips the malformed batch at offset {Offset}: {Why}")]
-    public static partial void Unreadable(ILogger log, string queue, Offset offset, string why);
-
     [LoggerMessage(19005, LogLevel.Warning, "A message of broker {Broker} for a queue can't be read: {Why}")]
     public static partial void UnreadableLetter(ILogger log, BrokerId broker, string why);
 

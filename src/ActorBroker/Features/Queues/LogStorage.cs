@@ -1,58 +1,69 @@
 using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Positions;
 using ActorBroker.Core.Queues;
-using ActorBroker.Core.Shares;
 using ActorBroker.Leading;
+using ActorBroker.Positions;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
-using ActorBroker.Replicas;
-using ActorBroker.Shares;
 using ActorBroker.Threads;
 using Akka.Actor;
-using static ActorBroker.Shares.ShareMessages;
 
 namespace ActorBroker.Queues;
 
-/// <summary>The storage of a durable queue: its topic has the messages, and its share group's state says which are finished. It opens in
-/// two steps: it reads that state, and then finds where the records end that the state can describe.</summary>
-internal sealed class LogStorage : IQueueStorage
+/// <summary>The storage of a durable queue: its topic has the messages, and the position store has its <see cref="FinishedOffsets"/>. It
+/// runs the <see cref="QueueReads"/> once that position is loaded.</summary>
+internal sealed class LogStorage : IQueueStorage, IPositionOwner
 {
     /// <summary>No consumer waits for its acknowledgement, so those of this time share one write.</summary>
     private static readonly TimeSpan StoreDelay = TimeSpan.FromMilliseconds(10);
 
+    private readonly QueueSettings _settings;
     private readonly Backlog _backlog;
     private readonly Leadership _leadership;
     private readonly IActorRef _owner;
-    private readonly ShareLeader _leader;
-    private readonly ShareStore _store;
-    private readonly Alarm _retry, _write;
-    private readonly Func<QueueCursor, QueueReads> _readsOf;
+    private readonly PositionClient _position;
+    private readonly Alarm _storeDelay;
+
+    /// <summary>The pull loop of each <see cref="QueueLane"/>.</summary>
+    private readonly PullLoop[] _lanes;
+
+    /// <summary>Each action is called when its version of the position is stored.</summary>
+    private readonly Queue<(long Version, Action Stored)> _awaiting = new();
+
+    /// <summary>Null until the position is loaded, as is <see cref="_reads"/>.</summary>
+    private FinishedOffsets? _finished;
     private QueueReads? _reads;
 
-    /// <summary>The leader epoch in which the queue ran last, and the end of the records up to that epoch.</summary>
-    private (Epoch Epoch, Offset End) _previous;
-    private long _writtenVersion;
+    /// <summary>True if the changes are written as soon as no write is in flight.</summary>
     private bool _isWriteDue;
 
-    public LogStorage(
-        QueueImage queue, Backlog backlog, Leadership leadership, LocalQueues queues, SharesEnvironment shares, IActorRef owner)
+    public LogStorage(QueueImage queue, Backlog backlog, Leadership leadership, PositionStore positions, IActorRef owner)
     {
-        var time = queues.Parts.Environment.ClientTime;
-        (_backlog, _leadership, _owner, _leader) = (backlog, leadership, owner, new(leadership.Epoch));
-        (_retry, _write) = (new(time, owner), new(time, owner));
-        _store = new(new(queue.Group, queue.Id, 0), leadership, shares, queues.Shares.Coordinators, owner, RetryAfter);
-        _readsOf = cursor => new(queue, cursor, backlog, leadership, queues, owner);
-        _leader.Requested(startsAtOldest: true);
-        _leader.Retry();
+        _settings = queue.Settings;
+        _backlog = backlog;
+        _leadership = leadership;
+        _owner = owner;
+        _position = new(new(OwnerKind.Queue, "", queue.Id, 0), leadership, positions, owner, this);
+        _storeDelay = new(positions.Time, owner);
+        var skipped = positions.Skipped.ReporterFor(ConsumerKind.Queue, queue.Name, leadership.Log.Partition);
+        _lanes = Array.ConvertAll(
+            Enum.GetValues<QueueLane>(),
+            lane => new PullLoop(leadership, owner, positions.Time, skipped, logStart => _reads!.SkipDeleted(lane, logStart))
+            {
+                // A returned message was committed when it was loaded.
+                OnlyCommitted = lane is not QueueLane.Reload,
+            });
+        _position.Load();
     }
 
     public bool IsOpen => _reads is not null;
 
-    public bool IsRestored { get; private set; } = true;
+    public bool IsRestored { get; private set; }
 
-    public bool IsCounted => _reads!.IsCounted;
+    public bool IsCounted => _reads!.CountState is QueueReads.CountStates.Counted;
 
-    /// <remarks>A new leader may not know yet that the previous leader's records are committed, but the queue is not empty.</remarks>
-    public long Uncounted => _leader.Partition.CountUnfinished(_reads!.Cursor.Counted, Offset.Max(_reads.End, _previous.End));
+    public long Uncounted => _reads!.Cursor.UncountedBefore(_reads.End);
 
     public long Undecided => _reads!.Undecided;
 
@@ -66,91 +77,64 @@ internal sealed class LogStorage : IQueueStorage
     /// <summary>Publishers append to the topic themselves.</summary>
     public bool TryAdd(RecordCopy record) => false;
 
-    public void Purge() => _reads!.Purge();
+    public void Purge() => _reads!.Cursor.SkipTo(_reads.End);
 
     public void WhenStored(Action stored)
     {
         _reads!.Cursor.Finish();
-        _leader.Acknowledge(QueueCursor.Member, [], stored, TimeSpan.Zero);
-        _isWriteDue = true;
+        _awaiting.Enqueue((_finished!.Version, stored));
     }
 
     public void Receive(object message)
     {
-        switch (message)
+        if (_position.Receive(message)) return;
+        _isWriteDue |= _storeDelay.Rings(message);
+        for (var lane = QueueLane.Reload; lane <= QueueLane.Count; lane++)
         {
-            case StateRead read when _leader.Phase is ShareLeader.Phases.Starting:
-                _previous.Epoch = read.State?.LeaderEpoch is { IsNone: false } epoch ? epoch : _leadership.Epoch;
-                _leader.StateRead(read.Error, read.State, QueueCursor.Settings, TimeSpan.Zero);
-                break;
-            case StateWritten written: _leader.StateWritten(written.Error, written.Id); break;
-            case Replica.EpochEndFound { End.EndOffset.IsNone: false } found: Open(found.End.EndOffset); break;
-            case Replica.EpochEndFound: Restart(); break;
-            case Alarm when _retry.Rings(message):
-                _leader.Retry();
-                _isWriteDue = true;
-                break;
-            case Alarm when _write.Rings(message): _isWriteDue = true; break;
-            default: _reads?.Receive(message); break;
+            var result = _lanes[(int)lane].Receive(message);
+            if (result is PullResult.Ready) Pulled(lane);
+            else if (result is PullResult.Skipped) _reads!.Skipped(lane);
         }
     }
 
     public void Continue(bool hasConsumers)
     {
-        if (_reads is not null)
-        {
-            _reads.Cursor.Finish();
-            _reads.Continue(hasConsumers);
-            if (_isWriteDue && _leader.Phase is ShareLeader.Phases.Stored)
-            {
-                (_isWriteDue, _writtenVersion) = (false, _leader.Partition.Version);
-                _leader.Continue(TimeSpan.Zero);
-            }
-
-            if (!_isWriteDue && _writtenVersion != _leader.Partition.Version) _write.RingWithin(StoreDelay);
-        }
-
-        while (_leader.Effects.TryDequeue(out var effect)) Run(effect);
+        if (_reads is null) return;
+        _reads.Cursor.Finish();
+        _reads.Continue(hasConsumers);
+        while (_awaiting.TryPeek(out var next) && next.Version <= _position.StoredVersion) _awaiting.Dequeue().Stored();
+        if (!_position.CanStore || _finished!.Version == _position.StoredVersion) return;
+        if (_isWriteDue || _awaiting.Count > 0) _position.Store(TimeSpan.Zero);
+        else _storeDelay.RingWithin(StoreDelay);
+        _isWriteDue = false;
     }
 
     public void Dispose()
     {
-        _reads?.Dispose();
-        _retry.Dispose();
-        _write.Dispose();
+        foreach (var lane in _lanes) lane.Dispose();
+        _position.Dispose();
+        _storeDelay.Dispose();
     }
 
-    private void Run(ShareEffect effect)
+    IPositionSource IPositionOwner.Open(LoadedPosition position)
     {
-        switch (effect)
-        {
-            case ShareEffect.FindStart:
-                IsRestored = false;
-                _leader.StartFound(ErrorCode.None, Offset.Zero);
-                break;
-            case ShareEffect.Started:
-                _leadership.Log.Actor.Tell(new Replica.FindEpochEnd(_previous.Epoch, _leadership.Epoch), _owner);
-                break;
-            case ShareEffect.Answer(Action stored, _): stored(); break;
-            case ShareEffect.Resign: Restart(); break;
-            default: _store.Run(effect); break;
-        }
-    }
-
-    private void Open(Offset previousEnd)
-    {
-        // An unclean election or a power cut can lose finished records. New records then have their offsets, and are not finished.
-        _leader.Partition.LogEndsAt(previousEnd);
-        (_previous.End, _isWriteDue) = (IsRestored ? previousEnd : Offset.Zero, true);
-        _reads = _readsOf(new(_leader.Partition, _backlog, _previous.End));
+        IsRestored = !position.IsNew;
+        _finished = new(position);
+        var cursor = new QueueCursor(_finished, _backlog, deliveredBelow: position.IsNew ? Offset.Zero : position.ValidEnd);
+        _reads = new(_settings, cursor, _backlog, read => _lanes[(int)read.Lane].Pull(read.From, read.MaxBytes, read.Waits));
+        _isWriteDue = _finished.Version > 0; // A truncation must be stored before the next leader loads the position.
+        return _finished;
     }
 
     /// <summary>The runner starts the next actor after a pause, if this broker still leads.</summary>
-    private void Restart() => _owner.Tell(PoisonPill.Instance, ActorRefs.NoSender);
+    void IPositionOwner.Resign() => _owner.Tell(PoisonPill.Instance, ActorRefs.NoSender);
 
-    private void RetryAfter(TimeSpan? delay)
+    private void Pulled(QueueLane lane)
     {
-        _retry.Dispose();
-        if (delay is { } after) _retry.RingWithin(after);
+        var first = _reads!.Cursor.Next;
+        var bytes = _backlog.NewBytes;
+        _reads.Pulled(lane, _lanes[(int)lane]);
+        _lanes[(int)lane].Dispose();
+        if (_backlog.NewBytes > bytes) _leadership.Log.Traffic.Consumed(_reads.Cursor.Next - first, (int)(_backlog.NewBytes - bytes));
     }
 }

@@ -1,23 +1,23 @@
 using System.Diagnostics.Metrics;
 using ActorBroker.Controller;
 using ActorBroker.Modules;
-using ActorBroker.Shares;
+using ActorBroker.Positions;
 
 namespace ActorBroker.Queues;
 
 /// <summary>Queues for any protocol, durable or in memory.</summary>
-internal sealed class QueuesModule(BrokerParts parts, IController controller, InternalTopicCreation internalTopics, SharesModule shares)
+internal sealed class QueuesModule(BrokerParts parts, IController controller, InternalTopicCreation internalTopics, PositionStore positions)
     : IBrokerModule
 {
     private const string RemoteName = "queue-letters";
 
-    public LocalQueues Queues { get; } = new(parts, controller, internalTopics, shares.Shares);
+    public LocalQueues Queues { get; } = new(parts, controller, internalTopics);
 
     public void Start(IBrokerActors actors)
     {
         var others = actors.PeersOf(RemoteName);
         Queues.Use(new QueueActors(
-            actors.StartWithMetadata(DurableQueues.Props(Queues, shares.EnvironmentOf(actors)), "durable-queues"),
+            actors.StartWithMetadata(DurableQueues.Props(Queues, positions), "durable-queues"),
             actors.StartWithMetadata(TemporaryQueues.Props(Queues), "temporary-queues"),
             actors.Start(RemoteQueues.Props(Queues, others), RemoteName), others));
     }

@@ -1,12 +1,12 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Metadata;
-using ActorBroker.Core.Retention;
+using ActorBroker.Core.Positions;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Replicas;
 using Akka.Actor;
-using static ActorBroker.Retention.ConsumedMessages;
+using static ActorBroker.Coordinators.ConsumedMessages;
 
 namespace ActorBroker.Retention;
 
@@ -27,16 +27,16 @@ internal sealed class ConsumedRecords : ReceiveActor, IWithTimers
     private sealed record Check;
 
     /// <param name="groupsAt">Returns the coordinators of consumer groups on a broker, or null if its node is not known.</param>
-    /// <param name="sharesAt">Does the same for share groups.</param>
+    /// <param name="positionsAt">Does the same for the coordinators of positions.</param>
     /// <param name="interval">The value of <c>log.retention.check.interval.ms</c>.</param>
     public static Props Props(
         BrokerId self, MetadataCache metadata, LocalReplicas replicas, Func<BrokerId, ICanTell?> groupsAt,
-        Func<BrokerId, ICanTell?> sharesAt, TimeSpan interval) =>
-            Akka.Actor.Props.Create(() => new ConsumedRecords(self, metadata, replicas, groupsAt, sharesAt, interval));
+        Func<BrokerId, ICanTell?> positionsAt, TimeSpan interval) =>
+            Akka.Actor.Props.Create(() => new ConsumedRecords(self, metadata, replicas, groupsAt, positionsAt, interval));
 
     public ConsumedRecords(
         BrokerId self, MetadataCache metadata, LocalReplicas replicas, Func<BrokerId, ICanTell?> groupsAt,
-        Func<BrokerId, ICanTell?> sharesAt, TimeSpan interval)
+        Func<BrokerId, ICanTell?> positionsAt, TimeSpan interval)
     {
         (_self, _metadata, _replicas, _interval) = (self, metadata, replicas, interval);
         Receive<Check>(_ =>
@@ -47,7 +47,7 @@ internal sealed class ConsumedRecords : ReceiveActor, IWithTimers
             (_check, _missing, _offsets) = (_check + 1, 0, new());
             if (_topics.IsEmpty) return;
             Ask(image.Topic(TopicImage.ConsumerOffsets), groupsAt);
-            Ask(image.Topic(TopicImage.ShareGroupState), sharesAt);
+            Ask(image.Topic(TopicImage.ShareGroupState), positionsAt);
         });
         Receive<ConsumedFound>(
             found =>
@@ -63,8 +63,10 @@ internal sealed class ConsumedRecords : ReceiveActor, IWithTimers
 
     protected override void PreStart() => Timers.StartPeriodicTimer(new Check(), new Check(), _interval);
 
+    /// <summary>Until the position store exists, no coordinator can speak for a queue, an exchange or a sink.</summary>
     private static bool DeletesConsumed(TopicImage topic, MetadataImage image) =>
-        TopicConfigs.RetentionConsumed.Of(image, topic.Name);
+        TopicConfigs.RetentionConsumed.Of(image, topic.Name)
+        && (image.Topic(TopicImage.ShareGroupState) is not null || !PositionOwners.Of(image, topic).Any());
 
     private bool IsLed(PartitionImage partition) => partition.Leader == _self;
 

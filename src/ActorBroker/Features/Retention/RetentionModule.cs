@@ -1,7 +1,7 @@
 using ActorBroker.Core.Configs;
 using ActorBroker.Groups;
 using ActorBroker.Modules;
-using ActorBroker.Shares;
+using ActorBroker.Positions;
 
 namespace ActorBroker.Retention;
 
@@ -11,6 +11,6 @@ internal sealed class RetentionModule(BrokerParts parts) : IBrokerModule
     public void Start(IBrokerActors actors) => actors.Start(
         ConsumedRecords.Props(
             parts.Options.Id, parts.Metadata, parts.Replicas, actors.PeersOf(GroupsModule.ActorName),
-            actors.PeersOf(SharesModule.ActorName), BrokerConfigs.LogRetentionCheckInterval.Of(parts.Options.Settings)),
+            actors.PeersOf(PositionsModule.ActorName), BrokerConfigs.LogRetentionCheckInterval.Of(parts.Options.Settings)),
         "consumed-records");
 }

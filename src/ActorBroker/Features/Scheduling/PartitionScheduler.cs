@@ -1,6 +1,7 @@
 using ActorBroker.Appending;
 using ActorBroker.Core.Scheduling;
 using ActorBroker.Leading;
+using ActorBroker.Positions;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Reading;
@@ -30,13 +31,16 @@ internal sealed class PartitionScheduler : ReceiveActor, IWithTimers
     private readonly KnownRules _rules;
 
     /// <summary>Reads each committed batch once, in order.</summary>
-    private readonly LogReader _tail;
+    private readonly PullLoop _tail;
 
     /// <summary>Reads the records again that are due next.</summary>
-    private readonly LogReader _copier;
+    private readonly PullLoop _copier;
 
     /// <summary>The number of this partition's records in the broker's count of waiting records.</summary>
     private int _counted;
+
+    /// <summary>The log start offset that the tail has seen last, or none before its first read.</summary>
+    private Offset _tailStart = Offset.None;
 
     private sealed record Trim;
 
@@ -48,14 +52,12 @@ internal sealed class PartitionScheduler : ReceiveActor, IWithTimers
     {
         (_log, _epoch, _target, _environment) = (partition.Log, partition.Epoch, target, environment);
         _rules = new(environment.Self, environment.Replicas.Metadata, environment.Settings);
-        _tail = new(partition, Self, environment.Log) { MaxBytes = ReadBytes };
-        _copier = new(partition, Self, environment.Log) { MaxBytes = CopyBytes };
-        Receive<LogReader.Request>(request =>
-        {
-            if (_tail.IsReady(request)) TailRead();
-            else if (_copier.IsReady(request)) CopiesRead();
-        });
-        Receive<ReadLog>(_ => ReadTail());
+        var skipped = environment.Skipped.ReporterFor(ConsumerKind.Scheduler, target.Topic, _log.Partition);
+        _tail = new(partition, Self, environment.ClientTime, skipped, SkipDeletedTail) { CorruptSkipped = _machine.RecordsLost };
+        _copier = new(partition, Self, environment.ClientTime, skipped, SkipDeletedCopies);
+
+        Receive<LogReader.Request>(Pulled);
+        Receive<Alarm>(Pulled);
         Receive<OwnAppend>(append => Step(now => _machine.Appended(append.Step, append.Error, append.BaseOffset, now)));
         Receive<Retry>(retry => Step(now => _machine.Run(retry.Step, now)));
         Receive<Trim>(_ =>
@@ -97,7 +99,7 @@ internal sealed class PartitionScheduler : ReceiveActor, IWithTimers
                     _environment.Appender.Send(new OwnAppend(AppendOrigin.Delayed, Self, SchedulerStep.Deliver, batch), _target);
                     break;
                 case ReadLog: ReadTail(); break;
-                case Copy(var from): _copier.Read(from); break;
+                case Copy(var from): _copier.Pull(from, CopyBytes, waits: false); break;
                 case Wake(var after): Timers.StartUntil(new Retry(SchedulerStep.Round), started + after, _environment.Time); break;
                 case Retry: Later(effect); break;
                 case Loaded(var records): Log.Loaded(_environment.Log, _log.Partition, records); break;
@@ -111,50 +113,54 @@ internal sealed class PartitionScheduler : ReceiveActor, IWithTimers
 
     private void Later(SchedulerEffect message) => Timers.StartSingleTimer(message, message, RetryDelay);
 
-    private void ReadTail() => _tail.Read(_tail.Position, waits: true);
+    private void ReadTail() => _tail.Pull(Offset.Max(_tail.Position, _tailStart), ReadBytes, waits: true);
+
+    private void Pulled(object message)
+    {
+        var tail = _tail.Receive(message);
+        if (tail is PullResult.Ready) TailRead();
+        else if (tail is PullResult.Skipped) ReadTail();
+        var copies = _copier.Receive(message);
+        if (copies is PullResult.Skipped) Step(now => _machine.Run(SchedulerStep.Copy, now));
+        else if (copies is PullResult.Ready || (copies is PullResult.Failed && _copier.Answer.Error is ErrorCode.OffsetOutOfRange))
+            CopiesRead();
+    }
+
+    /// <summary>Before the first read, the log starts where an earlier scheduler has trimmed it, which is no loss.</summary>
+    private long SkipDeletedTail(Offset logStart)
+    {
+        var lost = _tailStart.IsNone ? 0 : Math.Max(logStart - Offset.Max(_tail.Position, _tailStart), 0);
+        _tailStart = logStart;
+        return lost;
+    }
+
+    private long SkipDeletedCopies(Offset logStart)
+    {
+        var lost = 0L;
+        for (; _machine.NextMissing < logStart; lost++) _machine.CopyLost();
+        return lost;
+    }
 
     private void TailRead()
     {
-        if (_tail.Answer.Range is null && !_tail.IsAtEnd) // The replica has an error, or no file handle is free.
-        {
-            Later(new ReadLog());
-            return;
-        }
-
         var nowMs = NowMs;
         _machine.BeginRead(_tail.Answer.LogStart);
-        foreach (var batch in _tail.Batches)
-        {
-            ReportLostRecords();
-            _machine.Add(batch, nowMs);
-        }
-
-        ReportLostRecords();
+        foreach (var batch in _tail.Batches) _machine.Add(batch, nowMs);
         ReadTail();
         Step(now => _machine.EndRead(_tail.Position, now));
     }
 
-    private void ReportLostRecords()
-    {
-        if (_tail.LostOffsets is not null) _machine.RecordsLost();
-        _tail.LostOffsets = null;
-    }
-
     private void CopiesRead()
     {
-        var (wanted, isBeyondLog) = (_machine.NextMissing, _copier.Answer.Range is null);
-        if (isBeyondLog && _copier.Answer.Error is not ErrorCode.OffsetOutOfRange && !_copier.IsAtEnd)
-        {
-            Later(new Retry(SchedulerStep.Copy));
-            return;
-        }
-
+        var wanted = _machine.NextMissing;
+        var isBeyondLog = _copier.Answer.Range is null;
         foreach (var batch in _copier.Batches) _machine.CopyFrom(batch);
         if (_machine.NextMissing is { } missing && missing == wanted && (isBeyondLog || missing < _copier.Position))
         {
             Log.RecordLost(_environment.Log, _log.Partition, missing);
             _machine.CopyLost();
         }
+        _copier.Dispose();
 
         Step(now => _machine.Run(SchedulerStep.Copy, now));
     }

@@ -2,6 +2,7 @@ using ActorBroker.Appending;
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Leading;
+using ActorBroker.Positions;
 using ActorBroker.Protocol;
 using ActorBroker.Replicas;
 using Akka.Actor;
@@ -27,5 +28,5 @@ internal sealed class ScheduledRecords(SchedulingEnvironment environment)
 
 /// <summary>What all schedulers of a broker share.</summary>
 internal sealed record SchedulingEnvironment(
-    BrokerId Self, BrokerSettings Settings, LocalReplicas Replicas, LogAppender Appender, WaitingRecords Waiting, TimeProvider Time,
-    ILogger Log);
+    BrokerId Self, BrokerSettings Settings, LocalReplicas Replicas, LogAppender Appender, WaitingRecords Waiting,
+    SkippedOffsets Skipped, TimeProvider Time, TimeProvider ClientTime, ILogger Log);

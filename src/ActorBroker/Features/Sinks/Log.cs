@@ -14,23 +14,11 @@ internal static partial class Log
     [LoggerMessage(13103, LogLevel.Information, "Sink {Sink} delivers the records of {Partition} again")]
     public static partial void Recovered(ILogger log, string sink, TopicPartition partition);
 
-    [LoggerMessage(13104, LogLevel.Error, "Sink {Sink} skips the offsets {First} to {Last} of {Partition}: {Reason}")]
-    public static partial void Skipped(ILogger log, string sink, Offset first, Offset last, TopicPartition partition, string reason);
-
     [LoggerMessage(13105, LogLevel.Warning,
         "Sink {Sink} has written offset {Offset} of {Partition} to the dead letters in {Topic}: {Reason}")]
     public static partial void DeadLetter(ILogger log, string sink, Offset offset, TopicPartition partition, string topic, string reason);
 
-    [LoggerMessage(13106, LogLevel.Warning, "Sink {Sink} can't commit its offset in {Partition}, and starts again: {Reason}")]
-    public static partial void NoPosition(ILogger log, string sink, TopicPartition partition, string reason);
-
-    [LoggerMessage(13107, LogLevel.Information, "A client has moved the offset of sink {Sink} in {Partition} to {Offset}")]
-    public static partial void Moved(ILogger log, string sink, TopicPartition partition, Offset offset);
-
     [LoggerMessage(13108, LogLevel.Warning,
         "Offset {Offset} of {Partition} has the timestamp {TimestampMs}, so sink {Sink} writes this and similar records to {Folder}")]
     public static partial void NoDate(ILogger log, Offset offset, TopicPartition partition, long timestampMs, string sink, string folder);
-
-    [LoggerMessage(13109, LogLevel.Warning, "The offset {Offset} of sink {Sink} is after the end of {Partition}, so it starts at {Start}")]
-    public static partial void AfterEnd(ILogger log, Offset offset, string sink, TopicPartition partition, Offset start);
 }

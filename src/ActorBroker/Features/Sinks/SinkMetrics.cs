@@ -13,7 +13,6 @@ internal sealed class SinkMetrics
     {
         Delivered,
         DeadLetters,
-        Skipped,
         Failures,
         FailingPartitions,
     }
@@ -30,7 +29,6 @@ internal sealed class SinkMetrics
     {
         Counter("actorbroker_sink_records_total", "Records that the sink's target has accepted", Count.Delivered);
         Counter("actorbroker_sink_dead_letters_total", "Records that the sink has written to its dead-letter topic", Count.DeadLetters);
-        Counter("actorbroker_sink_skipped_total", "Deleted or unreadable offsets that the sink has skipped", Count.Skipped);
         Counter("actorbroker_sink_failures_total", "Failed attempts of the sink", Count.Failures);
         meter.CreateObservableGauge(
             "actorbroker_sink_failing_partitions", () => Measure(Count.FailingPartitions),

@@ -1,10 +1,12 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Positions;
 using ActorBroker.Core.Sinks;
 using ActorBroker.DeadLetters;
 using ActorBroker.Journal.Files;
 using ActorBroker.Leading;
+using ActorBroker.Positions;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Replicas;
@@ -57,13 +59,15 @@ internal sealed class SinkRunner : PartitionRunner
 
     protected override IActorRef Begin(RunKey key, Leadership leadership)
     {
-        var sink = Sink.Of(Image.SinksOf(key.Topic).First(each => RunNameOf(each) == key.Group));
+        var image = Image.SinksOf(key.Topic).First(each => RunNameOf(each) == key.Group);
+        var sink = Sink.Of(image);
         var partition = leadership.Log.Partition;
         ISinkTarget target = sink.Url is null
             ? new FileTarget(sink, key.Topic, partition, _environment, Context.System.Dispatchers.Lookup(FileTarget.Dispatcher))
             : new HttpTarget(sink, partition, _http ??= new(), _environment);
+        var position = PositionOwners.KeyOf(image, key.Partition);
         var actor = Context.ActorOf(
-            PartitionSink.Props(sink, key.Topic, leadership, target, _environment.Counts.Of(sink.Name, partition.Topic), _environment));
+            PartitionSink.Props(sink, position, leadership, target, _environment.Counts.Of(sink.Name, partition.Topic), _environment));
         _running.Add(actor);
         return actor;
     }
@@ -95,8 +99,7 @@ internal interface ISinkTarget
 }
 
 /// <summary>What all sinks of a broker share.</summary>
-/// <param name="CallsAt">Returns the <see cref="Exchanges.CoordinatorCalls"/> of a broker, or null if its node is not known.</param>
 /// <param name="ClientTime">The clock for the timeouts of HTTP requests.</param>
 internal sealed record SinksEnvironment(
-    BrokerId Self, BrokerSettings Settings, LocalReplicas Replicas, DeadLetterEnvironment DeadLetters, Func<BrokerId, ICanTell?> CallsAt,
+    BrokerId Self, BrokerSettings Settings, LocalReplicas Replicas, DeadLetterEnvironment DeadLetters, PositionStore Positions,
     SinkMetrics Counts, ILogFileSystem Files, Func<UInt128> NewId, TimeProvider Time, TimeProvider ClientTime, ILogger Log);

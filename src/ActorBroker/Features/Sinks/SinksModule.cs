@@ -2,16 +2,17 @@ using System.Diagnostics.Metrics;
 using ActorBroker.Apis;
 using ActorBroker.Controller;
 using ActorBroker.DeadLetters;
-using ActorBroker.Exchanges;
 using ActorBroker.Journal.Files;
 using ActorBroker.Modules;
+using ActorBroker.Positions;
 using ActorBroker.Sinks.Handlers;
 
 namespace ActorBroker.Sinks;
 
 /// <summary>Sinks, which write the records of a topic to files or post them to HTTP servers.</summary>
 /// <param name="files">The disk for the files of sinks.</param>
-internal sealed class SinksModule(BrokerParts parts, IController controller, DeadLetterEnvironment deadLetters, ILogFileSystem files)
+internal sealed class SinksModule(
+    BrokerParts parts, IController controller, PositionStore positions, DeadLetterEnvironment deadLetters, ILogFileSystem files)
     : IBrokerModule
 {
     private readonly SinkMetrics _metrics = new();
@@ -19,7 +20,7 @@ internal sealed class SinksModule(BrokerParts parts, IController controller, Dea
     public void Start(IBrokerActors actors)
     {
         var environment = new SinksEnvironment(
-            parts.Options.Id, parts.Options.Settings, parts.Replicas, deadLetters, actors.PeersOf(ExchangesModule.CallsName), _metrics,
+            parts.Options.Id, parts.Options.Settings, parts.Replicas, deadLetters, positions, _metrics,
             files, parts.Environment.NewId, parts.Environment.Time, parts.Environment.ClientTime, parts.LogOf<SinkRunner>());
         actors.StartWithMetadata(SinkRunner.Props(environment), "sinks");
     }

@@ -39,8 +39,8 @@ internal sealed class LogReader(Leadership partition, IActorRef owner, ILogger l
     /// <summary>The offset after all that the reader has returned or skipped.</summary>
     public Offset Position { get; private set; }
 
-    /// <summary>The number of damaged offsets that the reader has skipped, or null if it has seen no damage. The owner resets it.</summary>
-    public long? LostOffsets { get; set; }
+    /// <summary>Gets the first offset and the end of each corrupt range that the reader skips.</summary>
+    public Action<Offset, Offset>? Lost { get; init; }
 
     /// <summary>The replica's answer, with the error and the offsets of the log. It is valid after <see cref="IsReady"/>.</summary>
     public ReadRequest Answer => _request!;
@@ -70,6 +70,9 @@ internal sealed class LogReader(Leadership partition, IActorRef owner, ILogger l
         };
         partition.Log.Actor.Tell(_request, ActorRefs.NoSender);
     }
+
+    /// <summary>False if the message belongs to another reader, or to a read that was cancelled.</summary>
+    public bool IsCurrent(Request request) => request == _request;
 
     /// <returns>False if the message is not an answer for the owner: it is outdated or belongs to another reader, or the reader
     /// continues.</returns>
@@ -109,7 +112,8 @@ internal sealed class LogReader(Leadership partition, IActorRef owner, ILogger l
     private void Lose(Offset end)
     {
         Log.RecordsLost(log, partition.Log.Partition, Position, end);
-        (Position, LostOffsets) = (end, (LostOffsets ?? 0) + (end - Position));
+        Lost?.Invoke(Position, end);
+        Position = end;
     }
 
     /// <summary>The CRC does not cover a batch's offset, so the offset is checked against the offsets around it.</summary>

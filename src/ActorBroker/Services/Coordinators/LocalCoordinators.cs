@@ -4,7 +4,7 @@ using ActorBroker.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Partitioning;
 using Akka.Actor;
-using static ActorBroker.Retention.ConsumedMessages;
+using static ActorBroker.Coordinators.ConsumedMessages;
 
 namespace ActorBroker.Coordinators;
 

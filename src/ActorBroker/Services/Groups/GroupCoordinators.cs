@@ -11,7 +11,7 @@ using ActorBroker.Protocol;
 using ActorBroker.Replicas;
 using Akka.Actor;
 using Microsoft.Extensions.Logging;
-using static ActorBroker.Retention.ConsumedMessages;
+using static ActorBroker.Coordinators.ConsumedMessages;
 
 namespace ActorBroker.Groups;
 

@@ -6,10 +6,9 @@ using ActorBroker.Core.Groups.Records;
 using ActorBroker.Leading;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
-using ActorBroker.Retention;
 using Akka.Actor;
 using Akka.Persistence;
-using static ActorBroker.Retention.ConsumedMessages;
+using static ActorBroker.Coordinators.ConsumedMessages;
 
 namespace ActorBroker.Groups;
 

@@ -8,10 +8,6 @@ internal static partial class Log
     [LoggerMessage(3202, LogLevel.Debug, "Share group {Group} reads {Partition} from offset {Offset} on")]
     public static partial void Started(ILogger log, string group, TopicPartition partition, Offset offset);
 
-    [LoggerMessage(3203, LogLevel.Warning,
-        "The deliveries of {Partition} to share group {Group} can't be stored: {Error}. The broker tries again")]
-    public static partial void WriteFailed(ILogger log, TopicPartition partition, string group, ErrorCode error);
-
     [LoggerMessage(3205, LogLevel.Warning,
         "Share group '{Group}' can't use its dead-letter topic '{Topic}': {Why}. Discarded records are kept until it can")]
     public static partial void NoDeadLetterTopic(ILogger log, string group, string topic, string why);

@@ -1,9 +1,9 @@
 using ActorBroker.Core.Shares;
 using ActorBroker.Metadata;
+using ActorBroker.Positions;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records.Compression;
-using ActorBroker.Reading;
 using ActorBroker.Threads;
 
 namespace ActorBroker.Shares;
@@ -16,7 +16,7 @@ internal static class ShareBatches
     /// <param name="from">The offset at which that read began.</param>
     /// <returns>The batches with these records.</returns>
     public static Acquisition Acquire(
-        AcquireRecords acquire, LogReader reader, Offset from, SharePartition partition, TimeToLive timeToLive, TimeProvider time,
+        AcquireRecords acquire, PullLoop reader, Offset from, SharePartition partition, TimeToLive timeToLive, TimeProvider time,
         ClusterClock clock)
     {
         var batches = new PooledBuffer(initialBytes: reader.Answer.Range?.LengthBytes ?? 0);

@@ -1,11 +1,12 @@
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.DeadLetters;
+using ActorBroker.Core.Positions;
 using ActorBroker.Core.Shares;
 using ActorBroker.DeadLetters;
 using ActorBroker.Leading;
+using ActorBroker.Positions;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
-using ActorBroker.Reading;
 using ActorBroker.Replicas;
 using ActorBroker.Threads;
 using Akka.Actor;
@@ -16,20 +17,25 @@ namespace ActorBroker.Shares;
 /// partition keeps them until their letters are stored. Its owner is the <see cref="SharePartitionActor"/>.</summary>
 /// <remarks>A round covers as much of one <see cref="DeadLetterRange"/> as the writer has room for. It ends when each of its letters has a
 /// result and the writer has room again.</remarks>
-internal sealed class ShareDeadLetters : IDisposable
+internal sealed class ShareDeadLetters : IRecordVisitor, IDisposable
 {
+    private const string Removed = "the log no longer has them";
+
     private readonly string _group;
     private readonly LocalReplica _log;
     private readonly TopicPartition _source;
     private readonly ShareLeader _leader;
     private readonly Func<ShareConfigValues> _configs;
     private readonly SharesEnvironment _environment;
-    private readonly LogReader _reader;
+    private readonly PullLoop _reader;
     private readonly DeadLetterWriter _writer;
 
     /// <summary>The records of the current round.</summary>
     private DeadLetterRange _range;
     private Phase _phase;
+
+    /// <summary>The first offset of the round that has no letter yet.</summary>
+    private Offset _next;
 
     /// <summary>The letters of the current round that have no result.</summary>
     private int _unanswered;
@@ -39,7 +45,7 @@ internal sealed class ShareDeadLetters : IDisposable
 
     public ShareDeadLetters(
         string group, Leadership leadership, ShareLeader leader, Func<ShareConfigValues> configs, SharesEnvironment environment,
-        IActorRef owner)
+        SkippedOffsets.Reporter skipped, IActorRef owner)
     {
         _group = group;
         _log = leadership.Log;
@@ -47,7 +53,7 @@ internal sealed class ShareDeadLetters : IDisposable
         _leader = leader;
         _configs = configs;
         _environment = environment;
-        _reader = new(leadership, owner, environment.Log) { MaxBytes = DeadLetterFlow.MaxSentBytes };
+        _reader = new(leadership, owner, environment.Positions.Time, skipped, leader.Partition.SkipDeleted);
         var target = new TopicTarget(
             environment.DeadLetters, _source.Partition, () => (configs().DeadLetterTopic, configs().CopiesDeadLetters), owner);
         _writer = new(environment.DeadLetters, new("share group", group, _source), target, owner, Answered)
@@ -69,26 +75,25 @@ internal sealed class ShareDeadLetters : IDisposable
     {
         _range = range;
         _phase = Phase.Reading;
-        _reader.Read(range.First);
+        _next = range.First;
+        _reader.Pull(range.First, DeadLetterFlow.MaxSentBytes, waits: false);
     }
 
-    /// <returns>False if the answer belongs to another reader.</returns>
-    public bool Receive(LogReader.Request request)
+    public void Receive(object message)
     {
-        if (!_reader.IsReady(request)) return false;
+        if (message is ISignal signal) _writer.Receive(signal);
+        var result = _reader.Receive(message);
+        if (result is PullResult.None) return;
         _phase = Phase.Writing;
         _writer.Waiting = Partition.WaitingDeadLetters;
-        Partition.LogStartsAt(request.LogStart);
         // An unclean election has removed the records, so new ones will get their offsets.
-        if (request.Error is ErrorCode.OffsetOutOfRange && _range.First > _log.HighWatermark) Partition.LogEndsAt(_log.HighWatermark);
+        if (result is PullResult.Failed && _reader.Answer.Error is ErrorCode.OffsetOutOfRange && _range.First > _log.HighWatermark)
+            Partition.LogEndsAt(_log.HighWatermark);
         if (!_configs().Deliveries.HasDeadLetterTopic) Lose(_range.First, _range.Last + 1, "the group no longer has a dead-letter topic");
-        else WriteRecords();
+        else if (result is not PullResult.Skipped) WriteRecords();
         _reader.Dispose();
         _writer.Flush();
-        return true;
     }
-
-    public void Receive(ISignal signal) => _writer.Receive(signal);
 
     /// <summary>Ends a complete round, and reports the state of the partition. The owner calls it after each change.</summary>
     public void Continue()
@@ -108,36 +113,19 @@ internal sealed class ShareDeadLetters : IDisposable
         _writer.Dispose();
     }
 
+    bool IRecordVisitor.TryTake(in RecordView record, CompressionCodec codec)
+    {
+        if (record.Offset > _range.Last || !_writer.HasRoom) return false;
+        Lose(_next, record.Offset, Removed);
+        Write(record.Copy(), codec);
+        _next = record.Offset + 1;
+        return true;
+    }
+
     private void WriteRecords()
     {
-        const string Removed = "the log no longer has them";
-        var next = _range.First;
-        var end = _range.Last + 1;
-        foreach (var batch in _reader.Batches)
-        {
-            if (batch.Header.BaseOffset >= end) break;
-            if (batch.Header.Attributes.IsControl) continue;
-            try
-            {
-                using var records = RecordBatchReader.Open(batch.Bytes, TopicRecordRules.Default.MaxDecompressedBytes);
-                foreach (var record in records)
-                {
-                    if (record.Offset < next) continue;
-                    if (record.Offset >= end) break;
-                    if (!_writer.HasRoom) return;
-                    Lose(next, record.Offset, Removed);
-                    Write(record.Copy(), batch.Header.Attributes.Codec);
-                    next = record.Offset + 1;
-                }
-            }
-            catch (RecordFormatException e) // An earlier version stored this batch unchecked, so another attempt would not help.
-            {
-                Lose(next, Offset.Min(batch.Header.NextOffset, end), $"their batch is malformed: {e.Message}");
-                next = batch.Header.NextOffset;
-            }
-        }
-
-        if (_reader.Position > _range.First) Lose(next, Offset.Min(_reader.Position, end), Removed);
+        var end = _reader.VisitRecords(this);
+        if (_reader.Position > _range.First) Lose(_next, Offset.Min(end, _range.Last + 1), Removed);
         else _writer.Pause($"offset {_range.First} can't be read at the moment ({_reader.Answer.Error})");
     }
 

@@ -1,8 +1,14 @@
+using ActorBroker.Core.Configs;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Shares;
+using ActorBroker.DeadLetters;
 using ActorBroker.Leading;
+using ActorBroker.Metadata;
+using ActorBroker.Positions;
 using ActorBroker.Protocol;
+using ActorBroker.Replicas;
 using Akka.Actor;
+using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Shares;
 
@@ -11,7 +17,6 @@ namespace ActorBroker.Shares;
 internal sealed class SharePartitions : PartitionRunner
 {
     private readonly SharesEnvironment _environment;
-    private readonly IActorRef _coordinators;
 
     /// <summary>The number of requests that each child was sent.</summary>
     private readonly Dictionary<IActorRef, long> _requests = [];
@@ -23,14 +28,12 @@ internal sealed class SharePartitions : PartitionRunner
     /// state.</summary>
     public sealed record Outdated(ShareKey Key);
 
-    /// <param name="coordinators">The <see cref="ShareCoordinators"/>, which store the deliveries.</param>
-    public static Props Props(SharesEnvironment environment, IActorRef coordinators) =>
-        Akka.Actor.Props.Create(() => new SharePartitions(environment, coordinators));
+    public static Props Props(SharesEnvironment environment) => Akka.Actor.Props.Create(() => new SharePartitions(environment));
 
-    public SharePartitions(SharesEnvironment environment, IActorRef coordinators)
+    public SharePartitions(SharesEnvironment environment)
         : base(environment.Self, environment.Replicas, environment.Log)
     {
-        (_environment, _coordinators) = (environment, coordinators);
+        _environment = environment;
         Receive<ShareRequest>(Send);
         Receive<Unused>(unused => Restart(RunOf(unused.Key)), unused => _requests.GetValueOrDefault(Sender, -1) == unused.Requests);
         Receive<Outdated>(outdated => Restart(RunOf(outdated.Key)), _ => _requests.ContainsKey(Sender));
@@ -41,8 +44,7 @@ internal sealed class SharePartitions : PartitionRunner
 
     protected override IActorRef Begin(RunKey key, Leadership leadership)
     {
-        var actor = Context.ActorOf(
-            SharePartitionActor.Props(new(key.Group, key.Topic, key.Partition), leadership, _environment, _coordinators));
+        var actor = Context.ActorOf(SharePartitionActor.Props(new(key.Group, key.Topic, key.Partition), leadership, _environment));
         _requests.Add(actor, 0);
         return actor;
     }
@@ -55,19 +57,9 @@ internal sealed class SharePartitions : PartitionRunner
 
     private static RunKey RunOf(ShareKey key) => new(key.Topic, key.Partition, key.Group);
 
-    /// <summary>A queue is the only member of its group. A second writer of the state would undo the queue's acknowledgements.</summary>
-    private bool BelongsToQueue(ShareKey key) => key.Group.StartsWith(QueueImage.GroupPrefix, StringComparison.Ordinal)
-        && _environment.Metadata.Current.Queue(key.Group[QueueImage.GroupPrefix.Length..])?.Id == key.Topic;
-
     private void Send(ShareRequest request)
     {
         if (request is LeavePartition && ActorOf(RunOf(request.Key)) is null) return;
-        if (BelongsToQueue(request.Key))
-        {
-            request.Refuse(ErrorCode.TopicAuthorizationFailed);
-            return;
-        }
-
         if (!TryRun(RunOf(request.Key), out var actor))
         {
             request.Refuse(_environment.Replicas.WhyMissing(request.Key.Topic, request.Key.Partition));
@@ -77,3 +69,8 @@ internal sealed class SharePartitions : PartitionRunner
         actor.Tell(request);
     }
 }
+
+/// <summary>What the share partitions of a broker have in common.</summary>
+internal sealed record SharesEnvironment(
+    BrokerId Self, BrokerSettings Settings, LocalReplicas Replicas, MetadataCache Metadata, PositionStore Positions,
+    DeadLetterEnvironment DeadLetters, TimeProvider Time, ILogger Log);

@@ -1,7 +1,7 @@
 using ActorBroker.Core.Shares;
 using ActorBroker.Leading;
+using ActorBroker.Positions;
 using ActorBroker.Protocol;
-using ActorBroker.Reading;
 using ActorBroker.Replicas;
 using ActorBroker.Threads;
 using Akka.Actor;
@@ -11,14 +11,15 @@ namespace ActorBroker.Shares;
 /// <summary>Reads the log for the members of one share partition, for one member at a time, and watches the log's end for the members that
 /// wait. Its owner is the <see cref="SharePartitionActor"/>.</summary>
 internal sealed class ShareReads(
-    ShareKey key, SharePartition partition, Leadership leadership, SharesEnvironment environment, IActorRef owner)
+    ShareKey key, SharePartition partition, Leadership leadership, SharesEnvironment environment, SkippedOffsets.Reporter skipped,
+    IActorRef owner)
 {
     /// <summary>A member that wants more bytes sends the next request.</summary>
     private const int LongestReadBytes = 1 << 20;
 
     private readonly LocalReplica _replica = leadership.Log;
-    private readonly LogReader _reader = new(leadership, owner, environment.Log) { MaxBytes = LongestReadBytes };
-    private readonly LogReader _watcher = new(leadership, owner, environment.Log) { MaxBytes = 0 };
+    private readonly PullLoop _reader = new(leadership, owner, environment.Positions.Time, skipped, partition.SkipDeleted);
+    private readonly PullLoop _watcher = new(leadership, owner, environment.Positions.Time, skipped, partition.SkipDeleted);
     private readonly TimeToLive _timeToLive = new(partition);
     private readonly Queue<AcquireRecords> _acquires = new();
     private readonly WaitingMembers _waiting = new(key);
@@ -56,28 +57,18 @@ internal sealed class ShareReads(
     /// <param name="onlyCommitted">True if the group's isolation level is read_committed.</param>
     public void Continue(bool onlyCommitted)
     {
-        while (_read is null && _acquires.TryDequeue(out var acquire))
-        {
-            var from = acquire.IsCancelled ? Offset.None : partition.NextAvailable(Now);
-            if (!from.IsNone && from < _replica.HighWatermark) Read(acquire, from, onlyCommitted);
-            else
-            {
-                _waiting.EndTurn(acquire.Member);
-                acquire.Complete(Acquisition.None);
-            }
-        }
-
+        while (_read is null && _acquires.TryDequeue(out var acquire)) Begin(acquire, onlyCommitted);
         _waiting.Expire(Now);
         if (!_waiting.IsEmpty && _waiting.TurnEndsAt is null) Watch(onlyCommitted);
     }
 
-    /// <returns>False if the message has changed nothing.</returns>
-    public bool Receive(LogReader.Request request, bool onlyCommitted)
+    /// <summary>A member retries by itself, so a read that fails is answered instead of retried.</summary>
+    public void Receive(object message, bool onlyCommitted)
     {
-        if (_reader.IsReady(request)) Found(onlyCommitted);
-        else if (_watcher.IsReady(request)) Grown();
-        else return false;
-        return true;
+        var read = _reader.Receive(message);
+        if (read is PullResult.Skipped) ReadNextAvailable(onlyCommitted);
+        else if (read is not PullResult.None) Found(onlyCommitted);
+        else if (_watcher.Receive(message) is not PullResult.None and var watched) Grown(watched);
     }
 
     /// <summary>Answers all requests with the error, and releases the files.</summary>
@@ -90,24 +81,41 @@ internal sealed class ShareReads(
         _watcher.Dispose();
     }
 
+    private void Begin(AcquireRecords acquire, bool onlyCommitted)
+    {
+        var from = acquire.IsCancelled ? Offset.None : partition.NextAvailable(Now);
+        if (!from.IsNone && from < _replica.HighWatermark) Read(acquire, from, onlyCommitted);
+        else
+        {
+            _waiting.EndTurn(acquire.Member);
+            acquire.Complete(Acquisition.None);
+        }
+    }
+
     private void Read(AcquireRecords acquire, Offset from, bool onlyCommitted)
     {
         _read = (acquire, from);
-        (_reader.MaxBytes, _reader.OnlyCommitted) = (Math.Clamp(acquire.MaxBytes, 0, LongestReadBytes), onlyCommitted);
-        _reader.Read(from);
+        _reader.OnlyCommitted = onlyCommitted;
+        _reader.Pull(from, Math.Clamp(acquire.MaxBytes, 0, LongestReadBytes), waits: false);
+    }
+
+    private void ReadNextAvailable(bool onlyCommitted)
+    {
+        var acquire = _read!.Value.Acquire;
+        _read = null;
+        Begin(acquire, onlyCommitted);
     }
 
     private void Found(bool onlyCommitted)
     {
         var ((acquire, from), answer) = (_read!.Value, _reader.Answer); // Only Read starts the reader.
-        if (answer.LogStart > from) partition.LogStartsAt(answer.LogStart);
         var found = answer.Error is not ErrorCode.None ? new(ClientErrorOf(answer.Error), default, [])
             : acquire.IsCancelled ? Acquisition.None
             : ShareBatches.Acquire(acquire, _reader, from, partition, _timeToLive, environment.Time, environment.Metadata.Clock);
         _read = null; // If the file can't be read, Stop answers the request.
         _reader.Dispose();
 
-        // The batches may all be markers, or retention may have deleted them.
+        // The batches may all be markers.
         var next = partition.NextAvailable(Now);
         if (found is { Error: ErrorCode.None, Records.Length: 0 } && !acquire.IsCancelled && next > from && next < _replica.HighWatermark)
         {
@@ -138,13 +146,13 @@ internal sealed class ShareReads(
         else if (_watched != next)
         {
             (_watched, _watcher.OnlyCommitted) = (next, onlyCommitted);
-            _watcher.Read(next, waits: true);
+            _watcher.Pull(next, maxBytes: 0, waits: true);
         }
     }
 
-    private void Grown()
+    private void Grown(PullResult result)
     {
-        if (_watcher.Answer.Error is ErrorCode.OffsetOutOfRange && _watched > _replica.HighWatermark)
+        if (result is PullResult.Failed && _watcher.Answer.Error is ErrorCode.OffsetOutOfRange && _watched > _replica.HighWatermark)
             partition.LogEndsAt(_replica.HighWatermark);
         _watcher.Dispose();
         _watched = Offset.None;

@@ -3,6 +3,7 @@ using ActorBroker.Controller;
 using ActorBroker.DeadLetters;
 using ActorBroker.Groups;
 using ActorBroker.Modules;
+using ActorBroker.Positions;
 using ActorBroker.Shares.Handlers;
 
 namespace ActorBroker.Shares;
@@ -10,37 +11,30 @@ namespace ActorBroker.Shares;
 /// <summary>Share groups (KIP-932).</summary>
 internal sealed class SharesModule : IBrokerModule
 {
-    public const string ActorName = "shares";
-
     private readonly BrokerParts _parts;
     private readonly InternalTopicCreation _internalTopics;
     private readonly GroupGateway _groups;
-    private readonly DeadLetterEnvironment _deadLetters;
+    private readonly SharesEnvironment _environment;
+    private readonly LocalShares _shares;
 
-    public SharesModule(BrokerParts parts, InternalTopicCreation internalTopics, GroupGateway groups, DeadLetterEnvironment deadLetters)
+    public SharesModule(
+        BrokerParts parts, InternalTopicCreation internalTopics, GroupGateway groups, PositionStore positions,
+        DeadLetterEnvironment deadLetters)
     {
         _parts = parts;
         _internalTopics = internalTopics;
         _groups = groups;
-        _deadLetters = deadLetters;
-        Shares = new(parts.Replicas.Lease);
-        Offsets = new(Shares, groups, parts.Metadata);
+        _environment = new(
+            parts.Options.Id, parts.Options.Settings, parts.Replicas, parts.Metadata, positions, deadLetters, parts.Environment.Time,
+            parts.LogOf<SharePartitions>());
+        _shares = new(parts.Replicas.Lease);
+        Offsets = new(positions, groups, parts.Metadata);
     }
-
-    public LocalShares Shares { get; }
 
     public ShareOffsets Offsets { get; }
 
-    public SharesEnvironment EnvironmentOf(IBrokerActors actors) => new(
-        _parts.Options.Id, _parts.Options.Settings, _parts.Replicas, _parts.Metadata, _parts.Appender, actors.PeersOf(ActorName),
-        _deadLetters, _parts.Environment.Time, _parts.LogOf<ShareCoordinators>());
+    public void Start(IBrokerActors actors) =>
+        _shares.Partitions = actors.StartWithMetadata(SharePartitions.Props(_environment), "share-partitions");
 
-    public void Start(IBrokerActors actors)
-    {
-        var environment = EnvironmentOf(actors);
-        Shares.Coordinators = actors.StartWithMetadata(ShareCoordinators.Props(environment), ActorName);
-        Shares.Partitions = actors.StartWithMetadata(SharePartitions.Props(environment, Shares.Coordinators), "share-partitions");
-    }
-
-    public IEnumerable<IApiHandler> CreateHandlers() => ShareApis.All(_parts, Shares, _groups, _internalTopics, Offsets);
+    public IEnumerable<IApiHandler> CreateHandlers() => ShareApis.All(_parts, _shares, _groups, _internalTopics, Offsets);
 }

@@ -2,7 +2,6 @@ using ActorBroker.Appending;
 using ActorBroker.Coordinators;
 using ActorBroker.Core;
 using ActorBroker.Core.Groups;
-using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Replicas;
@@ -12,9 +11,9 @@ using Akka.Actor;
 namespace ActorBroker.Transactions;
 
 /// <summary>Appends the markers that end transactions to the partitions that this broker leads.</summary>
-/// <param name="groups">The group coordinators, which receive a message when a transaction with their offsets has ended.</param>
+/// <param name="participants">The kinds of coordinators that write in transactions. They receive a message when one has ended.</param>
 internal sealed class TransactionMarkers(
-    LocalReplicas replicas, LogAppender appender, LocalCoordinators groups, TimeProvider time, WorkPool? pool = null)
+    LocalReplicas replicas, LogAppender appender, LocalCoordinators[] participants, TimeProvider time, WorkPool? pool = null)
 {
     /// <summary>After this time, the coordinator retries the marker.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
@@ -29,8 +28,8 @@ internal sealed class TransactionMarkers(
         var type = commits ? ControlRecordType.Commit : ControlRecordType.Abort;
         var batch = new ControlRecord(type, coordinatorEpoch)
             .ToBatch(time.GetUtcNow().ToUnixTimeMilliseconds(), producer.Id, producer.Epoch);
-        var append = new MarkerAppend(
-            partition.Topic == TopicImage.ConsumerOffsets ? groups : null, partition.Partition, new(producer.Id, commits), pool)
+        var coordinators = Array.Find(participants, each => each.Topic == partition.Topic);
+        var append = new MarkerAppend(coordinators, partition.Partition, new(producer.Id, commits), pool)
         {
             Batch = batch,
             Acks = -1,
@@ -41,7 +40,7 @@ internal sealed class TransactionMarkers(
         return append.Done;
     }
 
-    private sealed class MarkerAppend(LocalCoordinators? groups, int partition, GroupInput.TransactionEnded ended, WorkPool? pool)
+    private sealed class MarkerAppend(LocalCoordinators? coordinators, int partition, GroupInput.TransactionEnded ended, WorkPool? pool)
         : AppendRequest(AppendOrigin.Control)
     {
         private readonly Promise<ErrorCode> _done = new(pool);
@@ -52,7 +51,7 @@ internal sealed class TransactionMarkers(
         {
             // Here, on the replica's thread, the message follows the answers to the offsets of the transaction. A coordinator that starts
             // later reads the marker from the log.
-            if (Error == ErrorCode.None && groups is not null && groups.TryFind(partition, out var coordinator))
+            if (Error == ErrorCode.None && coordinators is not null && coordinators.TryFind(partition, out var coordinator))
                 coordinator.Tell(ended, ActorRefs.NoSender);
             _done.Set(Error);
         }

@@ -20,11 +20,13 @@ internal sealed class TransactionsModule : IBrokerModule
     private readonly TransactionCheck _check = new();
     private readonly TransactionMarkers _markers;
 
-    public TransactionsModule(BrokerParts parts, IController controller, InternalTopicCreation internalTopics, GroupGateway groups)
+    /// <param name="positions">The coordinators of positions, with which an exchange commits its records.</param>
+    public TransactionsModule(
+        BrokerParts parts, IController controller, InternalTopicCreation internalTopics, GroupGateway groups, LocalCoordinators positions)
     {
         var pool = parts.Environment.Pool;
         _parts = parts;
-        _markers = new(parts.Replicas, parts.Appender, groups.Coordinators, parts.Environment.Time, pool);
+        _markers = new(parts.Replicas, parts.Appender, [groups.Coordinators, positions], parts.Environment.Time, pool);
         Gateways = new(
             new(parts.Options.Id, parts.Metadata, _coordinators, pool), groups, new(controller, parts.Options.Id, pool), internalTopics,
             Timeout: new[] { TimeSpan.FromMinutes(1), BrokerConfigs.TransactionMaxTimeout.Of(parts.Options.Settings) }.Min());

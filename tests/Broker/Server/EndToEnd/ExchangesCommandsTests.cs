@@ -30,9 +30,9 @@ public sealed class ExchangesCommandsTests(RunningBroker broker) : IClassFixture
         Assert.Equal(["1"], (await broker.RunAsync("consume invoices --from-beginning --max-messages 1")).Lines);
         Assert.Equal(["2"], (await broker.RunAsync("consume rest --from-beginning --max-messages 1")).Lines);
 
-        // Its group has no members, and needs none.
-        await UntilAsync(async () => (await broker.RunAsync("groups list")).Lines.Contains("exchange-orders"));
-        Assert.Empty((await broker.RunAsync("groups describe exchange-orders")).Error);
+        await UntilAsync(async () => (await broker.RunAsync("positions list --topic orders --json")).Json
+            .EnumerateArray().Any(position => position.GetProperty("offset").GetInt64() > 0));
+        Assert.DoesNotContain("orders", (await broker.RunAsync("groups list")).Out, StringComparison.Ordinal);
 
         Assert.Contains("actorbroker exchanges bind", await broker.FailAsync("configs alter topic files --add exchange.bindings=rest"));
         Assert.Contains("actorbroker exchanges delete", await broker.FailAsync("topics delete orders"));

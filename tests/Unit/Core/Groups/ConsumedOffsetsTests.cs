@@ -1,4 +1,4 @@
-using ActorBroker.Core.Retention;
+using ActorBroker.Core.Positions;
 using ActorBroker.Protocol;
 using FsCheck;
 using FsCheck.Fluent;

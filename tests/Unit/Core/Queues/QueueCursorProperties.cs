@@ -1,7 +1,8 @@
+using ActorBroker.Core.Positions;
 using ActorBroker.Core.Queues;
-using ActorBroker.Core.Shares;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
+using ActorBroker.Tests.Unit.Core.Positions;
 using FsCheck;
 using FsCheck.Fluent;
 
@@ -13,33 +14,70 @@ public sealed class QueueCursorProperties
     public void Each_leader_counts_and_loads_exactly_the_unfinished_records_of_a_log_with_gaps() =>
         Prop.ForAll(Gen.Choose(0, int.MaxValue).ToArbitrary(), seed =>
         {
-            var (random, unfinished) = (new Random(seed), new SortedSet<long>());
-            var log = LogOf(random, unfinished);
-            for (var state = new ShareState(Offset.Zero, []); unfinished.Count > 0;)
+            var random = new Random(seed);
+            var unfinished = new SortedSet<long>();
+            var log = TestPull.LogOf(random, unfinished);
+            var end = new Offset(unfinished.Max + 1 + random.Next(2));
+            var store = new TestStore();
+            for (var epoch = 0; unfinished.Count > 0; epoch++)
             {
-                var partition = SharePartition.Restore(state, QueueCursor.Settings, TimeSpan.Zero);
+                var stored = store.Read(epoch);
+                var finished = new FinishedOffsets(new(stored.Stored.State, "", Epoch.None));
                 var backlog = new Backlog(new(), isDurable: true);
-                var cursor = new QueueCursor(partition, backlog, Offset.Zero);
-                foreach (var batch in new RecordBatches(log))
-                {
-                    cursor.Count(batch.Header);
-                    cursor.CountedTo(batch.Header.NextOffset);
-                }
-
+                var cursor = new QueueCursor(finished, backlog, Offset.Zero);
+                cursor.CountedTo(new TestPull(log, end, cursor.Counted).VisitBatches(cursor.Count));
                 var waiting = new Queue<long>(unfinished);
                 while (random.Next(20) > 0 && waiting.TryDequeue(out var expected))
                 {
-                    Load(cursor, log, random.Next(1, 200));
+                    cursor.SkipTo(new TestPull(log, end, cursor.Next).VisitRecords(new Loader(cursor, random.Next(1, 200))));
                     var entry = backlog.RemoveFirst();
                     Assert.Equal((expected, (long)waiting.Count), (entry.Offset.Value, backlog.Count));
                     if (random.Next(3) > 0 && unfinished.Remove(expected)) backlog.Settle(entry, Settlement.Accept);
                     if (random.Next(3) == 0) cursor.Finish();
                 }
-
                 cursor.Finish();
-                state = partition.Snapshot(TimeSpan.Zero);
+                Assert.Equal(ErrorCode.None, store.Update(new(0, new(epoch), stored.Sequence + 1, finished.BeginWrite(default))));
             }
         }).Check(Runs.Of(300));
+
+    /// <summary>The lanes respond in any order, and retention deletes records at any time.</summary>
+    [Fact]
+    public void Each_record_is_delivered_in_order_or_counted_as_deleted() => Prop.ForAll(Gen.Choose(0, int.MaxValue).ToArbitrary(), seed =>
+    {
+        var random = new Random(seed);
+        var unseen = new SortedSet<long>();
+        var log = TestPull.LogOf(random, unseen);
+        var end = new Offset(unseen.Max + 1);
+        var finished = new FinishedOffsets(new(new(Offset.Zero, []), "", Epoch.None));
+        var backlog = new Backlog(new(), isDurable: true);
+        Dictionary<QueueLane, QueuePull> pulls = [];
+        var reads = new QueueReads(new(), new(finished, backlog, Offset.Zero), backlog, pull => pulls[pull.Lane] = pull);
+        var logStart = Offset.Zero;
+        var deleted = 0L;
+        while (finished.Start < end)
+        {
+            if (random.Next(10) == 0) reads.BeginCount();
+            if (random.Next(30) == 0) logStart = Offset.Min(logStart + random.Next(10), end);
+            reads.Continue(hasConsumers: true);
+            if (pulls.Count > 0 && pulls.Remove(pulls.Keys.ElementAt(random.Next(pulls.Count)), out var pull))
+            {
+                var lost = reads.SkipDeleted(pull.Lane, logStart);
+                deleted += lost;
+                if (lost > 0 || pull.From < logStart) reads.Skipped(pull.Lane);
+                else reads.Pulled(pull.Lane, new TestPull(log, end, pull.From, maxBatches: random.Next(1, 4)));
+            }
+            if (backlog.TryPeek(out var first) && backlog.TryLoad(first, out var record))
+            {
+                var accepts = record is null || random.Next(3) > 0;
+                Assert.All(unseen.Where(offset => offset < first.Offset.Value), offset => Assert.True(offset < logStart.Value));
+                if (accepts && record is not null) Assert.True(unseen.Remove(record.Offset.Value));
+                backlog.Settle(backlog.RemoveFirst(), accepts ? Settlement.Accept : Settlement.Requeue);
+            }
+            reads.Cursor.Finish();
+        }
+        Assert.InRange(deleted, unseen.Count, logStart.Value);
+        Assert.Equal(0, backlog.Count);
+    }).Check(Runs.Of(300));
 
     [Fact]
     public void Different_labels_and_hosts_have_different_legal_names()
@@ -51,26 +89,8 @@ public sealed class QueueCursorProperties
         Assert.All(names, name => Assert.True(TopicNames.Problem(name) is null && name is not ['_', '_', ..], name));
     }
 
-    private static byte[] LogOf(Random random, SortedSet<long> offsets)
+    private sealed class Loader(QueueCursor cursor, int maxBytes) : IRecordVisitor
     {
-        List<byte> log = [];
-        for (long next = random.Next(3); next < 50; next += random.Next(3))
-        {
-            using var batch = new RecordBatchBuilder(new() { BaseOffset = new(next) });
-            for (var count = random.Next(1, 6); count > 0 && offsets.Add(next++); count--) batch.Append(0, OptionalBytes.Null, new byte[1]);
-            log.AddRange(batch.Build());
-        }
-
-        return [.. log];
-    }
-
-    private static void Load(QueueCursor cursor, byte[] log, int maxBytes)
-    {
-        foreach (var batch in new RecordBatches(log))
-        {
-            using var records = RecordBatchReader.Open(batch.Bytes, 0);
-            if (!cursor.TryLoad(records, maxBytes)) return;
-            cursor.SkipTo(batch.Header.NextOffset);
-        }
+        public bool TryTake(in RecordView record, CompressionCodec codec) => cursor.TryLoad(record, maxBytes);
     }
 }

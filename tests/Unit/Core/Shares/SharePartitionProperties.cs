@@ -1,7 +1,9 @@
 using ActorBroker.Core.DeadLetters;
+using ActorBroker.Core.Positions;
 using ActorBroker.Core.Shares;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Tests.Unit.Core.Positions;
 using FsCheck;
 using FsCheck.Fluent;
 
@@ -28,7 +30,9 @@ public sealed class SharePartitionProperties
         private readonly int[] _deliveries = new int[Records];
         private readonly TimeSpan[] _notBefore = new TimeSpan[Records];
         private readonly bool[] _done = new bool[Records];
+        private readonly TestStore _store = new();
         private SharePartition _partition;
+        private long _sequence;
         private TimeSpan _now = TimeSpan.FromHours(1);
 
         public World(bool hasDeadLetterTopic)
@@ -36,7 +40,7 @@ public sealed class SharePartitionProperties
             _settings = new(
                 LockDuration: TimeSpan.FromSeconds(30), MaxDeliveries: 3, MaxLocks: 20, Backoff: TimeSpan.FromSeconds(5),
                 BackoffMultiplier: 2, MaxBackoff: TimeSpan.FromSeconds(60), hasDeadLetterTopic);
-            _partition = SharePartition.Restore(new(Offset.Zero, []), _settings, _now);
+            _partition = SharePartition.Restore(_store.Read().Stored.State, _settings, _now);
         }
 
         public void Step(int random)
@@ -54,6 +58,7 @@ public sealed class SharePartitionProperties
                 case 8: Restart(); break;
                 default: Leave(member); break;
             }
+            if (argument % 3 == 0) Store(isConfirmed: argument % 2 == 0);
             Check();
         }
 
@@ -168,11 +173,23 @@ public sealed class SharePartitionProperties
             Assert.Equal(dead.Last - dead.First + 1, _partition.DeadLettered(dead.First, dead.Last));
         }
 
-        /// <summary>Another leader continues from the stored state.</summary>
+        /// <param name="isConfirmed">False if the write is lost.</param>
+        private void Store(bool isConfirmed)
+        {
+            var delta = _partition.BeginWrite(_now);
+            if (!isConfirmed) return;
+            _store.NowMs = (long)_now.TotalMilliseconds;
+            Assert.Equal(ErrorCode.None, _store.Update(new(0, Epoch.Zero, ++_sequence, delta)));
+            _partition.ConfirmWrite();
+        }
+
+        /// <summary>Another leader continues from the stored deltas, which must add up to the whole state.</summary>
         private void Restart()
         {
             var stored = _partition.Snapshot(_now);
-            _partition = SharePartition.Restore(stored, _settings, _now);
+            Store(isConfirmed: true);
+            _store.Recover();
+            _partition = SharePartition.Restore(_store.Read().Stored.State, _settings, _now);
             Assert.Equal(stored, _partition.Snapshot(_now));
             foreach (var (offset, _, _) in _held) _deliveries[offset]--;
             _held.Clear();
@@ -181,7 +198,8 @@ public sealed class SharePartitionProperties
         private void Check()
         {
             var unfinished = _partition.InFlight + _partition.WaitingDeadLetters;
-            Assert.Equal(_partition.CountUnfinished(_partition.Start, _partition.End), unfinished);
+            var finished = _partition.Snapshot(_now).Ranges.Where(range => range.State is DeliveryState.Acknowledged);
+            Assert.Equal(_partition.End - _partition.Start - finished.Sum(range => range.Last - range.First + 1), unfinished);
             Assert.True(_partition.RangeCount <= 2 * unfinished + 1);
             Assert.True(_partition.InFlight <= _settings.MaxLocks + 7);
             Assert.All(_done.Take((int)_partition.Start.Value), Assert.True);

@@ -1,3 +1,4 @@
+using ActorBroker.Core.Positions;
 using ActorBroker.Core.Shares;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
@@ -102,11 +103,11 @@ public sealed class SharePartitionTests
     public void Acknowledgements_of_records_that_retention_has_deleted_are_ignored()
     {
         Acquire("a", 0, 10);
-        _partition.LogStartsAt(new(5));
+        _partition.SkipDeleted(new(5));
         Assert.Equal(new(5), _partition.Start);
         Assert.Equal(ErrorCode.None, Acknowledge("a", 0, 9, AcknowledgeType.Accept));
         Assert.Equal(new(10), _partition.Start);
-        _partition.LogStartsAt(new(50));
+        _partition.SkipDeleted(new(50));
         Assert.Equal((new(50), new(50)), (_partition.Start, _partition.End));
     }
 
@@ -214,7 +215,7 @@ public sealed class SharePartitionTests
         Assert.Equal(Offset.Zero, _partition.NextDeadLetters()?.First);
         _partition.DeferDeadLetter(Offset.Zero);
         Assert.Null(_partition.NextDeadLetters());
-        _partition.LogStartsAt(new(1));
+        _partition.SkipDeleted(new(1));
         Assert.Equal((1, 0), (_partition.TakeDeletedDeadLetters(), _partition.WaitingDeadLetters));
     }
 

@@ -34,16 +34,6 @@ public sealed class SinkTests
         Assert.DoesNotContain("secret", Assert.IsType<string>(BrokerConfigs.ByName[key].Problem(value)), StringComparison.Ordinal);
 
     [Fact]
-    public void A_note_is_read_as_it_was_written_and_other_metadata_is_no_note()
-    {
-        SinkNote[] notes = [SinkNote.None, new(new(7)), new(Offset.None, "a: b"), new(new(7), "end=1") { Topic = new(ulong.MaxValue) }];
-        foreach (var note in notes)
-            Assert.Equal(note, SinkNote.Read(note.ToString()));
-        foreach (var other in (string?[])[null, "", "sinks", "sink end=-5", "sink end=x"]) Assert.Null(SinkNote.Read(other));
-        Assert.InRange(new SinkNote(Offset.None, new('x', 9999)).ToString().Length, 0, 500);
-    }
-
-    [Fact]
     public void The_pause_doubles_up_to_a_limit_and_a_server_can_only_lengthen_it_up_to_another()
     {
         var retries = new SinkRetries(Http);

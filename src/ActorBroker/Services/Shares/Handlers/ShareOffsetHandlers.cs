@@ -6,21 +6,22 @@ using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Security.Acls;
 using ActorBroker.Groups;
 using ActorBroker.Metadata;
+using ActorBroker.Positions;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Security;
-using static ActorBroker.Shares.ShareMessages;
+using static ActorBroker.Positions.PositionMessages;
 
 namespace ActorBroker.Shares.Handlers;
 
 /// <summary>Reads and changes where share groups start, for administrators.</summary>
-internal sealed class ShareOffsets(LocalShares shares, GroupGateway groups, MetadataCache metadata) : IShareGroupState
+internal sealed class ShareOffsets(PositionStore positions, GroupGateway groups, MetadataCache metadata) : IShareGroupState
 {
     /// <summary>The metadata in which a request looks up the names of topics.</summary>
     public MetadataImage Image => metadata.Current;
 
-    public Task<StatesListed> ListAsync(string group) =>
-        shares.AskAsync(new ListStates(group), static error => new StatesListed(error, []));
+    public Task<GroupPositionsListed> ListAsync(string group) =>
+        positions.AskAsync(new ListGroupPositions(group), static error => new GroupPositionsListed(error, []));
 
     /// <summary>Only the offsets of a share group without members can be changed, because members would still get records from the old
     /// offsets.</summary>
@@ -40,7 +41,8 @@ internal sealed class ShareOffsets(LocalShares shares, GroupGateway groups, Meta
 
     public async Task<ErrorCode> ReplaceAsync(string group, ImmutableArray<NewStart> starts) => starts.IsEmpty
         ? ErrorCode.None
-        : (await shares.AskAsync(new ReplaceStates(group, starts), static error => new StateWritten(error)).ConfigureAwait(false)).Error;
+        : (await positions.AskAsync(new ReplaceGroupPositions(group, starts), static error => new PositionWritten(error))
+            .ConfigureAwait(false)).Error;
 
     public async Task<ErrorCode> DeleteAllAsync(string group, CancellationToken closed)
     {
@@ -49,7 +51,7 @@ internal sealed class ShareOffsets(LocalShares shares, GroupGateway groups, Meta
         var listed = await ListAsync(group).ConfigureAwait(false);
         return listed.Error is not ErrorCode.None
             ? listed.Error
-            : await ReplaceAsync(group, [.. listed.States.Select(state => new NewStart(state.Topic, state.Partition, Offset.None))])
+            : await ReplaceAsync(group, [.. listed.Positions.Select(state => new NewStart(state.Topic, state.Partition, Offset.None))])
                 .ConfigureAwait(false);
     }
 }
@@ -91,13 +93,13 @@ internal sealed class DescribeShareGroupOffsetsHandler(ShareOffsets offsets)
             var error = await offsets.CheckEmptyAsync(id, context.Closed).ConfigureAwait(false);
             if (error is ErrorCode.NonEmptyGroup) error = ErrorCode.None;
             var listed = error is ErrorCode.None ? await offsets.ListAsync(id).ConfigureAwait(false) : new(error, []);
-            groups[i] = new(id, listed.Error is ErrorCode.None ? TopicsOf(topics, listed.States) : [], listed.Error, null);
+            groups[i] = new(id, listed.Error is ErrorCode.None ? TopicsOf(topics, listed.Positions) : [], listed.Error, null);
         }
         return new(groups);
     }
 
     private DescribeShareGroupOffsetsResponse.Topic[] TopicsOf(
-        DescribeShareGroupOffsetsRequest.Topic[]? requested, ImmutableArray<ListedState> states)
+        DescribeShareGroupOffsetsRequest.Topic[]? requested, ImmutableArray<GroupPosition> states)
     {
         var image = offsets.Image;
         var known = states.ToDictionary(state => (state.Topic, state.Partition));
@@ -189,7 +191,7 @@ internal sealed class DeleteShareGroupOffsetsHandler(ShareOffsets offsets)
         if (error is ErrorCode.None)
             error = await offsets.ReplaceAsync(request.GroupId,
             [
-                .. listed.States.Where(state => topics.Contains(state.Topic))
+                .. listed.Positions.Where(state => topics.Contains(state.Topic))
                     .Select(state => new NewStart(state.Topic, state.Partition, Offset.None)),
             ]).ConfigureAwait(false);
         AuditLog.Changed(context, $"deletion of offsets of share group {request.GroupId}", error);

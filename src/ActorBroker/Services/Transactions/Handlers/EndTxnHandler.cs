@@ -17,7 +17,8 @@ internal sealed class EndTxnHandler(TransactionGateway transactions, ProducerIds
 
     protected override async ValueTask<EndTxnResponse> HandleAsync(EndTxnRequest request, RequestContext context)
     {
-        if (request.TransactionalId.Length == 0) return new(ErrorCode.InvalidRequest);
+        if (request.TransactionalId.Length == 0 || ReservedTransactionalIds.Contains(request.TransactionalId))
+            return new(ErrorCode.InvalidRequest);
         var (version, producer) = (context.Version, new ProducerIdentity(request.ProducerId, request.ProducerEpoch));
         var hasEpochs = version >= FirstVersionWithEpochs;
         long newId;

@@ -1,0 +1,171 @@
+using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Positions;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
+
+namespace ActorBroker.Core.Queues;
+
+/// <summary>A durable queue reads its log at three places. Each has its own pull loop, so none delays another.</summary>
+internal enum QueueLane
+{
+    /// <summary>Reads returned messages again, because the backlog forgets a record when it delivers it.</summary>
+    Reload,
+
+    /// <summary>Reads the next messages into the backlog.</summary>
+    Load,
+
+    /// <summary>Counts the messages after those.</summary>
+    Count,
+}
+
+/// <summary>Asks for a read, which replaces the lane's previous read.</summary>
+/// <param name="Waits">True if a read at the end of the log completes only when there are new records.</param>
+internal readonly record struct QueuePull(QueueLane Lane, Offset From, int MaxBytes, bool Waits);
+
+/// <summary>Decides what a durable queue reads from its log, and passes the records to its <see cref="QueueCursor"/>.</summary>
+/// <remarks>
+/// <code>
+/// lane state  input                                         next state
+/// Idle        Continue, if the lane has something to read   Reading
+/// Reading     Pulled, or Skipped after a deletion           Idle
+/// Reading     BeginCount (only the lane Count)              Idle, because that read may predate the request
+///
+/// count state  input                                                     next state
+/// Counted      BeginCount                                                Counting
+/// Counting     the lane Count reaches the end, or has used its reads     Counted
+/// </code>
+/// </remarks>
+/// <param name="pull">Starts a read.</param>
+internal sealed class QueueReads(QueueSettings settings, QueueCursor cursor, Backlog backlog, Action<QueuePull> pull) : IRecordVisitor
+{
+    private const int ReadBytes = 1 << 20;
+
+    /// <summary>A queue without consumers loads this much, because it needs only the expiry of its first message.</summary>
+    private const int IdleBytes = 64 << 10;
+
+    /// <summary>A request waits for this many reads. The rest of a longer backlog is estimated by its offsets.</summary>
+    private const int ReadsPerCount = 16;
+
+    private readonly LaneState[] _lanes = new LaneState[3];
+
+    /// <summary>The size of the next read of the lane Load.</summary>
+    private int _loadBytes = ReadBytes;
+
+    /// <summary>The reads that the current count may still use.</summary>
+    private int _readsLeft;
+
+    private enum LaneState
+    {
+        Idle,
+        Reading,
+    }
+
+    public enum CountStates
+    {
+        Counted,
+        Counting,
+    }
+
+    public CountStates CountState { get; private set; }
+
+    public QueueCursor Cursor => cursor;
+
+    /// <summary>The end of the committed records at the last count.</summary>
+    public Offset End { get; private set; }
+
+    /// <inheritdoc cref="IQueueStorage.Undecided"/>
+    public long Undecided { get; private set; }
+
+    private bool WantsRecords => backlog.NewBytes < _loadBytes / 2 && cursor.HasRoom;
+
+    public void BeginCount()
+    {
+        CountState = CountStates.Counting;
+        _readsLeft = ReadsPerCount;
+        _lanes[(int)QueueLane.Count] = LaneState.Idle;
+    }
+
+    /// <summary>Starts a read in each idle lane that needs one.</summary>
+    public void Continue(bool hasConsumers)
+    {
+        _loadBytes = hasConsumers ? ReadBytes : IdleBytes;
+        if (!backlog.Missing.IsNone) Begin(new(QueueLane.Reload, backlog.Missing, IdleBytes, Waits: false));
+        if (WantsRecords) Begin(new(QueueLane.Load, cursor.Next, _loadBytes, Waits: true));
+        var dropsOldest = settings is { MaxLength: >= 0, RejectsPublish: false };
+        if (CountState is CountStates.Counting || dropsOldest)
+            Begin(new(QueueLane.Count, cursor.Counted, ReadBytes, Waits: CountState is CountStates.Counted));
+    }
+
+    public void Pulled(QueueLane lane, IPulledRecords read)
+    {
+        _lanes[(int)lane] = LaneState.Idle;
+        if (lane is QueueLane.Reload) Reload(read);
+        else if (lane is QueueLane.Load) Load(read);
+        else Count(read);
+    }
+
+    /// <summary>A lane has seen the start of the log.</summary>
+    /// <returns>The number of messages that the queue has lost, because they were deleted.</returns>
+    public long SkipDeleted(QueueLane lane, Offset logStart)
+    {
+        var lost = cursor.SkipDeleted(logStart);
+        if (lane is not QueueLane.Reload || backlog.Missing >= logStart) return lost;
+        backlog.Reloaded[backlog.Missing] = null;
+        backlog.Missing = Offset.None;
+        return lost + 1;
+    }
+
+    /// <summary>The lane's read was cancelled, because records were deleted.</summary>
+    public void Skipped(QueueLane lane) => _lanes[(int)lane] = LaneState.Idle;
+
+    bool IRecordVisitor.TryTake(in RecordView record, CompressionCodec codec) => cursor.TryLoad(record, PartOf(codec, 2 * _loadBytes));
+
+    /// <summary>A compressed batch is decompressed again for each part, so its parts are larger.</summary>
+    private static int PartOf(CompressionCodec codec, int bytes) => codec is CompressionCodec.None ? bytes : 2 * ReadBytes;
+
+    private void Begin(QueuePull read)
+    {
+        if (_lanes[(int)read.Lane] is LaneState.Reading) return;
+        _lanes[(int)read.Lane] = LaneState.Reading;
+        pull(read);
+    }
+
+    private void Load(IPulledRecords read)
+    {
+        Invariant.Holds(read.From <= cursor.Next);
+        cursor.SkipTo(read.VisitRecords(this));
+    }
+
+    private void Count(IPulledRecords read)
+    {
+        End = read.LastStable;
+        Undecided = read.HighWatermark - End;
+        // Loading also counts, and lets the new messages expire or reach their consumers before the request is answered.
+        if (cursor.Next == cursor.Counted && read.From <= cursor.Next && WantsRecords) Load(read);
+        // A read that began after the counted records is useless: a deletion has reset the count meanwhile.
+        else if (read.From <= cursor.Counted) cursor.CountedTo(read.VisitBatches(cursor.Count));
+        if (cursor.Counted >= End || --_readsLeft <= 0) CountState = CountStates.Counted;
+    }
+
+    private void Reload(IPulledRecords read)
+    {
+        Invariant.Holds(read.From == backlog.Missing);
+        backlog.Reloaded.Clear();
+        if (read.VisitRecords(new Reloader(backlog)) > backlog.Missing) backlog.Reloaded.TryAdd(backlog.Missing, null);
+        backlog.Missing = Offset.None;
+    }
+
+    /// <summary>Copies the missing record and its neighbours, which often return together with it.</summary>
+    private sealed class Reloader(Backlog backlog) : IRecordVisitor
+    {
+        private long _bytes;
+
+        public bool TryTake(in RecordView record, CompressionCodec codec)
+        {
+            _bytes += record.Length + RecordCopy.OverheadBytes;
+            if (_bytes > PartOf(codec, IdleBytes) && record.Offset > backlog.Missing) return false;
+            backlog.Reloaded[record.Offset] = record.Copy();
+            return true;
+        }
+    }
+}

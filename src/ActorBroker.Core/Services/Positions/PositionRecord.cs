@@ -1,0 +1,110 @@
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+
+namespace ActorBroker.Core.Positions;
+
+/// <summary>A record of <c>__share_group_state</c>, the compacted topic that stores all positions.</summary>
+internal abstract record PositionRecord(PositionKey Key)
+{
+    /// <summary>The complete position. It supersedes all earlier records of its key.</summary>
+    public sealed record Snapshot(PositionKey Key, StoredPosition Stored, long Sequence = 0, string Problem = "") : PositionRecord(Key);
+
+    /// <param name="Slot">Counts the deltas since the last snapshot. It is part of the record's key, so compaction keeps all deltas after
+    /// that snapshot, and later deltas replace those before it.</param>
+    public sealed record Delta(PositionKey Key, int Slot, PositionUpdate Update) : PositionRecord(Key);
+
+    /// <summary>The tombstone of a snapshot, which deletes the position.</summary>
+    public sealed record Deleted(PositionKey Key) : PositionRecord(Key);
+
+    /// <summary>The tombstone of a delta. It is written only together with <see cref="Deleted"/>.</summary>
+    public sealed record SlotDeleted(PositionKey Key, int Slot) : PositionRecord(Key);
+}
+
+/// <summary>Reads and writes <see cref="PositionRecord"/>s. A share group's snapshot has the key of Kafka's ShareSnapshotKey. All other
+/// type and version numbers are far above Kafka's.</summary>
+internal static class PositionRecordCodec
+{
+    private const short ShareSnapshotKey = 0;
+    private const short SnapshotKey = 1000;
+    private const short DeltaKey = 1001;
+
+    /// <summary>The value version that brokers below <see cref="Metadata.MetadataVersion.V6"/> read. It has no sequence number.</summary>
+    private const short PlainVersion = 1000;
+
+    private const short SequencedVersion = 1001;
+
+    /// <returns>The record's key, and its value or null for a tombstone.</returns>
+    public static (byte[] Key, byte[]? Value) Write(PositionRecord record) => record switch
+    {
+        PositionRecord.Snapshot snapshot => (KeyOf(record.Key, slot: null), ValueOf(snapshot)),
+        PositionRecord.Delta delta => (KeyOf(record.Key, delta.Slot), ValueOf(delta.Update)),
+        PositionRecord.SlotDeleted deleted => (KeyOf(record.Key, deleted.Slot), null),
+        _ => (KeyOf(record.Key, slot: null), null),
+    };
+
+    /// <returns>Null for an unknown type of key.</returns>
+    /// <exception cref="WireException">The record is malformed.</exception>
+    public static PositionRecord? Read(ReadOnlySpan<byte> keyBytes, ReadOnlySpan<byte> valueBytes, bool hasValue)
+    {
+        var wire = new WireReader(keyBytes);
+        var type = wire.Int16();
+        if (type is not (ShareSnapshotKey or SnapshotKey or DeltaKey)) return null;
+        var kind = type is ShareSnapshotKey ? OwnerKind.ShareGroup : (OwnerKind)wire.Int8();
+        var key = new PositionKey(kind, wire.String(flexible: false), wire.TopicId(), wire.Int32());
+        if (type is not DeltaKey) return hasValue ? ReadSnapshot(key, valueBytes) : new PositionRecord.Deleted(key);
+        var slot = wire.Int32();
+        return hasValue ? new PositionRecord.Delta(key, slot, ReadUpdate(valueBytes)) : new PositionRecord.SlotDeleted(key, slot);
+    }
+
+    private static byte[] KeyOf(PositionKey key, int? slot) => WireWriter.ToBytes(wire =>
+    {
+        var type = slot is not null ? DeltaKey : key.Kind is OwnerKind.ShareGroup ? ShareSnapshotKey : SnapshotKey;
+        wire.Int16(type);
+        if (type is not ShareSnapshotKey) wire.Int8((sbyte)key.Kind);
+        wire.String(key.Owner, flexible: false);
+        wire.TopicId(key.Topic);
+        wire.Int32(key.Partition);
+        if (slot is { } number) wire.Int32(number);
+    });
+
+    private static byte[] ValueOf(PositionRecord.Snapshot snapshot) => WireWriter.ToBytes(wire =>
+    {
+        // Only updates set these two fields, and no broker sends updates below that level.
+        var isPlain = snapshot is { Sequence: 0, Problem: "" };
+        wire.Int16(isPlain ? PlainVersion : SequencedVersion);
+        snapshot.Stored.Write(wire);
+        if (!isPlain)
+        {
+            wire.Int64(snapshot.Sequence);
+            wire.String(snapshot.Problem, flexible: true);
+        }
+        wire.NoTags();
+    });
+
+    private static byte[] ValueOf(PositionUpdate update) => WireWriter.ToBytes(wire =>
+    {
+        wire.Int16(SequencedVersion);
+        update.Write(wire);
+        wire.NoTags();
+    });
+
+    private static PositionRecord.Snapshot ReadSnapshot(PositionKey key, ReadOnlySpan<byte> bytes)
+    {
+        var wire = new WireReader(bytes);
+        var version = wire.Int16();
+        if (version is not (PlainVersion or SequencedVersion)) throw new WireException($"Unknown version {version} of a position.");
+        var stored = StoredPosition.Read(ref wire);
+        PositionRecord.Snapshot snapshot = version is PlainVersion
+            ? new(key, stored)
+            : new(key, stored, wire.Int64(), wire.String(flexible: true));
+        return wire.SkipTagsAfter(snapshot);
+    }
+
+    private static PositionUpdate ReadUpdate(ReadOnlySpan<byte> bytes)
+    {
+        var wire = new WireReader(bytes);
+        var version = wire.Int16();
+        if (version is not SequencedVersion) throw new WireException($"Unknown version {version} of a position's delta.");
+        return wire.SkipTagsAfter(PositionUpdate.Read(ref wire));
+    }
+}

@@ -1,0 +1,145 @@
+using ActorBroker.Protocol;
+
+namespace ActorBroker.Core.Positions;
+
+/// <summary>The positions in one partition of <c>__share_group_state</c>. It decides which records a request needs, and changes only when
+/// the log has committed them.</summary>
+/// <remarks>The caller decides the next request for a key only after the last one is committed or rejected. Otherwise a delta could reuse
+/// a slot although the log has rejected the snapshot that frees it.</remarks>
+internal sealed class PositionTable
+{
+    private readonly Dictionary<PositionKey, Position> _positions = [];
+
+    /// <summary>The number of delta slots that each key has used in the log, also before its last snapshot.</summary>
+    private readonly Dictionary<PositionKey, int> _usedSlots = [];
+
+    /// <summary>The snapshot in the open transaction of each producer. An exchange's producer writes only one key.</summary>
+    private readonly Dictionary<long, (PositionRecord.Snapshot Snapshot, long StoredMs)> _pending = [];
+
+    public IReadOnlyDictionary<PositionKey, Position> Positions => _positions;
+
+    /// <summary>All keys of which the log has live records, including the deltas of an interrupted deletion.</summary>
+    public IEnumerable<PositionKey> Keys => _positions.Keys.Union(_usedSlots.Keys);
+
+    /// <param name="storedMs">The record's timestamp.</param>
+    /// <param name="producerId">The producer whose transaction contains the record, or null outside of a transaction.</param>
+    public void Apply(PositionRecord record, long storedMs, long? producerId = null)
+    {
+        switch (record)
+        {
+            case PositionRecord.Snapshot snapshot when producerId is { } producer:
+                _pending[producer] = (snapshot, storedMs);
+                break;
+            case PositionRecord.Snapshot snapshot:
+                Supersede(record.Key);
+                _positions[record.Key] = new(snapshot, storedMs);
+                break;
+            case PositionRecord.Delta delta:
+                _usedSlots[record.Key] = Math.Max(_usedSlots.GetValueOrDefault(record.Key), delta.Slot + 1);
+                // Compaction may have removed the snapshot of an old delta. A later snapshot follows then.
+                _positions.GetValueOrDefault(record.Key)?.Apply(delta.Update, storedMs);
+                break;
+            case PositionRecord.Deleted:
+                Supersede(record.Key);
+                _positions.Remove(record.Key);
+                _usedSlots.Remove(record.Key);
+                break;
+        }
+    }
+
+    public void EndTransaction(long producerId, bool commits)
+    {
+        if (_pending.Remove(producerId, out var pending) && commits) Apply(pending.Snapshot, pending.StoredMs);
+    }
+
+    /// <summary>A leader loads the position. Its epoch is stored first, so that the next coordinator fences earlier leaders too.</summary>
+    /// <param name="start">The start of a position that does not exist yet, or none if it must not be created.</param>
+    /// <param name="allowsDeltas">False while some brokers can't read deltas.</param>
+    /// <param name="found">The position before this read, or null if there is none.</param>
+    public PositionDecision Read(
+        PositionKey key, Epoch leaderEpoch, Offset start, bool allowsDeltas, long nowMs, out PositionRecord.Snapshot? found)
+    {
+        found = null;
+        var position = _positions.GetValueOrDefault(key);
+        if (position?.LeaderEpoch > leaderEpoch) return new(ErrorCode.FencedLeaderEpoch);
+        if (PendingOf(key) is not null) return new(ErrorCode.UnstableOffsetCommit);
+        if (position is null && start.IsNone) return new(ErrorCode.None);
+        found = position?.SnapshotAt(key, nowMs) ?? new(key, new(0, Epoch.None, new(start, [])));
+        if (position is null || !allowsDeltas) return new(found with { Stored = found.Stored with { LeaderEpoch = leaderEpoch } });
+        var unchanged = new PositionDelta(position.Start, [], position.Problem);
+        return new(RecordOf(key, position, new(position.Epoch, leaderEpoch, position.Sequence, unchanged), nowMs, asSnapshot: false));
+    }
+
+    /// <param name="isTransactional">True if the update takes effect only with its transaction. It is then stored as a snapshot, because
+    /// an aborted delta would leave a gap in the slots.</param>
+    public PositionDecision Update(PositionKey key, PositionUpdate update, bool isTransactional, long nowMs)
+    {
+        if (_positions.GetValueOrDefault(key) is not { } position) return new(ErrorCode.FencedStateEpoch);
+        if (update.LeaderEpoch < position.LeaderEpoch) return new(ErrorCode.FencedLeaderEpoch);
+        var lastSequence = PendingOf(key)?.Sequence ?? position.Sequence;
+        if (update.Epoch != position.Epoch || update.Sequence <= lastSequence) return new(ErrorCode.FencedStateEpoch);
+        return new(RecordOf(key, position, update, nowMs, asSnapshot: isTransactional));
+    }
+
+    /// <summary>A share group's leader creates its position, or replaces it while some brokers can't read deltas.</summary>
+    /// <param name="isNew">True if the leader has found no position. Otherwise a missing position was deleted by an administrator.</param>
+    public PositionDecision Write(PositionKey key, StoredPosition next, bool isNew)
+    {
+        var position = _positions.GetValueOrDefault(key);
+        if (position is null) return isNew ? new(new PositionRecord.Snapshot(key, next)) : new(ErrorCode.FencedStateEpoch);
+        if (next.LeaderEpoch < position.LeaderEpoch) return new(ErrorCode.FencedLeaderEpoch);
+        // Another leader was new at the same time and has written first, or the write was overtaken by updates.
+        var isStale = (isNew && next.LeaderEpoch != position.LeaderEpoch) || position.Sequence > 0;
+        return next.Epoch != position.Epoch || isStale ? new(ErrorCode.FencedStateEpoch) : new(new PositionRecord.Snapshot(key, next));
+    }
+
+    /// <summary>An administrator moves the position, which fences its current writer.</summary>
+    /// <param name="leaderEpoch">The epoch of the leader whose log has the new start, or none if the request came from elsewhere.</param>
+    public PositionDecision Reset(PositionKey key, Offset start, Epoch leaderEpoch)
+    {
+        var position = _positions.GetValueOrDefault(key);
+        var known = position?.LeaderEpoch ?? Epoch.None;
+        if (!leaderEpoch.IsNone && leaderEpoch < known) return new(ErrorCode.FencedLeaderEpoch);
+        var stored = new StoredPosition((position?.Epoch ?? 0) + 1, leaderEpoch.IsNone ? known : leaderEpoch, new(start, []));
+        return new(new PositionRecord.Snapshot(key, stored));
+    }
+
+    /// <summary>Returns the tombstones that delete a position. They must be written as one batch.</summary>
+    public IEnumerable<PositionRecord> Delete(PositionKey key)
+    {
+        for (var slot = 0; slot < _usedSlots.GetValueOrDefault(key); slot++) yield return new PositionRecord.SlotDeleted(key, slot);
+        yield return new PositionRecord.Deleted(key);
+    }
+
+    private static PositionRecord RecordOf(PositionKey key, Position position, PositionUpdate update, long nowMs, bool asSnapshot)
+    {
+        if (!asSnapshot && !position.IsSnapshotDue(update.Delta)) return new PositionRecord.Delta(key, position.Deltas, update);
+        var next = new Position(position.SnapshotAt(key, nowMs), nowMs);
+        next.Apply(update, nowMs);
+        return next.SnapshotAt(key, nowMs);
+    }
+
+    private PositionRecord.Snapshot? PendingOf(PositionKey key)
+    {
+        foreach (var (snapshot, _) in _pending.Values)
+            if (snapshot.Key == key) return snapshot;
+        return null;
+    }
+
+    /// <summary>A later record wins over an open transaction, as it does in the compacted log.</summary>
+    private void Supersede(PositionKey key)
+    {
+        foreach (var (producer, pending) in _pending)
+            if (pending.Snapshot.Key == key) _pending.Remove(producer);
+    }
+}
+
+/// <summary>The outcome of a request to a <see cref="PositionTable"/>.</summary>
+/// <param name="Record">The record that the log must commit before the request is answered, or null.</param>
+internal readonly record struct PositionDecision(ErrorCode Error, PositionRecord? Record = null)
+{
+    public PositionDecision(PositionRecord record)
+        : this(ErrorCode.None, record)
+    {
+    }
+}

@@ -1,0 +1,191 @@
+using ActorBroker.Protocol;
+using static ActorBroker.Core.Positions.PositionEffect;
+
+namespace ActorBroker.Core.Positions;
+
+/// <summary>The owner's side of the position store, for one leader epoch: it loads the position, and stores its changes as deltas. The
+/// caller runs the <see cref="Effects"/> after each call.</summary>
+/// <remarks>
+/// <code>
+/// state      input                                     effect           next state
+/// Loading    the store has a position                  FindEpochEnd     Verifying (Loaded if the position is new)
+/// Loading    the store has none (only share groups)    Missing          Loading
+/// Verifying  the log reports the end of that epoch     Opened           Loaded
+/// Loaded     the owner attaches its progress                            Stored
+/// Stored     the progress has a new version            Write            Writing
+/// Writing    the store confirms the write                               Stored
+/// Writing    the write fails or times out              RetryLater       Stored, which writes all unconfirmed changes again
+/// any        the store fences this writer              Resign           Fenced
+/// </code>
+/// One write is in flight at a time, so a busy owner combines many changes into one write.
+/// </remarks>
+/// <param name="verifiesLog">False for a share group, whose administrator may set a start beyond the epoch of its last leader.</param>
+internal sealed class PositionWriter(Epoch leaderEpoch, bool verifiesLog)
+{
+    /// <summary>A failover or the creation of the store's topic ends within this many attempts, so it causes no warning.</summary>
+    private const int QuietFailures = 50;
+
+    private IPositionSource? _source;
+
+    /// <summary>The position in the state Verifying.</summary>
+    private LoadedPosition? _loaded;
+
+    private int _stateEpoch;
+
+    /// <summary>The sequence number of the last write, by this writer or by an earlier one.</summary>
+    private long _sequence;
+
+    /// <summary>The source's version in the write that is in flight.</summary>
+    private long _writingVersion;
+
+    /// <summary>The number of failed requests since the last successful one.</summary>
+    private long _failures;
+
+    public enum States
+    {
+        Loading,
+        Verifying,
+        Loaded,
+        Stored,
+        Writing,
+        Fenced,
+    }
+
+    public States State { get; private set; }
+
+    public Queue<PositionEffect> Effects { get; } = new();
+
+    /// <summary>The store has all changes up to this <see cref="IPositionSource.Version"/>.</summary>
+    public long StoredVersion { get; private set; }
+
+    /// <summary>Starts loading, or repeats the current step after a <see cref="RetryLater"/> or a timeout.</summary>
+    public void Retry()
+    {
+        if (State is States.Loading) Effects.Enqueue(new Read());
+        else if (State is States.Verifying) Effects.Enqueue(new FindEpochEnd(_loaded!.LeaderEpoch));
+        else if (State is States.Writing) State = States.Stored;
+    }
+
+    /// <param name="stored">The position, or null if the store has none.</param>
+    public void ReadCompleted(ErrorCode error, StoredPosition? stored, long sequence, string problem)
+    {
+        if (State is not States.Loading) return; // A retried read can get two responses.
+        if (error is ErrorCode.FencedLeaderEpoch) Fence();
+        else if (error is not ErrorCode.None) Fail(error);
+        else if (stored is null) Effects.Enqueue(new Missing());
+        else
+        {
+            _failures = 0;
+            _stateEpoch = stored.Epoch;
+            _sequence = sequence;
+            _loaded = new(stored.State, problem, stored.LeaderEpoch);
+            State = States.Verifying;
+            if (verifiesLog && !_loaded.IsNew) Retry();
+            else Open(_loaded);
+        }
+    }
+
+    /// <param name="end">The offset after the records of the epoch in <see cref="FindEpochEnd"/>, or none if the log can't tell.</param>
+    public void EpochEndFound(Offset end)
+    {
+        if (State is not States.Verifying) return;
+        if (end.IsNone) Effects.Enqueue(new RetryLater());
+        else Open(_loaded! with { ValidEnd = end });
+    }
+
+    /// <summary>The owner calls this method once, after <see cref="Opened"/>.</summary>
+    public void Attach(IPositionSource source)
+    {
+        Invariant.Holds(State is States.Loaded);
+        _source = source;
+        State = States.Stored;
+    }
+
+    /// <summary>Starts a write if the source has changed, and no write is in flight.</summary>
+    public void Store(TimeSpan now)
+    {
+        if (State is not States.Stored || _source!.Version == StoredVersion) return;
+        State = States.Writing;
+        _writingVersion = _source.Version;
+        Effects.Enqueue(new Write(new(_stateEpoch, leaderEpoch, ++_sequence, _source.BeginWrite(now))));
+    }
+
+    public void WriteCompleted(ErrorCode error, long sequence)
+    {
+        if (State is not States.Writing || sequence != _sequence) return; // The response belongs to an earlier attempt.
+        switch (error)
+        {
+            case ErrorCode.None:
+                State = States.Stored;
+                StoredVersion = _writingVersion;
+                _failures = 0;
+                _source!.ConfirmWrite();
+                Effects.Enqueue(new CancelRetry());
+                break;
+            case ErrorCode.FencedLeaderEpoch or ErrorCode.FencedStateEpoch or ErrorCode.ProducerFenced: Fence(); break;
+            default: Fail(error); break;
+        }
+    }
+
+    /// <summary>Another leader or an administrator has taken over the position.</summary>
+    public void Fence()
+    {
+        if (State is not States.Fenced) Effects.Enqueue(new Resign());
+        State = States.Fenced;
+    }
+
+    private void Fail(ErrorCode error)
+    {
+        if (++_failures == QuietFailures) Effects.Enqueue(new Unavailable(error));
+        Effects.Enqueue(new RetryLater());
+    }
+
+    private void Open(LoadedPosition position)
+    {
+        State = States.Loaded;
+        _loaded = null;
+        Effects.Enqueue(new CancelRetry());
+        Effects.Enqueue(new Opened(position));
+    }
+}
+
+/// <summary>A position as its owner has loaded it.</summary>
+/// <param name="LeaderEpoch">The epoch of the last leader that has loaded it before, or none.</param>
+internal sealed record LoadedPosition(PositionState State, string Problem, Epoch LeaderEpoch)
+{
+    /// <summary>The position says nothing about the offsets from here on. An unclean election or a power cut can lose finished records,
+    /// and new records then reuse their offsets.</summary>
+    public Offset ValidEnd { get; init; } = new(long.MaxValue);
+
+    /// <summary>True if no leader has delivered a record yet.</summary>
+    public bool IsNew => LeaderEpoch.IsNone;
+}
+
+/// <summary>What a <see cref="PositionWriter"/> asks its caller to do.</summary>
+internal abstract record PositionEffect
+{
+    /// <summary>Ask the store for the position, and call Retry if it does not respond in time.</summary>
+    public sealed record Read : PositionEffect;
+
+    /// <summary>The share group has no position yet. Create one, and call Retry.</summary>
+    public sealed record Missing : PositionEffect;
+
+    /// <summary>Ask the replica where this leader epoch ends.</summary>
+    public sealed record FindEpochEnd(Epoch Epoch) : PositionEffect;
+
+    /// <summary>Restore the owner's progress, and call Attach.</summary>
+    public sealed record Opened(LoadedPosition Position) : PositionEffect;
+
+    /// <summary>Send the update to the store, and call Retry if it does not respond in time.</summary>
+    public sealed record Write(PositionUpdate Update) : PositionEffect;
+
+    public sealed record RetryLater : PositionEffect;
+
+    public sealed record CancelRetry : PositionEffect;
+
+    /// <summary>Log that the store keeps rejecting requests.</summary>
+    public sealed record Unavailable(ErrorCode Error) : PositionEffect;
+
+    /// <summary>Stop the owner. Its successor loads the position again.</summary>
+    public sealed record Resign : PositionEffect;
+}

@@ -1,0 +1,100 @@
+using System.CommandLine;
+using ActorBroker.Client;
+using ActorBroker.Client.Admin;
+using ActorBroker.Client.Connections;
+using ActorBroker.Core.Positions;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+
+namespace ActorBroker.Server.Commands;
+
+/// <summary><c>positions list</c>, and the <c>reset-offsets</c> commands of sinks and exchanges.</summary>
+internal static class PositionsCommands
+{
+    private static readonly string[] Columns = ["KIND", "OWNER", "TOPIC", "PARTITION", "OFFSET", "END", "LAG", "LAG-SECONDS", "PROBLEM"];
+
+    public static Command List(CommandIo io)
+    {
+        var command = new ClusterVerb(io, "list", "List the position and the lag of each queue, exchange and sink, by partition");
+        var topic = command.Flag<string?>("--topic, -t", "Only the positions in this topic", "TOPIC");
+        return command.Runs(async (client, output, cancellation) =>
+        {
+            if (topic.Value is { } name) (await new TopicAdmin(client).ListAsync([name], cancellation)).RequireTopic(name);
+            var positions = await new PositionAdmin(client).ListAsync(topic.Value, cancellation);
+            output.Objects(Columns, (await WithLagsAsync(client, positions, cancellation)).Select(each => new
+            {
+                Kind = each.Position.Kind.ToString().ToLowerInvariant(),
+                each.Position.Owner,
+                each.Position.Topic,
+                each.Position.Partition,
+                Offset = each.Position.Offset.Value,
+                End = each.Lag.LogEnd?.Value,
+                Lag = each.Lag.Records,
+                LagSeconds = (long?)each.Lag.Time?.TotalSeconds,
+                each.Position.Problem,
+            }));
+        });
+    }
+
+    /// <param name="topicOf">Returns the topic that the named owner consumes, or throws if there is no such owner.</param>
+    public static Command ResetOffsets(CommandIo io, OwnerKind kind, Func<KafkaClient, string, CancellationToken, Task<string>> topicOf)
+    {
+        var noun = kind.ToString().ToLowerInvariant();
+        var command = new ClusterVerb(io, "reset-offsets", $"Move the position of a running {noun}, to skip or repeat records");
+        var execute = command.Switch("--execute", "Store the new offsets; without it, they are only shown");
+        var some = new TopicFlag(command);
+        var target = new OffsetTarget(command);
+        target.RequireOne();
+        var name = Names.One(command, noun.ToUpperInvariant(), "Its name");
+        return command.Runs(async (client, output, cancellation) =>
+        {
+            var admin = new PositionAdmin(client);
+            var topic = await topicOf(client, name.Required, cancellation);
+            var file = target.ReadFile(name.Required) is { } all ? all.GetValueOrDefault(name.Required) ?? [] : null;
+            if (file is not null && some.IsGiven) throw new UsageException("--topic and --from-file exclude each other");
+            var partitions = some.IsGiven ? await some.PartitionsAsync(client, cancellation) : await TopicFlag.RequireAsync(
+                client, "--from-file", file is null ? [(topic, null)] : [.. file.Keys.Select(p => (p.Topic, (int[]?)[p.Partition]))],
+                cancellation);
+            var owner = PositionOwners.Describe(kind, name.Required);
+            if (partitions.Find(partition => partition.Topic != topic) is { Topic: { } other })
+                throw new UsageException($"The {owner} consumes topic '{topic}', not '{other}'");
+            var offsets = (await target.ResolveAsync(client, owner, ReadCurrentAsync, partitions, file, io, cancellation))
+                .OrderBy(each => each.Key.Partition).ToList();
+            if (!execute.Value) io.Warn("Nothing was changed. Add --execute to store these offsets.");
+            else foreach (var (partition, offset) in offsets) await admin.ResetAsync(kind, name.Required, partition, offset, cancellation);
+            output.Objects(
+                ["TOPIC", "PARTITION", "NEW-OFFSET"], offsets.Select(o => new { o.Key.Topic, o.Key.Partition, NewOffset = o.Value.Value }));
+
+            async Task<Dictionary<TopicPartition, Offset>> ReadCurrentAsync()
+            {
+                var own = (await admin.ListAsync(topic, cancellation)).Where(each => each.Kind == kind && each.Owner == name.Required);
+                var current = own.ToDictionary(PartitionOf, each => each.Offset);
+                // Without this check, --to-current would mean the end of the log, as it does for a group.
+                return partitions.Find(partition => !current.ContainsKey(partition)) is { Topic: not null } unknown
+                    ? throw new KafkaException(ErrorCode.CoordinatorNotAvailable, $"The position of {owner} in {unknown} is not known yet")
+                    : current;
+            }
+        });
+    }
+
+    /// <summary>Adds the lag to each position, in the order of kinds, owners and partitions.</summary>
+    public static async Task<List<(DescribedPosition Position, GroupLag Lag)>> WithLagsAsync(
+        KafkaClient client, IEnumerable<DescribedPosition> positions, CancellationToken cancellation)
+    {
+        List<(DescribedPosition Position, GroupLag Lag)> lags = [];
+        // One round reads one position in each partition, so thousands of queues need only a few requests.
+        var rounds = positions.GroupBy(PartitionOf).SelectMany(same => same.Index()).GroupBy(each => each.Index, each => each.Item);
+        foreach (var round in rounds.Select(each => each.ToDictionary(PartitionOf)))
+        {
+            var offsets = round.ToDictionary(each => each.Key, each => each.Value.Offset);
+            foreach (var lag in await GroupLag.ReadAsync(client, offsets, owners: [], cancellation)) lags.Add((round[lag.Partition], lag));
+        }
+        return
+        [
+            .. lags.OrderBy(each => each.Position.Kind).ThenBy(each => each.Position.Owner, StringComparer.Ordinal)
+                .ThenBy(each => each.Position.Topic, StringComparer.Ordinal).ThenBy(each => each.Position.Partition),
+        ];
+    }
+
+    private static TopicPartition PartitionOf(DescribedPosition position) => new(position.Topic, position.Partition);
+}

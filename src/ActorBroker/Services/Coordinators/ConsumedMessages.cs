@@ -1,0 +1,25 @@
+using System.Collections.Immutable;
+using ActorBroker.Core.Positions;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+
+namespace ActorBroker.Coordinators;
+
+/// <summary>A message about the offsets that all groups have consumed.</summary>
+[MessageFamily]
+internal partial interface IConsumedMessage;
+
+/// <summary>The messages of <c>retention.consumed</c> to and from a coordinator, which may be on another broker.</summary>
+internal static class ConsumedMessages
+{
+    /// <summary>Asks the coordinator of a partition of <c>__consumer_offsets</c> or <c>__share_group_state</c> how far its groups have
+    /// consumed these topics. The coordinator answers with <see cref="ConsumedFound"/>, or not at all if it does not know that at the
+    /// moment.</summary>
+    /// <param name="Check">The number of the check, which the answer repeats.</param>
+    [Message("find")]
+    public sealed record FindConsumed(long Check, int Partition, ImmutableArray<TopicId> Topics) : IConsumedMessage;
+
+    /// <param name="Topics">The topics in which the coordinator's groups have offsets.</param>
+    [Message("consumed")]
+    public sealed record ConsumedFound(long Check, ImmutableArray<ConsumedTopic> Topics) : IConsumedMessage;
+}

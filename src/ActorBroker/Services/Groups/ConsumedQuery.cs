@@ -1,0 +1,52 @@
+using ActorBroker.Core.Groups;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Positions;
+using ActorBroker.Protocol;
+using Akka.Actor;
+using static ActorBroker.Coordinators.ConsumedMessages;
+
+namespace ActorBroker.Groups;
+
+/// <summary>Asks all groups of a coordinator how far they have consumed some topics. The last group that answers sends the result. If a
+/// group does not answer, there is no result, and no record is deleted until the next check.</summary>
+internal sealed class ConsumedQuery
+{
+    private readonly Lock _gate = new();
+    private readonly ConsumedOffsets _offsets = new();
+    private readonly FindConsumed _find;
+    private readonly IActorRef _asker;
+    private readonly MetadataImage _image;
+    private int _missing;
+
+    private ConsumedQuery(FindConsumed find, IActorRef asker, MetadataImage image, int groups) =>
+        (_find, _asker, _image, _missing) = (find, asker, image, groups);
+
+    /// <param name="asker">Receives <see cref="ConsumedFound"/>.</param>
+    public static void Send(FindConsumed find, IActorRef asker, MetadataImage image, IReadOnlyDictionary<string, IActorRef> groups)
+    {
+        if (groups.Count == 0) asker.Tell(new ConsumedFound(find.Check, []));
+        var query = new ConsumedQuery(find, asker, image, groups.Count);
+        foreach (var (name, actor) in groups) actor.Tell(new OfGroup(name, query));
+    }
+
+    private void Add(Group group)
+    {
+        lock (_gate)
+        {
+            foreach (var id in _find.Topics)
+                if (_image.Topic(id) is { } topic) _offsets.Add(id, topic.Partitions.Length, group.CommittedIn(topic.Name));
+            if (--_missing > 0) return;
+        }
+        _asker.Tell(new ConsumedFound(_find.Check, _offsets.All));
+    }
+
+    private sealed class OfGroup(string group, ConsumedQuery all) : GroupQuery(group)
+    {
+        public override void Read(Group? group)
+        {
+            if (group is not null) all.Add(group); // A null group is being deleted, or another broker will coordinate it.
+        }
+
+        public override void Refuse(ErrorCode error) { }
+    }
+}

@@ -1,0 +1,167 @@
+using ActorBroker.Core.Groups;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Positions;
+using ActorBroker.Leading;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+using ActorBroker.Replicas;
+using ActorBroker.Threads;
+using Akka.Actor;
+using static ActorBroker.Positions.PositionMessages;
+
+namespace ActorBroker.Positions;
+
+/// <summary>What a <see cref="PositionClient"/> needs from the owner of its position.</summary>
+internal interface IPositionOwner
+{
+    /// <summary>Restores the owner's progress. It is called once.</summary>
+    IPositionSource Open(LoadedPosition position);
+
+    /// <summary>Stops the owner, because another leader or an administrator has taken over the position.</summary>
+    void Resign();
+}
+
+/// <summary>A share group chooses its start by its configs, and also runs in clusters whose coordinators can't read deltas.</summary>
+internal interface IGroupPositionOwner : IPositionOwner
+{
+    /// <summary>The group has no position. The owner calls <see cref="PositionClient.Create"/> when it has found the start.</summary>
+    void FindStart();
+
+    /// <summary>An attempt to load the position has failed or timed out, and the next one begins.</summary>
+    void LoadRetried();
+
+    PositionState Snapshot();
+}
+
+/// <summary>Runs the <see cref="PositionWriter"/> of one position for the actor that owns it. The actor calls <see cref="Load"/>, passes
+/// its messages to <see cref="Receive"/>, and calls <see cref="Store"/> after each of them. Not thread-safe.</summary>
+internal sealed class PositionClient(PositionKey key, Leadership leadership, PositionStore store, IActorRef self, IPositionOwner owner)
+    : IDisposable
+{
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
+
+    private readonly PositionWriter _writer = new(leadership.Epoch, verifiesLog: key.Kind is not OwnerKind.ShareGroup);
+    private readonly Alarm _retry = new(store.Time, self);
+
+    /// <inheritdoc cref="PositionWriter.StoredVersion"/>
+    public long StoredVersion => _writer.StoredVersion;
+
+    /// <summary>True if <see cref="Store"/> would start a write now, if there are changes.</summary>
+    public bool CanStore => _writer.State is PositionWriter.States.Stored;
+
+    public void Load()
+    {
+        store.Register(key, self);
+        _writer.Retry();
+        Run();
+    }
+
+    /// <summary>Stores the start of a new share group, and loads it. Without it, the next leader could start after unfinished
+    /// records.</summary>
+    /// <param name="start">The start, or none if it is not known yet.</param>
+    public void Create(Offset start)
+    {
+        if (_writer.State is not PositionWriter.States.Loading) return;
+        if (start.IsNone) RetryAfter(RetryDelay);
+        else Send(new WriteGroupPosition(key.Owner, key.Topic, key.Partition, 0, new(0, leadership.Epoch, new(start, [])), IsNew: true));
+    }
+
+    /// <summary>Sends the owner's changes to the store, unless a write is in flight.</summary>
+    /// <param name="transaction">The transaction with which the changes take effect, or null if they do so at once.</param>
+    public void Store(TimeSpan now, OffsetTransaction? transaction = null)
+    {
+        _writer.Store(now);
+        Run(transaction);
+    }
+
+    /// <returns>False if the message is not for this client.</returns>
+    public bool Receive(object message)
+    {
+        var isLoading = _writer.State is PositionWriter.States.Loading;
+        switch (message)
+        {
+            case PositionRead read: _writer.ReadCompleted(read.Error, read.Position, read.Sequence, read.Problem); break;
+            case PositionWritten { Error: ErrorCode.None } when isLoading: _writer.Retry(); break;
+            case PositionWritten when isLoading: RetryAfter(RetryDelay); break; // Another leader may have stored its start first.
+            case PositionWritten written: _writer.WriteCompleted(written.Error, written.Sequence); break;
+            case Replica.EpochEndFound found: _writer.EpochEndFound(found.End.EndOffset); break;
+            case PositionStore.WasReset: _writer.Fence(); break;
+            case Alarm when _retry.Rings(message):
+                if (isLoading) (owner as IGroupPositionOwner)?.LoadRetried();
+                _writer.Retry();
+                break;
+            default: return false;
+        }
+        Run();
+        return true;
+    }
+
+    public void Dispose()
+    {
+        store.Unregister(key, self);
+        _retry.Dispose();
+    }
+
+    private void Run(OffsetTransaction? transaction = null)
+    {
+        while (_writer.Effects.TryDequeue(out var effect))
+        {
+            switch (effect)
+            {
+                case PositionEffect.Read: Read(); break;
+                case PositionEffect.Missing: ((IGroupPositionOwner)owner).FindStart(); break;
+                case PositionEffect.FindEpochEnd(var epoch):
+                    leadership.Log.Actor.Tell(new Replica.FindEpochEnd(epoch, leadership.Epoch), self);
+                    RetryAfter(store.WriteTimeout);
+                    break;
+                case PositionEffect.Opened(var position): Open(position); break;
+                case PositionEffect.Write(var update): Write(update, transaction); break;
+                case PositionEffect.RetryLater: RetryAfter(RetryDelay); break;
+                case PositionEffect.CancelRetry: _retry.Dispose(); break;
+                case PositionEffect.Unavailable(var error): Log.Unavailable(store.Log, OwnerText(), leadership.Log.Partition, error); break;
+                default: owner.Resign(); break;
+            }
+        }
+    }
+
+    /// <summary>All owners except share groups start at the oldest record.</summary>
+    private void Read()
+    {
+        var start = key.Kind is OwnerKind.ShareGroup ? Offset.None : leadership.Log.LogStart;
+        if (key.Kind is not OwnerKind.ShareGroup && start.IsNone)
+        {
+            RetryAfter(RetryDelay); // The replica is still opening its log.
+            return;
+        }
+        Send(new ReadPosition(key.Owner, key.Topic, key.Partition, leadership.Epoch) { Kind = key.Kind, InitialStart = start });
+        RetryAfter(store.WriteTimeout);
+    }
+
+    private void Open(LoadedPosition position)
+    {
+        if (position.State.Start > position.ValidEnd)
+            Log.Truncated(store.Log, OwnerText(), position.State.Start, leadership.Log.Partition, position.ValidEnd);
+        _writer.Attach(owner.Open(position));
+    }
+
+    private void Write(PositionUpdate update, OffsetTransaction? transaction)
+    {
+        if (owner is IGroupPositionOwner group && !store.Image.Allows(MetadataVersion.V6))
+        {
+            var complete = new StoredPosition(update.Epoch, update.LeaderEpoch, group.Snapshot());
+            Send(new WriteGroupPosition(key.Owner, key.Topic, key.Partition, update.Sequence, complete, IsNew: false));
+        }
+        else Send(new UpdatePosition(key, update, transaction));
+        RetryAfter(2 * store.WriteTimeout);
+    }
+
+    private void Send(IRequest request) => store.Router.Tell(request, self);
+
+    private void RetryAfter(TimeSpan delay)
+    {
+        _retry.Dispose();
+        _retry.RingWithin(delay);
+    }
+
+    private string OwnerText() => PositionOwners.Describe(store.Image, key);
+}

@@ -1,0 +1,229 @@
+using System.Collections.Immutable;
+using ActorBroker.Coordinators;
+using ActorBroker.Core.Groups;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Positions;
+using ActorBroker.Leading;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+using ActorBroker.Protocol.Partitioning;
+using ActorBroker.Protocol.Records;
+using Akka.Actor;
+using Akka.Persistence;
+using static ActorBroker.Coordinators.ConsumedMessages;
+using static ActorBroker.Positions.PositionMessages;
+
+namespace ActorBroker.Positions;
+
+/// <summary>Runs the <see cref="PositionTable"/> of one partition of <c>__share_group_state</c> while this broker leads it.</summary>
+internal sealed class PositionCoordinator(Leadership leadership, PositionsEnvironment environment) : PersistentCoordinator(
+    new(leadership, environment.Appender, environment.WriteTimeout, environment.Log, new(Decode, environment.LoadBufferBytes)))
+{
+    private readonly PositionTable _table = new();
+
+    /// <summary>The keys that have a batch in flight.</summary>
+    private readonly HashSet<PositionKey> _busy = [];
+
+    /// <summary>The requests whose batches are in flight, with their senders.</summary>
+    private readonly Dictionary<long, (object Request, IActorRef Sender)> _persisting = [];
+
+    /// <summary>The requests that wait for a busy key, oldest first. No batch is in flight for longer than the write timeout.</summary>
+    private List<(object Request, IActorRef Sender)> _waiting = [];
+
+    private long _lastBatch;
+
+    /// <summary>The parent reports that these topics were deleted, or have lost an owner of positions.</summary>
+    public sealed record OwnersRemoved(ImmutableHashSet<TopicId> Topics);
+
+    private sealed record DeleteOrphan(PositionKey Key);
+
+    /// <param name="ProducerId">The producer whose transaction contains the record, or null outside of a transaction.</param>
+    private sealed record RecordStored(PositionRecord Record, long StoredMs, long? ProducerId);
+
+    private long NowMs => environment.Time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    private MetadataImage Image => environment.Metadata.Current;
+
+    public static Props Props(Leadership leadership, PositionsEnvironment environment) =>
+        Dispatched(Akka.Actor.Props.Create(() => new PositionCoordinator(leadership, environment)));
+
+    protected override void PostStop()
+    {
+        foreach (var (request, sender) in _persisting.Values.Concat(_waiting))
+            (request as IRequest)?.Refuse(ErrorCode.NotCoordinator, sender);
+    }
+
+    protected override void Recover(object message)
+    {
+        switch (message)
+        {
+            case RecordStored stored: _table.Apply(stored.Record, stored.StoredMs, stored.ProducerId); break;
+            case JournalReplay.TransactionEnded ended: _table.EndTransaction(ended.ProducerId, ended.Commits); break;
+            // The previous coordinator knew no newer owners than this broker, which became the leader after it.
+            case RecoveryCompleted: DeleteOrphans(_table.Keys); break;
+        }
+    }
+
+    protected override void OnCommand(object message)
+    {
+        switch (message)
+        {
+            case ListGroupPositions list: Sender.Tell(new GroupPositionsListed(ErrorCode.None, PositionsOf(list.Group))); break;
+            case IRequest: Handle(message, Sender); break;
+            case PositionsQuery query: query.Complete(_table.Positions); break;
+            case GroupInput.TransactionEnded ended: _table.EndTransaction(ended.ProducerId, ended.Commits); break;
+            case OwnersRemoved(var topics): DeleteOrphans(_table.Keys.Union(_busy).Where(key => topics.Contains(key.Topic))); break;
+            case FindConsumed find: Sender.Tell(new ConsumedFound(find.Check, ConsumedIn(find.Topics))); break;
+        }
+    }
+
+    private static RecordStored? Decode(in RecordView record, in RecordBatchHeader batch, bool isCommitted) =>
+        PositionRecordCodec.Read(record.Key, record.Value, record.HasValue) is { } known
+            ? new(known, record.TimestampMs, batch.Attributes.IsTransactional ? batch.ProducerId : null)
+            : null;
+
+    private static PositionKey KeyOf(string group, NewStart start) => new(OwnerKind.ShareGroup, group, start.Topic, start.Partition);
+
+    /// <summary>The owner retries after all errors except those that say that its transaction has ended.</summary>
+    private static ErrorCode ErrorOf(ErrorCode logError) => logError is ErrorCode.InvalidProducerEpoch or ErrorCode.InvalidTxnState
+        or ErrorCode.InvalidProducerIdMapping or ErrorCode.TransactionAbortable
+        ? ErrorCode.ProducerFenced
+        : ErrorCode.CoordinatorNotAvailable;
+
+    private ImmutableArray<GroupPosition> PositionsOf(string groupId) =>
+    [
+        .. from each in _table.Positions
+           where each.Key.Kind is OwnerKind.ShareGroup && each.Key.Owner == groupId
+           select new GroupPosition(each.Key.Topic, each.Key.Partition, each.Value.Start, each.Value.LeaderEpoch),
+    ];
+
+    /// <summary>An owner that has not stored a position yet still needs all records.</summary>
+    private ImmutableArray<ConsumedTopic> ConsumedIn(ImmutableArray<TopicId> topics)
+    {
+        var consumed = new ConsumedOffsets();
+        var byTopic = _table.Positions.ToLookup(each => each.Key.Topic);
+        var coordinators = Image.Topic(TopicImage.ShareGroupState)?.Partitions.Length ?? 1;
+        foreach (var topic in topics.Select(Image.Topic).OfType<TopicImage>())
+        {
+            var byOwner = byTopic[topic.Id]
+                .ToLookup(each => each.Key with { Partition = 0 }, each => (each.Key.Partition, each.Value.Start));
+            foreach (var owner in byOwner) consumed.Add(topic.Id, topic.Partitions.Length, owner);
+            foreach (var owner in PositionOwners.Of(Image, topic))
+            {
+                var isOwn = JavaStringHash.PartitionOf(owner.Key.CoordinatorKey(), coordinators) == Leadership.Log.Partition.Partition;
+                if (isOwn && !byOwner.Contains(owner.Key)) consumed.Add(topic.Id, topic.Partitions.Length, [(0, Offset.Zero)]);
+            }
+        }
+        return consumed.All;
+    }
+
+    private void DeleteOrphans(IEnumerable<PositionKey> candidates)
+    {
+        foreach (var key in candidates.ToList()) Handle(new DeleteOrphan(key), ActorRefs.Nobody);
+    }
+
+    private void Handle(object request, IActorRef sender)
+    {
+        switch (request)
+        {
+            case IKeyedRequest keyed when !_busy.Contains(keyed.KeyOf()): Decide(keyed, sender); break;
+            case ReplaceGroupPositions replace when !replace.Starts.Any(start => _busy.Contains(KeyOf(replace.Group, start))):
+                var records = replace.Starts.SelectMany(start => Replace(replace.Group, start));
+                Store([.. records], request, sender, new PositionWritten(ErrorCode.None));
+                break;
+            case DeleteOrphan(var key) when !_busy.Contains(key):
+                if (!PositionOwners.Exists(Image, key)) Store([.. _table.Delete(key)], request, sender, response: null);
+                break;
+            default: _waiting.Add((request, sender)); break;
+        }
+    }
+
+    private IEnumerable<PositionRecord> Replace(string group, NewStart start) => start.Start.IsNone
+        ? _table.Delete(KeyOf(group, start))
+        : [_table.Reset(KeyOf(group, start), start.Start, Epoch.None).Record!];
+
+    private void Decide(IKeyedRequest request, IActorRef sender)
+    {
+        var key = request.KeyOf();
+        // A position is created only for an owner that this broker knows. Otherwise it could be deleted as an orphan while it is in use.
+        if (key.Kind is not OwnerKind.ShareGroup && !_table.Positions.ContainsKey(key) && !PositionOwners.Exists(Image, key))
+        {
+            request.Refuse(ErrorCode.UnknownTopicId, sender);
+            return;
+        }
+        var (decision, response) = request switch
+        {
+            ReadPosition read => Read(read),
+            UpdatePosition update => (
+                _table.Update(key, update.Update, update.Transaction is not null, NowMs),
+                new PositionWritten(default, update.Update.Sequence)),
+            WriteGroupPosition write => (_table.Write(key, write.Position, write.IsNew), new PositionWritten(default, write.Sequence)),
+            ResetPosition reset => (_table.Reset(key, reset.Start, reset.LeaderEpoch), new PositionWritten(default)),
+            _ => throw new InvalidOperationException($"{request.GetType().Name} is not a request about a position."),
+        };
+        if (decision.Error is not ErrorCode.None) request.Refuse(decision.Error, sender);
+        else Store(decision.Record is null ? [] : [decision.Record], request, sender, response);
+    }
+
+    private (PositionDecision, IPositionMessage) Read(ReadPosition read)
+    {
+        var allowsDeltas = Image.Allows(MetadataVersion.V6);
+        var decision = _table.Read(read.KeyOf(), read.LeaderEpoch, read.InitialStart, allowsDeltas, NowMs, out var found);
+        var response = new PositionRead(ErrorCode.None, found?.Stored) { Sequence = found?.Sequence ?? 0, Problem = found?.Problem ?? "" };
+        return (decision, response);
+    }
+
+    /// <param name="response">The sender gets this message when the log has committed the records.</param>
+    private void Store(PositionRecord[] records, object request, IActorRef sender, IPositionMessage? response)
+    {
+        if (records.Length == 0)
+        {
+            sender.Tell(response);
+            return;
+        }
+        var transaction = (request as UpdatePosition)?.Transaction;
+        var nowMs = NowMs;
+        var number = ++_lastBatch;
+        using var batch = BatchOf(records, nowMs, transaction);
+        foreach (var record in records) _busy.Add(record.Key);
+        _persisting.Add(number, (request, sender));
+        Persist(batch, Persisted, transaction);
+
+        void Persisted(ErrorCode error)
+        {
+            _persisting.Remove(number);
+            foreach (var record in records)
+            {
+                _busy.Remove(record.Key);
+                if (error is ErrorCode.None) _table.Apply(record, nowMs, transaction?.Producer.Id);
+            }
+            if (error is not ErrorCode.None) (request as IRequest)?.Refuse(ErrorOf(error), sender);
+            else if (response is not null) sender.Tell(response);
+            HandleWaiting();
+        }
+    }
+
+    private RecordBatchBuilder BatchOf(PositionRecord[] records, long nowMs, OffsetTransaction? transaction)
+    {
+        var batch = new RecordBatchBuilder(
+            transaction is { Producer: var producer }
+                ? new() { ProducerId = producer.Id, ProducerEpoch = producer.Epoch, IsTransactional = true }
+                : null);
+        foreach (var record in records)
+        {
+            var (key, value) = PositionRecordCodec.Write(record);
+            batch.Append(nowMs, key, value is null ? OptionalBytes.Null : value);
+        }
+        if (batch.UncompressedBytes > Leadership.Log.Rules.MaxBatchBytes)
+            batch.Options = batch.Options with { Codec = CompressionCodec.Zstd };
+        return batch;
+    }
+
+    private void HandleWaiting()
+    {
+        if (_waiting.Count == 0) return;
+        var waiting = _waiting;
+        _waiting = [];
+        foreach (var (request, sender) in waiting) Handle(request, sender);
+    }
+}

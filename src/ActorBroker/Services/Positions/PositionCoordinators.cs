@@ -1,0 +1,78 @@
+using System.Collections.Immutable;
+using ActorBroker.Appending;
+using ActorBroker.Controller;
+using ActorBroker.Coordinators;
+using ActorBroker.Core.Configs;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Positions;
+using ActorBroker.Leading;
+using ActorBroker.Metadata;
+using ActorBroker.Protocol;
+using ActorBroker.Replicas;
+using Akka.Actor;
+using Microsoft.Extensions.Logging;
+using static ActorBroker.Coordinators.ConsumedMessages;
+
+namespace ActorBroker.Positions;
+
+/// <summary><c>/user/broker/shares</c>: starts a <see cref="PositionCoordinator"/> for each partition of <c>__share_group_state</c> that
+/// this broker leads, and sends each request to its coordinator, which may be on another broker.</summary>
+internal sealed class PositionCoordinators : CoordinatorRunner
+{
+    private readonly PositionsEnvironment _environment;
+    private readonly InternalTopicCreation _internalTopics;
+    private bool _isCreatingTopic;
+
+    private sealed record CreationEnded;
+
+    public static Props Props(
+        PositionsEnvironment environment, LocalReplicas replicas, LocalCoordinators coordinators, InternalTopicCreation internalTopics) =>
+        Akka.Actor.Props.Create(() => new PositionCoordinators(environment, replicas, coordinators, internalTopics));
+
+    public PositionCoordinators(
+        PositionsEnvironment environment, LocalReplicas replicas, LocalCoordinators coordinators, InternalTopicCreation internalTopics)
+        : base(environment.Self, replicas, coordinators, environment.Log)
+    {
+        _environment = environment;
+        _internalTopics = internalTopics;
+        Receive<PositionMessages.IRequest>(Send);
+        Receive<FindConsumed>(find => Coordinators.Forward(find, environment.Metadata));
+        Receive<CreationEnded>(_ => _isCreatingTopic = false);
+    }
+
+    protected override Props CoordinatorOf(Leadership leadership) => PositionCoordinator.Props(leadership, _environment);
+
+    protected override void Updated(MetadataImage before, ImmutableArray<TopicChange> changes)
+    {
+        var topics = changes.Where(HasLostOwner).Select(topic => topic.Id).ToImmutableHashSet();
+        if (!topics.IsEmpty) TellAll(new PositionCoordinator.OwnersRemoved(topics));
+
+        bool HasLostOwner(TopicChange topic) => topic.Now is null
+            || (topic.Before is not null && PositionOwners.Of(before, topic.Before).Any(owner => !PositionOwners.Exists(Image, owner.Key)));
+    }
+
+    private void Send(PositionMessages.IRequest request)
+    {
+        var metadata = _environment.Metadata;
+        var error = Coordinators.Send(request.CoordinatorKey(), request, Sender, _environment.Self, metadata, _environment.BrokerAt);
+        if (error is ErrorCode.None) return;
+        request.Refuse(error, Sender);
+        if (_isCreatingTopic || metadata.Current.Topic(TopicImage.ShareGroupState) is not null) return;
+        // The sender retries its request, and that repeats a failed creation too.
+        _isCreatingTopic = true;
+        _internalTopics.EnsureAsync(TopicImage.ShareGroupState).AsTask()
+            .PipeTo(Self, success: static () => new CreationEnded(), failure: static _ => new CreationEnded());
+    }
+}
+
+/// <summary>What the position coordinators of a broker share.</summary>
+/// <param name="BrokerAt">Returns the <see cref="PositionCoordinators"/> of a broker, or null if its node is not known.</param>
+internal sealed record PositionsEnvironment(
+    BrokerId Self, BrokerSettings Settings, MetadataCache Metadata, LogAppender Appender, Func<BrokerId, ICanTell?> BrokerAt,
+    TimeProvider Time, ILogger Log)
+{
+    public int LoadBufferBytes { get; } = BrokerConfigs.ShareCoordinatorLoadBufferSize.Of(Settings);
+
+    /// <summary>How long a batch may wait for the replicas.</summary>
+    public TimeSpan WriteTimeout { get; } = BrokerConfigs.ShareCoordinatorWriteTimeout.Of(Settings);
+}

@@ -1,0 +1,117 @@
+using System.Collections.Immutable;
+using ActorBroker.Coordinators;
+using ActorBroker.Core.Groups;
+using ActorBroker.Core.Positions;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+using Akka.Actor;
+
+namespace ActorBroker.Positions;
+
+/// <summary>A message to or from a <see cref="PositionCoordinator"/>.</summary>
+[MessageFamily]
+internal partial interface IPositionMessage;
+
+/// <summary>The messages between the owner of a position and its coordinator, which may be on another broker.</summary>
+/// <remarks>Brokers below metadata.version 6 know only share groups, and neither the tagged fields nor <see cref="UpdatePosition"/> and
+/// <see cref="ResetPosition"/>.</remarks>
+internal static class PositionMessages
+{
+    public interface IRequest : IPositionMessage, ICoordinatorRequest
+    {
+        /// <inheritdoc cref="PositionKey.CoordinatorKey"/>
+        string CoordinatorKey();
+
+        void ICoordinatorRequest.Refuse(ErrorCode error, IActorRef sender) => sender.Tell(this switch
+        {
+            ReadPosition => new PositionRead(error, null),
+            ListGroupPositions => new GroupPositionsListed(error, []),
+            WriteGroupPosition write => new PositionWritten(error, write.Sequence),
+            UpdatePosition update => new PositionWritten(error, update.Update.Sequence),
+            _ => new PositionWritten(error),
+        });
+    }
+
+    /// <summary>A request about one position.</summary>
+    public interface IKeyedRequest : IRequest
+    {
+        PositionKey KeyOf();
+
+        string IRequest.CoordinatorKey() => KeyOf().CoordinatorKey();
+    }
+
+    /// <summary>A leader loads a position, and fences all earlier leaders. The response is <see cref="PositionRead"/>.</summary>
+    [Message("read")]
+    public sealed record ReadPosition(string Owner, TopicId Topic, int Partition, Epoch LeaderEpoch) : IKeyedRequest
+    {
+        [Tag(0)] public OwnerKind Kind { get; init; }
+
+        /// <summary>The start of a position that does not exist yet, or none if it must not be created.</summary>
+        [Tag(1)] public Offset InitialStart { get; init; } = Offset.None;
+
+        public PositionKey KeyOf() => new(Kind, Owner, Topic, Partition);
+    }
+
+    /// <param name="Position">The position, or null if a share group has not read this partition yet.</param>
+    [Message("was-read")]
+    public sealed record PositionRead(ErrorCode Error, StoredPosition? Position) : IPositionMessage
+    {
+        /// <inheritdoc cref="PositionUpdate.Sequence"/>
+        [Tag(0)] public long Sequence { get; init; }
+
+        /// <inheritdoc cref="PositionDelta.Problem"/>
+        [Tag(1)] public string Problem { get; init; } = "";
+    }
+
+    /// <summary>The owner stores its changes. The response is <see cref="PositionWritten"/>.</summary>
+    /// <param name="Transaction">The transaction with which the changes take effect, or null if they do so at once.</param>
+    [Message("update")]
+    public sealed record UpdatePosition(PositionKey Key, PositionUpdate Update, OffsetTransaction? Transaction) : IKeyedRequest
+    {
+        public PositionKey KeyOf() => Key;
+    }
+
+    /// <summary>A share group's leader stores a complete position. The response is <see cref="PositionWritten"/>.</summary>
+    /// <param name="IsNew">True if the leader has found no position.</param>
+    [Message("write")]
+    public sealed record WriteGroupPosition(string Group, TopicId Topic, int Partition, long Sequence, StoredPosition Position, bool IsNew)
+        : IKeyedRequest
+    {
+        public PositionKey KeyOf() => new(OwnerKind.ShareGroup, Group, Topic, Partition);
+    }
+
+    /// <param name="Sequence">Repeats the number of the write.</param>
+    [Message("written")]
+    public sealed record PositionWritten(ErrorCode Error, long Sequence = 0) : IPositionMessage;
+
+    /// <summary>The partition's leader moves a position for an administrator. The response is <see cref="PositionWritten"/>.</summary>
+    [Message("reset")]
+    public sealed record ResetPosition(PositionKey Key, Offset Start, Epoch LeaderEpoch) : IKeyedRequest
+    {
+        public PositionKey KeyOf() => Key;
+    }
+
+    /// <summary>Lists the positions of a share group. The response is <see cref="GroupPositionsListed"/>.</summary>
+    [Message("list")]
+    public sealed record ListGroupPositions(string Group) : IRequest
+    {
+        public string CoordinatorKey() => Group;
+    }
+
+    [Message("listed")]
+    public sealed record GroupPositionsListed(ErrorCode Error, ImmutableArray<GroupPosition> Positions) : IPositionMessage;
+
+    /// <param name="Start">The first record that is not finished.</param>
+    public readonly record struct GroupPosition(TopicId Topic, int Partition, Offset Start, Epoch LeaderEpoch);
+
+    /// <summary>An administrator sets where a share group starts, or deletes its positions. The response is
+    /// <see cref="PositionWritten"/>.</summary>
+    [Message("replace")]
+    public sealed record ReplaceGroupPositions(string Group, ImmutableArray<NewStart> Starts) : IRequest
+    {
+        public string CoordinatorKey() => Group;
+    }
+
+    /// <param name="Start">The new start offset, or none to delete the position.</param>
+    public readonly record struct NewStart(TopicId Topic, int Partition, Offset Start);
+}

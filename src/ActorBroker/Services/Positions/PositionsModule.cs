@@ -1,0 +1,32 @@
+using System.Diagnostics.Metrics;
+using ActorBroker.Apis;
+using ActorBroker.Controller;
+using ActorBroker.Modules;
+using ActorBroker.Positions.Handlers;
+
+namespace ActorBroker.Positions;
+
+/// <summary>The position store and the pull loop, which all consumers inside the broker use.</summary>
+internal sealed class PositionsModule(BrokerParts parts, InternalTopicCreation internalTopics) : IBrokerModule
+{
+    /// <summary>Older brokers store the positions of share groups under this name.</summary>
+    public const string ActorName = "shares";
+
+    public PositionStore Store { get; } = new(
+        parts.Options.Id, parts.Options.Settings, parts.Metadata, parts.Environment.ClientTime, parts.LogOf<PositionStore>(),
+        parts.Environment.Pool);
+
+    public void Start(IBrokerActors actors)
+    {
+        var environment = new PositionsEnvironment(
+            parts.Options.Id, parts.Options.Settings, parts.Metadata, parts.Appender, actors.PeersOf(ActorName), parts.Environment.Time,
+            parts.LogOf<PositionCoordinators>());
+        Store.Router = actors.StartWithMetadata(
+            PositionCoordinators.Props(environment, parts.Replicas, Store.Coordinators, internalTopics), ActorName);
+    }
+
+    public IEnumerable<IApiHandler> CreateHandlers() =>
+        [new DescribePositionsHandler(Store), new ResetPositionHandler(parts.Options.Id, Store, parts.Replicas)];
+
+    public void AddMetrics(Meter meter) => Store.Skipped.AddTo(meter);
+}

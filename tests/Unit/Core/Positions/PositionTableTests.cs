@@ -1,0 +1,157 @@
+using ActorBroker.Core.Positions;
+using ActorBroker.Core.Queues;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+
+namespace ActorBroker.Tests.Unit.Core.Positions;
+
+public sealed class PositionTableTests
+{
+    private static readonly PositionKey Key = TestStore.Key;
+
+    private readonly TestStore _store = new();
+
+    [Theory]
+    [InlineData(0, "")]
+    [InlineData(9, "the server is down")]
+    public void A_snapshot_is_equal_after_a_round_trip(long sequence, string problem)
+    {
+        var stored = new StoredPosition(2, new(5), new(new(10),
+        [
+            new(new(10), new(19), DeliveryState.Available, 2, TimeSpan.FromSeconds(3), DeadLetterCause.None),
+            new(new(20), new(20), DeliveryState.Archiving, 5, TimeSpan.Zero, DeadLetterCause.Rejected),
+        ]));
+        Assert.All(Enum.GetValues<OwnerKind>(), kind =>
+        {
+            var record = new PositionRecord.Snapshot(new(kind, "g", new(7), 3), stored, sequence, problem);
+            var (key, value) = PositionRecordCodec.Write(record);
+            Assert.Equal(record, PositionRecordCodec.Read(key, value, hasValue: true));
+        });
+    }
+
+    /// <summary>These are the bytes of a release that had only share groups.</summary>
+    [Fact]
+    public void The_snapshot_of_a_share_group_keeps_its_format()
+    {
+        const string KeyBytes = "0000" + "000167" + "00000000000000000000000000000007" + "00000003";
+        const string ValueBytes = "03e8" + "00000002" + "00000005" + "000000000000000a" + "01" + "00";
+        var record = new PositionRecord.Snapshot(new(OwnerKind.ShareGroup, "g", new(7), 3), new(2, new(5), new(new(10), [])));
+
+        var (key, value) = PositionRecordCodec.Write(record);
+
+        Assert.Equal((KeyBytes, ValueBytes), (Convert.ToHexStringLower(key), Convert.ToHexStringLower(value!)));
+    }
+
+    [Fact]
+    public void Ranges_with_a_gap_are_rejected()
+    {
+        var state = new PositionState(new(10), [StoredRange.Of(new(11), new(20), DeliveryState.Acknowledged)]);
+        var (key, value) = PositionRecordCodec.Write(new PositionRecord.Snapshot(Key, new(0, Epoch.Zero, state)));
+        Assert.Throws<WireException>(() => PositionRecordCodec.Read(key, value, hasValue: true));
+    }
+
+    [Fact]
+    public void A_back_off_continues_while_no_leader_has_the_partition()
+    {
+        _store.Read();
+        _store.NowMs = 10_000;
+        _store.Update(Update(1, 0, new StoredRange(default, default, DeliveryState.Available, 1, TimeSpan.FromSeconds(3), default)));
+
+        Assert.Equal([3, 2, 1, 0], new[] { 9_000, 11_000, 12_000, 16_000 }.Select(nowMs =>
+        {
+            _store.NowMs = nowMs;
+            return _store.Table.Positions[Key].SnapshotAt(Key, nowMs).Stored.State.Ranges[0].RetryAfter.TotalSeconds;
+        }));
+    }
+
+    [Fact]
+    public void Owners_of_different_kinds_never_share_a_position()
+    {
+        _store.Read();
+        _store.Update(Update(1, start: 5));
+        foreach (var record in _store.Table.Delete(Key with { Kind = OwnerKind.ShareGroup }).ToList()) _store.Commit(record);
+        _store.Compact(new(1));
+        _store.Recover();
+
+        Assert.Equal(new(5), _store.Read().Stored.State.Start);
+    }
+
+    [Fact]
+    public void A_delayed_write_does_not_undo_a_later_one()
+    {
+        _store.Read();
+        Assert.Equal(ErrorCode.None, _store.Update(Update(2, start: 9)));
+        _store.Recover();
+
+        Assert.Equal(ErrorCode.FencedStateEpoch, _store.Update(Update(1, start: 4)));
+    }
+
+    [Theory]
+    [InlineData(true, 9)]
+    [InlineData(false, 0)]
+    public void A_transactional_update_takes_effect_only_with_its_commit(bool commits, long start)
+    {
+        _store.Read();
+        _store.Table.Apply(_store.Table.Update(Key, Update(2, start: 9), isTransactional: true, 0).Record!, 0, producerId: 3);
+
+        Assert.Equal(ErrorCode.UnstableOffsetCommit, _store.Table.Read(Key, Epoch.Zero, Offset.Zero, true, 0, out _).Error);
+        Assert.Equal(ErrorCode.FencedStateEpoch, _store.Update(Update(1, start: 4)));
+        _store.Table.EndTransaction(producerId: 3, commits);
+        Assert.Equal(new(start), _store.Read().Stored.State.Start);
+    }
+
+    [Fact]
+    public void A_reset_wins_over_an_open_transaction_and_fences_its_writer()
+    {
+        _store.Read();
+        _store.Table.Apply(_store.Table.Update(Key, Update(1, start: 9), isTransactional: true, 0).Record!, 0, producerId: 3);
+
+        _store.Commit(_store.Table.Reset(Key, new(2), Epoch.Zero));
+        _store.Table.EndTransaction(producerId: 3, commits: true);
+
+        Assert.Equal(ErrorCode.FencedStateEpoch, _store.Update(Update(2, start: 10)));
+        Assert.Equal(new(2), _store.Read().Stored.State.Start);
+    }
+
+    [Fact]
+    public void An_earlier_leader_can_neither_write_nor_reset()
+    {
+        _store.Read(leaderEpoch: 1);
+
+        Assert.Equal(ErrorCode.FencedLeaderEpoch, _store.Update(Update(1, start: 4)));
+        Assert.Equal(ErrorCode.FencedLeaderEpoch, _store.Table.Reset(Key, new(2), Epoch.Zero).Error);
+    }
+
+    /// <summary>The run is long enough for several snapshots of the largest position, so they are part of the average.</summary>
+    [Theory]
+    [InlineData(0)]
+    [InlineData(40)]
+    [InlineData(4_000)]
+    [InlineData(14_000)]
+    public void The_bytes_per_acknowledgement_do_not_depend_on_the_outstanding_messages(int outstanding)
+    {
+        const int Acknowledgements = 20_000;
+        var finished = new FinishedOffsets(new(_store.Read().Stored.State, "", Epoch.None));
+        var sequence = 0;
+        for (var i = 0; i < outstanding; i++) finished.Add(new((2 * i) + 1), new((2 * i) + 2));
+        Store();
+        var before = _store.WrittenBytes;
+
+        for (var offset = new Offset(2 * outstanding); offset.Value < (2 * outstanding) + Acknowledgements; offset += 1)
+        {
+            finished.Add(offset, offset + 1);
+            Store();
+        }
+
+        Assert.InRange((_store.WrittenBytes - before) / Acknowledgements, 1, 300);
+
+        void Store()
+        {
+            Assert.Equal(ErrorCode.None, _store.Update(new(0, Epoch.Zero, ++sequence, finished.BeginWrite(default))));
+            finished.ConfirmWrite();
+        }
+    }
+
+    private static PositionUpdate Update(long sequence, long start, params StoredRange[] ranges) =>
+        new(0, Epoch.Zero, sequence, new(new(start), [.. ranges]));
+}

@@ -1,0 +1,121 @@
+using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Queues;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
+using static ActorBroker.Core.Queues.QueueMessage;
+
+namespace ActorBroker.Tests.Unit.Core.Queues;
+
+/// <summary>Follows the rows of the table of <see cref="LinkState"/>.</summary>
+public sealed class QueueConsumersTests : IQueueTransport, IQueueEvents
+{
+    private static readonly QueueImage Queue = new("q", new(7), "/", "q", BrokerId.None, "alice", "", new(), "");
+
+    private readonly QueueConsumers _consumers;
+    private readonly Queue<(Request Request, Action<QueueAnswer, QueuePlace?> Answered)> _requests = new();
+    private readonly List<QueueMessage> _sent = [];
+    private readonly List<QueueDelivery> _delivered = [];
+    private readonly QueueLink _link;
+    private QueuePlace? _place = new(new(new(2), Queue.Id), Epoch.Zero);
+    private bool _isCancelled;
+
+    public QueueConsumersTests()
+    {
+        _consumers = new(this, this);
+        _link = _consumers.Consume(Queue, prefetch: 2, isExclusive: false, priority: 0, static _ => { });
+        Assert.Equal(LinkState.Attaching, _link.State);
+        Respond(QueueOperation.Consume);
+        Assert.Equal(LinkState.Attached, _link.State);
+    }
+
+    BrokerId IQueueTransport.Self => new(1);
+
+    [Fact]
+    public void A_cancelled_consumer_detaches_when_its_deliveries_are_settled()
+    {
+        Deliver(number: 0);
+        _consumers.Cancel(_link, static () => { });
+        Respond(QueueOperation.Cancel);
+        Assert.Equal(LinkState.Draining, _link.State);
+
+        _consumers.Settle(_delivered[0], Settlement.Accept);
+        _consumers.Flush();
+
+        Assert.Equal([new(Offset.Zero, Settlement.Accept)], Assert.IsType<Flow>(_sent[^1]).Settled);
+        Assert.Equal((LinkState.Detached, QueueOperation.Detach), (_link.State, _requests.Single().Request.Operation));
+    }
+
+    [Fact]
+    public void A_delivery_that_crosses_a_cancellation_returns_unseen()
+    {
+        _consumers.Cancel(_link, static () => { });
+        Deliver(number: 0);
+
+        Assert.Empty(_delivered);
+        Assert.Equal([new(Offset.Zero, Settlement.Unsent)], Assert.IsType<Flow>(_sent[^1]).Settled);
+    }
+
+    [Fact]
+    public void After_a_lost_message_the_next_session_counts_the_old_deliveries_for_the_prefetch()
+    {
+        var first = _link.Session;
+        Deliver(number: 0);
+        Deliver(number: 2);
+        Assert.Equal(LinkState.Attaching, _link.State);
+        Assert.Contains(new SessionLost(first), _sent);
+
+        Respond(QueueOperation.Consume);
+
+        var flow = _sent.OfType<Flow>().Last();
+        Assert.Equal((LinkState.Attached, _link.Session, 1), (_link.State, flow.Session, flow.MaxCount));
+    }
+
+    [Fact]
+    public void A_consumer_follows_its_queue_to_the_next_leader_and_ends_with_the_queue()
+    {
+        _place = new(new(new(3), Queue.Id), new(1));
+        _consumers.Beat();
+        Respond(QueueOperation.Consume);
+        Assert.Equal((_place, false), (_link.Place, _isCancelled));
+
+        _consumers.Receive(_place.Value.Address, new SessionLost(_link.Session));
+        _place = null;
+        Respond(QueueOperation.Consume, QueueError.NotFound);
+
+        Assert.Equal((LinkState.Detached, true), (_link.State, _isCancelled));
+    }
+
+    QueuePlace? IQueueTransport.Locate(QueueImage queue) => _place;
+
+    void IQueueTransport.Send(QueueAddress to, QueueMessage message) => _sent.Add(message);
+
+    void IQueueTransport.Ask(
+        Func<QueuePlace?> locate, Func<long, QueueMessage> attempt, TimeSpan timeout, Action<QueueAnswer, QueuePlace?> answered,
+        bool deletes) => _requests.Enqueue(((Request)attempt(1), answered));
+
+    void IQueueTransport.ScheduleBeat()
+    {
+        // The tests call Beat themselves.
+    }
+
+    void IQueueEvents.Delivered(in QueueDelivery delivery, RecordCopy record) => _delivered.Add(delivery);
+
+    void IQueueEvents.Cancelled(QueueLink link) => _isCancelled = true;
+
+    void IQueueEvents.Replied(RecordCopy record) => Assert.Fail("No test sends a reply.");
+
+    private void Respond(QueueOperation expected, QueueError error = QueueError.None)
+    {
+        var (request, answered) = _requests.Dequeue();
+        Assert.Equal(expected, request.Operation);
+        answered(new(error), _place);
+        _consumers.Flush();
+    }
+
+    private void Deliver(long number)
+    {
+        var record = RecordCopy.Of(new(number), 0, OptionalBytes.Null, new byte[1], []);
+        _consumers.Receive(_place!.Value.Address, new Deliveries(_link.Session, number, [new(new(number), false, 0)], [record]));
+        _consumers.Flush();
+    }
+}
