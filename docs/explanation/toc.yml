@@ -2,6 +2,7 @@
   href: index.md
 - href: guarantees.md
 - href: cluster.md
+- href: positions.md
 - href: ports.md
 - href: logs-and-queues.md
 - href: performance.md

@@ -57,6 +57,25 @@ tests:
           - exp_labels: { severity: warning, instance: kafka, consumergroup: slow, topic: t }
             exp_annotations: { summary: "Group slow falls further behind in topic t, by 1 records/s." }
 
+  - name: A sink that falls behind, and a queue that has lost records
+    interval: 1m
+    input_series:
+      - { series: 'actorbroker_position_lag{instance="kafka", kind="sink", owner="s", topic="t", partition="0"}', values: "0+60x30" }
+      - { series: 'actorbroker_position_lag_seconds{instance="kafka", kind="sink", owner="s", topic="t", partition="0"}', values: "0+60x30" }
+      - { series: 'actorbroker_skipped_offsets_total{instance="kafka", broker="b1", consumer="queue"}', values: "0 0 5x28" }
+      - { series: 'actorbroker_skipped_offsets_total{instance="kafka", broker="b1", consumer="sink"}', values: "0x30" }
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: KafkaPositionFallsBehind
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: kafka, kind: sink, owner: s }
+            exp_annotations: { summary: "The sink s falls further behind, by 1 records/s." }
+      - eval_time: 30m
+        alertname: KafkaOffsetsSkipped
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: kafka, broker: b1, consumer: queue }
+            exp_annotations: { summary: "Records were deleted or unreadable before their consumer (queue) had them. See the log of broker b1." }
+
   - name: Storage faults, and a broker without any
     interval: 1m
     input_series:

@@ -47,6 +47,21 @@ groups:
         annotations:
           summary: Group {{ $labels.consumergroup }} falls further behind in topic {{ $labels.topic }}, by {{ $value | humanize }} records/s.
 
+      - alert: KafkaPositionFallsBehind
+        expr: |
+          deriv(sum by (instance, kind, owner) (actorbroker_position_lag)[15m:1m]) > 0
+          and max by (instance, kind, owner) (actorbroker_position_lag_seconds) > 300
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: The {{ $labels.kind }} {{ $labels.owner }} falls further behind, by {{ $value | humanize }} records/s.
+
+      - alert: KafkaOffsetsSkipped
+        expr: increase(actorbroker_skipped_offsets_total[1h]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: Records were deleted or unreadable before their consumer ({{ $labels.consumer }}) had them. See the log of broker {{ $labels.broker }}.
+
       - alert: KafkaDiskFullSoon
         expr: predict_linear(actorbroker_disk_free_bytes[6h], 3 * 86400) < 0
         for: 1h

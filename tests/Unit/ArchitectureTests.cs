@@ -36,6 +36,17 @@ public class ArchitectureTests
             CallersOf("ActorBroker.Journal.Segments.LogRange", "Read", "ToArray", "get_File"));
     }
 
+    /// <summary>So no consumer can skip records silently, or keep its progress where a client reaches it. A coordinator's replay reads a
+    /// compacted log to its end, and has no position.</summary>
+    [Fact]
+    public void Consumers_inside_the_broker_have_one_pull_loop_and_one_position_store()
+    {
+        Assert.Equal(["JournalReplay", "PullLoop"], CallersOf("ActorBroker.Reading.LogReader", ".ctor"));
+        Assert.Equal(["PositionClient"], CallersOf("ActorBroker.Core.Positions.PositionWriter", ".ctor"));
+        Assert.Equal(
+            ["OffsetCommitHandler", "TxnOffsetCommitHandler"], CallersOf("ActorBroker.Core.Groups.GroupInput/CommitOffsets", ".ctor"));
+    }
+
     /// <summary>Readers and coordinators need a leadership, and only the runner makes one.</summary>
     [Fact]
     public void There_is_one_runner_for_the_partitions_that_a_broker_leads() =>
