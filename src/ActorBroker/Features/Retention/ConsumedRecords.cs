@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Configs;
+using ActorBroker.Core.Kinds;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Positions;
 using ActorBroker.Metadata;
@@ -66,6 +67,8 @@ internal sealed class ConsumedRecords : ReceiveActor, IWithTimers
     /// <summary>Until the position store exists, no coordinator can speak for a queue, an exchange or a sink.</summary>
     private static bool DeletesConsumed(TopicImage topic, MetadataImage image) =>
         TopicConfigs.RetentionConsumed.Of(image, topic.Name)
+        // An earlier release accepted this config for a journal.
+        && TopicKinds.Of(image.RoleOf(topic.Name).Kind).AllowsInitially(TopicConfigs.RetentionConsumed, "true")
         && (image.Topic(TopicImage.ShareGroupState) is not null || !PositionOwners.Of(image, topic).Any());
 
     private bool IsLed(PartitionImage partition) => partition.Leader == _self;

@@ -93,6 +93,7 @@ public sealed class SnapshotTests(PersistenceBroker broker) : PersistenceTest(br
         await using var client = await ActorBrokerClient.ConnectAsync(relay.Address);
         await using var consumer = client.CreateConsumer<byte[]>(new ConsumerOptions());
         await consumer.AssignAsync([new($"{Topic}-snapshots", 0)]);
+        await client.Admin.RemoveTopicKindAsync($"{Topic}-snapshots"); // Otherwise only the plugin may write to the topic.
         var end = await client.CreateProducer<byte[]>().SendAsync(new($"{Topic}-snapshots", "end", null));
         var records = await consumer.ReadAsync().TakeWhile(record => record.Offset < end.Offset).ToListAsync();
         Assert.Equal(2, records.Count(record => record.Value?.Length > 1_000_000));

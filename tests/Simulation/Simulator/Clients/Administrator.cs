@@ -44,6 +44,7 @@ internal sealed partial class Administrator(ClusterClient cluster, Recorder reco
         {
             await cluster.PauseAsync(2);
             await TryAsync(ActAsync);
+            await TryAsync(AttackAsync);
             if (view.Directories.Count > 1) await TryAsync(MoveToDiskAsync);
         }
         await cluster.PauseAsync(LateSeconds);
