@@ -1,5 +1,4 @@
 using ActorBroker.Amqp.Connections;
-using ActorBroker.Apis;
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Security;

@@ -1,5 +1,4 @@
 using ActorBroker.Amqp.Wire;
-using ActorBroker.Apis;
 using ActorBroker.Core.Security;
 using ActorBroker.Diagnostics;
 using ActorBroker.Security;

@@ -1,4 +1,3 @@
-using ActorBroker.Apis;
 using ActorBroker.Security;
 using ActorBroker.Sockets;
 using ActorBroker.Threads;

@@ -1,4 +1,3 @@
-using ActorBroker.Apis;
 using ActorBroker.Kafka;
 using ActorBroker.Security;
 

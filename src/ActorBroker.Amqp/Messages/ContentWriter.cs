@@ -1,8 +1,8 @@
 using System.Text;
 using System.Text.Unicode;
 using ActorBroker.Amqp.Wire;
-using ActorBroker.Core.Exchanges;
 using ActorBroker.Core.Queues;
+using ActorBroker.Core.Routing;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
 

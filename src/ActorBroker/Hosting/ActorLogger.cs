@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using ActorBroker.Diagnostics;
 using Akka.Actor;
-using Akka.Actor.Setup;
 using Akka.Event;
 using Microsoft.Extensions.Logging;
 using LogLevel = Microsoft.Extensions.Logging.LogLevel;

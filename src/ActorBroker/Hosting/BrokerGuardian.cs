@@ -12,9 +12,6 @@ using ActorBroker.Repair;
 using ActorBroker.Replicas;
 using ActorBroker.Replicas.Fetching;
 using ActorBroker.Replicas.Regions;
-using ActorBroker.Security.Acls;
-using ActorBroker.Shares;
-using Akka;
 using Akka.Actor;
 using Microsoft.Extensions.Logging;
 

@@ -1,5 +1,4 @@
 using ActorBroker.Controller;
-using ActorBroker.Core.Controller;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Handlers.Appending;
 using ActorBroker.Kafka.Handlers.Configs;
@@ -10,11 +9,9 @@ using ActorBroker.Kafka.Handlers.Reading;
 using ActorBroker.Kafka.Handlers.Replicas;
 using ActorBroker.Kafka.Handlers.Security;
 using ActorBroker.Modules;
-using ActorBroker.Protocol;
 using ActorBroker.Scheduling;
 using ActorBroker.Security;
 using ActorBroker.Security.Acls;
-using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Hosting;
 

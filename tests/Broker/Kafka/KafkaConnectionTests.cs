@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using ActorBroker.Apis;
 using ActorBroker.Diagnostics;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Kafka;

@@ -1,5 +1,5 @@
-using ActorBroker.Core.Exchanges;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Routing;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 

@@ -1,6 +1,5 @@
 using System.Xml;
 using ActorBroker.Core.Metadata;
-using ActorBroker.Core.Shares;
 using static ActorBroker.Core.Configs.BrokerConfigs;
 
 namespace ActorBroker.Core.Configs;

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorBroker.Core.Configs;
 using ActorBroker.Core.Positions;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;

@@ -1,9 +1,9 @@
 using System.Text;
 using ActorBroker.Appending;
-using ActorBroker.Core.Exchanges;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Positions;
 using ActorBroker.Core.Queues;
+using ActorBroker.Core.Routing;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Partitioning;
 using ActorBroker.Protocol.Records;

@@ -1,6 +1,6 @@
 using System.Text;
-using ActorBroker.Core.Exchanges;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Routing;
 using ActorBroker.Protocol.Exchanges;
 using ActorBroker.Protocol.Records;
 

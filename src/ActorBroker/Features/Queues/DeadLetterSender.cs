@@ -1,9 +1,9 @@
 using System.Runtime.InteropServices;
 using System.Text;
 using ActorBroker.Core.Controller;
-using ActorBroker.Core.Exchanges;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Queues;
+using ActorBroker.Core.Routing;
 using ActorBroker.Core.Security;
 using ActorBroker.Diagnostics;
 using ActorBroker.Protocol.Records;

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Net.Sockets;
-using ActorBroker.Apis;
 using ActorBroker.Configuration;
 using ActorBroker.Diagnostics;
 using ActorBroker.Journal.Files;

@@ -11,7 +11,6 @@ using ActorBroker.Replicas;
 using ActorBroker.Security.Quotas;
 using ActorBroker.Threads;
 using Akka;
-using Akka.Actor;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Modules;

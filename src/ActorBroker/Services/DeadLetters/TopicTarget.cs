@@ -1,6 +1,6 @@
 using ActorBroker.Appending;
-using ActorBroker.Core.Configs;
 using ActorBroker.Core.DeadLetters;
+using ActorBroker.Core.Kinds;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Threads;

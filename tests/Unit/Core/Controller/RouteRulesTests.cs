@@ -1,6 +1,6 @@
 using ActorBroker.Core.Controller;
-using ActorBroker.Core.Exchanges;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Routing;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Exchanges;
 using ActorBroker.Protocol.Kafka;

@@ -1,4 +1,4 @@
-using ActorBroker.Core.Configs;
+using ActorBroker.Core.Kinds;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
 

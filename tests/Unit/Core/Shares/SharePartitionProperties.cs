@@ -1,3 +1,4 @@
+using ActorBroker.Core.Configs;
 using ActorBroker.Core.DeadLetters;
 using ActorBroker.Core.Positions;
 using ActorBroker.Core.Shares;

@@ -4,6 +4,7 @@ using ActorBroker.Controller;
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Groups;
 using ActorBroker.Core.Groups.Consumers;
+using ActorBroker.Core.Kinds;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Security.Acls;
 using ActorBroker.Groups;

@@ -1,7 +1,7 @@
-using ActorBroker.Core.Kinds;
+using ActorBroker.Core.Configs;
 using ActorBroker.Core.Metadata;
 
-namespace ActorBroker.Core.Configs;
+namespace ActorBroker.Core.Kinds;
 
 /// <summary>Decides which topics accept the dead letters of share groups and sinks (KIP-1191).</summary>
 internal static class DeadLetterTopic

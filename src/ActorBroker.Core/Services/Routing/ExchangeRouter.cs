@@ -2,7 +2,7 @@ using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol.Exchanges;
 using ActorBroker.Protocol.Records;
 
-namespace ActorBroker.Core.Exchanges;
+namespace ActorBroker.Core.Routing;
 
 /// <summary>Finds the targets of a record, through all exchanges that are bound to each other. Each exchange and each target counts once,
 /// so circles are harmless. A result is valid until the next call. Not thread-safe.</summary>

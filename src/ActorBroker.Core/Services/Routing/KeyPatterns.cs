@@ -1,6 +1,6 @@
 using ActorBroker.Core.Metadata;
 
-namespace ActorBroker.Core.Exchanges;
+namespace ActorBroker.Core.Routing;
 
 /// <summary>Finds the patterns that match a routing key, for exchanges of the type topic.</summary>
 /// <remarks>

@@ -4,7 +4,7 @@ using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol.Exchanges;
 using ActorBroker.Protocol.Records;
 
-namespace ActorBroker.Core.Exchanges;
+namespace ActorBroker.Core.Routing;
 
 /// <summary>Finds the bindings of one exchange that match a record. All routers of a broker share the index.</summary>
 /// <remarks>The first search builds the structure for the exchange's type. If two threads build it, both results are equal.</remarks>

@@ -4,7 +4,7 @@ using System.Text;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol.Records;
 
-namespace ActorBroker.Core.Exchanges;
+namespace ActorBroker.Core.Routing;
 
 /// <summary>Finds the bindings whose headers a record has, for exchanges of the type headers.</summary>
 /// <remarks>The time depends on the headers of the record and on the bindings that have one of them, not on the number of all

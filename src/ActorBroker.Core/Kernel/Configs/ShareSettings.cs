@@ -1,4 +1,4 @@
-namespace ActorBroker.Core.Shares;
+namespace ActorBroker.Core.Configs;
 
 /// <summary>The configs of a share group that its partitions need.</summary>
 /// <param name="LockDuration">The value of <c>share.record.lock.duration.ms</c>.</param>
