@@ -148,7 +148,8 @@ public sealed class PositionCoordinatorTests() : TestKit(TestDispatchers.Config)
         Eventually(() => Write(coordinator, isNew: true) is ErrorCode.None);
         var waiting = new StoredRange(new(7), new(7), DeliveryState.Available, 1, TimeSpan.FromHours(3), DeadLetterCause.None);
         coordinator.Tell(
-            new WriteGroupPosition("g", Key.Topic, 0, 1, new(0, Epoch.Zero, new PositionState(new(7), [waiting])), IsNew: false), TestActor);
+            new WriteGroupPosition("g", Key.Topic, 0, 1, new(0, Epoch.Zero, new PositionState(new(7), [waiting])), IsNew: false),
+            TestActor);
         Assert.Equal(ErrorCode.None, ExpectMsg<PositionWritten>(Patience).Error);
         Assert.InRange(RestOf(Read(coordinator, leaderEpoch: 0)), 2.9, 3);
         var (next, _) = Lead(_environment with { Time = new FakeTimeProvider(DateTimeOffset.UtcNow.AddHours(2)) });
