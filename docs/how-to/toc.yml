@@ -23,6 +23,7 @@
     - href: command-line.md
     - href: consuming.md
     - href: share-groups.md
+    - href: dead-letters.md
     - href: delayed.md
     - href: exchanges.md
     - href: sinks.md

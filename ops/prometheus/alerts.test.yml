@@ -185,3 +185,17 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: kafka, broker: b1 }
             exp_annotations: { summary: "The clock of broker b1 differs from the cluster's by 90 s. Check time synchronization (NTP)." }
+
+  - name: The dead letters of one group can't be stored, and those of a queue are only in flight
+    interval: 1m
+    input_series:
+      - { series: 'actorbroker_dead_letters_waiting{broker="b1", source="share group", name="workers"}', values: "3x20" }
+      - { series: 'actorbroker_dead_letter_failures_total{broker="b1", source="share group"}', values: "0+12x20" }
+      - { series: 'actorbroker_dead_letters_waiting{broker="b1", source="queue", name="delays"}', values: "5x20" }
+      - { series: 'actorbroker_dead_letter_failures_total{broker="b1", source="queue"}', values: "0x20" }
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: KafkaDeadLettersWaiting
+        exp_alerts:
+          - exp_labels: { severity: warning, broker: b1, source: share group, name: workers }
+            exp_annotations: { summary: The dead letters of share group workers can't be stored. The log of broker b1 says why. }

@@ -166,3 +166,16 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The clock of broker {{ $labels.broker }} differs from the cluster's by {{ $value }} s. Check time synchronization (NTP).
+
+      - alert: KafkaDeadLettersWaiting
+        expr: min_over_time(actorbroker_dead_letters_waiting[10m]) > 0 and on (broker, source) increase(actorbroker_dead_letter_failures_total[5m]) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The dead letters of {{ $labels.source }} {{ $labels.name }} can't be stored. The log of broker {{ $labels.broker }} says why.
+
+      - alert: KafkaDeadLettersLost
+        expr: increase(actorbroker_dead_letters_lost_total[1h]) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: Records were deleted before their dead letters were stored. The log of broker {{ $labels.broker }} names them.

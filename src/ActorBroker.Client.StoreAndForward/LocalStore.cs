@@ -303,11 +303,8 @@ public sealed class LocalStore : IAsyncDisposable
         using var reader = RecordBatchReader.Open(record.BuildInPlace().Span, int.MaxValue);
         foreach (var refused in reader)
         {
-            RecordHeader[] headers =
-            [
-                .. ConsumedRecord.HeadersOf(refused), DeadLetterHeaders.Header(DeadLetterHeaders.Topic, topic),
-                .. DeadLetterHeaders.Reason(new KafkaException(code, reason)),
-            ];
+            var info = DeadLetterInfo.Of(new KafkaException(code, reason)) with { Topic = topic, TimestampMs = refused.TimestampMs };
+            var headers = info.ToHeaders(ConsumedRecord.HeadersOf(refused), name.Topic == Refused ? null : name.Topic);
             ReadOnlyMemory<byte>? none = null; // The literal null would become empty bytes.
             var letter = new ProducerRecord(
                 name.Topic, refused.HasKey ? refused.Key.ToArray() : none, refused.HasValue ? refused.Value.ToArray() : none, null, headers,

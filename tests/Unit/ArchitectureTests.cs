@@ -52,6 +52,29 @@ public class ArchitectureTests
     public void There_is_one_runner_for_the_partitions_that_a_broker_leads() =>
         Assert.Equal(["PartitionRunner"], CallersOf("ActorBroker.Leading.Leadership", ".ctor").Except(["Leadership"]));
 
+    /// <summary>Only the writer runs the policy and gives letters to a target, and only its targets make their records.</summary>
+    [Fact]
+    public void There_is_one_writer_of_dead_letters()
+    {
+        Assert.Equal(["DeadLetterWriter"], CallersOf("ActorBroker.Core.DeadLetters.DeadLetterFlow", ".ctor"));
+        Assert.Equal(["DeadLetterWriter"], CallersOf("ActorBroker.DeadLetters.IDeadLetterTarget", "Send"));
+        Assert.Empty(CallersOf("ActorBroker.DeadLetters.TopicTarget", "Send"));
+        Assert.Empty(CallersOf("ActorBroker.Queues.ExchangeTarget", "Send"));
+        Assert.Equal(["TopicTarget"], CallersOf("ActorBroker.Core.DeadLetters.DeadLetter", "ToRecord"));
+        Assert.Equal(["ExchangeTarget"], CallersOf("ActorBroker.Core.Queues.Death", "RecordOf"));
+        Assert.Empty(CallersOf("ActorBroker.Protocol.Records.DeadLetterInfo", "ToHeaders"));
+    }
+
+    /// <summary>All projects write the headers through <c>DeadLetterInfo</c>. The two other files only publish or reserve the
+    /// names.</summary>
+    [Fact]
+    public void There_is_one_format_of_dead_letters() => Assert.Equal(
+        ["DeadLetterHeaders.cs", "DeadLetterInfo.cs", "DeadLetterNames.cs", "HeaderNames.cs"],
+        SourcesIn(Repository.PathOf("src"))
+            .Where(file => File.ReadAllText(file) is var text
+                && (text.Contains("DeadLetterNames.", StringComparison.Ordinal) || text.Contains("\"__dlq.", StringComparison.Ordinal)))
+            .Select(Path.GetFileName).Order(StringComparer.Ordinal));
+
     /// <summary>Only the gateway has clients, which work for its peers and with their rights.</summary>
     [Fact]
     public void The_broker_does_not_use_its_own_client_to_append_or_read() =>

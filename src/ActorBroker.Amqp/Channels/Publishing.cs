@@ -28,7 +28,7 @@ internal sealed class Publishing : IDisposable
 
     public Publishing(ChannelState channel)
     {
-        (_channel, _send, _records) = (channel, channel.Out.Send, new(channel.Session.User.Name));
+        (_channel, _send, _records) = (channel, channel.Out.Send, new(channel.Session.User.Name, channel.Host.Name));
         _publisher = new(channel.Server.Queues, channel.Self, Published);
     }
 

@@ -1,7 +1,6 @@
 using System.Text;
 using System.Text.Unicode;
 using ActorBroker.Amqp.Wire;
-using ActorBroker.Core.Queues;
 using ActorBroker.Core.Routing;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
@@ -75,14 +74,15 @@ internal sealed class ContentWriter(int frameMax) : IDisposable
     private (int Flags, FieldTable Added) Find(in RecordView record, int returns, out int otherBytes)
     {
         otherBytes = Frame.OverheadBytes + Frame.PropertiesAt + sizeof(ushort) + sizeof(int);
-        ReadOnlySpan<byte> exchange = default, deaths = default;
+        ReadOnlySpan<byte> exchange = default;
+        var isDeadLetter = false;
         var (flags, hasTable) = (0, false);
         _found[(int)Property.Headers] = default;
         foreach (var header in record.Headers)
         {
             if (HeaderNames.TryUnescape(header.Key, out _)) hasTable = true;
             else if (header.Key.SequenceEqual(HeaderNames.Exchange)) exchange = header.Value;
-            else if (header.Key.SequenceEqual(HeaderNames.Deaths)) deaths = header.Value;
+            else if (header.Key.StartsWith(HeaderNames.DeadLetterPrefix)) isDeadLetter = true;
             else if (PropertyOf(header.Key) is { } property && (flags & property.Flag()) == 0 && SizeOf(property, header.Value) is { } size)
             {
                 _found[(int)property] = record.HeaderBytes.Overlaps(header.Value, out var at) ? at..(at + header.Value.Length) : default;
@@ -91,7 +91,7 @@ internal sealed class ContentWriter(int frameMax) : IDisposable
         }
 
         (Exchange, Key) = (TextOf(exchange, Exchange), TextOf(ExchangeRouter.KeyOf(record), Key));
-        var added = deaths.IsEmpty && returns == 0 ? default : HistoryHeaders.Of(Death.ReadAll(deaths), returns);
+        var added = isDeadLetter ? HistoryHeaders.Of(record, returns) : returns > 0 ? HistoryHeaders.Of(returns) : default;
         return (hasTable || !added.Bytes.IsEmpty ? flags | Property.Headers.Flag() : flags, added);
     }
 

@@ -25,7 +25,7 @@ internal static class HeaderNames
         Encoding.UTF8.GetBytes);
 
     public static readonly byte[] Exchange = Encoding.UTF8.GetBytes(QueueHeaders.Exchange);
-    public static readonly byte[] Deaths = Encoding.UTF8.GetBytes(QueueHeaders.Deaths);
+    public static readonly byte[] DeadLetterPrefix = Encoding.UTF8.GetBytes(DeadLetterNames.Prefix);
     public static readonly byte[] Delay = Encoding.UTF8.GetBytes(DeliveryHeaders.After);
 
     private static ReadOnlySpan<byte> EscapePrefix => "amqp-header-"u8;
@@ -50,5 +50,6 @@ internal static class HeaderNames
         return name.Length < stored.Length || !IsReserved(stored);
     }
 
-    private static bool IsReserved(ReadOnlySpan<byte> name) => name.StartsWith("ab-"u8) || name.StartsWith("amqp-"u8);
+    private static bool IsReserved(ReadOnlySpan<byte> name) =>
+        name.StartsWith("ab-"u8) || name.StartsWith("amqp-"u8) || name.StartsWith(DeadLetterPrefix);
 }

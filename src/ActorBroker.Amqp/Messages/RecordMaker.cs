@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
 using ActorBroker.Amqp.Wire;
+using ActorBroker.Core.Queues;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
 using static ActorBroker.Amqp.Wire.Method;
@@ -10,7 +11,8 @@ namespace ActorBroker.Amqp.Messages;
 
 /// <summary>Makes the record of a published message. <see cref="ContentWriter"/> does the reverse.</summary>
 /// <param name="user">The name with which the client has logged in.</param>
-internal sealed class RecordMaker(string user) : IDisposable
+/// <param name="virtualHost">The name space of the queues that a published <c>x-death</c> names.</param>
+internal sealed class RecordMaker(string user, string virtualHost = QueueNames.DefaultHost) : IDisposable
 {
     /// <summary>The name that stands for the channel's own address, as a queue and in <c>reply-to</c>.</summary>
     public const string DirectReply = "amq.rabbitmq.reply-to";
@@ -78,6 +80,7 @@ internal sealed class RecordMaker(string user) : IDisposable
     {
         _types.Clear();
         long? delayMs = null;
+        DeadLetterInfo? death = null;
         for (var wire = new WireReader(table); wire.Remaining > 0;)
         {
             var name = wire.ShortBytes();
@@ -88,10 +91,12 @@ internal sealed class RecordMaker(string user) : IDisposable
             var text = FieldText.Of(field, buffer);
             Add(HeaderNames.Escape(name), text, isNull: field.Type == 'V');
             _types.UInt8((byte)field.Type);
+            if (HistoryHeaders.IsDeath(name)) death ??= HistoryHeaders.Read(field, virtualHost);
             // MassTransit sends the delay as a floating-point number.
             if (name.SequenceEqual("x-delay"u8)) delayMs ??= Milliseconds(text.IndexOf((byte)'.') is > 0 and var dot ? text[..dot] : text);
         }
 
+        foreach (var header in death?.ToHeaders([], topic: null) ?? []) Add(Encoding.UTF8.GetBytes(header.Key), header.Value);
         if (delayMs > 0) Add(HeaderNames.Delay, FieldText.Format(delayMs.Value, buffer));
         if (_types.Length == 0 || _types.WrittenSpan.ContainsAnyExcept((byte)'S'))
             Add(HeaderNames.Properties[(int)Property.Headers], _types.WrittenSpan);

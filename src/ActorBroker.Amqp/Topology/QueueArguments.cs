@@ -29,7 +29,10 @@ internal static class QueueArguments
             DeliveryLimit: arguments.Number("x-delivery-limit", min: -1) ?? -1,
             SingleActiveConsumer: arguments.Flag("x-single-active-consumer"),
             DeadLetterExchange: arguments.Text("x-dead-letter-exchange"),
-            DeadLetterKey: arguments.Text(DeadLetterKey));
+            DeadLetterKey: arguments.Text(DeadLetterKey))
+        {
+            KeepsDeadLetters = arguments.Text("x-dead-letter-strategy", "at-most-once", "at-least-once") == "at-least-once",
+        };
         return settings is { DeadLetterExchange: null, DeadLetterKey: not null }
             ? throw arguments.Invalid(DeadLetterKey, "routing_key_but_no_dlx_defined")
             : settings;

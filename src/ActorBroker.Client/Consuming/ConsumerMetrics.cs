@@ -19,6 +19,9 @@ internal static class ConsumerMetrics
     private static readonly Counter<long> DeadLetters = ClientTelemetry.Meter.CreateCounter<long>(
         "kafka.consumer.dead-letters", "{message}", "Records that workers could not process, and that are in the dead-letter topic");
 
+    private static readonly Counter<long> DeadLetterFailures = ClientTelemetry.Meter.CreateCounter<long>(
+        "kafka.consumer.dead-letter.failures", "{attempt}", "Attempts of workers to store a dead letter that failed and will be retried");
+
     private static readonly Counter<long> StuckMembers = ClientTelemetry.Meter.CreateCounter<long>(
         "kafka.consumer.stuck", "{member}",
         "Members that left their group because the application did not go on within max.poll.interval.ms");
@@ -42,6 +45,8 @@ internal static class ConsumerMetrics
     }
 
     public static void DeadLetter(TopicPartition partition, string? group) => DeadLetters.Add(1, Tags(partition, group));
+
+    public static void DeadLetterFailed(TopicPartition partition, string group) => DeadLetterFailures.Add(1, Tags(partition, group));
 
     public static void Stuck(string group) =>
         StuckMembers.Add(1, new KeyValuePair<string, object?>("messaging.consumer.group.name", group));

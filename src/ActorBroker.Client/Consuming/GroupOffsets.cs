@@ -22,6 +22,13 @@ internal static class GroupOffsets
     /// <returns>The committed offsets, without partitions that have none.</returns>
     public static async Task<Dictionary<TopicPartition, Offset>> FetchAsync(
         GroupCoordinator coordinator, IReadOnlyCollection<TopicPartition>? partitions, CancellationToken cancellation,
+        bool requireStable = false) =>
+        (await FetchWithMetadataAsync(coordinator, partitions, cancellation, requireStable))
+            .ToDictionary(each => each.Key, each => each.Value.Offset);
+
+    /// <inheritdoc cref="FetchAsync"/>
+    public static async Task<Dictionary<TopicPartition, (Offset Offset, string? Metadata)>> FetchWithMetadataAsync(
+        GroupCoordinator coordinator, IReadOnlyCollection<TopicPartition>? partitions, CancellationToken cancellation,
         bool requireStable = false)
     {
         var topics = partitions?.GroupBy(p => p.Topic)
@@ -29,10 +36,11 @@ internal static class GroupOffsets
         var response = await coordinator.SendAsync(
             new OffsetFetchRequest([new(coordinator.GroupId, topics)], requireStable),
             FirstError, cancellation, LastVersionWithTopicNames);
-        var offsets = new Dictionary<TopicPartition, Offset>();
+        var offsets = new Dictionary<TopicPartition, (Offset, string?)>();
         foreach (var topic in response.Groups[0].Topics)
             foreach (var partition in topic.Partitions)
-                if (!partition.CommittedOffset.IsNone) offsets[new(topic.Name, partition.Index)] = partition.CommittedOffset;
+                if (!partition.CommittedOffset.IsNone)
+                    offsets[new(topic.Name, partition.Index)] = (partition.CommittedOffset, partition.Metadata);
         return offsets;
     }
 
@@ -40,11 +48,12 @@ internal static class GroupOffsets
     /// detect a truncation (KIP-320). Null means that the epochs are unknown.</param>
     /// <param name="topicIds">If this has the ids of all topics, the commit uses them, so that a re-created topic can't get an old
     /// offset.</param>
+    /// <param name="metadata">The text to store with each offset, or null for none.</param>
     /// <exception cref="KafkaException">The commit failed for some partitions. The exception has the first error.</exception>
     public static async Task CommitAsync(
         GroupCoordinator coordinator, Committer committer, IReadOnlyDictionary<TopicPartition, Offset> offsets,
         CancellationToken cancellation, Func<TopicPartition, Offset, Epoch>? epochBefore = null,
-        Dictionary<string, TopicId>? topicIds = null)
+        Dictionary<string, TopicId>? topicIds = null, Dictionary<TopicPartition, string>? metadata = null)
     {
         if (offsets.Count == 0) return;
         var isById = topicIds is not null && offsets.Keys.All(partition => topicIds.ContainsKey(partition.Topic));
@@ -58,7 +67,7 @@ internal static class GroupOffsets
                 Topics = [.. offsets.GroupBy(o => o.Key.Topic).Select(topic => new OffsetCommitRequest.Topic(
                     topic.Key,
                     [.. topic.Select(o => new OffsetCommitRequest.Partition(
-                        o.Key.Partition, o.Value, epochBefore?.Invoke(o.Key, o.Value) ?? Epoch.None, ""))],
+                        o.Key.Partition, o.Value, epochBefore?.Invoke(o.Key, o.Value) ?? Epoch.None, metadata?[o.Key] ?? ""))],
                     isById ? topicIds![topic.Key] : TopicId.None))],
             },
             // An assigned topic whose id is unknown was deleted, so a retry would only delay the rebalance.

@@ -97,7 +97,7 @@ public static class TopicWorkerExtensions
         var deadLetters = client.CreateProducer<byte[]>();
         Start(system, topic, group, Props.Create(() => new TopicWorkers<T>(
             report => new ConsumedTopic(client, topic, group, options, report), serializer ?? Serializers.Default<T>(), worker, options,
-            record => deadLetters.SendAsync(DeadLetterHeaders.OfGroup(record, group)))));
+            record => deadLetters.SendAsync(record))));
     }
 
     private static AkkaConfigurationBuilder Add<T>(

@@ -35,6 +35,8 @@ internal sealed class ConsumedTopic : IWorkSource
         }
     }
 
+    public string Group => _group;
+
     public IAsyncEnumerable<Record<byte[]>> ReadAsync(CancellationToken cancellation) => _consumer.TrackAsync(cancellation);
 
     public bool Begin(Record<byte[]> record) =>

@@ -1,11 +1,9 @@
-using System.Globalization;
-using System.Text;
 using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Client;
 
-/// <summary>The headers that state where a record in a dead-letter topic comes from and why it failed. Their values are text. Share groups
-/// use the same names.</summary>
+/// <summary>The headers that state where a dead letter comes from and why it failed. Their values are text. Workers, streams, share groups,
+/// sinks and queues all use these names.</summary>
 public static class DeadLetterHeaders
 {
     public const string Topic = DeadLetterNames.Topic;
@@ -16,32 +14,28 @@ public static class DeadLetterHeaders
     /// <summary>The header with the number of attempts to process the record.</summary>
     public const string Attempts = DeadLetterNames.DeliveryCount;
 
+    /// <summary>The header with the kind of failure, such as <c>failed</c>, <c>rejected</c> or <c>expired</c>.</summary>
+    public const string Reason = DeadLetterNames.Reason;
+
     /// <summary>The header with the full name of the last exception's type.</summary>
-    public const string ExceptionType = DeadLetterNames.Prefix + "exception.type";
+    public const string ExceptionType = DeadLetterNames.ExceptionType;
     public const string ExceptionMessage = DeadLetterNames.Message;
 
-    /// <summary>The record for the dead-letter topic: the same key, value and headers, and the reason.</summary>
-    internal static Record<byte[]> Add(Record<byte[]> record, string topic, int attempts, Exception error) => new(topic,
-        record.Key, record.Value)
+    /// <summary>The header with the timestamp of the original record, in Unix milliseconds.</summary>
+    public const string Timestamp = DeadLetterNames.Timestamp;
+
+    /// <summary>Makes a worker's dead letter: the same key, value and headers, and the reason.</summary>
+    internal static Record<byte[]> LetterOf(Record<byte[]> record, string topic, string group, int attempts, Exception error)
     {
-        Headers =
-        [
-            // The headers of an earlier failure are dropped.
-            .. record.Headers.Where(h => !h.Key.StartsWith(DeadLetterNames.Prefix, StringComparison.Ordinal)),
-            Header(Topic, record.Topic),
-            Header(Partition, record.Partition!.Value),
-            Header(Offset, record.Offset),
-            Header(Attempts, attempts),
-            .. Reason(error),
-        ],
-    };
-
-    internal static Record<byte[]> OfGroup(Record<byte[]> letter, string group) =>
-        letter with { Headers = [.. letter.Headers, Header(Group, group)] };
-
-    internal static RecordHeader[] Reason(Exception error) =>
-        [Header(ExceptionType, error.GetType().FullName!), Header(ExceptionMessage, error.Message)];
-
-    internal static RecordHeader Header(string name, IConvertible value) =>
-        new(name, Encoding.UTF8.GetBytes(value.ToString(CultureInfo.InvariantCulture)));
+        var info = DeadLetterInfo.Of(error) with
+        {
+            Topic = record.Topic,
+            Partition = record.Partition,
+            Offset = record.Offset,
+            Group = group,
+            DeliveryCount = attempts,
+            TimestampMs = record.Timestamp?.ToUnixTimeMilliseconds(),
+        };
+        return new(topic, record.Key, record.Value) { Headers = info.ToHeaders([.. record.Headers], topic) };
+    }
 }

@@ -5,6 +5,9 @@ namespace ActorBroker.Client.Workers;
 /// <summary>The records for the workers of a topic. Their consumer commits the offset of the first record that is not finished.</summary>
 internal interface IWorkSource : IAsyncDisposable
 {
+    /// <summary>The consumer group.</summary>
+    string Group { get; }
+
     /// <summary>Returns the records. After an exception, a new call continues.</summary>
     IAsyncEnumerable<Record<byte[]>> ReadAsync(CancellationToken cancellation);
 

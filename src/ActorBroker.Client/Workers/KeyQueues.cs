@@ -154,6 +154,9 @@ internal sealed class KeyQueues(WorkerOptions options)
     public KeyQueue? BusyFor(int seconds) => _queues.Values.FirstOrDefault(
         queue => queue is { State: QueueState.Busy, Worker: WorkerState.Running } && _tick - queue.Since == seconds + 1);
 
+    /// <summary>True if the queue's first record has had all its attempts, and waits for the dead-letter topic.</summary>
+    public bool IsDeadLetter(KeyQueue queue) => options.DeadLetterTopic is not null && queue.Failures >= options.MaxAttempts;
+
     /// <summary>The step has neither finished nor failed.</summary>
     public static bool IsCurrent(in KeyStep step) => step.Queue is { State: QueueState.Busy } queue && queue.Step == step.Number;
 
@@ -260,8 +263,6 @@ internal sealed class KeyQueues(WorkerOptions options)
     }
 
     private void Enter(KeyQueue queue, QueueState state) => (queue.State, queue.Since) = (state, _tick);
-
-    private bool IsDeadLetter(KeyQueue queue) => options.DeadLetterTopic is not null && queue.Failures >= options.MaxAttempts;
 
     private TimeSpan BackoffAfter(int failures) =>
         TimeSpan.FromTicks((long)Math.Min(options.MaxBackoff.Ticks, options.Backoff.Ticks * Math.Pow(2, failures - 1)));

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using ActorBroker.Client.Consuming;
 using ActorBroker.Client.Producing;
 using Akka.Actor;
 using Akka.Delivery;
@@ -34,6 +35,9 @@ internal sealed class TopicWorkers<T> : UntypedActor, IWithTimers
     private readonly CancellationTokenSource _stopReading = new();
     private readonly CancellationTokenSource _stopped = new();
     private readonly SemaphoreSlim _room = new(MaxReceived);
+
+    /// <summary>The time before which no further failure to store a dead letter is logged.</summary>
+    private TimeSpan _logsWaitingLetterAt = TimeSpan.MinValue;
     private bool _isStopping;
     private bool _isClosed;
 
@@ -242,17 +246,32 @@ internal sealed class TopicWorkers<T> : UntypedActor, IWithTimers
             _queues.Drop(record.Partition, areGapsKept: true, _source.Drop);
             return;
         }
-        _log.Warning(
-            "{0} at offset {1}, key {2}: the next attempt follows in {3}, because attempt {4} failed: {5}",
-            NameOf(record), record.Offset, queue.Key, step.Delay, queue.Failures, step.Cause!.Message);
+        if (_queues.IsDeadLetter(queue)) ReportWaitingLetter(record, step.Cause!);
+        else
+            _log.Warning(
+                "{0} at offset {1}, key {2}: the next attempt follows in {3}, because attempt {4} failed: {5}",
+                NameOf(record), record.Offset, queue.Key, step.Delay, queue.Failures, step.Cause!.Message);
         Timers.StartSingleTimer(queue, new Retry(queue), step.Delay);
+    }
+
+    /// <summary>All keys fail alike while the dead-letter topic is unavailable, so the log gets one line a minute.</summary>
+    private void ReportWaitingLetter(Record<byte[]> record, Exception cause)
+    {
+        ConsumerMetrics.DeadLetterFailed(Consumer<byte[]>.PartitionOf(record), _source.Group);
+        var now = Context.System.Scheduler.MonotonicClock;
+        if (now < _logsWaitingLetterAt) return;
+        _logsWaitingLetterAt = now + TimeSpan.FromMinutes(1);
+        _log.Warning(
+            "The dead letter of {0} at offset {1} can't be stored in topic '{2}', so its key waits and the worker retries: {3}",
+            NameOf(record), record.Offset, _options.DeadLetterTopic, cause.Message);
     }
 
     private void StoreDeadLetter(KeyStep step)
     {
         var queue = step.Queue!;
         using var trace = Trace(queue, queue.LastFailure);
-        var record = DeadLetterHeaders.Add(queue.Records.Peek(), _options.DeadLetterTopic!, queue.Failures, queue.LastFailure!);
+        var record = DeadLetterHeaders.LetterOf(
+            queue.Records.Peek(), _options.DeadLetterTopic!, _source.Group, queue.Failures, queue.LastFailure!);
         _storeDeadLetter(record).PipeTo(AnswersTo(step), Self, success: _ => ConsumerController.Confirmed.Instance);
     }
 

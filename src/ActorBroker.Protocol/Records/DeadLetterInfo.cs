@@ -61,6 +61,10 @@ internal sealed record DeadLetterInfo(DeadLetterReason Reason, string? Message)
 
     public static string NameOf(DeadLetterReason reason) => ReasonNames[(int)reason];
 
+    /// <returns>Null if the text is not the name of a reason.</returns>
+    public static DeadLetterReason? ReasonOf(string? name) =>
+        Array.IndexOf(ReasonNames, name) is >= 0 and var index ? (DeadLetterReason)index : null;
+
     /// <summary>Any producer can write these headers, so a malformed value counts as absent.</summary>
     /// <returns>Null if the record is not a dead letter.</returns>
     public static DeadLetterInfo? Read(RecordHeader[] headers)
@@ -68,7 +72,7 @@ internal sealed record DeadLetterInfo(DeadLetterReason Reason, string? Message)
         var topic = TextOf(headers, DeadLetterNames.Topic);
         var reason = TextOf(headers, DeadLetterNames.Reason);
         if (topic is null && reason is null) return null;
-        return new((DeadLetterReason)Math.Max(0, Array.IndexOf(ReasonNames, reason)), TextOf(headers, DeadLetterNames.Message))
+        return new(ReasonOf(reason) ?? DeadLetterReason.Unknown, TextOf(headers, DeadLetterNames.Message))
         {
             Topic = topic,
             Partition = NumberOf<int>(headers, DeadLetterNames.Partition),
@@ -80,6 +84,9 @@ internal sealed record DeadLetterInfo(DeadLetterReason Reason, string? Message)
             History = TextOf(headers, DeadLetterNames.History),
         };
     }
+
+    /// <summary>True if <see cref="Read"/> would return a value for the record's headers.</summary>
+    public static bool IsLetter(in RecordView record) => Read(record.Headers.ToArray()) is not null;
 
     /// <summary>Returns the dead-letter topics through which a record has passed, oldest first.</summary>
     public static string[] PathOf(RecordHeader[] headers) =>

@@ -21,6 +21,9 @@ internal sealed class RecordCopy
 
     public RecordView View => new(_bytes, _layout, Offset, _timestampMs);
 
+    /// <summary>Returns the same record with another offset. Both share their memory.</summary>
+    public RecordCopy At(Offset offset) => offset == Offset ? this : new(_bytes, _layout, offset, _timestampMs);
+
     /// <summary>Makes a record of its parts.</summary>
     public static RecordCopy Of(Offset offset, long timestampMs, OptionalBytes key, OptionalBytes value, ReadOnlySpan<RecordHeader> headers)
     {

@@ -86,7 +86,7 @@ internal static class Cli
             GroupsList.Create(io), GroupsDescribe.Create(io), GroupsCommands.History(io), GroupsCommands.Alter(io),
             GroupsResetOffsets.Create(io), GroupsDeleteOffsets.Create(io), GroupsCommands.Delete(io),
         },
-        new("dlq", "List and show dead letters, and send them back to their topics")
+        new("dlq", "List and show dead letters, and send them back to their topics or queues")
         {
             DlqCommands.List(io), DlqCommands.Show(io), DlqRedrive.Create(io),
         },

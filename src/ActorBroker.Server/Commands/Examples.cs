@@ -46,7 +46,7 @@ internal static class Examples
         ["groups delete"] = ["groups delete readers"],
         ["dlq list"] = ["dlq list"],
         ["dlq show"] = ["dlq show dlq.orders", "dlq show dlq.orders --group workers --max-messages 10"],
-        ["dlq redrive"] = ["dlq redrive dlq.orders --dry-run", "dlq redrive dlq.orders --to orders"],
+        ["dlq redrive"] = ["dlq redrive dlq.orders --dry-run", "dlq redrive parked --origin mails --reason expired"],
         ["exchanges create"] =
         [
             "exchanges create orders --type topic", "exchanges create mails --type fanout --alternate unrouted",

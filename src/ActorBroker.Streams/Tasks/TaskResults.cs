@@ -17,10 +17,7 @@ internal sealed class TaskResults(Step step, int partition, int maxRequestBytes)
     /// step would follow the fastest origin of this step, and the records of the other origins would be late.</summary>
     public const string TimeHeader = "__streams.time";
 
-    /// <summary>In a late record or a dead letter, this header has the original timestamp in Unix milliseconds, as text.</summary>
-    public const string TimestampHeader = DeadLetterNames.Prefix + "timestamp";
-
-    private const int RecordBytes = 128, MarginBytes = 256, MaxReasonLength = 2000;
+    private const int RecordBytes = 128, MarginBytes = 256;
 
     private readonly RecordHeader[]? _headers = step.Repartitions ? [new(OriginHeader, Int32(partition))] : null;
     private readonly bool _hasNextStep = step.HasNextStep;
@@ -66,16 +63,18 @@ internal sealed class TaskResults(Step step, int partition, int maxRequestBytes)
     {
         Late++;
         var reason = $"Its event time is {RecordView.TimeOf(eventTimeMs):O}, and the step had reached {RecordView.TimeOf(timeMs):O}.";
-        AddLetter(step.Topology.LateTopic, record, [DeadLetterHeaders.Header(DeadLetterHeaders.ExceptionMessage, reason)]);
+        AddLetter(step.Topology.LateTopic, record, FromOrigin(new(DeadLetterReason.Late, reason), record));
     }
 
+    /// <param name="record">The input, or without an offset the key and the state of a timer.</param>
     public void AddDeadLetter(ConsumedRecord record, Exception error)
     {
-        (DeadLetters, FirstError) = (DeadLetters + 1, FirstError ?? error);
-        var reason = Array.ConvertAll(
-            DeadLetterHeaders.Reason(error),
-            header => header with { Value = header.Value![..Math.Min(header.Value.Length, MaxReasonLength)] });
-        AddLetter(step.Topology.DeadLetterTopic, record, reason);
+        DeadLetters++;
+        FirstError ??= error;
+        var info = DeadLetterInfo.Of(error);
+        // A timer has no input record. Its letter names no topic, so that no tool sends it into the changelog.
+        info = record.Offset.IsNone ? info with { Reason = DeadLetterReason.TimerFailed } : FromOrigin(info, record);
+        AddLetter(step.Topology.DeadLetterTopic, record, info);
     }
 
     public void Truncate(int count) => Records.RemoveRange(count, Records.Count - count);
@@ -88,22 +87,16 @@ internal sealed class TaskResults(Step step, int partition, int maxRequestBytes)
 
     /// <summary>A letter gets the producer's time, because the broker may refuse the original timestamp, or delete the record at once for
     /// its age. A letter that would be too large has only the headers that say where the record is.</summary>
-    private void AddLetter(string topic, ConsumedRecord record, RecordHeader[] reason)
+    private void AddLetter(string topic, ConsumedRecord record, DeadLetterInfo info)
     {
-        RecordHeader[] source =
-        [
-            DeadLetterHeaders.Header(DeadLetterHeaders.Topic, record.Partition.Topic),
-            DeadLetterHeaders.Header(DeadLetterHeaders.Partition, record.Partition.Partition),
-            DeadLetterHeaders.Header(DeadLetterHeaders.Offset, record.Offset.Value),
-            DeadLetterHeaders.Header(DeadLetterHeaders.Group, step.Group),
-            DeadLetterHeaders.Header(TimestampHeader, record.TimestampMs),
-            .. reason,
-        ];
-        var own = record.Headers.Where(header => !header.Key.StartsWith(DeadLetterNames.Prefix, StringComparison.Ordinal));
-        var letter = record.To(topic) with { Headers = [.. own, .. source], Codec = null };
-        Add(letter.MaxBytes <= maxRequestBytes - MarginBytes ? letter : new(topic, null, null, Headers: source));
-        SizeBytes += MaxReasonLength;
+        info = info with { Partition = record.Partition.Partition, Group = step.Group, TimestampMs = record.TimestampMs };
+        var letter = record.To(topic) with { Headers = info.ToHeaders(record.Headers, topic), Codec = null };
+        Add(letter.MaxBytes <= maxRequestBytes - MarginBytes ? letter : new(topic, null, null, Headers: info.ToHeaders([], topic)));
+        SizeBytes += DeadLetterInfo.MaxMessageLength;
     }
+
+    private static DeadLetterInfo FromOrigin(DeadLetterInfo info, ConsumedRecord record) =>
+        info with { Topic = record.Partition.Topic, Offset = record.Offset.Value };
 
     private void Add(in ProducerRecord record)
     {

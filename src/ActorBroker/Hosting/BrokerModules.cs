@@ -43,7 +43,7 @@ internal sealed class BrokerModules
         // Features
         Add(new RetentionModule(parts));
         Add(new SchedulingModule(parts, waiting, Positions.Skipped));
-        Queues = Add(new QueuesModule(parts, controller, internalTopics, Positions)).Queues;
+        Queues = Add(new QueuesModule(parts, controller, internalTopics, Positions, deadLetters)).Queues;
         Add(new ExchangesModule(parts, controller, Transactions.Gateways, Positions, Queues));
         Add(new SinksModule(parts, controller, Positions, deadLetters, environment.SinkFiles));
     }

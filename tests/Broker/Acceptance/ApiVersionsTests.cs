@@ -76,6 +76,7 @@ public sealed class ApiVersionsTests : AcceptanceTest
         await EachVersionAsync(new AlterTopicKindRequest("t", TopicKind.Plain, Owner: ""));
         await EachVersionAsync(new DescribePositionsRequest(Topic: null));
         await EachVersionAsync(new ResetPositionRequest(OwnerKind.Sink, "s", "t", 0, Offset.Zero));
+        await EachVersionAsync(new RedriveQueueRequest("q", new(), [], MaxExamined: 0, MaxReturned: 0, TimeoutMs: 1000));
         await EachVersionAsync(new ReadKeyRequest("t", 0, [1]));
         await EachVersionAsync(new AddPartitionsToTxnRequest([new("x", 1, 0, [new("t", [0])])]));
         await EachVersionAsync(new AddOffsetsToTxnRequest("x", 1, 0, Group));

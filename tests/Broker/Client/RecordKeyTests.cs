@@ -30,7 +30,8 @@ public sealed class RecordKeyTests(ConsumerBroker broker) : IClassFixture<Consum
         var queues = new KeyQueues(new());
         foreach (var (offset, key) in Keys.Index()) queues.Receive(new("t", key, []) { Partition = 0, Offset = offset });
         List<RecordKey?> begun = [];
-        while (queues.TryTake(out var step)) begun.Add(DeadLetterHeaders.Add(step.Queue!.Records.Peek(), "dead", 1, new IOException()).Key);
+        while (queues.TryTake(out var step))
+            begun.Add(DeadLetterHeaders.LetterOf(step.Queue!.Records.Peek(), "dead", "g", 1, new IOException()).Key);
         Assert.Equal(Keys, begun);
     }
 

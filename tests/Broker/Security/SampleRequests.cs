@@ -121,6 +121,7 @@ internal static class SampleRequests
         ApiKey.AlterSink => FirstError(client, new AlterSinkRequest(SinkOperation.Create, "s", "t", [new("dead.letters", "t")])),
         ApiKey.AlterTopicKind => FirstError(client, new AlterTopicKindRequest("t", TopicKind.Plain, Owner: "")),
         ApiKey.ResetPosition => FirstError(client, new ResetPositionRequest(OwnerKind.Sink, "s", "t", 0, Offset.Zero)),
+        ApiKey.RedriveQueue => FirstError(client, new RedriveQueueRequest("q", new(), ["t"], 1, MaxReturned: 0, 10_000)),
         ApiKey.ReadKey => FirstError(client, new ReadKeyRequest("t", 0, [1])),
         ApiKey.ActForUser => FirstError(client, new ActForUserRequest(User: null, "127.0.0.1")),
         ApiKey.DescribeGroupHistory => FirstError(client, new DescribeGroupHistoryRequest("g")),

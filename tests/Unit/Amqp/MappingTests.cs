@@ -29,7 +29,10 @@ public class MappingTests
     public void Each_record_gives_valid_properties_within_a_frame() => AnyAmqp.ForAll(1000, random =>
     {
         string[] names =
-            [.. HeaderNames.Properties.Select(Encoding.UTF8.GetString), "ab-exchange", "ab-deaths", "a", "a", "", new('n', 256)];
+        [
+            .. HeaderNames.Properties.Select(Encoding.UTF8.GetString), "ab-exchange", DeadLetterNames.History, DeadLetterNames.Topic,
+            DeadLetterNames.Message, "a", "a", "", new('n', 256),
+        ];
         var headers = Enumerable.Range(0, random.Next(60)).Select(_ => new RecordHeader(random.Pick(names), Value())).ToArray();
         using var writer = new ContentWriter(Frame.MinBytes);
         var properties = writer.PropertiesOf(RecordCopy.Of(default, -1, Value(), Value(), headers).View, random.Next(2));
@@ -54,6 +57,28 @@ public class MappingTests
         Assert.Equal(
             ["amqp-header-ab-exchange=forged", "n=5"],
             Bindings.BindingOf(ExchangeType.Headers, default, "", table).Headers.Select(h => $"{h.Name}={h.Value}"));
+    }
+
+    [Fact]
+    public void A_published_x_death_becomes_a_dead_letter_and_is_delivered_unchanged()
+    {
+        var table = FieldTable.Of(("x-death", new object[] { FieldTable.Of(("queue", "mails"), ("reason", "maxlen"), ("count", 3L)) }));
+        using var maker = new RecordMaker("alice", "shop");
+        using var writer = new ContentWriter(Frame.MinBytes);
+        var record = maker.Make(new("", "parked"), [0x20, 0, .. WireWriter.ToBytes(wire => wire.Table(table))], [], 0, null);
+        Assert.Equal(new(DeadLetterReason.MaxLength, null) { Topic = "shop--mails" }, DeadLetterInfo.Read(HeadersOf(record)));
+        Assert.Equal(table, TableOf(writer.PropertiesOf(record.View)));
+    }
+
+    [Fact]
+    public void A_dead_letter_of_a_worker_is_delivered_with_x_death()
+    {
+        var info = DeadLetterInfo.Of(new FormatException("no address")) with { Topic = "orders" };
+        using var writer = new ContentWriter(Frame.MinBytes);
+        var table = TableOf(writer.PropertiesOf(RecordCopy.Of(default, 0, default, default, info.ToHeaders([], "parked")).View));
+        Assert.Equal(("orders", "rejected"), (table["x-last-death-queue"].Text, table["x-last-death-reason"].Text));
+        Assert.Contains("no address", Encoding.UTF8.GetString(table["x-death"].Value), StringComparison.Ordinal);
+        Assert.False(table[DeadLetterNames.Topic].Exists);
     }
 
     [Fact]

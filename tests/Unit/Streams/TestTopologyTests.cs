@@ -150,6 +150,8 @@ public sealed class TestTopologyTests
         var test = new TestTopology(_topology, Noon);
         test.Send(views, "ada", "/");
         Assert.Contains("later", Header(Assert.Single(test.DeadLetters), DeadLetterHeaders.ExceptionMessage), StringComparison.Ordinal);
+        Assert.Equal("timer-failed", Header(test.DeadLetters[0], DeadLetterHeaders.Reason));
+        Assert.DoesNotContain(test.DeadLetters[0].Headers, header => header.Key == DeadLetterHeaders.Topic);
         Assert.Equal("/", test.Ask(state, "ada"));
     }
 

@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Shares;
 using ActorBroker.Protocol;
@@ -22,8 +21,15 @@ internal sealed class Backlog(QueueSettings settings, bool isDurable)
 
     /// <summary>All these messages are older than those of <see cref="_new"/>.</summary>
     private readonly PriorityQueue<QueueEntry, long> _returned = new();
-    private readonly Queue<(QueueEntry Entry, DeathReason Reason)> _dead = new();
-    private int _publishing;
+
+    /// <summary>The dead-lettered messages that are due for an attempt.</summary>
+    private readonly Queue<(QueueEntry Entry, DeadLetterReason Reason)> _dead = new();
+
+    /// <summary>The dead-lettered messages whose letters are being written, by offset.</summary>
+    private readonly Dictionary<Offset, (QueueEntry Entry, DeadLetterReason Reason)> _writing = [];
+
+    /// <summary>The dead-lettered messages whose last attempt has failed. They wait for <see cref="RetryDead"/>.</summary>
+    private readonly List<(QueueEntry Entry, DeadLetterReason Reason)> _kept = [];
 
     /// <summary>The messages that wait for a consumer.</summary>
     public long Count => _new.Count + _returned.Count + Unread;
@@ -46,8 +52,10 @@ internal sealed class Backlog(QueueSettings settings, bool isDurable)
     /// <summary>The offset of the newest added message, or none.</summary>
     public Offset Last { get; private set; } = Offset.None;
 
-    /// <summary>True if the queue has given up messages that their dead-letter targets don't have yet.</summary>
-    public bool HasDeadLetters => _dead.Count + _publishing > 0;
+    /// <summary>The number of dead-lettered messages whose letters are not stored yet.</summary>
+    public long DeadLetters => _dead.Count + _writing.Count + _kept.Count;
+
+    public bool HasDeadLetters => DeadLetters > 0;
 
     /// <param name="maxKeptBytes">A larger record is read again for its delivery, so that a waiting queue needs little memory.</param>
     public void Add(Offset offset, RecordCopy record, bool isRedelivered = false, long maxKeptBytes = long.MaxValue)
@@ -85,36 +93,43 @@ internal sealed class Backlog(QueueSettings settings, bool isDurable)
     {
         if (settlement is Settlement.Requeue) entry = entry with { IsRedelivered = true, Returns = entry.Returns + 1 };
         if (settlement is Settlement.Accept) Finished.Add(entry);
-        else if (settlement is Settlement.Reject) GiveUp(entry, DeathReason.Rejected);
-        else if (settings.DeliveryLimit >= 0 && entry.Returns > settings.DeliveryLimit) GiveUp(entry, DeathReason.DeliveryLimit);
+        else if (settlement is Settlement.Reject) GiveUp(entry, DeadLetterReason.Rejected);
+        else if (settings.DeliveryLimit >= 0 && entry.Returns > settings.DeliveryLimit) GiveUp(entry, DeadLetterReason.DeliveryLimit);
         else _returned.Enqueue(entry, entry.Offset.Value);
     }
 
-    public void GiveUp(in QueueEntry entry, DeathReason reason)
+    public void GiveUp(in QueueEntry entry, DeadLetterReason reason)
     {
         if (settings.DeadLetterExchange is null) Finished.Add(entry);
         else _dead.Enqueue((entry, reason));
     }
 
-    /// <summary>Removes the next message for the dead-letter exchange. The caller calls <see cref="DeadLettered"/> when the targets have
-    /// it, so a failure in between repeats the letter, and never loses it.</summary>
-    public bool TryTakeDead(out (QueueEntry Entry, DeathReason Reason) dead, [NotNullWhen(true)] out RecordCopy? record)
+    /// <summary>Begins an attempt with the next message for the dead-letter exchange. The caller ends it with <see cref="DeadLettered"/> or
+    /// <see cref="KeepDead"/>, so a crash in between repeats the letter, and never loses it.</summary>
+    /// <param name="record">The record, or null if the log has lost it.</param>
+    public bool TryTakeDead(out (QueueEntry Entry, DeadLetterReason Reason) dead, out RecordCopy? record)
     {
-        while (_dead.TryPeek(out dead) && TryLoad(dead.Entry, out record))
-        {
-            _dead.Dequeue();
-            _publishing++;
-            if (record is not null) return true;
-            DeadLettered(dead.Entry);
-        }
-
         record = null;
-        return false;
+        if (!_dead.TryPeek(out dead) || !TryLoad(dead.Entry, out record)) return false;
+        _writing.Add(dead.Entry.Offset, _dead.Dequeue());
+        return true;
     }
 
-    public void DeadLettered(in QueueEntry entry)
+    public void DeadLettered(Offset offset) => Finished.Add(EndAttempt(offset).Entry);
+
+    public void KeepDead(Offset offset) => _kept.Add(EndAttempt(offset));
+
+    /// <summary>Makes the kept messages due again, behind the others, so that they can't starve those.</summary>
+    public void RetryDead()
     {
-        _publishing--;
-        Finished.Add(entry);
+        _kept.ForEach(_dead.Enqueue);
+        _kept.Clear();
+    }
+
+    private (QueueEntry Entry, DeadLetterReason Reason) EndAttempt(Offset offset)
+    {
+        var wasWriting = _writing.Remove(offset, out var dead);
+        Invariant.Holds(wasWriting);
+        return dead;
     }
 }

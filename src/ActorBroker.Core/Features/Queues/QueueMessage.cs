@@ -93,6 +93,9 @@ internal enum QueueOperation : sbyte
 
     /// <summary>Ends the session. The answer follows when its settlements are stored.</summary>
     Detach = 11,
+
+    /// <summary>Counts the messages if the first is a dead letter, and otherwise answers 0. It is no use of the queue.</summary>
+    CountDeadLetters = 12,
 }
 
 internal enum QueueError : sbyte

@@ -1,5 +1,6 @@
 using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
 using static ActorBroker.Core.Queues.QueueMessage;
 
 namespace ActorBroker.Core.Queues;
@@ -42,6 +43,12 @@ internal sealed class QueueState(QueueSettings settings, Backlog backlog, IQueue
     public int Consumers => _sessions.Consumers;
 
     private long Messages => backlog.Count + storage.Uncounted;
+
+    /// <summary>As in RabbitMQ, these dead letters count for the length that rejects publishers, so that they can't pile up.</summary>
+    private long KeptDeadLetters => settings.KeepsDeadLetters ? backlog.DeadLetters : 0;
+
+    /// <summary>The messages that make the queue full for a publisher, and that a deletion would lose.</summary>
+    private long Stored => Messages + storage.Undecided + KeptDeadLetters;
 
     /// <summary>A queue for delays often expires just after its messages, and must not take their dead letters with it.</summary>
     private bool MayEnd => Deletion is null && Consumers == 0 && _waiting.Count == 0 && !backlog.HasDeadLetters;
@@ -161,22 +168,32 @@ internal sealed class QueueState(QueueSettings settings, Backlog backlog, IQueue
         {
             case var _ when Deletion is not null: Reply(client, request, QueueError.Unavailable); break;
             case QueueOperation.Get: return TryGet(client, request, now);
+            case QueueOperation.CountDeadLetters: return TryCountDeadLetters(client, request);
             case QueueOperation.Purge:
                 while (backlog.TryPeek(out _)) backlog.Finished.Add(backlog.RemoveFirst());
                 storage.Purge();
                 storage.WhenStored(() => send(client, answer));
                 break;
-            case QueueOperation.DeleteIfEmpty or QueueOperation.DeleteIfUnusedAndEmpty when Messages + storage.Undecided > 0:
+            case QueueOperation.DeleteIfEmpty or QueueOperation.DeleteIfUnusedAndEmpty when Stored > 0:
                 Reply(client, request, QueueError.NotEmpty);
                 break;
             case QueueOperation.DeleteIfUnused or QueueOperation.DeleteIfUnusedAndEmpty when Consumers > 0:
                 Reply(client, request, QueueError.InUse);
                 break;
             case >= QueueOperation.Delete and <= QueueOperation.DeleteIfUnusedAndEmpty: Deletion = new(client, answer); break;
-            case QueueOperation.Inspect: send(client, answer with { Result = new(QueueError.None, Messages + storage.Undecided) }); break;
+            case QueueOperation.Inspect: send(client, answer with { Result = new(QueueError.None, Stored) }); break;
             default: send(client, answer); break;
         }
 
+        return true;
+    }
+
+    private bool TryCountDeadLetters(QueueAddress client, Request request)
+    {
+        RecordCopy? record = null;
+        if (backlog.TryPeek(out var first) ? !backlog.TryLoad(first, out record) : storage.HasMore) return false;
+        var isDeadLetter = record is not null && DeadLetterInfo.IsLetter(record.View);
+        send(client, new Answer(request.Id, new(QueueError.None, isDeadLetter ? Messages : 0)));
         return true;
     }
 
@@ -207,7 +224,7 @@ internal sealed class QueueState(QueueSettings settings, Backlog backlog, IQueue
         Dispatch(now);
         send(client, new Answer(enqueue.Id, new(QueueError.None, added)));
 
-        bool IsFull() => settings.MaxLength >= 0 && backlog.Count >= settings.MaxLength;
+        bool IsFull() => settings.MaxLength >= 0 && backlog.Count + KeptDeadLetters >= settings.MaxLength;
     }
 
     private void Dispatch(QueueTime now)
@@ -219,9 +236,9 @@ internal sealed class QueueState(QueueSettings settings, Backlog backlog, IQueue
             // The messages of a burst count one by one, so an expired message has left the head before the next one arrives.
             mayOverflow &= first.Returns > 0 || settings.MaxLength == 0 || first.ExpiresAtMs > now.UnixMs;
             if (mayOverflow && settings is { MaxLength: >= 0, RejectsPublish: false } && backlog.Count > settings.MaxLength)
-                backlog.GiveUp(backlog.RemoveFirst(), DeathReason.MaxLength);
+                backlog.GiveUp(backlog.RemoveFirst(), DeadLetterReason.MaxLength);
             else if (first.ExpiresAtMs <= now.UnixMs && !(first.IsImmediate && consumer is not null && first.Offset > _dispatched))
-                backlog.GiveUp(backlog.RemoveFirst(), DeathReason.Expired);
+                backlog.GiveUp(backlog.RemoveFirst(), DeadLetterReason.Expired);
             else if (consumer is null || !TryDeliver(consumer, first)) break;
         }
 

@@ -34,6 +34,14 @@ internal abstract partial record ControllerCommand
         /// auto-created, and takes its id.</summary>
         [Tag(0)]
         public bool MayAdopt { get; init; }
+
+        /// <inheritdoc cref="QueueSettings.KeepsDeadLetters"/>
+        [Tag(1)]
+        public bool KeepsDeadLetters
+        {
+            get => Queue.Settings.KeepsDeadLetters;
+            init => Queue = Queue.KeepingDeadLetters(value);
+        }
     }
 
     /// <summary>Changes nothing if the queue of that name has another id.</summary>

@@ -49,6 +49,8 @@ internal static class VersionGate
             Needs(image, MetadataVersion.V6, "A durable queue") is { IsOk: false } no ? new RoutesAnswer(no) : null,
         CreateInbox or DeclareExchange { Exchange.Delays: true } =>
             Needs(image, MetadataVersion.V6, "An exchange with a topic") is { IsOk: false } no ? new RoutesAnswer(no) : null,
+        DeclareQueue { Queue.Settings.KeepsDeadLetters: true } =>
+            Needs(image, MetadataVersion.V6, "At-least-once dead-lettering") is { IsOk: false } no ? new RoutesAnswer(no) : null,
         ChangeRoutes =>
             Needs(image, MetadataVersion.V4, "A change of queues or their exchanges") is { IsOk: false } no ? new RoutesAnswer(no) : null,
         AddVoter => Needs(image, MetadataVersion.V2, "A new voter") is { IsOk: false } no ? new AddVoter.Answer(new(no, false)) : null,

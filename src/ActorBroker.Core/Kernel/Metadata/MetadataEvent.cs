@@ -153,7 +153,16 @@ internal abstract partial record MetadataEvent
 
     /// <summary>If the queue is durable, the next events create or adopt its topic.</summary>
     [Message("queue-declared")]
-    public sealed record QueueDeclared(QueueImage Queue) : RoutesChanged;
+    public sealed record QueueDeclared(QueueImage Queue) : RoutesChanged
+    {
+        /// <inheritdoc cref="QueueSettings.KeepsDeadLetters"/>
+        [Tag(0)]
+        public bool KeepsDeadLetters
+        {
+            get => Queue.Settings.KeepsDeadLetters;
+            init => Queue = Queue.KeepingDeadLetters(value);
+        }
+    }
 
     /// <summary>A temporary queue is deleted. <see cref="TopicDeleted"/> deletes a durable queue.</summary>
     [Message("queue-deleted")]

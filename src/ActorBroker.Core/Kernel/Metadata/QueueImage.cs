@@ -1,4 +1,5 @@
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Metadata;
 
@@ -21,6 +22,8 @@ internal sealed record QueueImage(
     public const string GroupPrefix = "queue-";
 
     public bool IsDurable => Home.IsNone;
+
+    public QueueImage KeepingDeadLetters(bool keeps) => this with { Settings = Settings with { KeepsDeadLetters = keeps } };
 }
 
 /// <summary>The rules of a queue. A limit of -1 means that the queue has no such limit.</summary>
@@ -36,4 +39,10 @@ internal sealed record QueueImage(
 /// <param name="DeadLetterKey">The routing key of dead letters, or null if they keep their routing key.</param>
 internal sealed record QueueSettings(
     bool AutoDelete = false, long ExpiresMs = -1, long MessageTtlMs = -1, long MaxLength = -1, bool RejectsPublish = false,
-    long DeliveryLimit = -1, bool SingleActiveConsumer = false, string? DeadLetterExchange = null, string? DeadLetterKey = null);
+    long DeliveryLimit = -1, bool SingleActiveConsumer = false, string? DeadLetterExchange = null, string? DeadLetterKey = null)
+{
+    /// <summary>True for RabbitMQ's at-least-once strategy. With at-most-once, a dead letter is dropped if its target is missing or full,
+    /// or rejects it.</summary>
+    /// <remarks>This structure has no room for tagged fields, so the messages that contain a queue carry the value.</remarks>
+    [NotSent] public bool KeepsDeadLetters { get; init; }
+}

@@ -1,4 +1,3 @@
-using System.Text;
 using ActorBroker.Client;
 using ActorBroker.Client.Admin;
 using ActorBroker.Client.Connections;
@@ -22,9 +21,6 @@ internal static class DeadLetterTopics
                 ?.Exists(c => c.Name == TopicConfigs.AcceptsDeadLetters.Name && c.Value == "true") is true)];
     }
 
-    public static string? HeaderOf(ConsumedRecord record, string name) =>
-        Array.FindLast(record.Headers, h => h.Key == name).Value is { } value ? Encoding.UTF8.GetString(value) : null;
-
     /// <summary>No config marks the dead-letter topics of programs. So this method reads the first and the last batch of one partition with
     /// records, which keeps its cost independent of a topic's size.</summary>
     public static async Task<bool> HasLettersAsync(
@@ -38,7 +34,7 @@ internal static class DeadLetterTopics
                 foreach (var offset in new[] { range.Starts[partition], range.Ends[partition] + -1 })
                 {
                     using var batch = await RecordTimes.FetchAsync(client, partition, offset, maxBytes: 1, cancellation);
-                    if (batch?.MoveNext() == true && HeaderOf(ConsumedRecord.Copy(batch), DeadLetterNames.Topic) is not null) return true;
+                    if (batch?.MoveNext() == true && DeadLetterInfo.IsLetter(batch.Current)) return true;
                 }
         }
         catch (Exception e) when (e is KafkaException or CorruptRecordException)

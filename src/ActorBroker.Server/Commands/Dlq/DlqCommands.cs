@@ -1,42 +1,67 @@
 using System.Collections.Concurrent;
 using System.CommandLine;
+using System.Globalization;
 using ActorBroker.Client;
 using ActorBroker.Client.Admin;
+using ActorBroker.Client.Connections;
 using ActorBroker.Core.Configs;
+using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Server.Commands;
 
-/// <summary><c>dlq list</c> names the dead-letter topics, and <c>dlq show</c> prints their records with the reasons.</summary>
+/// <summary><c>dlq list</c> names the topics and queues with dead letters, and <c>dlq show</c> prints these with their reasons.</summary>
 internal static class DlqCommands
 {
-    /// <summary>The list checks this many topics at the same time.</summary>
+    /// <summary>The list checks this many topics or queues at the same time.</summary>
     private const int MaxParallel = 16;
 
     private static readonly string[] TopicColumns = ["TOPIC", "RECORDS", "SENT-BACK"];
-    private static readonly string[] LetterColumns = ["PARTITION", "OFFSET", "FROM", "GROUP", "DELIVERIES", "KEY", "REASON"];
+    private static readonly string[] LetterColumns = ["PARTITION", "OFFSET", "FROM", "GROUP", "DELIVERIES", "KEY", "TIME", "REASON"];
 
     public static Command List(CommandIo io)
     {
-        var command = new ClusterVerb(io, "list", $"List the topics that have dead letters or {TopicConfigs.AcceptsDeadLetters}=true");
+        var command = new ClusterVerb(
+            io, "list", $"List the topics and queues that have dead letters or {TopicConfigs.AcceptsDeadLetters}=true");
         return command.Runs(async (client, output, cancellation) =>
         {
             var topics = await new TopicAdmin(client).AllAsync(cancellation);
+            var queues = (await new ExchangeAdmin(client).RoutesAsync(null, cancellation)).Queues.ToDictionary(queue => queue.Name);
             string[] names = [.. topics.Where(t => !t.IsInternal).Select(t => t.Name).OfType<string>()];
-            var found = new ConcurrentBag<string>(await DeadLetterTopics.AcceptingAsync(client, names, cancellation));
+            HashSet<string> accepting = [.. await DeadLetterTopics.AcceptingAsync(client, names, cancellation)];
+            var rows = new ConcurrentDictionary<string, object?[]>();
             var parallel = new ParallelOptions { MaxDegreeOfParallelism = MaxParallel, CancellationToken = cancellation };
-            await Parallel.ForEachAsync(names.Except(found).ToList(), parallel, async (name, token) =>
+            await Parallel.ForEachAsync(names.Union(queues.Keys), parallel, async (name, token) =>
             {
-                if (await DeadLetterTopics.HasLettersAsync(client, name, Warn, token)) found.Add(name);
+                if (queues.TryGetValue(name, out var queue))
+                {
+                    var count = queue.Broker.IsNone ? Unknown(name, "it has no leader") : await CountAsync(new(client, queue), token);
+                    if (count > 0 || accepting.Contains(name)) rows[name] = [name, count, null];
+                }
+                else if (accepting.Contains(name) || await DeadLetterTopics.HasLettersAsync(client, name, Warn, token))
+                    rows[name] = await RowOfAsync(client, name, token);
             });
-            var rows = new List<object?[]>();
-            foreach (var name in found.Order(StringComparer.Ordinal))
-            {
-                var range = await TopicRange.OfAsync(client, name, cancellation);
-                rows.Add([name, range.Size, range.Size - (await range.AfterAsync(DlqRedrive.Group, cancellation)).Size]);
-            }
-            output.Rows(TopicColumns, rows);
+            output.Rows(TopicColumns, rows.OrderBy(row => row.Key, StringComparer.Ordinal).Select(row => row.Value));
         });
+
+        async Task<long?> CountAsync(DeadLetterQueue queue, CancellationToken cancellation)
+        {
+            try
+            {
+                return await queue.CountAsync(cancellation);
+            }
+            catch (KafkaException e)
+            {
+                // A user who may not read a queue can't handle its dead letters either, so that needs no warning.
+                return e.Code is ErrorCode.TopicAuthorizationFailed ? null : Unknown(queue.Name, e.Message);
+            }
+        }
+
+        long? Unknown(string queue, string why)
+        {
+            Warn($"{queue} may have dead letters, but can't be read: {why}");
+            return null;
+        }
 
         void Warn(string text)
         {
@@ -46,29 +71,57 @@ internal static class DlqCommands
 
     public static Command Show(CommandIo io)
     {
-        var command = new ClusterVerb(io, "show", "Show the records of a dead-letter topic, and why they are there");
-        var group = command.Flag<string?>("--group, -g", "Only records that this group has given up", "GROUP");
-        var max = command.Flag<int>("--max-messages", "Show at most so many records", otherwise: () => 100);
-        var topic = Names.One(command, "TOPIC", "The dead-letter topic", "-t");
+        var command = new ClusterVerb(io, "show", "Show the records of a dead-letter topic or queue, and why they are there");
+        var flags = new DlqFilterFlags(command);
+        var max = command.Flag<int>("--max-messages", "Show at most this many records", otherwise: () => 100);
+        var source = Names.One(command, "TOPIC", "The dead-letter topic or queue", "-t");
         return command.Runs(async (client, output, cancellation) =>
         {
-            var letters = new List<object?[]>();
-            await foreach (var record in (await TopicRange.OfAsync(client, topic.Required, cancellation)).ReadAsync(cancellation))
+            var filter = flags.Read();
+            var rows = new List<object?[]>();
+            if (await DeadLetterQueue.FindAsync(client, source.Required, cancellation) is { } queue)
             {
-                if (group.Value is { } only && Header(DeadLetterNames.Group) != only) continue;
-                letters.Add(
-                [
-                    record.Partition.Partition, record.Offset.Value,
-                    $"{Header(DeadLetterNames.Topic)}-{Header(DeadLetterNames.Partition)}@{Header(DeadLetterNames.Offset)}",
-                    Header(DeadLetterNames.Group),
-                    int.TryParse(Header(DeadLetterNames.DeliveryCount), out var deliveries) ? deliveries : null,
-                    ((RecordKey?)record.Key)?.ToString(), Header(DeadLetterNames.Message),
-                ]);
-                if (letters.Count >= max.Value) break;
+                var scan = await queue.ScanAsync(filter, [], long.MaxValue, Math.Max(max.Value, 1), cancellation);
+                foreach (var letter in scan.Letters)
+                {
+                    var info = DeadLetterInfo.Read(Array.ConvertAll(letter.Headers, header => new RecordHeader(header.Name, header.Value)));
+                    rows.Add(RowOf(0, letter.Offset, letter.TimestampMs, letter.Key, info));
+                }
 
-                string? Header(string name) => DeadLetterTopics.HeaderOf(record, name);
+                if (rows.Count < max.Value && queue.Shortfall(scan) is { } warning) io.Warn(warning);
             }
-            output.Rows(LetterColumns, letters);
+            else
+                await foreach (var record in (await TopicRange.OfAsync(client, source.Required, cancellation)).ReadAsync(cancellation))
+                {
+                    var info = DeadLetterInfo.Read(record.Headers);
+                    if (!filter.Matches(info, record.Key, record.TimestampMs)) continue;
+                    rows.Add(RowOf(record.Partition.Partition, record.Offset, record.TimestampMs, record.Key, info));
+                    if (rows.Count >= max.Value) break;
+                }
+
+            output.Rows(LetterColumns, rows);
         });
     }
+
+    private static async Task<object?[]> RowOfAsync(KafkaClient client, string topic, CancellationToken cancellation)
+    {
+        var range = await TopicRange.OfAsync(client, topic, cancellation);
+        var progress = await RedriveProgress.FetchAsync(client, [.. range.Starts.Keys], cancellation);
+        var pending = range.Starts.Sum(start =>
+            progress.GetValueOrDefault(start.Key, RedriveProgress.None).CountPending(start.Value.Value, range.Ends[start.Key].Value));
+        return [topic, range.Size, range.Size - pending];
+    }
+
+    private static object?[] RowOf(int partition, Offset offset, long timestampMs, byte[]? key, DeadLetterInfo? info) =>
+    [
+        partition, offset.Value, info?.Offset is null ? info?.Topic : $"{info.Topic}-{info.Partition}@{info.Offset}", info?.Group,
+        info?.DeliveryCount, ((RecordKey?)key)?.ToString(),
+        RecordView.TimeOf(timestampMs).ToString("yyyy-MM-ddTHH:mm:ss.fffZ", CultureInfo.InvariantCulture),
+        info switch
+        {
+            null or { Reason: DeadLetterReason.Unknown } => info?.Message,
+            { Message: null } => DeadLetterInfo.NameOf(info.Reason),
+            _ => $"{DeadLetterInfo.NameOf(info.Reason)}: {info.Message}",
+        },
+    ];
 }

@@ -34,13 +34,6 @@ internal sealed record TopicRange(
             OffsetQueries.ListAsync(client, partitions.ToDictionary(p => p, _ => timestamp), cancellation, options.IsolationLevel);
     }
 
-    /// <summary>Returns the part of the range after the committed offsets of a group.</summary>
-    public async Task<TopicRange> AfterAsync(string group, CancellationToken cancellation)
-    {
-        var committed = await GroupOffsets.FetchAsync(new(Client, group), [.. Starts.Keys], cancellation);
-        return this with { Starts = Starts.ToDictionary(s => s.Key, s => Offset.Max(s.Value, committed.GetValueOrDefault(s.Key))) };
-    }
-
     /// <summary>Reads all records of the range, each partition in its order.</summary>
     /// <exception cref="KafkaException">Retention has deleted records before they were read.</exception>
     /// <exception cref="TimeoutException">No record has arrived for <c>default.api.timeout.ms</c>.</exception>

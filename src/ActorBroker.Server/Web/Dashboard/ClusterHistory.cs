@@ -123,15 +123,15 @@ internal sealed class ClusterHistory
     }
 
     /// <summary>Counts the records of these dead-letter topics that <c>dlq redrive</c> has not sent back.</summary>
-    public void AddDeadLetters(IReadOnlySet<string> deadLetterTopics)
+    public void AddDeadLetters(IReadOnlySet<string> deadLetterTopics, Dictionary<TopicPartition, RedriveProgress> sentBack)
     {
-        var sentBack = Groups.GetValueOrDefault(DlqRedrive.Group)?.Offsets;
         foreach (var (name, topic) in Topics)
             topic.DeadLetters = !deadLetterTopics.Contains(name)
                 ? 0
                 : topic.Partitions.Sum(p => Left(new(name, p.Metadata.Index), p.Start ?? 0));
 
-        long Left(TopicPartition id, long start) => LagOf(id, Math.Max(start, sentBack?.GetValueOrDefault(id).Offset ?? 0)) ?? 0;
+        long Left(TopicPartition id, long start) =>
+            sentBack.GetValueOrDefault(id, RedriveProgress.None).CountPending(start, start + (LagOf(id, start) ?? 0));
     }
 
     private void AddLag(long nowMs, LagHistory lag, IEnumerable<KeyValuePair<TopicPartition, Progress>> offsets)

@@ -75,7 +75,11 @@ internal sealed class ClusterReader(KafkaClient client, Action<Action<ClusterHis
                 history.AddLastRecords(newest);
             });
             var deadLetterTopics = await DeadLetterTopicsAsync(topics, [.. newest.Select(each => each.Key.Topic)], cancellation);
-            update(history => history.AddDeadLetters(deadLetterTopics));
+            // The group's coordinator has just answered, so this request does not wait for a failover.
+            var sentBack = deadLetterTopics.Count > 0 && offsets.Exists(group => group.Key == DlqRedrive.Group)
+                ? await RedriveProgress.FetchAsync(client, null, cancellation)
+                : [];
+            update(history => history.AddDeadLetters(deadLetterTopics, sentBack));
             try
             {
                 List<DescribeLogDirsResponse.WaitingTopic> waiting = [];
@@ -118,7 +122,9 @@ internal sealed class ClusterReader(KafkaClient client, Action<Action<ClusterHis
         foreach (var topic in unknown.Take(SearchesPerTurn).ToList())
         {
             var isKnown = true;
-            var hasLetters = await DeadLetterTopics.HasLettersAsync(client, topic.Name!, _ => isKnown = false, cancellation);
+            // AMQP applications use dead letters for delays and retries, so those in a queue are not a problem.
+            var hasLetters = await DeadLetterTopics.HasLettersAsync(client, topic.Name!, _ => isKnown = false, cancellation)
+                && await DeadLetterQueue.FindAsync(client, topic.Name!, cancellation) is null;
             if (isKnown) _hasLetters[topic.TopicId] = hasLetters;
         }
         found.UnionWith(candidates.Where(t => _hasLetters.GetValueOrDefault(t.TopicId)).Select(t => t.Name!));

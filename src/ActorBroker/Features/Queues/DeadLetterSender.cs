@@ -1,103 +1,72 @@
-using System.Runtime.InteropServices;
-using System.Text;
-using ActorBroker.Core.Controller;
+using ActorBroker.Core.DeadLetters;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Queues;
-using ActorBroker.Core.Routing;
-using ActorBroker.Core.Security;
-using ActorBroker.Diagnostics;
-using ActorBroker.Protocol.Records;
-using ActorBroker.Security.Quotas;
+using ActorBroker.DeadLetters;
 using ActorBroker.Threads;
 using Akka.Actor;
 
 namespace ActorBroker.Queues;
 
-/// <summary>Publishes the messages that a queue gives up to its dead-letter exchange. A message stays in the queue's log until the targets
-/// have its letter. The queue serves its other messages meanwhile.</summary>
-/// <remarks>Letters count for the produce quota of the queue's user, because queues that feed each other can multiply a message.</remarks>
+/// <summary>Hands the messages that a queue has dead-lettered to the <see cref="DeadLetterWriter"/>. The backlog keeps each message until
+/// the writer has a result for it, and the queue serves its other messages meanwhile.</summary>
 internal sealed class DeadLetterSender : IDisposable
 {
-    private const int MaxPendingBytes = 1 << 20;
-
-    private static readonly TimeSpan LeaseCheck = TimeSpan.FromMilliseconds(200);
-
     private readonly QueueImage _queue;
     private readonly Backlog _backlog;
     private readonly LocalQueues _queues;
     private readonly QueueGauges.OfQueue _gauges;
-    private readonly QueuePublisher _publisher;
-    private readonly QueueRoutes _routes = new();
-    private readonly ConnectionQuotas _quotas;
-    private readonly KafkaPrincipal _user;
-    private readonly Throttle _throttle;
-    private readonly RepeatedEvent _drops;
-    private readonly Dictionary<long, QueueEntry> _pending = [];
-
-    /// <summary>The exchange's name, or null for the default exchange.</summary>
-    private readonly string? _exchange;
+    private readonly ExchangeTarget _target;
+    private readonly DeadLetterWriter _writer;
+    private bool _isDisposed;
 
     public DeadLetterSender(QueueImage queue, Backlog backlog, LocalQueues queues, QueueGauges.OfQueue gauges, IActorRef owner)
     {
-        (_queue, _backlog, _queues, _gauges, _publisher) = (queue, backlog, queues, gauges, new(queues, owner, Published));
-        (_quotas, _user) = (new(queues.Parts.ClientQuotas), new(KafkaPrincipal.User, queue.User));
-        _throttle = new(queues.Parts.Environment.ClientTime, owner);
-        _drops = new(queues.Parts.Environment.ClientTime, TimeSpan.FromMinutes(1));
-        _exchange = queue.Settings.DeadLetterExchange is [_, ..] label ? QueueNames.Of(queue.VirtualHost, label) : null;
-    }
-
-    public void Receive(ISignal signal)
-    {
-        _publisher.Receive(signal);
-        _throttle.Receive(signal);
-    }
-
-    public void Continue(long nowMs)
-    {
-        // Without the lease, the broker may not know the newest bindings.
-        if (_backlog.HasDeadLetters && !_queues.Parts.Metadata.Lease.IsHeld) _throttle.Pause(LeaseCheck);
-        while (!_throttle.IsPaused && _publisher.PendingBytes < MaxPendingBytes && _backlog.TryTakeDead(out var dead, out var record))
+        _queue = queue;
+        _backlog = backlog;
+        _queues = queues;
+        _gauges = gauges;
+        _target = new(queue, queues, owner);
+        _writer = new(
+            queues.DeadLetters, new("queue", queue.Name), _target, owner, Answered, isAtMostOnce: !queue.Settings.KeepsDeadLetters)
         {
-            var letter = Death.LetterOf(record.View, _queue, dead.Reason, nowMs, out var deaths);
-            _pending.Add(dead.Entry.Offset.Value, dead.Entry);
-            if (TryPublish(letter, deaths, dead.Entry.Offset.Value) is { } problem) Finish(dead.Entry.Offset.Value, problem);
+            RetryDue = backlog.RetryDead,
+        };
+    }
+
+    public void Receive(ISignal signal) => _writer.Receive(signal);
+
+    public void Continue()
+    {
+        if (_backlog.HasDeadLetters) _target.AwaitLease();
+        while (_writer.HasRoom && _backlog.TryTakeDead(out var dead, out var record))
+        {
+            if (record is null)
+            {
+                _backlog.DeadLettered(dead.Entry.Offset);
+                _writer.Lost(1, $"the log no longer has offset {dead.Entry.Offset}");
+            }
+            else _writer.Write(Death.LetterOf(dead.Entry, record, _queue, dead.Reason));
         }
 
-        _publisher.Flush();
+        _writer.Waiting = _backlog.DeadLetters;
+        _writer.Flush();
     }
 
+    /// <summary>The next leader of a durable queue finds the waiting messages in the log, unless the queue was deleted. A deletion
+    /// stops this actor before the broker publishes it, so only the newest image shows it.</summary>
     public void Dispose()
     {
-        _publisher.Dispose();
-        _throttle.Dispose();
+        if (_isDisposed) return;
+        _isDisposed = true;
+        if (_backlog.HasDeadLetters && (!_queue.IsDurable || QueuePlace.Of(_queue, _queues.Parts.Metadata.Newest) is null))
+            _writer.Lost(_backlog.DeadLetters, "the queue no longer exists");
+        _writer.Dispose();
     }
 
-    /// <returns>Null, or why the letter has no target.</returns>
-    private string? TryPublish(RecordCopy letter, List<Death> deaths, long ticket)
+    private void Answered(DeadLetterResult result)
     {
-        var image = _queues.Image;
-        var exchange = _exchange is null ? null : image.Exchange(_exchange);
-        if (exchange is null && _exchange is not null) return $"there is no exchange {_exchange}";
-        var key = Encoding.UTF8.GetString(ExchangeRouter.KeyOf(letter.View));
-        var targets = _routes.Find(image, _queue.VirtualHost, exchange, [key], letter.View);
-        if (targets.Count == 0) return _routes.Problem ?? "no binding matches";
-        targets.RemoveAll(target =>
-            target.Kind is TargetKind.Queue && image.Queue(target.Name) is { } queue && Death.ClosesCircle(deaths, queue.Label));
-        if (targets.Count == 0) return "they would circulate forever";
-        _publisher.Publish(CollectionsMarshal.AsSpan(targets), letter, ticket);
-        _quotas.Identify(_user, "");
-        _throttle.Pause(_quotas.Produced(letter.MaxBytes));
-        return null;
-    }
-
-    private void Published(long ticket, Verdict verdict) => Finish(ticket, verdict.Message);
-
-    private void Finish(long ticket, string? problem)
-    {
-        _pending.Remove(ticket, out var entry);
-        _backlog.DeadLettered(entry);
-        if (problem is null) return;
-        _gauges.DroppedLetters++;
-        if (_drops.Occurred(out var count)) Log.LettersDropped(_queues.Log, _queue.Name, count, problem);
+        if (result.Outcome is DeadLetterOutcome.Dropped) _gauges.DroppedLetters++;
+        if (result.Outcome is DeadLetterOutcome.Kept) _backlog.KeepDead(result.Offset);
+        else _backlog.DeadLettered(result.Offset);
     }
 }

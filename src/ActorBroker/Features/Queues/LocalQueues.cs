@@ -4,6 +4,7 @@ using ActorBroker.Core.Configs;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Queues;
+using ActorBroker.DeadLetters;
 using ActorBroker.Diagnostics;
 using ActorBroker.Modules;
 using ActorBroker.Protocol;
@@ -14,7 +15,8 @@ namespace ActorBroker.Queues;
 
 /// <summary>A broker's way to all queues of the cluster, for any protocol: it changes queues and routes, and carries the messages between
 /// queues and their clients (<see cref="QueueClient"/>, <see cref="QueuePublisher"/>). It checks no rights. Thread-safe.</summary>
-internal sealed class LocalQueues(BrokerParts parts, IController controller, InternalTopicCreation internalTopics)
+internal sealed class LocalQueues(
+    BrokerParts parts, IController controller, InternalTopicCreation internalTopics, DeadLetterEnvironment deadLetters)
 {
     private static readonly TimeSpan ControllerTimeout = TimeSpan.FromSeconds(15);
 
@@ -29,6 +31,8 @@ internal sealed class LocalQueues(BrokerParts parts, IController controller, Int
     private int _lostQueues;
 
     public BrokerParts Parts => parts;
+
+    public DeadLetterEnvironment DeadLetters => deadLetters;
 
     public BrokerId Self => parts.Options.Id;
 

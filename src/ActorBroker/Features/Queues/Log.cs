@@ -9,9 +9,6 @@ internal static partial class Log
         "The temporary queue {Queue} refuses messages, because it has its part of queue.memory.bytes ({Count} times since the last line)")]
     public static partial void NoMemory(ILogger log, string queue, int count);
 
-    [LoggerMessage(19002, LogLevel.Warning, "The queue {Queue} has dropped {Count} dead letters: {Why}")]
-    public static partial void LettersDropped(ILogger log, string queue, int count, string? why);
-
     [LoggerMessage(19003, LogLevel.Warning, "The queue {Queue} can't be deleted now: {Why}")]
     public static partial void NotDeleted(ILogger log, string queue, string? why);
 

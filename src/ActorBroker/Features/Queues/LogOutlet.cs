@@ -76,7 +76,7 @@ internal sealed class LogOutlet(QueuePublisher publisher, TopicId topic, TopicPa
     {
         if (IsDeleted)
         {
-            End(Batch.Length);
+            EndDeleted();
             return;
         }
 

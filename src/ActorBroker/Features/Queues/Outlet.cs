@@ -70,6 +70,13 @@ internal abstract class Outlet(QueuePublisher publisher, (TopicId, int) key)
         End(_count);
     }
 
+    /// <summary>Ends the batch, because the target no longer exists.</summary>
+    protected void EndDeleted()
+    {
+        foreach (var publication in Batch) publisher.MarkDeleted(publication);
+        End(_count);
+    }
+
     protected static Verdict Full(QueueImage queue) => new(ErrorCode.PolicyViolation, $"The queue {queue.Name} is full.");
 
     protected RecordCopy[] Records()
@@ -87,7 +94,8 @@ internal sealed class MemoryOutlet(QueuePublisher publisher, QueueImage queue) :
         () => QueuePlace.Of(queue, Publisher.Queues.Image), id => new QueueMessage.Enqueue(id, IsReply: false, Records()),
         TimeSpan.MaxValue, (answer, _) =>
         {
-            if (answer.Error is QueueError.None && answer.Messages < Batch.Length) Refuse((int)answer.Messages, Full(queue));
+            if (answer.Error is not QueueError.None) EndDeleted();
+            else if (answer.Messages < Batch.Length) Refuse((int)answer.Messages, Full(queue));
             else End(Batch.Length);
         });
 }

@@ -99,7 +99,7 @@ internal sealed class QueueActor : UntypedActor, IDisposable
     {
         if (_state.Continue(now) is { } delay) _wake.RingWithin(now.Elapsed + delay - Time.MonotonicNow());
         var hadLetters = _backlog.HasDeadLetters;
-        _deadLetters?.Continue(now.UnixMs);
+        _deadLetters?.Continue();
         if (hadLetters && !_backlog.HasDeadLetters) _wake.RingWithin(TimeSpan.Zero); // The queue may end now.
         _storage.Continue(_state.Consumers > 0);
         (_gauges.Ready, _gauges.Consumers) = (_backlog.Count, _state.Consumers);

@@ -21,7 +21,7 @@ internal sealed class QueueGauges
         meter.CreateObservableGauge("actorbroker_queue_consumers", Each(queue => queue.Consumers), description: "Consumers of a queue");
         meter.CreateObservableCounter(
             "actorbroker_queue_dropped_letters_total", Each(queue => queue.DroppedLetters),
-            description: "Dead letters of a queue that had no target, or that a target has refused");
+            description: "Dead letters that a queue with the at-most-once strategy has dropped");
         meter.CreateObservableGauge("actorbroker_queue_memory_bytes", () => memory.UsedBytes, description: "Memory of temporary queues");
     }
 

@@ -14,7 +14,7 @@ namespace ActorBroker.Queues;
 /// <summary>Sends messages to queues and topics on any broker, in order for each target. One actor owns it, like a
 /// <see cref="QueueClient"/>.</summary>
 /// <remarks>It retries through failovers without a limit of time, so the owner must stop publishing when <see cref="PendingBytes"/> is
-/// high. A retry can store a message twice. A target that is deleted meanwhile counts as having the message, as in RabbitMQ.</remarks>
+/// high. A retry can store a message twice.</remarks>
 /// <param name="published">Gets each ticket once, when all targets have answered. <see cref="ErrorCode.PolicyViolation"/> means that a
 /// queue is full.</param>
 internal sealed class QueuePublisher(LocalQueues queues, IActorRef owner, Action<long, Verdict> published) : IDisposable
@@ -35,6 +35,9 @@ internal sealed class QueuePublisher(LocalQueues queues, IActorRef owner, Action
     private readonly Queue<Outlet> _ready = new(), _paused = new();
     private readonly Queue<Publication> _done = new();
     private long _sendingBytes;
+
+    /// <summary>If false, a target that is deleted meanwhile counts as having the message, as for RabbitMQ's publishers.</summary>
+    public bool FailsForDeletedTargets { get; init; }
 
     public long PendingBytes { get; private set; }
 
@@ -74,8 +77,16 @@ internal sealed class QueuePublisher(LocalQueues queues, IActorRef owner, Action
     {
         var (publication, image) = (Begin(record, ticket, targets.Length), queues.Image);
         foreach (var target in targets)
-            if (OutletOf(target, record, image) is { } outlet) outlet.Add(publication);
-            else Complete(publication);
+        {
+            if (OutletOf(target, record, image) is { } outlet)
+            {
+                outlet.Add(publication);
+                continue;
+            }
+
+            MarkDeleted(publication);
+            Complete(publication);
+        }
     }
 
     public void Receive(ISignal signal)
@@ -114,6 +125,12 @@ internal sealed class QueuePublisher(LocalQueues queues, IActorRef owner, Action
     internal void Complete(Publication publication)
     {
         if (--publication.Targets == 0) _done.Enqueue(publication);
+    }
+
+    /// <summary>One target of this message no longer exists.</summary>
+    internal void MarkDeleted(Publication publication)
+    {
+        if (FailsForDeletedTargets) publication.Verdict = new(ErrorCode.UnknownTopicOrPartition, "The target no longer exists.");
     }
 
     /// <summary>The outlet has no batch in flight any more.</summary>

@@ -73,7 +73,7 @@ public sealed class TopicWorkersTests()
         var dead = _deadLetters.Last();
         Assert.Equal(("dead", "a", "a1"), (dead.Topic, dead.Key?.Text, Encoding.UTF8.GetString(dead.Value!)));
         Assert.Equal(
-            ["orders", "0", "0", "2", "System.FormatException", "no address"],
+            ["orders", "0", "0", "workers", "2", "no address", "failed", "System.FormatException", "dead"],
             dead.Headers.Select(header => Encoding.UTF8.GetString(header.Value!)));
     }
 
@@ -336,6 +336,8 @@ public sealed class TopicWorkersTests()
         public Activity? Trace(Record<byte[]> record) => ConsumerTraces.Start(record, "group");
 
         public void Drop(Record<byte[]> record) => Dropped.Enqueue(record.Offset);
+
+        public string Group => "workers";
 
         public void Finish(Record<byte[]> record, long startedAt, bool isDeadLetter) => Finished.Enqueue(record.Offset);
 

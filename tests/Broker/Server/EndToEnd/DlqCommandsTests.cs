@@ -60,6 +60,44 @@ public sealed class DlqCommandsTests(RunningBroker broker) : IClassFixture<Runni
     }
 
     [Fact]
+    public async Task A_filter_sends_each_selected_letter_once_and_leaves_the_others_for_a_later_run()
+    {
+        await broker.RunAsync("topics create mixed --partitions 1");
+        await broker.RunAsync("topics create mails --partitions 1");
+        await broker.RunAsync(
+            "produce mixed --property parse.headers=true --property parse.key=true",
+            string.Concat(new[] { "expired", "rejected", "expired", "failed" }.Select((reason, i) =>
+                $"__dlq.errors.topic:mails,__dlq.errors.reason:{reason},__dlq.errors.message:text{i}\tkey{i}\t{i}\n")));
+
+        Assert.Equal(3, (await broker.RunAsync("dlq show mixed --reason expired --origin mails")).Lines.Length);
+        string[] filters =
+            ["--until 2001-01-01", "--since 2999-01-01", "--origin other", "--key key3", "--reason TEXT1", "--reason rejected", "-t"];
+        List<string> counts = [];
+        foreach (var filter in filters) counts.Add(Words((await broker.RunAsync($"dlq redrive {filter} mixed")).Error)[0]);
+        Assert.Equal(["0", "0", "0", "1", "1", "0", "2"], counts);
+        Assert.Equal(["3", "1", "0", "2"], (await broker.RunAsync("consume mails --from-beginning --max-messages 4")).Lines);
+    }
+
+    [Fact]
+    public async Task The_letter_of_a_timer_is_reported_by_each_run_until_the_operator_skips_it()
+    {
+        await broker.RunAsync("topics create steps --partitions 1");
+        await broker.RunAsync("topics create readings --partitions 1");
+        await broker.RunAsync(
+            "produce steps --property parse.headers=true", "__dlq.errors.reason:timer-failed\tstate\n__dlq.errors.topic:readings\t1\n");
+        foreach (var sent in new[] { 1, 0 })
+        {
+            var report = (await broker.RunAsync("dlq redrive steps")).Error;
+            Assert.Contains("steps-0@0 comes from a failed timer", report, StringComparison.Ordinal);
+            Assert.Contains($"{sent} records of steps were sent back", report, StringComparison.Ordinal);
+        }
+
+        Assert.Contains(["steps", "2", "1"], (await broker.RunAsync("dlq list")).Lines.Select(Words));
+        await broker.RunAsync("dlq redrive steps --reason timer-failed --skip-others");
+        Assert.DoesNotContain("timer", (await broker.RunAsync("dlq redrive steps")).Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_queue_that_is_named_by_mistake_gets_no_offsets()
     {
         await broker.RunAsync("topics create queue --partitions 1 --config retention.consumed=true");

@@ -28,9 +28,11 @@ internal sealed class AmqpClient(ClusterClient client, Recorder recorder, AmqpHi
 
     public Task DeclareAsync() => AskAsync(
         new ExchangeDeclare(Events, "x-delayed-message", Durable: true, Arguments: FieldTable.Of(("x-delayed-type", "topic"))),
-        new ExchangeDeclare(Copies, "fanout", Durable: true), Durable(Dead), Durable(Copy),
+        new ExchangeDeclare(Copies, "fanout", Durable: true), Durable(Copy),
+        // This queue is often full, so Work must keep its rejected messages.
+        Durable(Dead, ("x-max-length", 1), ("x-overflow", "reject-publish")),
         Durable(Expired, ("x-single-active-consumer", true)),
-        Durable(Work, ("x-dead-letter-exchange", ""), ("x-dead-letter-routing-key", Dead)),
+        Durable(Work, ("x-dead-letter-exchange", ""), ("x-dead-letter-routing-key", Dead), ("x-dead-letter-strategy", "at-least-once")),
         Durable(Expiring, ("x-message-ttl", 2000), ("x-dead-letter-exchange", ""), ("x-dead-letter-routing-key", Expired)),
         new ExchangeBind(Copies, Events, "#"), new QueueBind(Work, Events, "*"), new QueueBind(Copy, Copies, ""),
         new QueueBind(Expiring, Copies, ""));

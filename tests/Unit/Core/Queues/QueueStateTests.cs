@@ -72,7 +72,7 @@ public sealed class QueueStateTests
         queue.Publish(ttlMs: 500);
         Assert.Equal(TimeSpan.FromMilliseconds(1), queue.Advance(99));
         Assert.Null(queue.Advance(1));
-        Assert.Equal([(0, DeathReason.Expired)], queue.Dead);
+        Assert.Equal([(0, DeadLetterReason.Expired)], queue.Dead);
     }
 
     [Fact]
@@ -95,13 +95,29 @@ public sealed class QueueStateTests
     }
 
     [Fact]
+    public void Kept_dead_letters_block_no_consumer_but_count_for_the_length_and_as_messages()
+    {
+        var settings = new QueueSettings(MaxLength: 2, RejectsPublish: true, DeadLetterExchange: "x") { KeepsDeadLetters = true };
+        var queue = new TestQueue(settings) { IsTargetFull = true };
+        queue.Publish(ttlMs: 0);
+        Assert.Equal(QueueError.NotEmpty, queue.Ask(QueueOperation.DeleteIfEmpty)?.Error);
+        Assert.Equal(1, queue.Publish(2));
+        Assert.Equal([1], queue.HeldBy(queue.Consume()));
+
+        queue.IsTargetFull = false;
+        queue.Backlog.RetryDead();
+        queue.Advance(0);
+        Assert.Equal([(0, DeadLetterReason.Expired)], queue.Dead);
+    }
+
+    [Fact]
     public void A_message_without_time_to_live_reaches_only_a_ready_consumer()
     {
         var queue = new TestQueue(new(MessageTtlMs: 0, DeadLetterExchange: "x"));
         var consumer = queue.Consume(1);
         queue.Publish(2);
         Assert.Equal([0], queue.HeldBy(consumer));
-        Assert.Equal([(1, DeathReason.Expired)], queue.Dead);
+        Assert.Equal([(1, DeadLetterReason.Expired)], queue.Dead);
     }
 
     [Fact]
@@ -109,7 +125,7 @@ public sealed class QueueStateTests
     {
         var queue = new TestQueue(new(MessageTtlMs: 0, MaxLength: 1, DeadLetterExchange: "x"));
         queue.Publish(3);
-        Assert.Equal([(0, DeathReason.Expired), (1, DeathReason.Expired), (2, DeathReason.Expired)], queue.Dead);
+        Assert.Equal([(0, DeadLetterReason.Expired), (1, DeadLetterReason.Expired), (2, DeadLetterReason.Expired)], queue.Dead);
     }
 
     [Fact]

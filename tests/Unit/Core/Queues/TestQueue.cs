@@ -33,7 +33,10 @@ internal sealed class TestQueue
     /// <summary>The unsettled deliveries of all sessions, in the order of their arrival.</summary>
     public List<QueueDelivery> Held { get; } = [];
 
-    public List<(long Offset, DeathReason Reason)> Dead { get; } = [];
+    public List<(long Offset, DeadLetterReason Reason)> Dead { get; } = [];
+
+    /// <summary>If true, each attempt to store a dead letter fails.</summary>
+    public bool IsTargetFull { get; set; }
 
     public QueueTime Now => new(TimeSpan.FromMilliseconds(_nowMs), _nowMs);
 
@@ -85,8 +88,14 @@ internal sealed class TestQueue
         var wake = State.Continue(Now);
         while (Backlog.TryTakeDead(out var dead, out _))
         {
+            if (IsTargetFull)
+            {
+                Backlog.KeepDead(dead.Entry.Offset);
+                continue;
+            }
+
             Dead.Add((dead.Entry.Offset.Value, dead.Reason));
-            Backlog.DeadLettered(dead.Entry);
+            Backlog.DeadLettered(dead.Entry.Offset);
         }
 
         _storage.Continue(hasConsumers: true);

@@ -117,8 +117,7 @@ public sealed class DashboardRulesTests
         var history = HistoryOf("dead", "later");
         history.AddGroups([new(DlqRedrive.Group, "", "Empty", "classic")]);
         history.AddEnds(0, [new(new("dead", 0), new() { Offset = new(5) }), new(new("later", 0), new() { Offset = new(5) })]);
-        history.AddOffsets(0, [new(DlqRedrive.Group, new() { [new("dead", 0)] = 2 })]);
-        history.AddDeadLetters(new HashSet<string> { "dead" });
+        history.AddDeadLetters(new HashSet<string> { "dead" }, new() { [new("dead", 0)] = RedriveProgress.Parse(new(2), "") });
         history.AddWaiting([new("later", 2), new("later", 5)]);
         var rows = new RowBuilder(history, nowMs: 0);
         Assert.Equal((3, 7), (rows.Topic(history.Topics["dead"]).DeadLetters, rows.Topic(history.Topics["later"]).Waiting));

@@ -1,0 +1,96 @@
+using ActorBroker.Core.DeadLetters;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+using ActorBroker.Protocol.Records;
+using static ActorBroker.Protocol.Kafka.RedriveQueueResponse;
+
+namespace ActorBroker.Core.Queues;
+
+/// <summary>Decides what one <see cref="RedriveQueueRequest"/> does with each message of a queue. The caller takes the messages one by one
+/// and holds them. It acknowledges a message only when its origin has the copy, and returns all others at the end.</summary>
+/// <remarks>The scan ends after the messages that were ready at its start, so a letter that fails again at once is not moved
+/// twice.</remarks>
+/// <param name="obstacleOf">Returns why an origin does not allow a redrive, or null if it does.</param>
+internal sealed class QueueRedrive(RedriveQueueRequest request, Func<string, string?> obstacleOf)
+{
+    /// <summary>Consumers don't get the held messages, and a queue has a limited number of messages in flight.</summary>
+    public const int MaxHeld = 10_000;
+
+    private const int MaxReturnedBytes = 4 << 20;
+
+    private readonly HashSet<string> _targets = new(request.Targets, StringComparer.Ordinal);
+    private readonly Dictionary<(string? Origin, string? Obstacle, bool IsMoved), long> _outcomes = [];
+    private readonly List<Letter> _letters = [];
+
+    /// <summary>The origins that have rejected a message, with the reason. Later messages don't overtake that one.</summary>
+    private readonly Dictionary<string, string> _failed = new(StringComparer.Ordinal);
+
+    /// <summary>The ready messages at the start, or null before the first message.</summary>
+    private long? _messages;
+    private long _examined;
+    private long _moved;
+    private long _returnedBytes;
+
+    public bool WantsMore => _examined < Math.Min(request.MaxExamined, _messages ?? long.MaxValue) && _examined - _moved < MaxHeld
+        && (request.MaxReturned <= 0 || (_letters.Count < request.MaxReturned && _returnedBytes < MaxReturnedBytes));
+
+    /// <summary>Returns the headers of the record that a redrive sends.</summary>
+    public static RecordHeader[] HeadersOf(RecordHeader[] letter, DeadLetterInfo info, byte[]? key) =>
+        Death.RestoreRoute(Array.FindAll(letter, DeadLetterInfo.IsCopied), info, key);
+
+    /// <summary>Notes the number of ready messages. Only the first call counts.</summary>
+    public void Counted(long messages) => _messages ??= messages;
+
+    /// <returns>The record that the caller must publish before it calls <see cref="Published"/>, or null if the message stays.</returns>
+    public (string Origin, RecordCopy Record)? Examine(Offset offset, RecordCopy record, long nowMs)
+    {
+        _examined++;
+        var view = record.View;
+        var headers = view.Headers.ToArray();
+        var key = view.HasKey ? view.Key.ToArray() : null;
+        var value = view.HasValue ? view.Value.ToArray() : null;
+        var info = DeadLetterInfo.Read(headers);
+        if (!request.Filter.Matches(info, key, view.TimestampMs)) return null;
+        if (request.MaxReturned > 0) Describe(offset, view.TimestampMs, key, info);
+        if (Redrive.ObstacleOf(info, key, value) is { } unsendable)
+        {
+            Count(origin: null, unsendable, isMoved: false);
+            return null;
+        }
+
+        var origin = info!.Topic!; // A letter without an origin has an obstacle.
+        var obstacle = _failed.GetValueOrDefault(origin) ?? obstacleOf(origin);
+        if (obstacle is not null || !_targets.Contains(origin))
+        {
+            Count(origin, obstacle, isMoved: false);
+            return null;
+        }
+
+        key = Redrive.KeyOf(info, key);
+        return (origin, RecordCopy.Of(offset, nowMs, Optional(key), Optional(value), HeadersOf(headers, info, key)));
+    }
+
+    /// <param name="failure">Why the origin does not have the message, or null if it has.</param>
+    public void Published(string origin, string? failure)
+    {
+        if (failure is null) _moved++;
+        else _failed.TryAdd(origin, $"was not accepted by {origin} ({failure})");
+        Count(origin, failure is null ? null : _failed[origin], isMoved: failure is null);
+    }
+
+    public RedriveQueueResponse ToResponse() => new(
+        ErrorCode.None, null, _messages ?? 0, _examined,
+        [.. _outcomes.Select(each => new Outcome(each.Key.Origin, each.Key.Obstacle, each.Key.IsMoved, each.Value))], [.. _letters]);
+
+    private static OptionalBytes Optional(byte[]? bytes) => bytes is null ? OptionalBytes.Null : OptionalBytes.FromSpan(bytes);
+
+    private void Count(string? origin, string? obstacle, bool isMoved) =>
+        _outcomes[(origin, obstacle, isMoved)] = _outcomes.GetValueOrDefault((origin, obstacle, isMoved)) + 1;
+
+    private void Describe(Offset offset, long timestampMs, byte[]? key, DeadLetterInfo? info)
+    {
+        var headers = info is null ? [] : (info with { History = null }).ToHeaders([], topic: null);
+        _letters.Add(new(offset, timestampMs, key, Array.ConvertAll(headers, header => new Header(header.Key, header.Value))));
+        _returnedBytes += (key?.Length ?? 0) + headers.Sum(header => header.Key.Length + header.Value!.Length);
+    }
+}

@@ -1,0 +1,29 @@
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
+
+namespace ActorBroker.Core.DeadLetters;
+
+/// <summary>Decides whether a dead letter can go back to its origin, and as which record.</summary>
+internal static class Redrive
+{
+    /// <summary>Checks the letter alone. The caller must also check that the origin exists and allows a redrive.</summary>
+    /// <param name="info">Null if the record is not a dead letter.</param>
+    /// <returns>Why the letter can't be sent, as the predicate of a sentence, or null if it can.</returns>
+    public static string? ObstacleOf(DeadLetterInfo? info, byte[]? key, byte[]? value) => info switch
+    {
+        null => "is not a dead letter",
+        { Reason: DeadLetterReason.TimerFailed } => "comes from a failed timer, so it has no input record to go back to,",
+        { Topic: null } => "names no origin",
+        _ when !HasCopy(info, key, value) => "has no copy of the record",
+        _ when TopicNames.Problem(info.Topic) is not null => "has an origin that is not a valid topic name",
+        _ => null,
+    };
+
+    /// <summary>Returns the original's key. In a compacted topic, a letter whose original had no key has its origin as the key.</summary>
+    public static byte[]? KeyOf(DeadLetterInfo info, byte[]? key) => info.OriginKey().AsSpan().SequenceEqual(key) ? null : key;
+
+    /// <summary>With <c>errors.deadletterqueue.copy.record.enable=false</c> a letter has only headers, and in a compacted topic its origin
+    /// as key and value.</summary>
+    private static bool HasCopy(DeadLetterInfo info, byte[]? key, byte[]? value) =>
+        KeyOf(info, key) is not null || (value is not null && (key is null || !value.SequenceEqual(key)));
+}

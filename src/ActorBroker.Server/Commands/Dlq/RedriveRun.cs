@@ -1,0 +1,54 @@
+using ActorBroker.Protocol.Records;
+
+namespace ActorBroker.Server.Commands;
+
+/// <summary>The choices of one <c>dlq redrive</c>, and its report.</summary>
+/// <param name="name">The dead-letter topic or queue.</param>
+internal sealed class RedriveRun(CommandIo io, string name)
+{
+    private readonly SortedDictionary<string, long> _sent = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, long> _notPermitted = new(StringComparer.Ordinal);
+
+    /// <summary>The selected letters that can't be sent, and that the next run will select again.</summary>
+    private long _kept;
+
+    public required DeadLetterFilter Filter { get; init; }
+
+    public required RedriveTargets Targets { get; init; }
+
+    public required bool IsDryRun { get; init; }
+
+    public required bool SkipsOthers { get; init; }
+
+    public void Sent(string origin, long count) => _sent[origin] = _sent.GetValueOrDefault(origin) + count;
+
+    public void NotPermitted(string origin, long count) => _notPermitted[origin] = _notPermitted.GetValueOrDefault(origin) + count;
+
+    /// <summary>Reports letters that can't be sent. An error would keep all other letters back.</summary>
+    /// <param name="kept">How many of them the next run will select again.</param>
+    public void Skipped(string subject, string obstacle, long kept)
+    {
+        _kept += kept;
+        io.Error.WriteLine($"{subject} {obstacle} and is skipped");
+    }
+
+    /// <summary>Reports the origins that the administrator has not named.</summary>
+    /// <exception cref="InvalidDataException">There are such origins, and the user has not asked to skip them.</exception>
+    public void CheckForged()
+    {
+        foreach (var (origin, count) in _notPermitted)
+            io.Error.WriteLine($"{count} records of {name} claim to come from {origin}, which --to does not name");
+        if (_notPermitted.Count > 0 && !SkipsOthers && !IsDryRun)
+            throw new InvalidDataException(
+                $"No record was sent, because each writer of {name} can forge an origin. Name the right topics by --to, "
+                + "and add --skip-others to skip the other records");
+    }
+
+    public void Summarize()
+    {
+        io.Error.WriteLine(
+            $"{_sent.Values.Sum()} records of {name} {(IsDryRun ? "would be" : "were")} sent back"
+            + string.Concat(_sent.Select(origin => $"\n  {origin.Value} to {origin.Key}")));
+        if (_kept > 0) io.Error.WriteLine($"{_kept} records can't be sent, and stay in {name}. See: actorbroker dlq show {name}");
+    }
+}
