@@ -17,6 +17,7 @@ internal enum AdminOperation
     Bind,
     UseForDeadLetters,
     Redrive,
+    RedriveFromQueue,
     Copy,
     AddSink,
     AddPartitions,

@@ -41,7 +41,8 @@ internal sealed class Administrator(KindsBroker broker, string topic)
         AdminOperation.Produce => ProduceAsync(topic),
         AdminOperation.Bind => BindAsync(),
         AdminOperation.UseForDeadLetters => UseForDeadLettersAsync(),
-        AdminOperation.Redrive => RedriveAsync(),
+        AdminOperation.Redrive => RedriveFromTopicAsync(),
+        AdminOperation.RedriveFromQueue => RedriveFromQueueAsync(),
         AdminOperation.Copy => CopyAsync(),
         AdminOperation.AddSink => RunAsync($"sinks create other --topic {topic} --format jsonl --linger-ms 0"),
         AdminOperation.AddPartitions => RunAsync($"topics alter {topic} --partitions 2"),
@@ -123,12 +124,24 @@ internal sealed class Administrator(KindsBroker broker, string topic)
         return problem;
     }
 
-    private async Task<string?> RedriveAsync()
+    private async Task<string?> RedriveFromTopicAsync()
     {
         await Kafka.CreateAsync("letters");
+        return await RedriveAsync("letters");
+    }
+
+    private async Task<string?> RedriveFromQueueAsync()
+    {
+        await using var user = await QueueUser.ConnectAsync(broker.Broker);
+        await user.DeclareAsync("parked");
+        return await RedriveAsync("parked");
+    }
+
+    private async Task<string?> RedriveAsync(string source)
+    {
         await broker.Client.CreateProducer<string>().SendAsync(
-            new("letters", Name, Foreign) { Headers = [new("__dlq.errors.topic", Encoding.UTF8.GetBytes(topic))] });
-        var (_, io) = await broker.RunAsync("dlq redrive letters");
+            new(source, Name, Foreign) { Headers = [new("__dlq.errors.topic", Encoding.UTF8.GetBytes(topic))] });
+        var (_, io) = await broker.RunAsync($"dlq redrive {source}");
         return io.Error.Contains($"1 to {topic}", StringComparison.Ordinal) ? null : io.Error;
     }
 

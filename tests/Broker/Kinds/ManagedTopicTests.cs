@@ -29,6 +29,7 @@ public sealed class ManagedTopicTests
         [ApiKey.DeleteShareGroupOffsets] = AdminOperation.DeleteGroupOffsets,
         [ApiKey.AlterBinding] = AdminOperation.Bind,
         [ApiKey.CreateExchange] = AdminOperation.CreateExchange,
+        [ApiKey.RedriveQueue] = AdminOperation.RedriveFromQueue,
         [ApiKey.AlterSink] = AdminOperation.AddSink,
         [ApiKey.AlterTopicKind] = AdminOperation.SetAnotherKind,
     };
@@ -113,7 +114,7 @@ public sealed class ManagedTopicTests
     {
         TopicOperation.Produce => [AdminOperation.Produce],
         TopicOperation.RouteTo => [AdminOperation.Bind, AdminOperation.UseForDeadLetters],
-        TopicOperation.RedriveTo => [AdminOperation.Redrive],
+        TopicOperation.RedriveTo => [AdminOperation.Redrive, AdminOperation.RedriveFromQueue],
         TopicOperation.CopyTo => [AdminOperation.Copy],
         TopicOperation.AddSink => [AdminOperation.AddSink],
         TopicOperation.AddPartitions => [AdminOperation.AddPartitions],
