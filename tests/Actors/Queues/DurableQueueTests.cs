@@ -131,7 +131,7 @@ public sealed class DurableQueueTests : TestKit, IAsyncLifetime
     private void Open(PositionState stored, Epoch lastLeader, int logStart = 0)
     {
         Start(logStart);
-        _queue.Tell(new PositionRead(ErrorCode.None, new(0, lastLeader, stored)));
+        _queue.Tell(new PositionRead(ErrorCode.None, new(0, lastLeader, stored)) { Last = new(0, lastLeader, "") });
     }
 
     private List<Delivered> Consume(params long[] offsets)

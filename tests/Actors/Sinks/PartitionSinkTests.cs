@@ -120,7 +120,7 @@ public sealed class PartitionSinkTests : TestKit
         var props = PartitionSink.Props(sink!, Key, TestPositions.Lead(Sys, 5, logStart), new Target(_target), new(), environment);
         _sink = _runner.ChildActorOf(props.WithDispatcher(ReplicaDispatchers.Log));
         Assert.Equal(Key, ExpectMsg<ReadPosition>(Patience).KeyOf());
-        _sink.Tell(new PositionRead(ErrorCode.None, new(0, Epoch.Zero, stored)));
+        _sink.Tell(new PositionRead(ErrorCode.None, new(0, Epoch.Zero, stored)) { Last = new(0, Epoch.Zero, "") });
     }
 
     private PositionUpdate ExpectUpdate() => ExpectMsg<UpdatePosition>(Patience).Update;

@@ -26,8 +26,7 @@ internal sealed class Position
         Epoch = snapshot.Stored.Epoch;
         LeaderEpoch = snapshot.Stored.LeaderEpoch;
         Start = snapshot.Stored.State.Start;
-        Sequence = snapshot.Sequence;
-        Problem = snapshot.Problem;
+        Last = snapshot.Last;
         _baseMs = storedMs;
         foreach (var range in snapshot.Stored.State.Ranges)
             if (!range.IsUntouched()) _ranges.Add(range);
@@ -42,11 +41,7 @@ internal sealed class Position
     /// <inheritdoc cref="PositionState.Start"/>
     public Offset Start { get; private set; }
 
-    /// <inheritdoc cref="PositionUpdate.Sequence"/>
-    public long Sequence { get; private set; }
-
-    /// <inheritdoc cref="PositionDelta.Problem"/>
-    public string Problem { get; private set; }
+    public LastUpdate Last { get; private set; }
 
     /// <summary>The number of deltas since the snapshot, which is also the slot of the next delta.</summary>
     public int Deltas { get; private set; }
@@ -57,9 +52,9 @@ internal sealed class Position
     public void Apply(PositionUpdate update, long storedMs)
     {
         LeaderEpoch = update.LeaderEpoch;
-        Sequence = update.Sequence;
         Start = update.Delta.Start;
-        Problem = update.Delta.Problem;
+        // The delta of a read repeats the sequence number, because it changes only the leader epoch.
+        if (update.Sequence > Last.Sequence) Last = new(update.Sequence, update.LeaderEpoch, update.Delta.Problem);
         Deltas++;
         _deltaRanges += update.Delta.Ranges.Length + DeltaOverheadRanges;
         var sinceBase = Since(storedMs);
@@ -83,7 +78,7 @@ internal sealed class Position
             else ranges.Add(current);
             next = range.Last + 1;
         }
-        return new(key, new(Epoch, LeaderEpoch, new(Start, ranges.ToImmutable())), Sequence, Problem);
+        return new(key, new(Epoch, LeaderEpoch, new(Start, ranges.ToImmutable())), Last);
     }
 
     private TimeSpan Since(long nowMs) => TimeSpan.FromMilliseconds(Math.Max(nowMs - _baseMs, 0));

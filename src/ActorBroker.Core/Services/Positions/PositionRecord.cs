@@ -7,7 +7,7 @@ namespace ActorBroker.Core.Positions;
 internal abstract record PositionRecord(PositionKey Key)
 {
     /// <summary>The complete position. It supersedes all earlier records of its key.</summary>
-    public sealed record Snapshot(PositionKey Key, StoredPosition Stored, long Sequence = 0, string Problem = "") : PositionRecord(Key);
+    public sealed record Snapshot(PositionKey Key, StoredPosition Stored, LastUpdate Last) : PositionRecord(Key);
 
     /// <param name="Slot">Counts the deltas since the last snapshot. It is part of the record's key, so compaction keeps all deltas after
     /// that snapshot, and later deltas replace those before it.</param>
@@ -28,7 +28,7 @@ internal static class PositionRecordCodec
     private const short SnapshotKey = 1000;
     private const short DeltaKey = 1001;
 
-    /// <summary>The value version that brokers below <see cref="Metadata.MetadataVersion.V6"/> read. It has no sequence number.</summary>
+    /// <summary>The value version that brokers below <see cref="Metadata.MetadataVersion.V6"/> read. It has no last update.</summary>
     private const short PlainVersion = 1000;
 
     private const short SequencedVersion = 1001;
@@ -69,15 +69,10 @@ internal static class PositionRecordCodec
 
     private static byte[] ValueOf(PositionRecord.Snapshot snapshot) => WireWriter.ToBytes(wire =>
     {
-        // Only updates set these two fields, and no broker sends updates below that level.
-        var isPlain = snapshot is { Sequence: 0, Problem: "" };
+        var isPlain = snapshot.Last == LastUpdate.None; // No broker sends updates below that level.
         wire.Int16(isPlain ? PlainVersion : SequencedVersion);
         snapshot.Stored.Write(wire);
-        if (!isPlain)
-        {
-            wire.Int64(snapshot.Sequence);
-            wire.String(snapshot.Problem, flexible: true);
-        }
+        if (!isPlain) snapshot.Last.Write(wire);
         wire.NoTags();
     });
 
@@ -94,10 +89,8 @@ internal static class PositionRecordCodec
         var version = wire.Int16();
         if (version is not (PlainVersion or SequencedVersion)) throw new WireException($"Unknown version {version} of a position.");
         var stored = StoredPosition.Read(ref wire);
-        PositionRecord.Snapshot snapshot = version is PlainVersion
-            ? new(key, stored)
-            : new(key, stored, wire.Int64(), wire.String(flexible: true));
-        return wire.SkipTagsAfter(snapshot);
+        var last = version is PlainVersion ? LastUpdate.None : LastUpdate.Read(ref wire);
+        return wire.SkipTagsAfter(new PositionRecord.Snapshot(key, stored, last));
     }
 
     private static PositionUpdate ReadUpdate(ReadOnlySpan<byte> bytes)

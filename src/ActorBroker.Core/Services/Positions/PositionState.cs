@@ -98,3 +98,13 @@ internal sealed partial record StoredPosition(int Epoch, Epoch LeaderEpoch, Posi
 /// <param name="Sequence">Grows with each write, also across writers, so that a delayed write can't undo a later one.</param>
 [BrokerStructure]
 internal sealed partial record PositionUpdate(int Epoch, Epoch LeaderEpoch, long Sequence, PositionDelta Delta);
+
+/// <summary>What a position remembers of its last update or reset. Loading the position does not change it.</summary>
+/// <param name="Sequence">The <see cref="PositionUpdate.Sequence"/>, or zero after a reset.</param>
+/// <param name="LeaderEpoch">The epoch of the leader in whose log the position's offsets are valid, or none.</param>
+/// <param name="Problem">Why the owner does not advance, or empty if it does.</param>
+[BrokerStructure]
+internal sealed partial record LastUpdate(long Sequence, Epoch LeaderEpoch, string Problem)
+{
+    public static readonly LastUpdate None = new(0, Epoch.None, "");
+}

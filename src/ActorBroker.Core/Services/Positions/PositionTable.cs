@@ -64,10 +64,10 @@ internal sealed class PositionTable
         if (position?.LeaderEpoch > leaderEpoch) return new(ErrorCode.FencedLeaderEpoch);
         if (PendingOf(key) is not null) return new(ErrorCode.UnstableOffsetCommit);
         if (position is null && start.IsNone) return new(ErrorCode.None);
-        found = position?.SnapshotAt(key, nowMs) ?? new(key, new(0, Epoch.None, new(start, [])));
+        found = position?.SnapshotAt(key, nowMs) ?? new(key, new(0, Epoch.None, new(start, [])), new(0, leaderEpoch, ""));
         if (position is null || !allowsDeltas) return new(found with { Stored = found.Stored with { LeaderEpoch = leaderEpoch } });
-        var unchanged = new PositionDelta(position.Start, [], position.Problem);
-        return new(RecordOf(key, position, new(position.Epoch, leaderEpoch, position.Sequence, unchanged), nowMs, asSnapshot: false));
+        var fence = new PositionUpdate(position.Epoch, leaderEpoch, position.Last.Sequence, new(position.Start, []));
+        return new(RecordOf(key, position, fence, nowMs, asSnapshot: false));
     }
 
     /// <param name="isTransactional">True if the update takes effect only with its transaction. It is then stored as a snapshot, because
@@ -76,7 +76,7 @@ internal sealed class PositionTable
     {
         if (_positions.GetValueOrDefault(key) is not { } position) return new(ErrorCode.FencedStateEpoch);
         if (update.LeaderEpoch < position.LeaderEpoch) return new(ErrorCode.FencedLeaderEpoch);
-        var lastSequence = PendingOf(key)?.Sequence ?? position.Sequence;
+        var lastSequence = (PendingOf(key)?.Last ?? position.Last).Sequence;
         if (update.Epoch != position.Epoch || update.Sequence <= lastSequence) return new(ErrorCode.FencedStateEpoch);
         return new(RecordOf(key, position, update, nowMs, asSnapshot: isTransactional));
     }
@@ -86,11 +86,12 @@ internal sealed class PositionTable
     public PositionDecision Write(PositionKey key, StoredPosition next, bool isNew)
     {
         var position = _positions.GetValueOrDefault(key);
-        if (position is null) return isNew ? new(new PositionRecord.Snapshot(key, next)) : new(ErrorCode.FencedStateEpoch);
+        var snapshot = new PositionRecord.Snapshot(key, next, LastUpdate.None);
+        if (position is null) return isNew ? new(snapshot) : new(ErrorCode.FencedStateEpoch);
         if (next.LeaderEpoch < position.LeaderEpoch) return new(ErrorCode.FencedLeaderEpoch);
         // Another leader was new at the same time and has written first, or the write was overtaken by updates.
-        var isStale = (isNew && next.LeaderEpoch != position.LeaderEpoch) || position.Sequence > 0;
-        return next.Epoch != position.Epoch || isStale ? new(ErrorCode.FencedStateEpoch) : new(new PositionRecord.Snapshot(key, next));
+        var isStale = (isNew && next.LeaderEpoch != position.LeaderEpoch) || position.Last.Sequence > 0;
+        return next.Epoch != position.Epoch || isStale ? new(ErrorCode.FencedStateEpoch) : new(snapshot);
     }
 
     /// <summary>An administrator moves the position, which fences its current writer.</summary>
@@ -101,7 +102,7 @@ internal sealed class PositionTable
         var known = position?.LeaderEpoch ?? Epoch.None;
         if (!leaderEpoch.IsNone && leaderEpoch < known) return new(ErrorCode.FencedLeaderEpoch);
         var stored = new StoredPosition((position?.Epoch ?? 0) + 1, leaderEpoch.IsNone ? known : leaderEpoch, new(start, []));
-        return new(new PositionRecord.Snapshot(key, stored));
+        return new(new PositionRecord.Snapshot(key, stored, new(0, leaderEpoch, "")));
     }
 
     /// <summary>Returns the tombstones that delete a position. They must be written as one batch.</summary>

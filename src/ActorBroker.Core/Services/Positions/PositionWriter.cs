@@ -10,7 +10,8 @@ namespace ActorBroker.Core.Positions;
 /// state      input                                     effect           next state
 /// Loading    the store has a position                  FindEpochEnd     Verifying (Loaded if the position is new)
 /// Loading    the store has none (only share groups)    Missing          Loading
-/// Verifying  the log reports the end of that epoch     Opened           Loaded
+/// Verifying  the end of the last update's epoch        FindEpochEnd     Locating (Loaded if no later leader has loaded it)
+/// Locating   the end of the last leader's epoch        Opened           Loaded
 /// Loaded     the owner attaches its progress                            Stored
 /// Stored     the progress has a new version            Write            Writing
 /// Writing    the store confirms the write                               Stored
@@ -27,8 +28,11 @@ internal sealed class PositionWriter(Epoch leaderEpoch, bool verifiesLog)
 
     private IPositionSource? _source;
 
-    /// <summary>The position in the state Verifying.</summary>
+    /// <summary>The position in the states Verifying and Locating.</summary>
     private LoadedPosition? _loaded;
+
+    /// <summary>The leader epoch of the last update that the store had.</summary>
+    private Epoch _updatedIn;
 
     private int _stateEpoch;
 
@@ -45,6 +49,7 @@ internal sealed class PositionWriter(Epoch leaderEpoch, bool verifiesLog)
     {
         Loading,
         Verifying,
+        Locating,
         Loaded,
         Stored,
         Writing,
@@ -62,12 +67,13 @@ internal sealed class PositionWriter(Epoch leaderEpoch, bool verifiesLog)
     public void Retry()
     {
         if (State is States.Loading) Effects.Enqueue(new Read());
-        else if (State is States.Verifying) Effects.Enqueue(new FindEpochEnd(_loaded!.LeaderEpoch));
+        else if (State is States.Verifying) Effects.Enqueue(new FindEpochEnd(_updatedIn));
+        else if (State is States.Locating) Effects.Enqueue(new FindEpochEnd(_loaded!.LeaderEpoch));
         else if (State is States.Writing) State = States.Stored;
     }
 
     /// <param name="stored">The position, or null if the store has none.</param>
-    public void ReadCompleted(ErrorCode error, StoredPosition? stored, long sequence, string problem)
+    public void ReadCompleted(ErrorCode error, StoredPosition? stored, LastUpdate last)
     {
         if (State is not States.Loading) return; // A retried read can get two responses.
         if (error is ErrorCode.FencedLeaderEpoch) Fence();
@@ -77,8 +83,9 @@ internal sealed class PositionWriter(Epoch leaderEpoch, bool verifiesLog)
         {
             _failures = 0;
             _stateEpoch = stored.Epoch;
-            _sequence = sequence;
-            _loaded = new(stored.State, problem, stored.LeaderEpoch);
+            _sequence = last.Sequence;
+            _updatedIn = last.LeaderEpoch;
+            _loaded = new(stored.State, last.Problem, stored.LeaderEpoch);
             State = States.Verifying;
             if (verifiesLog && !_loaded.IsNew) Retry();
             else Open(_loaded);
@@ -88,9 +95,16 @@ internal sealed class PositionWriter(Epoch leaderEpoch, bool verifiesLog)
     /// <param name="end">The offset after the records of the epoch in <see cref="FindEpochEnd"/>, or none if the log can't tell.</param>
     public void EpochEndFound(Offset end)
     {
-        if (State is not States.Verifying) return;
+        if (State is not (States.Verifying or States.Locating)) return;
         if (end.IsNone) Effects.Enqueue(new RetryLater());
-        else Open(_loaded! with { ValidEnd = end });
+        else if (State is States.Locating) Open(_loaded! with { DeliveredEnd = end });
+        else if (_loaded!.LeaderEpoch == _updatedIn) Open(_loaded with { ValidEnd = end, DeliveredEnd = end });
+        else
+        {
+            _loaded = _loaded with { ValidEnd = end };
+            State = States.Locating;
+            Retry();
+        }
     }
 
     /// <summary>The owner calls this method once, after <see cref="Opened"/>.</summary>
@@ -156,6 +170,9 @@ internal sealed record LoadedPosition(PositionState State, string Problem, Epoch
     /// <summary>The position says nothing about the offsets from here on. An unclean election or a power cut can lose finished records,
     /// and new records then reuse their offsets.</summary>
     public Offset ValidEnd { get; init; } = new(long.MaxValue);
+
+    /// <summary>An earlier leader may have delivered the records before this offset.</summary>
+    public Offset DeliveredEnd { get; init; }
 
     /// <summary>True if no leader has delivered a record yet.</summary>
     public bool IsNew => LeaderEpoch.IsNone;

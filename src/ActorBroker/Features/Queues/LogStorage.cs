@@ -120,9 +120,8 @@ internal sealed class LogStorage : IQueueStorage, IPositionOwner
     {
         IsRestored = !position.IsNew;
         _finished = new(position);
-        var cursor = new QueueCursor(_finished, _backlog, deliveredBelow: position.IsNew ? Offset.Zero : position.ValidEnd);
+        var cursor = new QueueCursor(_finished, _backlog, position.DeliveredEnd);
         _reads = new(_settings, cursor, _backlog, read => _lanes[(int)read.Lane].Pull(read.From, read.MaxBytes, read.Waits));
-        _isWriteDue = _finished.Version > 0; // A truncation must be stored before the next leader loads the position.
         return _finished;
     }
 

@@ -80,7 +80,7 @@ internal sealed class PositionClient(PositionKey key, Leadership leadership, Pos
         var isLoading = _writer.State is PositionWriter.States.Loading;
         switch (message)
         {
-            case PositionRead read: _writer.ReadCompleted(read.Error, read.Position, read.Sequence, read.Problem); break;
+            case PositionRead read: _writer.ReadCompleted(read.Error, read.Position, read.Last ?? LastUpdate.None); break;
             case PositionWritten { Error: ErrorCode.None } when isLoading: _writer.Retry(); break;
             case PositionWritten when isLoading: RetryAfter(RetryDelay); break; // Another leader may have stored its start first.
             case PositionWritten written: _writer.WriteCompleted(written.Error, written.Sequence); break;

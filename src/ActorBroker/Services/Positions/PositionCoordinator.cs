@@ -169,8 +169,8 @@ internal sealed class PositionCoordinator(Leadership leadership, PositionsEnviro
     {
         var allowsDeltas = Image.Allows(MetadataVersion.V6);
         var decision = _table.Read(read.KeyOf(), read.LeaderEpoch, read.InitialStart, allowsDeltas, NowMs, out var found);
-        var response = new PositionRead(ErrorCode.None, found?.Stored) { Sequence = found?.Sequence ?? 0, Problem = found?.Problem ?? "" };
-        return (decision, response);
+        var last = found?.Last == LastUpdate.None ? null : found?.Last;
+        return (decision, new PositionRead(ErrorCode.None, found?.Stored) { Last = last });
     }
 
     /// <param name="response">The sender gets this message when the log has committed the records.</param>

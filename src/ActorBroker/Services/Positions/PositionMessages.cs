@@ -56,11 +56,8 @@ internal static class PositionMessages
     [Message("was-read")]
     public sealed record PositionRead(ErrorCode Error, StoredPosition? Position) : IPositionMessage
     {
-        /// <inheritdoc cref="PositionUpdate.Sequence"/>
-        [Tag(0)] public long Sequence { get; init; }
-
-        /// <inheritdoc cref="PositionDelta.Problem"/>
-        [Tag(1)] public string Problem { get; init; } = "";
+        /// <summary>Null if the position has had no update.</summary>
+        [Tag(0)] public LastUpdate? Last { get; init; }
     }
 
     /// <summary>The owner stores its changes. The response is <see cref="PositionWritten"/>.</summary>

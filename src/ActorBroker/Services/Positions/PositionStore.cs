@@ -105,7 +105,7 @@ internal sealed class PositionsQuery(MetadataImage image, WorkPool? pool) : ICoo
            where name is not null
            select new DescribedPosition(
                each.Key.Kind, name, image.Topic(each.Key.Topic)!.Name, each.Key.Partition, each.Value.Start,
-               each.Value.Problem.Length > 0 ? each.Value.Problem : null),
+               each.Value.Last.Problem.Length > 0 ? each.Value.Last.Problem : null),
     ]);
 
     public void Refuse(ErrorCode error, IActorRef sender) => _answer.Set(null);

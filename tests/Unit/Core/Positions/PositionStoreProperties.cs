@@ -92,8 +92,9 @@ public sealed class PositionStoreProperties
     {
         var writer = new PositionWriter(new(epoch), verifiesLog: true);
         var found = store.Read(epoch);
-        writer.ReadCompleted(ErrorCode.None, found.Stored, found.Sequence, found.Problem);
+        writer.ReadCompleted(ErrorCode.None, found.Stored, found.Last);
         writer.EpochEndFound(new(validEnd));
+        writer.EpochEndFound(new(LogLength));
         var offsets = new FinishedOffsets(writer.Effects.OfType<PositionEffect.Opened>().Single().Position);
         writer.Attach(offsets);
         return (writer, offsets);

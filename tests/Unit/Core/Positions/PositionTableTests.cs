@@ -23,7 +23,8 @@ public sealed class PositionTableTests
         ]));
         Assert.All(Enum.GetValues<OwnerKind>(), kind =>
         {
-            var record = new PositionRecord.Snapshot(new(kind, "g", new(7), 3), stored, sequence, problem);
+            var record = new PositionRecord.Snapshot(
+                new(kind, "g", new(7), 3), stored, new(sequence, sequence > 0 ? new(4) : Epoch.None, problem));
             var (key, value) = PositionRecordCodec.Write(record);
             Assert.Equal(record, PositionRecordCodec.Read(key, value, hasValue: true));
         });
@@ -35,7 +36,8 @@ public sealed class PositionTableTests
     {
         const string KeyBytes = "0000" + "000167" + "00000000000000000000000000000007" + "00000003";
         const string ValueBytes = "03e8" + "00000002" + "00000005" + "000000000000000a" + "01" + "00";
-        var record = new PositionRecord.Snapshot(new(OwnerKind.ShareGroup, "g", new(7), 3), new(2, new(5), new(new(10), [])));
+        var record = new PositionRecord.Snapshot(
+            new(OwnerKind.ShareGroup, "g", new(7), 3), new(2, new(5), new(new(10), [])), LastUpdate.None);
 
         var (key, value) = PositionRecordCodec.Write(record);
 
@@ -46,7 +48,7 @@ public sealed class PositionTableTests
     public void Ranges_with_a_gap_are_rejected()
     {
         var state = new PositionState(new(10), [StoredRange.Of(new(11), new(20), DeliveryState.Acknowledged)]);
-        var (key, value) = PositionRecordCodec.Write(new PositionRecord.Snapshot(Key, new(0, Epoch.Zero, state)));
+        var (key, value) = PositionRecordCodec.Write(new PositionRecord.Snapshot(Key, new(0, Epoch.Zero, state), LastUpdate.None));
         Assert.Throws<WireException>(() => PositionRecordCodec.Read(key, value, hasValue: true));
     }
 
@@ -111,6 +113,20 @@ public sealed class PositionTableTests
 
         Assert.Equal(ErrorCode.FencedStateEpoch, _store.Update(Update(2, start: 10)));
         Assert.Equal(new(2), _store.Read().Stored.State.Start);
+    }
+
+    /// <summary>The leader in between may have had a truncated log, and have failed before it could move the position back.</summary>
+    [Fact]
+    public void A_read_does_not_change_the_epoch_in_which_the_offsets_are_valid()
+    {
+        _store.Read();
+        _store.Update(Update(1, start: 9));
+        _store.Read(leaderEpoch: 1);
+        _store.Recover();
+
+        var found = _store.Read(leaderEpoch: 2);
+
+        Assert.Equal((new Epoch(1), Epoch.Zero), (found.Stored.LeaderEpoch, found.Last.LeaderEpoch));
     }
 
     [Fact]

@@ -12,10 +12,14 @@ public sealed class PositionWriterTests
     [Fact]
     public void A_position_beyond_the_end_of_its_epoch_moves_back_and_is_stored()
     {
-        _writer.ReadCompleted(ErrorCode.None, new(0, new(2), new(new(9), [])), sequence: 5, "");
-        Assert.Equal([new FindEpochEnd(new(2))], Take());
+        _writer.ReadCompleted(ErrorCode.None, new(0, new(2), new(new(9), [])), new(Sequence: 5, new(1), ""));
+        Assert.Equal([new FindEpochEnd(new(1))], Take());
         _writer.EpochEndFound(new(4));
-        _writer.Attach(new OrderedPosition(Take().OfType<Opened>().Single().Position));
+        Assert.Equal([new FindEpochEnd(new(2))], Take());
+        _writer.EpochEndFound(new(20));
+        var loaded = Take().OfType<Opened>().Single().Position;
+        Assert.Equal(new(20), loaded.DeliveredEnd);
+        _writer.Attach(new OrderedPosition(loaded));
 
         var update = Store();
 
@@ -75,7 +79,7 @@ public sealed class PositionWriterTests
 
     private OrderedPosition Open()
     {
-        _writer.ReadCompleted(ErrorCode.None, new(0, Epoch.None, new(Offset.Zero, [])), sequence: 0, "");
+        _writer.ReadCompleted(ErrorCode.None, new(0, Epoch.None, new(Offset.Zero, [])), LastUpdate.None);
         var position = new OrderedPosition(Take().OfType<Opened>().Single().Position);
         _writer.Attach(position);
         return position;

@@ -36,7 +36,7 @@ public sealed class QueueCursorProperties
                     if (random.Next(3) == 0) cursor.Finish();
                 }
                 cursor.Finish();
-                Assert.Equal(ErrorCode.None, store.Update(new(0, new(epoch), stored.Sequence + 1, finished.BeginWrite(default))));
+                Assert.Equal(ErrorCode.None, store.Update(new(0, new(epoch), stored.Last.Sequence + 1, finished.BeginWrite(default))));
             }
         }).Check(Runs.Of(300));
 

@@ -53,10 +53,10 @@ public sealed class SinkDeliveryProperties
         {
             for (var epoch = 0; _store.Read(epoch) is var stored && stored.Stored.State.Start < _end; epoch++)
             {
-                var delivery = new SinkDelivery(_sink, new(new(stored.Stored.State, stored.Problem, Epoch.None)), forbidden: null);
+                var delivery = new SinkDelivery(_sink, new(new(stored.Stored.State, stored.Last.Problem, Epoch.None)), forbidden: null);
                 _pending = null;
                 _hasTimer = _hasTurn = false;
-                for (var sequence = stored.Sequence + 1; _random.Next(60) > 0; sequence++)
+                for (var sequence = stored.Last.Sequence + 1; _random.Next(60) > 0; sequence++)
                 {
                     if (_random.Next(3) > 0) Store(delivery, epoch, sequence);
                     TakeEffects(delivery);
