@@ -161,6 +161,22 @@ public sealed class PositionCoordinatorTests() : TestKit(TestDispatchers.Config)
     }
 
     [Fact]
+    public void The_deletion_of_an_orphan_is_retried_after_the_log_has_rejected_it()
+    {
+        var (coordinator, replica) = Lead();
+        Eventually(() => Write(coordinator, isNew: true) is ErrorCode.None);
+        replica.Tell(new FakeReplica.Refuse(ErrorCode.NotEnoughReplicas));
+        var metadata = _environment.Metadata;
+        metadata.Publish(metadata.Current.Apply(new MetadataDelta(1, [new MetadataEvent.TopicDeleted(Key.Topic)])));
+        coordinator.Tell(new PositionCoordinator.OwnersRemoved([Key.Topic]));
+        Assert.Equal(ErrorCode.CoordinatorNotAvailable, Read(coordinator, leaderEpoch: 0).Error);
+
+        replica.Tell(new FakeReplica.Refuse(ErrorCode.None));
+
+        Eventually(() => List(coordinator).Positions.IsEmpty);
+    }
+
+    [Fact]
     public void A_position_is_not_created_for_an_owner_that_the_metadata_does_not_have()
     {
         var (coordinator, _) = Lead();

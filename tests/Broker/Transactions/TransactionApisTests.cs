@@ -32,6 +32,17 @@ public sealed class TransactionApisTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task No_client_can_use_a_transactional_id_of_the_broker()
+    {
+        const string Reserved = "__broker-x-0";
+        var init = await _client.AskAsync(new InitProducerIdRequest(Reserved, 60_000));
+        var offsets = await _client.AskAsync(new AddOffsetsToTxnRequest(Reserved, 1, 0, "g"));
+        var end = await _client.AskAsync(new EndTxnRequest(Reserved, 1, 0, Committed: true));
+
+        Assert.All([init.ErrorCode, offsets.ErrorCode, end.ErrorCode], error => Assert.Equal(ErrorCode.InvalidRequest, error));
+    }
+
+    [Fact]
     public async Task Consumers_of_committed_records_wait_for_the_end_of_the_transaction()
     {
         Assert.Equal(ErrorCode.None, await ProduceAsync(0, "a", version: 12));

@@ -135,6 +135,7 @@ internal sealed class Forwarding
     public void TargetsChecked(string? problem)
     {
         Invariant.Holds(State is States.Checking);
+        _position!.Report(problem ?? "");
         if (problem is not null) Failed(problem, isTemporary: true);
         else Enter(_roundNeedsPublisher ? States.Publishing : States.Writing);
     }

@@ -23,8 +23,10 @@ namespace ActorBroker.Core.Positions;
 /// <param name="verifiesLog">False for a share group, whose administrator may set a start beyond the epoch of its last leader.</param>
 internal sealed class PositionWriter(Epoch leaderEpoch, bool verifiesLog)
 {
-    /// <summary>A failover or the creation of the store's topic ends within this many attempts, so it causes no warning.</summary>
-    private const int QuietFailures = 50;
+    /// <summary>A failover or the creation of the store's topic ends within this time, so it causes no warning.</summary>
+    private static readonly TimeSpan QuietTime = TimeSpan.FromSeconds(5);
+
+    private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
 
     private IPositionSource? _source;
 
@@ -42,8 +44,11 @@ internal sealed class PositionWriter(Epoch leaderEpoch, bool verifiesLog)
     /// <summary>The source's version in the write that is in flight.</summary>
     private long _writingVersion;
 
-    /// <summary>The number of failed requests since the last successful one.</summary>
-    private long _failures;
+    /// <summary>When a retry causes the next warning, or null if the last request has succeeded.</summary>
+    private TimeSpan? _warnAt;
+
+    /// <summary>The error of the current attempt, which is a timeout as long as it has no response.</summary>
+    private ErrorCode _error = ErrorCode.RequestTimedOut;
 
     public enum States
     {
@@ -63,8 +68,21 @@ internal sealed class PositionWriter(Epoch leaderEpoch, bool verifiesLog)
     /// <summary>The store has all changes up to this <see cref="IPositionSource.Version"/>.</summary>
     public long StoredVersion { get; private set; }
 
-    /// <summary>Starts loading, or repeats the current step after a <see cref="RetryLater"/> or a timeout.</summary>
-    public void Retry()
+    /// <summary>Repeats the current step after a <see cref="RetryLater"/> or a timeout.</summary>
+    public void Retry(TimeSpan now)
+    {
+        _warnAt ??= now + QuietTime;
+        if (now >= _warnAt)
+        {
+            Effects.Enqueue(new Unavailable(_error));
+            _warnAt = now + WarningInterval;
+        }
+        _error = ErrorCode.RequestTimedOut;
+        Request();
+    }
+
+    /// <summary>Makes the request of the current state. The caller begins with this method.</summary>
+    public void Request()
     {
         if (State is States.Loading) Effects.Enqueue(new Read());
         else if (State is States.Verifying) Effects.Enqueue(new FindEpochEnd(_updatedIn));
@@ -81,13 +99,13 @@ internal sealed class PositionWriter(Epoch leaderEpoch, bool verifiesLog)
         else if (stored is null) Effects.Enqueue(new Missing());
         else
         {
-            _failures = 0;
+            _warnAt = null;
             _stateEpoch = stored.Epoch;
             _sequence = last.Sequence;
             _updatedIn = last.LeaderEpoch;
             _loaded = new(stored.State, last.Problem, stored.LeaderEpoch);
             State = States.Verifying;
-            if (verifiesLog && !_loaded.IsNew) Retry();
+            if (verifiesLog && !_loaded.IsNew) Request();
             else Open(_loaded);
         }
     }
@@ -96,14 +114,14 @@ internal sealed class PositionWriter(Epoch leaderEpoch, bool verifiesLog)
     public void EpochEndFound(Offset end)
     {
         if (State is not (States.Verifying or States.Locating)) return;
-        if (end.IsNone) Effects.Enqueue(new RetryLater());
+        if (end.IsNone) Fail(ErrorCode.OffsetNotAvailable);
         else if (State is States.Locating) Open(_loaded! with { DeliveredEnd = end });
         else if (_loaded!.LeaderEpoch == _updatedIn) Open(_loaded with { ValidEnd = end, DeliveredEnd = end });
         else
         {
             _loaded = _loaded with { ValidEnd = end };
             State = States.Locating;
-            Retry();
+            Request();
         }
     }
 
@@ -132,7 +150,7 @@ internal sealed class PositionWriter(Epoch leaderEpoch, bool verifiesLog)
             case ErrorCode.None:
                 State = States.Stored;
                 StoredVersion = _writingVersion;
-                _failures = 0;
+                _warnAt = null;
                 _source!.ConfirmWrite();
                 Effects.Enqueue(new CancelRetry());
                 break;
@@ -150,13 +168,14 @@ internal sealed class PositionWriter(Epoch leaderEpoch, bool verifiesLog)
 
     private void Fail(ErrorCode error)
     {
-        if (++_failures == QuietFailures) Effects.Enqueue(new Unavailable(error));
+        _error = error;
         Effects.Enqueue(new RetryLater());
     }
 
     private void Open(LoadedPosition position)
     {
         State = States.Loaded;
+        _warnAt = null;
         _loaded = null;
         Effects.Enqueue(new CancelRetry());
         Effects.Enqueue(new Opened(position));
@@ -184,7 +203,7 @@ internal abstract record PositionEffect
     /// <summary>Ask the store for the position, and call Retry if it does not respond in time.</summary>
     public sealed record Read : PositionEffect;
 
-    /// <summary>The share group has no position yet. Create one, and call Retry.</summary>
+    /// <summary>The share group has no position yet. Create one, and call Request.</summary>
     public sealed record Missing : PositionEffect;
 
     /// <summary>Ask the replica where this leader epoch ends.</summary>
@@ -200,7 +219,7 @@ internal abstract record PositionEffect
 
     public sealed record CancelRetry : PositionEffect;
 
-    /// <summary>Log that the store keeps rejecting requests.</summary>
+    /// <summary>Log that the requests keep failing.</summary>
     public sealed record Unavailable(ErrorCode Error) : PositionEffect;
 
     /// <summary>Stop the owner. Its successor loads the position again.</summary>

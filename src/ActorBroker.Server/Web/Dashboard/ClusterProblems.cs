@@ -22,12 +22,12 @@ internal static class ClusterProblems
         var dead = history.Topics.Values
             .Where(t => t.DeadLetters > 0 && !t.Readers.Exists(g => g.State is not ("Empty" or "Queue")))
             .OrderByDescending(t => t.DeadLetters).ToList();
-        var failing = history.Groups.Values.Select(g => g.Owner).OfType<OwnerState>().Where(sink => sink.Problem is not null)
-            .OrderBy(sink => sink.Name, StringComparer.Ordinal).ToList();
+        var failing = history.Groups.Values.Select(g => g.Owner).OfType<OwnerState>().Where(owner => owner.Problem is not null)
+            .OrderBy(owner => owner.Name, StringComparer.Ordinal).ToList();
         return
         [
             .. history.Health!.Problems,
-            .. Some(failing, "sinks fail", sink => $"sink {sink.Name} fails: {sink.Problem}"),
+            .. Some(failing, "sinks or exchanges fail", owner => $"{owner.Noun} {owner.Name} fails: {owner.Problem}"),
             .. Some(behind, "groups are behind", g => string.Create(
                 CultureInfo.InvariantCulture,
                 $"{NameOf(g)} is {g.Lag.Seconds.Last / 60:N0} minutes behind{(g.Owner is null ? ": its page says what helps" : "")}")),

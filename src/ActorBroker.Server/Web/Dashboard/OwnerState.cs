@@ -16,8 +16,11 @@ internal sealed record OwnerState(OwnerKind Kind, string Name, List<DescribedPos
     /// <summary>Replaces the advice for applications, because the broker itself consumes the topic.</summary>
     public IEnumerable<Advice> Advice => Problem is null
         ? []
-        : [new($"The sink tries again, because {Problem.TrimEnd('.')}. This command shows each partition:", "actorbroker sinks describe "
-            + LagAdvisor.Quote(Name))];
+        : [new($"The {Noun} tries again, because {Problem.TrimEnd('.')}. This command shows each partition:", Command)];
+
+    private string Command => Kind is OwnerKind.Sink
+        ? $"actorbroker sinks describe {LagAdvisor.Quote(Name)}"
+        : $"actorbroker positions list --topic {LagAdvisor.Quote(Positions[0].Topic)}";
 
     /// <summary>Returns the owners by their names in the list of groups, such as <c>sink:archive</c>.</summary>
     public static Dictionary<string, OwnerState> ByListedName(List<DescribedPosition> positions, List<ListGroupsResponse.Group> groups)

@@ -30,7 +30,7 @@ const topicColumns = [
 
 const groupColumns = [
   { title: 'Group', key: g => g.name, sort: 'name', cell: g => el('a', { href: link('groups', g.name) }, g.name) },
-  { title: 'State', sort: 'state', cell: g => g.state === 'Empty' && g.lag > 0 ? badge('Empty', 'warn') : g.state === 'Failing sink' ? badge(g.state, 'bad') : g.state },
+  { title: 'State', sort: 'state', cell: g => g.state === 'Empty' && g.lag > 0 ? badge('Empty', 'warn') : g.state.startsWith('Failing') ? badge(g.state, 'bad') : g.state },
   { title: 'Reads', cell: g => g.topics.length ? g.topics.map((t, i) => [i > 0 && ', ', topicLink(t)]) : '–' },
   { title: 'Lag', sort: 'lag', right: true, cell: g => [sparkline(g.lags), ' ', el('span.wide', null, g.lag > 0 && g.lagSeconds === null ? '?' : lag(g.lagSeconds))] },
   { title: 'Records behind', sort: 'records', right: true, cell: g => number(g.lag) },

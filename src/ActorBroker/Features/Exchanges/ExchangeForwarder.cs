@@ -71,7 +71,7 @@ internal sealed class ExchangeForwarder : UntypedActor, IWithTimers, IPositionOw
         _source = partition.Log.Partition;
         _environment = environment;
         _turn = (uint)_source.Partition;
-        _transactionalId = ReservedTransactionalIds.Of(partition.Log.Topic, _source.Partition);
+        _transactionalId = TransactionalIds.ForBroker(partition.Log.Topic, _source.Partition);
         _route = new(environment, _transactionalId);
         _position = new(new(OwnerKind.Exchange, "", partition.Log.Topic, _source.Partition), partition, positions, Self, this);
         var skipped = positions.Skipped.ReporterFor(ConsumerKind.Exchange, _source.Topic, _source);

@@ -40,8 +40,15 @@ internal sealed class PositionClient(PositionKey key, Leadership leadership, Pos
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>A request without a response is checked this often, because a dead coordinator never responds.</summary>
+    private static readonly TimeSpan WatchInterval = TimeSpan.FromMilliseconds(250);
+
     private readonly PositionWriter _writer = new(leadership.Epoch, verifiesLog: key.Kind is not OwnerKind.ShareGroup);
     private readonly Alarm _retry = new(store.Time, self);
+    private readonly string _coordinatorKey = key.CoordinatorKey();
+
+    /// <summary>When the request in flight times out, and the leader epoch of its coordinator. Null without such a request.</summary>
+    private (TimeSpan Deadline, Epoch Coordinator)? _inFlight;
 
     /// <inheritdoc cref="PositionWriter.StoredVersion"/>
     public long StoredVersion => _writer.StoredVersion;
@@ -52,7 +59,7 @@ internal sealed class PositionClient(PositionKey key, Leadership leadership, Pos
     public void Load()
     {
         store.Register(key, self);
-        _writer.Retry();
+        _writer.Request();
         Run();
     }
 
@@ -81,15 +88,12 @@ internal sealed class PositionClient(PositionKey key, Leadership leadership, Pos
         switch (message)
         {
             case PositionRead read: _writer.ReadCompleted(read.Error, read.Position, read.Last ?? LastUpdate.None); break;
-            case PositionWritten { Error: ErrorCode.None } when isLoading: _writer.Retry(); break;
+            case PositionWritten { Error: ErrorCode.None } when isLoading: _writer.Request(); break;
             case PositionWritten when isLoading: RetryAfter(RetryDelay); break; // Another leader may have stored its start first.
             case PositionWritten written: _writer.WriteCompleted(written.Error, written.Sequence); break;
             case Replica.EpochEndFound found: _writer.EpochEndFound(found.End.EndOffset); break;
             case PositionStore.WasReset: _writer.Fence(); break;
-            case Alarm when _retry.Rings(message):
-                if (isLoading) (owner as IGroupPositionOwner)?.LoadRetried();
-                _writer.Retry();
-                break;
+            case Alarm when _retry.Rings(message): RetryOrWait(isLoading); break;
             default: return false;
         }
         Run();
@@ -111,8 +115,8 @@ internal sealed class PositionClient(PositionKey key, Leadership leadership, Pos
                 case PositionEffect.Read: Read(); break;
                 case PositionEffect.Missing: ((IGroupPositionOwner)owner).FindStart(); break;
                 case PositionEffect.FindEpochEnd(var epoch):
+                    _retry.Dispose(); // The replica responds or ends this run, and a second response would be taken for the next one.
                     leadership.Log.Actor.Tell(new Replica.FindEpochEnd(epoch, leadership.Epoch), self);
-                    RetryAfter(store.WriteTimeout);
                     break;
                 case PositionEffect.Opened(var position): Open(position); break;
                 case PositionEffect.Write(var update): Write(update, transaction); break;
@@ -134,7 +138,6 @@ internal sealed class PositionClient(PositionKey key, Leadership leadership, Pos
             return;
         }
         Send(new ReadPosition(key.Owner, key.Topic, key.Partition, leadership.Epoch) { Kind = key.Kind, InitialStart = start });
-        RetryAfter(store.WriteTimeout);
     }
 
     private void Open(LoadedPosition position)
@@ -152,13 +155,31 @@ internal sealed class PositionClient(PositionKey key, Leadership leadership, Pos
             Send(new WriteGroupPosition(key.Owner, key.Topic, key.Partition, update.Sequence, complete, IsNew: false));
         }
         else Send(new UpdatePosition(key, update, transaction));
-        RetryAfter(2 * store.WriteTimeout);
     }
 
-    private void Send(IRequest request) => store.Router.Tell(request, self);
+    /// <summary>The coordinator responds within its own write timeout, but a request may first wait for the previous write.</summary>
+    private void Send(IRequest request)
+    {
+        store.Router.Tell(request, self);
+        RetryAfter(WatchInterval);
+        _inFlight = (store.Time.MonotonicNow() + (2 * store.WriteTimeout), store.CoordinatorEpochOf(_coordinatorKey));
+    }
+
+    private void RetryOrWait(bool isLoading)
+    {
+        var now = store.Time.MonotonicNow();
+        if (_inFlight is var (deadline, coordinator) && now < deadline && coordinator == store.CoordinatorEpochOf(_coordinatorKey))
+        {
+            _retry.RingWithin(WatchInterval);
+            return;
+        }
+        if (isLoading) (owner as IGroupPositionOwner)?.LoadRetried();
+        _writer.Retry(now);
+    }
 
     private void RetryAfter(TimeSpan delay)
     {
+        _inFlight = null;
         _retry.Dispose();
         _retry.RingWithin(delay);
     }

@@ -19,6 +19,8 @@ namespace ActorBroker.Positions;
 internal sealed class PositionCoordinator(Leadership leadership, PositionsEnvironment environment) : PersistentCoordinator(
     new(leadership, environment.Appender, environment.WriteTimeout, environment.Log, new(Decode, environment.LoadBufferBytes)))
 {
+    private static readonly TimeSpan OrphanRetryDelay = TimeSpan.FromSeconds(1);
+
     private readonly PositionTable _table = new();
 
     /// <summary>The keys that have a batch in flight.</summary>
@@ -69,7 +71,7 @@ internal sealed class PositionCoordinator(Leadership leadership, PositionsEnviro
         switch (message)
         {
             case ListGroupPositions list: Sender.Tell(new GroupPositionsListed(ErrorCode.None, PositionsOf(list.Group))); break;
-            case IRequest: Handle(message, Sender); break;
+            case IRequest or DeleteOrphan: Handle(message, Sender); break;
             case PositionsQuery query: query.Complete(_table.Positions); break;
             case GroupInput.TransactionEnded ended: _table.EndTransaction(ended.ProducerId, ended.Commits); break;
             case OwnersRemoved(var topics): DeleteOrphans(_table.Keys.Union(_busy).Where(key => topics.Contains(key.Topic))); break;
@@ -101,7 +103,7 @@ internal sealed class PositionCoordinator(Leadership leadership, PositionsEnviro
     private ImmutableArray<ConsumedTopic> ConsumedIn(ImmutableArray<TopicId> topics)
     {
         var consumed = new ConsumedOffsets();
-        var byTopic = _table.Positions.ToLookup(each => each.Key.Topic);
+        var byTopic = _table.Positions.Where(each => PositionOwners.Exists(Image, each.Key)).ToLookup(each => each.Key.Topic);
         var coordinators = Image.Topic(TopicImage.ShareGroupState)?.Partitions.Length ?? 1;
         foreach (var topic in topics.Select(Image.Topic).OfType<TopicImage>())
         {
@@ -197,8 +199,9 @@ internal sealed class PositionCoordinator(Leadership leadership, PositionsEnviro
                 _busy.Remove(record.Key);
                 if (error is ErrorCode.None) _table.Apply(record, nowMs, transaction?.Producer.Id);
             }
-            if (error is not ErrorCode.None) (request as IRequest)?.Refuse(ErrorOf(error), sender);
-            else if (response is not null) sender.Tell(response);
+            if (error is ErrorCode.None && response is not null) sender.Tell(response);
+            else if (request is IRequest rejected) rejected.Refuse(ErrorOf(error), sender);
+            else if (error is not ErrorCode.None) Timers.StartSingleTimer(request, request, OrphanRetryDelay);
             HandleWaiting();
         }
     }

@@ -6,6 +6,7 @@ using ActorBroker.Core.Positions;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Protocol.Partitioning;
 using ActorBroker.Threads;
 using Akka.Actor;
 using Microsoft.Extensions.Logging;
@@ -47,6 +48,12 @@ internal sealed class PositionStore(
 
     /// <inheritdoc cref="PositionsEnvironment.WriteTimeout"/>
     public TimeSpan WriteTimeout { get; } = BrokerConfigs.ShareCoordinatorWriteTimeout.Of(settings);
+
+    /// <summary>Returns the leader epoch of the coordinator for a <see cref="PositionKey.CoordinatorKey"/>, or none without a
+    /// store.</summary>
+    public Epoch CoordinatorEpochOf(string coordinatorKey) => Image.Topic(TopicImage.ShareGroupState)?.Partitions is { } all
+        ? all[JavaStringHash.PartitionOf(coordinatorKey, all.Length)].LeaderEpoch
+        : Epoch.None;
 
     public void Register(PositionKey key, IActorRef owner) => _owners[key] = owner;
 

@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using ActorBroker.Core.Positions;
 using ActorBroker.Protocol;
 using Microsoft.Extensions.Logging;
 
@@ -35,11 +36,11 @@ internal sealed class SkippedOffsets(ILogger log)
     /// <summary>Logs and counts for one consumer of one partition, which may read an offset more than once. Not thread-safe.</summary>
     internal sealed class Reporter(SkippedOffsets all, ConsumerKind kind, string name, TopicPartition partition, ILogger log)
     {
+        /// <summary>The unreadable offsets that were counted. Each range has a line in the log, so there are few.</summary>
+        private readonly OffsetSet _unreadable = new();
+
         /// <summary>The log start offset in the last line about deleted records.</summary>
         private Offset _deletedBelow;
-
-        /// <summary>The offset after the last unreadable offset that was counted.</summary>
-        private Offset _unreadableBelow;
 
         public ILogger Log => log;
 
@@ -54,10 +55,10 @@ internal sealed class SkippedOffsets(ILogger log)
         /// <param name="end">The offset after the unreadable ones.</param>
         public void Unreadable(Offset first, Offset end, string reason)
         {
-            first = Offset.Max(first, _unreadableBelow);
-            if (end <= first) return;
-            _unreadableBelow = end;
-            Interlocked.Add(ref all._counts[(int)kind], end - first);
+            var known = _unreadable.Count;
+            _unreadable.Add(first, end);
+            if (_unreadable.Count == known) return;
+            Interlocked.Add(ref all._counts[(int)kind], _unreadable.Count - known);
             Positions.Log.Unreadable(log, first, end + -1, partition, name, reason);
         }
     }

@@ -50,7 +50,7 @@ public sealed class ForwardingTests
         _forwarding.DeadlinePassed();
 
         Assert.Equal([CheckTargets, RetryLater, CheckTargets, Stop], Steps());
-        Assert.Equal(("t-0 has no leader", new(5)), (_forwarding.Problem, _position.Offset));
+        Assert.Equal(("t-0 has no leader", new(5)), (_position.Problem, _position.Offset));
     }
 
     [Theory]

@@ -82,7 +82,7 @@ public sealed class PositionStoreProperties
                     var error = delivers ? store.Update(update) : ErrorCode.CoordinatorNotAvailable;
                     Assert.Equal(delivers, error is ErrorCode.None);
                     if (responds) writer.WriteCompleted(error, update.Sequence);
-                    writer.Retry();
+                    writer.Request();
                 }
                 writer.Effects.Clear();
             }

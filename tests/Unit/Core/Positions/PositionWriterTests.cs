@@ -36,7 +36,7 @@ public sealed class PositionWriterTests
         _writer.Store(default);
         Assert.Empty(Take());
 
-        _writer.Retry();
+        _writer.Retry(default);
         var second = Store();
         _writer.WriteCompleted(ErrorCode.None, first.Sequence);
         Assert.Equal(0, _writer.StoredVersion);
@@ -45,20 +45,22 @@ public sealed class PositionWriterTests
         Assert.Equal((new(2), position.Version), (second.Delta.Start, _writer.StoredVersion));
     }
 
-    [Fact]
-    public void A_store_that_keeps_failing_is_reported_once()
+    [Theory]
+    [InlineData(ErrorCode.CoordinatorNotAvailable)]
+    [InlineData(ErrorCode.RequestTimedOut)]
+    public void A_store_that_keeps_failing_or_is_silent_is_reported_once_a_minute(ErrorCode error)
     {
         Open().MoveTo(new(1));
         List<PositionEffect> effects = [];
-        for (var attempt = 0; attempt < 200; attempt++)
+        for (var second = 0; second < 100; second++)
         {
-            _writer.WriteCompleted(ErrorCode.CoordinatorNotAvailable, Store().Sequence);
+            var update = Store();
+            if (error is not ErrorCode.RequestTimedOut) _writer.WriteCompleted(error, update.Sequence);
+            _writer.Retry(TimeSpan.FromSeconds(second));
             effects.AddRange(Take());
-            _writer.Retry();
         }
 
-        Assert.Single(effects.OfType<Unavailable>());
-        Assert.Equal(200, effects.OfType<RetryLater>().Count());
+        Assert.Equal([new(error), new(error)], effects.OfType<Unavailable>());
     }
 
     [Theory]
@@ -70,7 +72,7 @@ public sealed class PositionWriterTests
         Open().MoveTo(new(1));
 
         _writer.WriteCompleted(error, Store().Sequence);
-        _writer.Retry();
+        _writer.Retry(default);
         _writer.Store(default);
 
         Assert.Equal([new Resign()], Take());

@@ -49,7 +49,7 @@ internal sealed class AddPartitionsToTxnHandler(TransactionGateway transactions,
         ImmutableArray<TopicPartition> partitions =
             [.. transaction.Topics.SelectMany(topic => topic.Partitions, (topic, index) => new TopicPartition(topic.Name, index))];
         var isComplete = partitions.All(partition => image.Partition(partition) is not null);
-        var error = transaction.TransactionalId.Length == 0 ? ErrorCode.InvalidRequest
+        var error = !TransactionalIds.IsForClients(transaction.TransactionalId) ? ErrorCode.InvalidRequest
             : !isComplete ? ErrorCode.OperationNotAttempted
             : TransactionErrors.For(
                 await SendAsync(transaction, partitions, context).ConfigureAwait(false), knowsFenced: version >= 2,
@@ -89,7 +89,7 @@ internal sealed class AddOffsetsToTxnHandler(TransactionGateway transactions, Me
 
     protected override async ValueTask<AddOffsetsToTxnResponse> HandleAsync(AddOffsetsToTxnRequest request, RequestContext context)
     {
-        if (request.TransactionalId.Length == 0) return new(ErrorCode.InvalidRequest);
+        if (!TransactionalIds.IsForClients(request.TransactionalId)) return new(ErrorCode.InvalidRequest);
         // The producer looks for the group's coordinator later.
         await internalTopics.EnsureAsync(TopicImage.ConsumerOffsets).ConfigureAwait(false);
         if (metadata.Current.Topic(TopicImage.ConsumerOffsets)?.Partitions is not { } offsets)

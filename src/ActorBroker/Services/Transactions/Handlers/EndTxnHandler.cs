@@ -17,8 +17,7 @@ internal sealed class EndTxnHandler(TransactionGateway transactions, ProducerIds
 
     protected override async ValueTask<EndTxnResponse> HandleAsync(EndTxnRequest request, RequestContext context)
     {
-        if (request.TransactionalId.Length == 0 || ReservedTransactionalIds.Contains(request.TransactionalId))
-            return new(ErrorCode.InvalidRequest);
+        if (!TransactionalIds.IsForClients(request.TransactionalId)) return new(ErrorCode.InvalidRequest);
         var (version, producer) = (context.Version, new ProducerIdentity(request.ProducerId, request.ProducerEpoch));
         var hasEpochs = version >= FirstVersionWithEpochs;
         long newId;

@@ -21,8 +21,7 @@ internal sealed class InitProducerIdHandler(ProducerIds ids, TransactionGateway 
 
     protected override async ValueTask<InitProducerIdResponse> HandleAsync(InitProducerIdRequest request, RequestContext context)
     {
-        if (request.TransactionalId is "" || ReservedTransactionalIds.Contains(request.TransactionalId))
-            return Failed(ErrorCode.InvalidRequest);
+        if (request.TransactionalId is { } named && !TransactionalIds.IsForClients(named)) return Failed(ErrorCode.InvalidRequest);
         var version = context.Version;
         long newId;
         try

@@ -22,6 +22,9 @@ internal sealed class TxnOffsetCommitHandler(GroupGateway groups) : ApiHandler<T
 
     protected override async ValueTask<TxnOffsetCommitResponse> HandleAsync(TxnOffsetCommitRequest request, RequestContext context)
     {
+        if (TransactionalIds.IsForBroker(request.TransactionalId))
+            return new(Array.ConvertAll(request.Topics, topic => TransactionErrors.Of(
+                topic.Name, topic.Partitions.Select(p => p.Index), _ => ErrorCode.InvalidRequest)));
         var version = context.Version;
         var commits = new List<OffsetToCommit>();
         foreach (var topic in request.Topics)

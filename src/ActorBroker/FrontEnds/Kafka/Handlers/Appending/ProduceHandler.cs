@@ -8,6 +8,7 @@ using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Replicas;
 using ActorBroker.Security.Acls;
+using ActorBroker.Transactions;
 
 namespace ActorBroker.Kafka.Handlers.Appending;
 
@@ -82,6 +83,8 @@ internal sealed class ProduceHandler(LocalReplicas replicas, LogAppender appende
         if (request.Version < FirstVersionWithZstd && LogAppender.CheckRight(rights, replica.Partition.Topic).IsNone
             && RecordBatchHeader.TryRead(batch.Span, out var header) && header.Attributes.Codec == CompressionCodec.Zstd)
             part.Refused(ErrorCode.UnsupportedCompressionType, "zstd needs Produce version 7 or later");
+        else if (TransactionalIds.IsForBroker(produce.TransactionalId))
+            part.Refused(ErrorCode.InvalidRequest, "The transactional id is reserved for the broker.");
         else if (!TopicKinds.Of(replica.Rules.Kind).Allows(TopicOperation.Produce, asOwner)) part.Refused(WhyManaged(replica, rights));
         else appender.Append(part, replica, rights);
     }
