@@ -24,7 +24,7 @@ public sealed partial class LayerTests
         Assert.All(Files.Value, file => Assert.Equal(
             [file.Namespace], NamespaceDeclaration().Matches(File.ReadAllText(file.Path)).Select(match => match.Groups[1].Value)));
         var folders = Files.Value.Select(file => file.Folder).Distinct();
-        Assert.Empty(folders.CountBy(folder => folder.Namespace).Where(name => name.Value > 1));
+        Assert.DoesNotContain(folders.CountBy(folder => folder.Namespace), name => name.Value > 1);
     }
 
     [Theory]
