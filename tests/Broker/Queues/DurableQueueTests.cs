@@ -1,5 +1,4 @@
 using ActorBroker.Amqp;
-using ActorBroker.Protocol;
 using ActorBroker.Replicas;
 using ActorBroker.Tests.Broker.Acceptance;
 using ActorBroker.Tests.Broker.Hosting;
@@ -123,7 +122,7 @@ public sealed class DurableQueueTests : IDisposable
         await user.Channel.BasicGetAsync("q", autoAck: true);
         var held = await user.Channel.BasicGetAsync("q", autoAck: false);
         await UntilAsync(async () => await kafka.BoundsAsync("q", 0) == (1, 3));
-        Assert.Equal(ErrorCode.PolicyViolation, (await kafka.DeleteRecordsAsync("q", 0, before: 2)).ErrorCode);
+        Assert.Equal(Protocol.ErrorCode.PolicyViolation, (await kafka.DeleteRecordsAsync("q", 0, before: 2)).ErrorCode);
         // No client can delete the records, but a storage fault can.
         Assert.True(broker.Host.Replicas.TryFind("q", 0, out var replica));
         await replica.Actor.Ask<Replica.RecordsDeleted>(new Replica.DeleteRecords(new(2)));
