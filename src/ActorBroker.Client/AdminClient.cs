@@ -47,8 +47,8 @@ public sealed partial class AdminClient
         return new(topic, found.TopicId, partitions) { Kind = found.Kind, Owner = found.Owner.Length == 0 ? null : found.Owner };
     }
 
-    /// <summary>Makes a managed topic plain, so that the broker no longer protects it. The topic keeps its records and configs, but its
-    /// queue is deleted, or its exchange loses the inbox.</summary>
+    /// <summary>Makes a managed topic plain, so that the broker no longer protects it. The topic keeps its records, and its configs
+    /// except <c>retention.consumed</c>. Its queue is deleted, or its exchange loses the inbox and its position.</summary>
     /// <inheritdoc cref="DescribeTopicAsync"/>
     public Task RemoveTopicKindAsync(string topic, CancellationToken cancellation = default) =>
         _topics.SetKindAsync(topic, TopicKind.Plain, owner: "", cancellation);

@@ -95,7 +95,7 @@ internal sealed class KeyedTopic(KafkaClient client, PluginTopic options) : IAsy
     private async Task<OpenTopic> FindOrCreateAsync()
     {
         var closing = _closing.Token;
-        await new OwnedTopics(client).EnsureAsync(options.Name, NewTopicAsync, closing);
+        await new OwnedTopics(client).EnsureAsync(options.Name, options.Kind, "Akka.Persistence", NewTopicAsync, closing);
         var (topic, configs) = await Retry.RunAsync(client.Options, DescribeAsync, closing);
         if (topic.Partitions.Length != options.Partitions)
             throw new ConfigurationException(
@@ -140,8 +140,6 @@ internal sealed class KeyedTopic(KafkaClient client, PluginTopic options) : IAsy
             NumPartitions = options.Partitions,
             ReplicationFactor = (short)replicas,
             Configs = [.. options.ConfigsFor(replicas).Select(config => new CreateTopicsRequest.Config(config.Key, config.Value))],
-            Kind = options.Kind,
-            Owner = "Akka.Persistence",
         };
     }
 

@@ -104,10 +104,29 @@ internal sealed class TopicSetup(KafkaClient client)
         Step step, string topic, TopicKind kind, TopicOptions options, CancellationToken cancellation)
     {
         AllowLargestRecords(options);
-        var request = options.RequestFor(topic) with { Kind = kind, Owner = step.Group };
-        await new OwnedTopics(client).EnsureAsync(topic, () => Task.FromResult(request), cancellation).ConfigureAwait(false);
-        return await DescribeAsync(topic, cancellation).ConfigureAwait(false);
+        var request = Task.FromResult(options.RequestFor(topic));
+        await new OwnedTopics(client).EnsureAsync(topic, kind, step.Group, () => request, cancellation).ConfigureAwait(false);
+        var found = await DescribeAsync(topic, cancellation).ConfigureAwait(false);
+        return found.Kind == TopicKind.Plain || IsOwn(step, found, kind) ? found : throw Foreign(step, found);
     }
+
+    /// <summary>A step's producer writes as the owner to every topic, so the broker would not reject a wrong output.</summary>
+    private async Task<MetadataResponse.Topic> EnsureOutputAsync(
+        Step step, string topic, TopicOptions options, CancellationToken cancellation)
+    {
+        var found = await EnsureAsync(topic, options, cancellation).ConfigureAwait(false);
+        var isPrivate = found.Kind is TopicKind.Snapshots or TopicKind.Changelog or TopicKind.Repartition;
+        // A repartition topic keeps its kind when a new release of the application has no step that reads it.
+        return !isPrivate || (step.Repartitions && IsOwn(step, found, TopicKind.Repartition)) ? found : throw Foreign(step, found);
+    }
+
+    /// <summary>An operator who sets a kind may name the step, the application, or no owner.</summary>
+    private static bool IsOwn(Step step, MetadataResponse.Topic topic, TopicKind kind) =>
+        topic.Kind == kind && (topic.Owner.Length == 0 || topic.Owner == step.Group || topic.Owner == step.Topology.ApplicationId);
+
+    private static TopologyException Foreign(Step step, MetadataResponse.Topic topic) => new(
+        $"The step {step.Name} would write to {topic.Name}, which has the kind {topic.Kind.Name()} and the owner '{topic.Owner}'. "
+        + "Give the step or the application another name.");
 
     /// <summary>A record that the producer accepts and the topic refuses would fail each transaction of its step.</summary>
     private void AllowLargestRecords(TopicOptions options)
@@ -123,7 +142,8 @@ internal sealed class TopicSetup(KafkaClient client)
         foreach (var (key, value) in isPrivate ? OfRepartitions : OfResults) options.Configs[key] = value;
         var output = isPrivate
             ? await EnsureOwnedAsync(step, step.Output, TopicKind.Repartition, options, cancellation).ConfigureAwait(false)
-            : await EnsureAsync(step.Output, options, cancellation).ConfigureAwait(false);
+            : await EnsureOutputAsync(step, step.Output, options, cancellation).ConfigureAwait(false);
+        if (isPrivate && output.IsAutoCreated) await RequireNoExpiryAsync(step.Output, cancellation).ConfigureAwait(false);
         if (step.OutputPartitions is { } wanted && output.Partitions.Length != wanted)
             throw new TopologyException(
                 $"{step.Output} has {output.Partitions.Length} partitions, not {wanted}. Give this step and the following ones new names.");
@@ -135,7 +155,17 @@ internal sealed class TopicSetup(KafkaClient client)
             && (await ConfigsAsync(step.Output, cancellation).ConfigureAwait(false))["message.timestamp.type"].Value != "CreateTime")
             throw new TopologyException($"{step.Output} needs message.timestamp.type=CreateTime, or the next step loses the event time.");
         foreach (var topic in (string[])[step.Topology.LateTopic, step.Topology.DeadLetterTopic])
-            await EnsureAsync(topic, new() { Configs = { ["cleanup.policy"] = "delete" } }, cancellation).ConfigureAwait(false);
+            await EnsureOutputAsync(step, topic, new() { Configs = { ["cleanup.policy"] = "delete" } }, cancellation).ConfigureAwait(false);
+    }
+
+    private async Task RequireNoExpiryAsync(string topic, CancellationToken cancellation)
+    {
+        var configs = await ConfigsAsync(topic, cancellation).ConfigureAwait(false);
+        if (configs["cleanup.policy"].Value != "delete" || configs["retention.ms"].Value != "-1"
+            || configs["retention.bytes"].Value != "-1")
+            throw new TopologyException(
+                $"{topic} was auto-created, and could lose records that the next step has not read. Delete the topic, or set "
+                + "cleanup.policy=delete, retention.ms=-1 and retention.bytes=-1.");
     }
 
     private Task<IReadOnlyDictionary<string, ConfigEntry>> ConfigsAsync(string topic, CancellationToken cancellation) =>

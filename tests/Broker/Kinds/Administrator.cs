@@ -57,7 +57,7 @@ internal sealed class Administrator(KindsBroker broker, string topic)
         AdminOperation.ResetGroupOffsets => ForEachGroupAsync(ResetOffsetsAsync),
         AdminOperation.DeleteGroupOffsets => ForEachGroupAsync(DeleteOffsetsAsync),
         AdminOperation.DeleteGroups => ForEachGroupAsync(group => Kafka.AskAsync(new DeleteGroupsRequest([group]))),
-        AdminOperation.RemoveKind => RunAsync($"topics remove-kind {topic}"),
+        AdminOperation.RemoveKind => RunAsync($"topics remove-kind {topic} --force"),
         AdminOperation.DeleteTopic => RunAsync($"topics delete {topic}"),
     };
 

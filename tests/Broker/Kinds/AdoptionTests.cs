@@ -1,6 +1,8 @@
 using ActorBroker.Amqp;
+using ActorBroker.Client;
 using ActorBroker.Client.Admin;
 using ActorBroker.Client.Connections;
+using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Tests.Broker.Acceptance;
@@ -53,8 +55,8 @@ public sealed class AdoptionTests
         await using var client = new KafkaClient(broker.Client.Options);
         foreach (var name in (string[])["empty", "used", "explicit"])
         {
-            var topic = new CreateTopicsRequest.Topic { Name = name, NumPartitions = 3, Kind = TopicKind.Changelog, Owner = "shop" };
-            await new OwnedTopics(client).EnsureAsync(name, () => Task.FromResult(topic), CancellationToken.None);
+            var topic = new CreateTopicsRequest.Topic { Name = name, NumPartitions = 3 };
+            await new OwnedTopics(client).EnsureAsync(name, TopicKind.Changelog, "shop", () => Task.FromResult(topic), default);
         }
 
         var rows = (await broker.RunAsync("topics list --kinds")).Io.Lines.Take(4);
@@ -64,6 +66,55 @@ public sealed class AdoptionTests
         Assert.Contains("Kind: changelog  Owner: shop", (await broker.RunAsync("topics describe empty")).Io.Lines);
         Assert.Equal(3, broker.Image.Topic("empty")!.Partitions.Length);
         Assert.Equal(["kept"], await broker.Kafka.ReadValuesAsync("used", 0));
+    }
+
+    [Fact]
+    public async Task A_library_keeps_what_an_operator_has_added_to_an_empty_topic()
+    {
+        await using var broker = await KindsBroker.StartAsync();
+        await broker.Kafka.DescribeAsync("t", create: true);
+        await broker.Kafka.AlterAsync("t", "segment.bytes", "2000000");
+        await broker.Kafka.CreateSinkAsync("archive", "t", new("format", "jsonl"), new("linger.ms", "0"));
+        var id = broker.Image.Topic("t")!.Id;
+
+        var error = await Assert.ThrowsAsync<KafkaException>(() => EnsureChangelogAsync(broker, "t", partitions: 2));
+        Assert.Contains("the sink archive, the config segment.bytes", error.Message, StringComparison.Ordinal);
+        await EnsureChangelogAsync(broker, "t", partitions: 1);
+
+        Assert.Equal((id, TopicKind.Changelog), (broker.Image.Topic("t")!.Id, broker.Image.RoleOf("t").Kind));
+        Assert.Equal("2000000", broker.Image.ConfigsOf(ConfigResource.Topic("t"))["segment.bytes"]);
+        Assert.NotNull(broker.Image.Sink("archive"));
+    }
+
+    [Fact]
+    public async Task A_library_does_not_take_a_topic_that_is_bound_to_an_exchange()
+    {
+        await using var broker = await KindsBroker.StartAsync();
+        await broker.Kafka.DescribeAsync("t", create: true);
+        await broker.Kafka.CreateExchangeAsync(new() { Name = "x" }, "t");
+        var error = await Assert.ThrowsAsync<KafkaException>(() => EnsureChangelogAsync(broker, "t", partitions: 1));
+        Assert.Contains("The exchange x", error.Message, StringComparison.Ordinal);
+        Assert.Single(broker.Image.Exchange("x")!.Bindings);
+    }
+
+    [Fact]
+    public async Task A_library_gives_its_kind_to_a_topic_that_was_created_in_advance()
+    {
+        await using var broker = await KindsBroker.StartAsync();
+        await broker.Kafka.CreateAsync("t", 1, ("cleanup.policy", "compact"));
+        await EnsureChangelogAsync(broker, "t", partitions: 1);
+        Assert.Equal(new(TopicKind.Changelog, "shop"), broker.Image.RoleOf("t"));
+    }
+
+    [Fact]
+    public async Task The_kind_of_a_queue_is_removed_only_by_force()
+    {
+        await using var broker = await KindsBroker.StartAsync();
+        await using (var user = await QueueUser.ConnectAsync(broker.Broker)) await user.DeclareAsync("jobs");
+        Assert.Contains("add --force", (await broker.RunAsync("topics remove-kind jobs")).Io.Error);
+        Assert.NotNull(broker.Image.Queue("jobs"));
+        Assert.Contains("deletes the queue", (await broker.RunAsync("topics remove-kind jobs --force")).Io.Lines.First());
+        Assert.Null(broker.Image.Queue("jobs"));
     }
 
     [Fact]
@@ -79,5 +130,17 @@ public sealed class AdoptionTests
             Assert.Equal(TopicKind.Snapshots, broker.Image.RoleOf(target).Kind);
             Assert.Contains("new or empty snapshot store", (await broker.RunAsync($"topics copy snapshots {target}")).Io.Error);
         }
+    }
+
+    private static async Task EnsureChangelogAsync(KindsBroker broker, string name, int partitions)
+    {
+        await using var client = new KafkaClient(broker.Client.Options);
+        var topic = new CreateTopicsRequest.Topic
+        {
+            Name = name,
+            NumPartitions = partitions,
+            Configs = [new("cleanup.policy", "compact"), new("segment.bytes", "3000000")],
+        };
+        await new OwnedTopics(client).EnsureAsync(name, TopicKind.Changelog, "shop", () => Task.FromResult(topic), default);
     }
 }

@@ -17,14 +17,14 @@ public sealed class ManagedTopicsPageTests
             Enum.GetValues<TopicOperation>().Select(string[] (operation) =>
                 [$"{operation}", .. Kinds.Select(kind => CellOf(TopicKinds.Of(kind)[operation].Allowed))]));
         var configs = Table(
-            ["kind", "fixed", "set only at creation", "also adjustable"],
+            ["kind", "fixed", "set only at creation", "may still change to", "also adjustable"],
             from kind in Kinds
             where kind != TopicKind.Plain
             let rules = TopicKinds.Of(kind)
             select (string[])
             [
                 kind.Name(), ListOf(rules.FixedConfigs.Select(config => $"{config.Key}={config.Value}")), ListOf(rules.InitialConfigs),
-                ListOf(rules.AdjustableConfigs.Except(common)),
+                ListOf(rules.SafeValues.Select(config => $"{config.Key}={config.Value}")), ListOf(rules.AdjustableConfigs.Except(common)),
             ]);
         Verify("managed-topics.md", ("operations", operations), ("configs", $"{configs}Adjustable for every kind: {ListOf(common)}."));
     }

@@ -17,13 +17,21 @@ internal static class InboxRules
         if (TopicImage.IsInternalName(topic.Name))
             return new(ErrorCode.InvalidTopicException, $"Topic '{topic.Name}' is internal, so it can't be an exchange.");
         var role = new TopicRole(TopicKind.ExchangeInbox, topic.Name);
-        var verdict = edit.Image.Topic(topic.Name) is { } existing
+        var existing = edit.Image.Topic(topic.Name);
+        var verdict = existing is not null
             ? Adopt(edit, existing, topic, role, command.MayAdopt, policy)
             : CreateTopic(edit, topic, role, policy, firstEpoch);
         if (!verdict.IsOk) return verdict;
         if (edit.Image.Exchange(topic.Name) is { } declared && Conflict(declared, command) is { } conflict)
             return new(ErrorCode.InvalidConfig, $"A client has declared the exchange '{topic.Name}' {conflict}.");
         edit.Add(new MetadataEvent.InboxChanged(topic.Name, command.Type, command.Alternate));
+        // The controller can't know whether the topic is empty.
+        if (existing is not null && command.Bindings.IsEmpty
+            && edit.Image.Exchange(topic.Name) is { Bindings.IsEmpty: true, Alternate: null })
+            return new(
+                ErrorCode.InvalidRequest,
+                $"Topic '{topic.Name}' was auto-created, and an exchange without a target would discard its records. "
+                + "Create the exchange with --bind or --alternate, or delete the topic first.");
         return command.Alternate is { } alternate ? ExchangeRules.CheckTarget(edit.Image, topic.Name, alternate) : Verdict.Ok;
     }
 
@@ -49,7 +57,7 @@ internal static class InboxRules
     private static Verdict Adopt(
         RouteEdit edit, TopicImage existing, NewTopic wanted, TopicRole role, bool mayAdopt, ControllerPolicy policy)
     {
-        if (TopicKindRules.CheckAdoption(edit.Image, existing.Name, mayAdopt) is { IsOk: false } taken) return taken;
+        if (TopicKindRules.CheckAdoption(edit.Image, existing.Name, mayAdopt, policy) is { IsOk: false } taken) return taken;
         if (!wanted.Assignment.IsEmpty || (wanted.Partitions != -1 && wanted.Partitions != existing.Partitions.Length)
             || (wanted.ReplicationFactor != -1 && wanted.ReplicationFactor != existing.ReplicationFactor))
             return new(

@@ -17,7 +17,7 @@ internal sealed class QueueRules : IControllerRules
         switch (command)
         {
             case ControllerCommand.DeclareQueue c when state.Image.Queue(c.Queue.Name) is null:
-                verdict = Declare(edit, c, policy.Settings, state.FirstEpoch);
+                verdict = Declare(edit, c, policy, state.FirstEpoch);
                 break;
             case ControllerCommand.DeleteQueue c when state.Image.Queue(c.Name) is { } queue && queue.Id == c.Id:
                 edit.Delete(queue);
@@ -29,8 +29,9 @@ internal sealed class QueueRules : IControllerRules
     public IEnumerable<InternalReplication> GrowingTopics(MetadataImage image, BrokerSettings settings) =>
         QueueTopics.Replication([.. image.Queues.Values.Where(queue => queue.IsDurable).Select(queue => queue.Name)], image, settings);
 
-    private static Verdict Declare(RouteEdit edit, ControllerCommand.DeclareQueue command, BrokerSettings settings, Epoch firstEpoch)
+    private static Verdict Declare(RouteEdit edit, ControllerCommand.DeclareQueue command, ControllerPolicy policy, Epoch firstEpoch)
     {
+        var settings = policy.Settings;
         var queue = command.Queue;
         var length = queue.Declaration.Length + (queue.Settings.DeadLetterExchange + queue.Settings.DeadLetterKey).Length;
         var count = edit.Image.Routes.UsageOf(queue.User).Queues + 1;
@@ -39,7 +40,7 @@ internal sealed class QueueRules : IControllerRules
         var declared = new MetadataEvent.QueueDeclared(queue);
         if (queue.IsDurable)
             return edit.Image.Topic(queue.Name) is { } topic
-                ? QueueTopics.Adopt(edit, queue, topic, command.MayAdopt, settings)
+                ? QueueTopics.Adopt(edit, queue, topic, command.MayAdopt, policy)
                 : QueueTopics.Create(edit, declared, queue.Name, queue.Id, new(TopicKind.Queue, queue.Name), settings, firstEpoch);
         if (!edit.Image.IsServing(queue.Home))
             return new(ErrorCode.BrokerNotAvailable, $"Broker {queue.Home} is fenced, so it can't have a temporary queue.");

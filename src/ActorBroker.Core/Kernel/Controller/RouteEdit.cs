@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorBroker.Core.Configs;
 using ActorBroker.Core.Metadata;
 
 namespace ActorBroker.Core.Controller;
@@ -40,6 +41,10 @@ internal sealed class RouteEdit(MetadataImage image)
     /// <summary>Makes a topic plain. It keeps its records, but its queue is deleted, as is an undeclared exchange.</summary>
     public void Release(TopicImage topic)
     {
+        // Without the owner's position, any group that has read to the end would make retention delete the owner's backlog.
+        var resource = ConfigResource.Topic(topic.Name);
+        var removal = ImmutableSortedDictionary<string, string?>.Empty.Add(TopicConfigs.RetentionConsumed, null);
+        if (Image.ConfigsOf(resource).ContainsKey(TopicConfigs.RetentionConsumed)) Add(new MetadataEvent.ConfigChanged(resource, removal));
         UnbindOwner(topic);
         Add(new MetadataEvent.TopicRoleChanged(topic.Id, TopicRole.Plain));
     }

@@ -72,12 +72,13 @@ internal static class TopicKindRules
 
     /// <summary>Checks that a queue or an exchange may take over an existing topic.</summary>
     /// <param name="mayAdopt">True if the user may alter and delete the topic.</param>
-    public static Verdict CheckAdoption(MetadataImage image, string topic, bool mayAdopt)
+    public static Verdict CheckAdoption(MetadataImage image, string topic, bool mayAdopt, ControllerPolicy policy)
     {
         var role = image.RoleOf(topic);
         var problem = role.Kind != TopicKind.Plain ? $"and has the kind {role.Kind.Name()}. Use another name."
             : !role.IsAutoCreated ? "and was not auto-created. Use another name, or delete the topic."
             : !mayAdopt ? "and adopting it requires the permissions Alter and Delete on it."
+            : !policy.DeleteTopicEnabled ? "and adopting it requires delete.topic.enable=true, because its records would be deleted."
             : null;
         return problem is null ? Verdict.Ok : new(ErrorCode.TopicAlreadyExists, $"Topic '{topic}' already exists, {problem}");
     }

@@ -81,6 +81,8 @@ internal static class TopicRules
             return new Verdict(ErrorCode.UnknownTopicId, $"No topic has the id {topic.Id}.");
         if (found is null)
             return new Verdict(ErrorCode.UnknownTopicOrPartition, $"There is no topic '{topic.Name}'.");
+        // Until an upgrade is finalized, the kind that a config implies can't be removed, so nothing could delete a journal.
+        if (!image.Allows(MetadataVersion.V6) && image.RoleOf(found.Name).Kind == TopicKind.Journal) return Verdict.Ok;
         return TopicKindRules.Check(image, found.Name, TopicOperation.DeleteTopic, ErrorCode.PolicyViolation);
     }
 

@@ -36,11 +36,17 @@ internal sealed class KindRules
 
     public required OperationRule RemoveKind { get; init; }
 
+    /// <summary>What the removal of the kind destroys, as in "which deletes the queue". It is null if only the protection ends.</summary>
+    public string? RemovalLoss { get; init; }
+
     /// <summary>The configs that the topic itself always has, so that no broker-wide default can replace them.</summary>
     public required ImmutableSortedDictionary<string, string> FixedConfigs { get; init; }
 
     /// <summary>The configs that the owner chooses when it creates the topic, and that can't change afterwards.</summary>
     public required FrozenSet<string> InitialConfigs { get; init; }
+
+    /// <summary>The values to which <see cref="InitialConfigs"/> may still change, because they can't harm the owner.</summary>
+    public ImmutableSortedDictionary<string, string> SafeValues { get; init; } = ImmutableSortedDictionary<string, string>.Empty;
 
     /// <summary>The configs that may change at any time. A config that is in none of the three lists can't be set, so a new config is
     /// locked for managed topics until the table allows it.</summary>
@@ -69,7 +75,9 @@ internal sealed class KindRules
     /// <summary>True if a config of an existing topic may get this value. Null deletes the config. A topic of an earlier release may have
     /// a wrong value, so the change to the right one is always allowed.</summary>
     public bool AllowsChange(string key, string? value) =>
-        AdjustableConfigs.Contains(key) || (!InitialConfigs.Contains(key) && value == FixedConfigs.GetValueOrDefault(key));
+        AdjustableConfigs.Contains(key)
+        || (SafeValues.TryGetValue(key, out var safe) && value == safe)
+        || (!InitialConfigs.Contains(key) && value == FixedConfigs.GetValueOrDefault(key));
 
     /// <summary>True if a topic may have this config when it gets the kind.</summary>
     public bool AllowsInitially(string key, string value) => InitialConfigs.Contains(key) || AllowsChange(key, value);
@@ -78,7 +86,9 @@ internal sealed class KindRules
     public string Rejection(string topic, TopicRole role, string consequence, string advice)
     {
         var owner = role.Owner.Length == 0 ? "" : $" owned by {OwnerNoun} '{role.Owner}'";
-        var release = Allows(TopicOperation.RemoveKind) ? $" To override, first run: actorbroker topics remove-kind {topic}" : "";
+        var release = !Allows(TopicOperation.RemoveKind) ? ""
+            : RemovalLoss is null ? $" To override, first run: actorbroker topics remove-kind {topic}"
+            : $" The only override is 'actorbroker topics remove-kind {topic} --force', which {RemovalLoss}.";
         return $"Topic '{topic}' is {Description}{owner}, so {consequence}. {advice}{release}";
     }
 

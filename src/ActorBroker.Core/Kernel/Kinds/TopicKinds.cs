@@ -67,6 +67,7 @@ internal static class TopicKinds
         DeleteRecords = No("Purge the queue with an AMQP client."),
         DeleteTopic = No("Delete the queue with an AMQP client."),
         RemoveKind = Yes,
+        RemovalLoss = "deletes the queue with its bindings and acknowledgements",
         FixedConfigs = Values(NoExpiry),
         InitialConfigs = Keys(TimestampLimits),
         AdjustableConfigs = Keys([.. Storage, AcceptsDeadLetters, MessageTimestampType, RetentionConsumed]),
@@ -87,9 +88,11 @@ internal static class TopicKinds
         DeleteRecords = No("With retention.consumed=true, the broker deletes the records that it has routed."),
         DeleteTopic = No("Delete the exchange with 'actorbroker exchanges delete'."),
         RemoveKind = Yes,
+        RemovalLoss = "deletes the exchange's position and, unless an AMQP client has declared it, the exchange with its bindings",
         FixedConfigs = Values([(CleanupPolicy, "delete")]),
-        InitialConfigs = Keys(Retention),
-        AdjustableConfigs = Keys([.. Storage, .. Timestamps, AcceptsDeadLetters, DeliveryDelay, RetentionConsumed]),
+        InitialConfigs = Keys([.. Retention, RetentionConsumed]),
+        SafeValues = Values([(RetentionBytes, "-1"), (RetentionConsumed, "true"), (RetentionMs, "-1")]),
+        AdjustableConfigs = Keys([.. Storage, .. Timestamps, AcceptsDeadLetters, DeliveryDelay]),
         ConfigAdvice = "Configure the bound topics instead, or set retention limits with 'actorbroker exchanges create --config'.",
     };
 

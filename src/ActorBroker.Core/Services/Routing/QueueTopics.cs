@@ -45,15 +45,15 @@ internal static class QueueTopics
 
     /// <summary>Makes an auto-created topic a durable queue, whose first messages are the topic's records.</summary>
     /// <param name="mayAdopt">True if the user may alter and delete the topic.</param>
-    public static Verdict Adopt(RouteEdit edit, QueueImage queue, TopicImage topic, bool mayAdopt, BrokerSettings settings)
+    public static Verdict Adopt(RouteEdit edit, QueueImage queue, TopicImage topic, bool mayAdopt, ControllerPolicy policy)
     {
-        if (TopicKindRules.CheckAdoption(edit.Image, topic.Name, mayAdopt) is { IsOk: false } taken) return taken;
+        if (TopicKindRules.CheckAdoption(edit.Image, topic.Name, mayAdopt, policy) is { IsOk: false } taken) return taken;
         if (topic.Partitions.Length > 1)
             return new(
                 ErrorCode.TopicAlreadyExists,
                 $"Topic '{topic.Name}' was auto-created with {topic.Partitions.Length} partitions, but a queue has one. "
                 + "Delete the topic and declare the queue first, or set num.partitions=1.");
-        var configs = ConfigsOf(TopicKind.Queue, topic.Partitions[0].Target.Length, settings);
+        var configs = ConfigsOf(TopicKind.Queue, topic.Partitions[0].Target.Length, policy.Settings);
         if (TopicKindRules.CheckFits(edit.Image, topic.Name, TopicKind.Queue, configs) is { IsOk: false } unfit) return unfit;
         edit.Add(new MetadataEvent.QueueDeclared(queue with { Id = topic.Id }));
         edit.Add(new MetadataEvent.ConfigChanged(ConfigResource.Topic(topic.Name), configs));

@@ -29,12 +29,19 @@ internal static class TopicsKind
     {
         var command = new ClusterVerb(
             io, "remove-kind", "Make a managed topic plain. It keeps its records, but its queue is deleted, or its exchange loses it");
+        var force = command.Switch("--force", "Required for a queue or an exchange, which loses its position and bindings");
         var topic = Names.One(command, "TOPIC", "The topic's name");
         return command.Runs(async (client, output, cancellation) =>
         {
             var name = topic.Required;
-            await new TopicAdmin(client).SetKindAsync(name, TopicKind.Plain, owner: "", cancellation);
-            output.Result(new { topic = name, kind = TopicKind.Plain.Name() }, $"Topic {name} is a plain topic.");
+            var topics = new TopicAdmin(client);
+            var kind = (await topics.ListAsync([name], cancellation)).Topic(name)?.Kind ?? TopicKind.Plain;
+            var loss = Enum.IsDefined(kind) ? TopicKinds.Of(kind).RemovalLoss : null;
+            if (loss is not null && !force.Value)
+                throw new InvalidDataException($"Removing the kind of {name} {loss}. The topic keeps its records. To do it, add --force.");
+            await topics.SetKindAsync(name, TopicKind.Plain, owner: "", cancellation);
+            var effect = loss is null ? "" : $" This {loss}. The topic keeps its records, and retention.consumed is off.";
+            output.Result(new { topic = name, kind = TopicKind.Plain.Name() }, $"Topic {name} is a plain topic.{effect}");
         });
     }
 }

@@ -2,8 +2,10 @@ using System.Net;
 using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json;
+using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Server.Web.Rest;
+using ActorBroker.Tests.Broker.Acceptance;
 
 namespace ActorBroker.Tests.Broker.Server.Web;
 
@@ -270,6 +272,17 @@ public sealed class RestTests(WebFixture web) : IClassFixture<WebFixture>
                 $"{group}/acknowledge", new StringContent(json, Encoding.UTF8, "application/json"));
             return response.StatusCode;
         }
+    }
+
+    [Fact]
+    public async Task A_managed_topic_rejects_records_and_names_its_owner()
+    {
+        using var kafka = await TestKafkaClient.ConnectAsync(web.Broker);
+        await kafka.TryCreateAsync(new() { Name = "managed", Kind = TopicKind.Changelog, Owner = "shop-counts" });
+        using var body = new StringContent("value");
+        using var response = await web.Http.PostAsync("/api/topics/managed/records?key=k", body);
+        Assert.InRange((int)response.StatusCode, 400, 499);
+        Assert.Contains("shop-counts", await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
     }
 
     [Fact]

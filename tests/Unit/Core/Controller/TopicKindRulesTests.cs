@@ -66,6 +66,7 @@ public sealed class TopicKindRulesTests
         Assert.True(Create("events", TopicKind.Plain, ("compaction.strategy", "sequence")).IsOk);
         Assert.Equal((TopicKind.Plain, TopicKind.Journal), (Image.RoleOf("changelog").Kind, Image.RoleOf("events").Kind));
         Assert.Equal(ErrorCode.InvalidConfig, Set("events", "retention.consumed", "true").Error);
+        Assert.True(_cluster.Delete("events").Verdict.IsOk);
     }
 
     [Fact]
@@ -87,7 +88,8 @@ public sealed class TopicKindRulesTests
         _cluster.Route(Queue("jobs"));
         Assert.Equal(
             "Topic 'jobs' is a message log owned by queue 'jobs', so you can't change its retention.ms. Limit a queue with the arguments "
-            + "x-message-ttl and x-max-length. To override, first run: actorbroker topics remove-kind jobs",
+            + "x-message-ttl and x-max-length. The only override is 'actorbroker topics remove-kind jobs --force', which deletes the "
+            + "queue with its bindings and acknowledgements.",
             Set("jobs", "retention.ms", "5").Message);
     }
 
@@ -113,6 +115,7 @@ public sealed class TopicKindRulesTests
         Assert.True(_cluster.SetKind("q", TopicKind.Plain).IsOk);
         Assert.Null(Image.Queue("q"));
         Assert.Empty(Image.Exchange("x")!.Bindings);
+        Assert.False(Image.ConfigsOf(ConfigResource.Topic("q")).ContainsKey("retention.consumed"));
         Assert.Equal(ErrorCode.TopicAlreadyExists, _cluster.Route(Queue("q") with { MayAdopt = true }).Error);
         Assert.True(_cluster.Delete("q").Verdict.IsOk);
     }
@@ -127,6 +130,43 @@ public sealed class TopicKindRulesTests
         Assert.Equal((topic.Id, new TopicRole(TopicKind.Queue, "q")), (Image.Queue("q")!.Id, Image.RoleOf("q")));
         Assert.Equal((1, 3), (topic.ReplicationFactor, _cluster.Partition("q").Target.Length));
         Assert.Equal("-1", Image.ConfigsOf(ConfigResource.Topic("q"))["retention.ms"]);
+    }
+
+    [Fact]
+    public void Nothing_is_adopted_if_topics_can_not_be_deleted()
+    {
+        _cluster = Clusters.Of(1) with { Policy = Clusters.DefaultPolicy with { DeleteTopicEnabled = false } };
+        _cluster.Create("out");
+        _cluster.Do(AutoCreate("t"));
+        Assert.Contains("delete.topic.enable", _cluster.Route(Queue("t") with { MayAdopt = true }).Message);
+        Assert.Contains("delete.topic.enable", _cluster.Route(Inbox("t", bindings: "out")).Message);
+    }
+
+    [Fact]
+    public void An_exchange_adopts_a_topic_only_with_a_target()
+    {
+        _cluster.Create("out");
+        Assert.All(["bound", "alternate", "declared"], name => _cluster.Do(AutoCreate(name)));
+        Assert.Contains("--bind", _cluster.Route(Inbox("bound")).Message);
+        Assert.Equal(TopicRole.AutoCreated, Image.RoleOf("bound"));
+        Assert.Equal(Verdict.Ok, _cluster.Route(Inbox("bound", bindings: "out")));
+        Assert.Equal(Verdict.Ok, _cluster.Route(Inbox("alternate", alternate: "out")));
+        Assert.All<ControllerCommand.ChangeRoutes>(
+            [Queue("q"), Fanout("declared"), Bound("declared", "queue:q"), Inbox("declared")],
+            each => Assert.Equal(Verdict.Ok, _cluster.Route(each)));
+    }
+
+    [Fact]
+    public void The_retention_of_an_inbox_changes_only_to_safe_values()
+    {
+        var topic = _cluster.New("x", configs: [new("retention.consumed", "false"), new("retention.ms", "5"), new("retention.bytes", "5")]);
+        Assert.Equal(Verdict.Ok, _cluster.Route(Inbox("x") with { Topic = topic }));
+        Assert.Equal(Verdict.Ok, Set("x", "retention.consumed", "true"));
+        Assert.Equal(Verdict.Ok, Set("x", "retention.ms", "-1"));
+        Assert.Equal(Verdict.Ok, Set("x", "retention.bytes", "-1"));
+        Assert.Equal(ErrorCode.InvalidConfig, Set("x", "retention.ms", "5").Error);
+        Assert.Equal(ErrorCode.InvalidConfig, Set("x", "retention.consumed", "false").Error);
+        Assert.Equal(ErrorCode.InvalidConfig, Set("x", "retention.consumed", null).Error);
     }
 
     [Fact]
