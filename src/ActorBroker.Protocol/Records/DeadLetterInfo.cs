@@ -31,6 +31,9 @@ internal sealed record DeadLetterInfo(DeadLetterReason Reason, string? Message)
     /// <summary>A longer message is truncated, so that an exception can't make a letter too large for its topic.</summary>
     public const int MaxMessageLength = 2000;
 
+    /// <summary>The path header keeps this many of its newest entries.</summary>
+    public const int MaxPathLength = 32;
+
     /// <summary>The header value of each <see cref="DeadLetterReason"/>.</summary>
     private static readonly string[] ReasonNames =
         ["unknown", "rejected", "expired", "max-length", "delivery-limit", "failed", "late", "timer-failed"];
@@ -88,9 +91,10 @@ internal sealed record DeadLetterInfo(DeadLetterReason Reason, string? Message)
     /// <summary>True if <see cref="Read"/> would return a value for the record's headers.</summary>
     public static bool IsLetter(in RecordView record) => Read(record.Headers.ToArray()) is not null;
 
-    /// <summary>Returns the dead-letter topics through which a record has passed, oldest first.</summary>
+    /// <summary>Returns the dead-letter topics through which a record has passed, oldest first, with one entry for each pass.</summary>
     public static string[] PathOf(RecordHeader[] headers) =>
-        TextOf(headers, DeadLetterNames.Path)?.Split(',', StringSplitOptions.RemoveEmptyEntries) ?? [];
+        [.. (TextOf(headers, DeadLetterNames.Path) ?? "").Split(',')
+            .Where(name => TopicNames.Problem(name) is null).TakeLast(MaxPathLength)];
 
     /// <summary>True if the header is copied from an original to its letter, and back by a redrive. A copy has no headers of an earlier
     /// failure, does not expire, and is delayed only by the config of its topic.</summary>
@@ -109,7 +113,7 @@ internal sealed record DeadLetterInfo(DeadLetterReason Reason, string? Message)
     {
         List<RecordHeader> headers = copies ? [.. Array.FindAll(original, IsCopied)] : [];
         var path = PathOf(original);
-        if (topic is not null && Array.IndexOf(path, topic) < 0) path = [.. path, topic];
+        if (topic is not null) path = [.. path.TakeLast(MaxPathLength - 1), topic];
         Add(DeadLetterNames.Topic, Topic);
         Add(DeadLetterNames.Partition, Partition);
         Add(DeadLetterNames.Offset, Offset);

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Diagnostics.Metrics;
+using System.Text;
 using ActorBroker.Appending;
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.DeadLetters;
@@ -131,6 +132,23 @@ public sealed class DeadLetterWriterTests : TestKit
 
         Assert.Equal((3, 0), (Metric("lost_total"), Metric("letters_waiting")));
         Assert.True(_log.Has("Lost 3 records of sink 's' in jobs-0 before their dead letters were stored: retention deleted them"));
+    }
+
+    [Theory]
+    [InlineData("dead", true)]
+    [InlineData("jobs", false)]
+    public void A_path_shows_a_loop_only_if_the_original_is_in_a_dead_letter_topic(string source, bool isLoop)
+    {
+        CreateTopic();
+        using var writer = NewWriter();
+        var path = Encoding.UTF8.GetBytes(string.Join(',', Enumerable.Repeat("jobs,dead", DeadLetter.MaxPasses)));
+        var original = RecordCopy.Of(new(7), 0, OptionalBytes.Null, "job"u8.ToArray(), [new(DeadLetterNames.Path, path)]);
+        writer.Write(DeadLetter.Of(original, new(source, 0), "s", deliveries: 1, DeadLetterReason.Rejected));
+        writer.Flush();
+        if (!isLoop) ExpectAppend().Appended(Offset.Zero, Offset.Zero);
+        Deliver(writer);
+        Assert.Equal(isLoop ? DeadLetterOutcome.Kept : DeadLetterOutcome.Stored, Assert.Single(_results).Outcome);
+        Assert.Equal(isLoop, _log.Has("dead-letter loop detected"));
     }
 
     private static void Write(DeadLetterWriter writer, params int[] offsets)

@@ -116,21 +116,33 @@ public sealed class DurableQueueTests : TestKit, IAsyncLifetime
         Assert.Equal(Session, Expect<SessionLost>().Session);
     }
 
+    [Fact]
+    public void A_queue_that_stops_at_its_limit_of_unfinished_messages_logs_that_once()
+    {
+        Open(new(Offset.Zero, []), Epoch.None, records: 30_001);
+        Consume([.. Enumerable.Range(0, 30_000).Select(offset => (long)offset)]);
+
+        Send(new Request(2, QueueOperation.Count));
+        Expect<Answer>();
+
+        Assert.Equal(1, _log.Count("The queue t delivers no new messages"));
+    }
+
     private static StoredRange Finished(long offset) => StoredRange.Of(new(offset), new(offset + 1), DeliveryState.Acknowledged);
 
-    private void Start(int logStart = 0)
+    private void Start(int logStart = 0, int records = 5)
     {
-        var leadership = TestPositions.Lead(Sys, 5, logStart);
+        var leadership = TestPositions.Lead(Sys, records, logStart);
         var positions = TestPositions.StoreOf(_store, _log);
         _queue = Sys.ActorOf(
-            QueueActor.Props(Queue, Queues, (backlog, self) => new LogStorage(Queue, backlog, leadership, positions, self)));
+            QueueActor.Props(Queue, Queues, (backlog, self) => new LogStorage(Queue, backlog, leadership, positions, self, _log)));
         var read = _store.ExpectMsg<ReadPosition>(Patience);
         Assert.Equal((new PositionKey(OwnerKind.Queue, "", Queue.Id, 0), new(logStart)), (read.KeyOf(), read.InitialStart));
     }
 
-    private void Open(PositionState stored, Epoch lastLeader, int logStart = 0)
+    private void Open(PositionState stored, Epoch lastLeader, int logStart = 0, int records = 5)
     {
-        Start(logStart);
+        Start(logStart, records);
         _queue.Tell(new PositionRead(ErrorCode.None, new(0, lastLeader, stored)) { Last = new(0, lastLeader, "") });
     }
 

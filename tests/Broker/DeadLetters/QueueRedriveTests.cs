@@ -1,5 +1,6 @@
 using System.Text;
 using ActorBroker.Amqp;
+using ActorBroker.Protocol.Kafka;
 using ActorBroker.Tests.Broker.Queues;
 using ActorBroker.Tests.Broker.Server.Support;
 using RabbitMQ.Client;
@@ -116,6 +117,23 @@ public sealed class QueueRedriveTests : IAsyncLifetime
         Assert.Contains($"{count} to q", (await RunAsync("dlq redrive parked")).Error, StringComparison.Ordinal);
         Assert.Equal(Numbers(count), await kafka.ReadValuesAsync("q", 0));
         await UntilParkedAsync(0);
+    }
+
+    [Fact]
+    public async Task Moved_messages_count_for_the_produce_quota_of_the_caller()
+    {
+        await _user.DeclareAsync("parked");
+        await _user.DeclareAsync("q", ToParked);
+        await _user.PublishAsync("q", new string('x', 10_000));
+        await RejectAsync("q", 1, parked: 1);
+        using var kafka = await Acceptance.TestKafkaClient.ConnectAsync(_broker);
+        await kafka.AskAsync(
+            new AlterClientQuotasRequest([new([new("user", "ANONYMOUS")], [new("producer_byte_rate", 10, Remove: false)])]));
+
+        var response = await kafka.AskAsync(new RedriveQueueRequest("parked", new(), ["q"], long.MaxValue, 0, TimeoutMs: 60_000));
+
+        Assert.True(Assert.Single(response.Outcomes).IsMoved);
+        Assert.InRange(response.ThrottleTimeMs, 1, int.MaxValue);
     }
 
     private static string[] Words(string line) => line.Split(' ', StringSplitOptions.RemoveEmptyEntries);

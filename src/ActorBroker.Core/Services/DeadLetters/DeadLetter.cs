@@ -8,6 +8,9 @@ namespace ActorBroker.Core.DeadLetters;
 /// <param name="Codec">The codec of the record's producer, because consumers may lack the libraries for others.</param>
 internal sealed record DeadLetter(RecordCopy Original, DeadLetterInfo Info, CompressionCodec Codec = CompressionCodec.None)
 {
+    /// <summary>How often a record may enter the same dead-letter topic from dead-letter topics.</summary>
+    public const int MaxPasses = 10;
+
     /// <summary>An estimate of the headers that a letter adds to its original.</summary>
     private const int HeaderBytes = 256;
 
@@ -30,16 +33,23 @@ internal sealed record DeadLetter(RecordCopy Original, DeadLetterInfo Info, Comp
             TimestampMs = original.View.TimestampMs,
         });
 
+    /// <summary>True if the original is itself a letter in its topic, and keeps returning to <paramref name="topic"/>. A few passes are
+    /// allowed, because a dead-letter topic can serve for retries. A long loop fills the path before it has made all passes.</summary>
+    public bool ClosesLoop(string topic)
+    {
+        var path = DeadLetterInfo.PathOf(Original.View.Headers.ToArray());
+        var limit = path.Length < DeadLetterInfo.MaxPathLength ? MaxPasses : 1;
+        return path.Contains(Info.Topic) && path.Count(entry => entry == topic) >= limit;
+    }
+
     /// <summary>Makes the record for a dead-letter topic.</summary>
     /// <param name="copies">True if the letter has the key, value and headers of the original, and not only the reason.</param>
     /// <param name="needsKey">True if the topic is compacted. A letter without a key then gets its origin as the key. A letter without a
     /// copy also gets its origin as the value, because compaction would remove a letter without a value.</param>
-    /// <returns>Null if the original has been in that topic before, so that the letter would circulate forever.</returns>
-    public RecordCopy? ToRecord(string topic, bool copies, bool needsKey, long nowMs)
+    public RecordCopy ToRecord(string topic, bool copies, bool needsKey, long nowMs)
     {
         var original = Original.View;
         var headers = original.Headers.ToArray();
-        if (DeadLetterInfo.PathOf(headers).Contains(topic)) return null;
         var key = copies && original.HasKey ? OptionalBytes.FromSpan(original.Key)
             : needsKey ? OptionalBytes.FromSpan(Info.OriginKey())
             : OptionalBytes.Null;

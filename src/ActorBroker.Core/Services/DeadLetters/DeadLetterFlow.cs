@@ -23,7 +23,7 @@ internal enum DeadLetterOutcome
 /// an attempt, how many letters are in flight, and when failed ones are retried. It has no clock.</summary>
 /// <remarks>A failed letter is forgotten, because its owner has the original. So the memory is limited however many originals wait, and a
 /// letter that always fails does not delay the others. Invariant: after <see cref="DeadLetterOutcome.Kept"/>, <see cref="RetryAt"/> is set
-/// until <see cref="TryRetry"/> returns true.</remarks>
+/// until <see cref="TryRetry"/> returns true, except during a pass.</remarks>
 /// <param name="isAtMostOnce">True if a letter that its target rejects is dropped.</param>
 internal sealed class DeadLetterFlow(bool isAtMostOnce)
 {
@@ -43,7 +43,7 @@ internal sealed class DeadLetterFlow(bool isAtMostOnce)
     private readonly Dictionary<Offset, (int Bytes, TimeSpan SentAt)> _sent = [];
     private long _sentBytes;
 
-    /// <summary>The time of the first failure since the last retry, or null if there was none.</summary>
+    /// <summary>The time of the first failure since the last retry, or the end of its pass. Null if there was none.</summary>
     private TimeSpan? _failedAt;
 
     /// <summary>The bytes of the letters that have failed since the last retry.</summary>
@@ -55,13 +55,16 @@ internal sealed class DeadLetterFlow(bool isAtMostOnce)
     /// <summary>True from a failure that affects all letters until the next retry.</summary>
     private bool _isPaused;
 
+    /// <summary>True from <see cref="BeginPass"/> to <see cref="EndPass"/>.</summary>
+    private bool _isInPass;
+
     /// <summary>The number of letters that the target has not answered.</summary>
     public int Unanswered => _sent.Count;
 
     public bool HasRoom => !_isPaused && _sentBytes < MaxSentBytes;
 
-    /// <summary>When the kept originals are due again, or null if none has failed since the last retry.</summary>
-    public TimeSpan? RetryAt => _failedAt + RetryDelay;
+    /// <summary>When the kept originals are due again, or null if none has failed since the last retry or a pass is running.</summary>
+    public TimeSpan? RetryAt => _isInPass && !_isPaused ? null : _failedAt + RetryDelay;
 
     private TimeSpan RetryDelay
     {
@@ -70,6 +73,16 @@ internal sealed class DeadLetterFlow(bool isAtMostOnce)
             var backoff = Math.Min(FirstBackoff.TotalSeconds * Math.Pow(2, _retries), LongestBackoff.TotalSeconds);
             return TimeSpan.FromSeconds(Math.Clamp(_failedBytes / RetriedBytesPerSecond, backoff, LongestRetryDelay.TotalSeconds));
         }
+    }
+
+    /// <summary>The owner begins or continues to hand over all originals that are due. The retry delay starts only at the end of this
+    /// pass, however long it takes. A delay that is already running continues, so that new letters can't postpone a retry.</summary>
+    public void BeginPass() => _isInPass |= _failedAt is null;
+
+    public void EndPass(TimeSpan now)
+    {
+        if (_isInPass && _failedAt is not null) _failedAt = now;
+        _isInPass = false;
     }
 
     public void Sent(Offset offset, int bytes, TimeSpan now)

@@ -22,6 +22,19 @@ internal static class Redrive
     /// <summary>Returns the original's key. In a compacted topic, a letter whose original had no key has its origin as the key.</summary>
     public static byte[]? KeyOf(DeadLetterInfo info, byte[]? key) => info.OriginKey().AsSpan().SequenceEqual(key) ? null : key;
 
+    /// <summary>Returns the original's partition, because its producer may have used any partitioner. Null if there is no such
+    /// partition.</summary>
+    public static int? PartitionOf(DeadLetterInfo info, int partitions) =>
+        info.Partition >= 0 && info.Partition < partitions ? info.Partition : null;
+
+    /// <summary>Returns the original's timestamp for the letter of a stream step, because it selects the window. Other records get a new
+    /// one, so that their retention and time to live start again. Of the sources that report a failure, only steps count no
+    /// deliveries.</summary>
+    public static long? TimestampOf(DeadLetterInfo info) =>
+        info is { Reason: DeadLetterReason.Failed or DeadLetterReason.Late, DeliveryCount: null, TimestampMs: >= 0 }
+            ? info.TimestampMs
+            : null;
+
     /// <summary>With <c>errors.deadletterqueue.copy.record.enable=false</c> a letter has only headers, and in a compacted topic its origin
     /// as key and value.</summary>
     private static bool HasCopy(DeadLetterInfo info, byte[]? key, byte[]? value) =>

@@ -73,6 +73,10 @@ internal sealed class SharePartition : IPositionSource
     /// <summary>True if records wait for the dead-letter topic, or <see cref="TakeDeletedDeadLetters"/> has some to report.</summary>
     public bool HasDeadLetters => WaitingDeadLetters + _deletedDeadLetters > 0;
 
+    /// <summary>True if <see cref="NextDeadLetters"/> would return records.</summary>
+    public bool HasDueDeadLetters => WaitingDeadLetters > 0
+        && (_isRetryDue || _ranges.Exists(static range => range is { State: DeliveryState.Archiving, IsDeferred: false }));
+
     /// <summary>True if no new records are delivered until some dead letters are stored. A record in flight causes up to two
     /// ranges.</summary>
     public bool IsFullOfDeadLetters => _ranges.Count - (2 * InFlight) >= MaxDeadLetterRanges;

@@ -72,6 +72,10 @@ internal sealed class RedriveProgress
         return Convert.ToBase64String(bytes.ToArray());
     }
 
+    /// <summary>Returns a progress whose metadata fit, in which the last handled ranges are pending again if necessary.</summary>
+    public RedriveProgress Shortened() =>
+        ToMetadata().Length <= MaxMetadataLength ? this : new RedriveProgress(_bounds[..((_bounds.Count * 9 / 10) | 1)]).Shortened();
+
     /// <summary>Makes the progress from the fate of each record, in the order of their offsets.</summary>
     public sealed class Builder
     {

@@ -12,6 +12,9 @@ internal sealed class RedriveRun(CommandIo io, string name)
     /// <summary>The selected letters that can't be sent, and that the next run will select again.</summary>
     private long _kept;
 
+    /// <summary>The letters that their origins have not stored, and that the next run will send again.</summary>
+    private long _failed;
+
     public required DeadLetterFilter Filter { get; init; }
 
     public required RedriveTargets Targets { get; init; }
@@ -32,6 +35,11 @@ internal sealed class RedriveRun(CommandIo io, string name)
         io.Error.WriteLine($"{subject} {obstacle} and is skipped");
     }
 
+    /// <summary>Counts a letter that its origin has not stored.</summary>
+    public void Failed() => _failed++;
+
+    public void Warn(string text) => io.Warn(text);
+
     /// <summary>Reports the origins that the administrator has not named.</summary>
     /// <exception cref="InvalidDataException">There are such origins, and the user has not asked to skip them.</exception>
     public void CheckForged()
@@ -44,11 +52,14 @@ internal sealed class RedriveRun(CommandIo io, string name)
                 + "and add --skip-others to skip the other records");
     }
 
+    /// <exception cref="IOException">An origin has not stored a letter.</exception>
     public void Summarize()
     {
         io.Error.WriteLine(
             $"{_sent.Values.Sum()} records of {name} {(IsDryRun ? "would be" : "were")} sent back"
             + string.Concat(_sent.Select(origin => $"\n  {origin.Value} to {origin.Key}")));
         if (_kept > 0) io.Error.WriteLine($"{_kept} records can't be sent, and stay in {name}. See: actorbroker dlq show {name}");
+        if (_failed > 0)
+            throw new IOException($"{_failed} records of {name} were not stored by their origins. The next run sends them again");
     }
 }

@@ -14,11 +14,15 @@ namespace ActorBroker.Server.Commands;
 internal sealed class RedriveTargets(KafkaClient client, string[]? permitted)
 {
     private readonly Dictionary<string, string?> _obstacles = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, int> _partitions = new(StringComparer.Ordinal);
 
     public static async Task<RedriveTargets> OfAsync(KafkaClient client, string[] named, CancellationToken cancellation) =>
         new(client, named.Length > 0 || await HasAclsAsync(client, cancellation) ? named : null);
 
     public bool IsPermitted(string origin) => permitted?.Contains(origin) != false;
+
+    /// <summary>Returns the number of partitions of an origin that <see cref="ObstacleAsync"/> has checked.</summary>
+    public int PartitionsOf(string origin) => _partitions[origin];
 
     /// <summary>Returns why this command can't produce to the origin, or null if it can.</summary>
     public async Task<string?> ObstacleAsync(string origin, CancellationToken cancellation)
@@ -43,6 +47,7 @@ internal sealed class RedriveTargets(KafkaClient client, string[]? permitted)
     private async Task<string?> FindAsync(string origin, CancellationToken cancellation)
     {
         var topic = (await new TopicAdmin(client).ListAsync([origin], cancellation)).Topic(origin);
+        _partitions[origin] = topic?.Partitions.Length ?? 0;
         if (topic is { ErrorCode: ErrorCode.UnknownTopicOrPartition or ErrorCode.InvalidTopicException })
             return await DeadLetterQueue.FindAsync(client, origin, cancellation) is null
                 ? $"came from {origin}, which does not exist,"

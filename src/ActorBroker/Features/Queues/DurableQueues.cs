@@ -32,7 +32,7 @@ internal sealed class DurableQueues : PartitionRunner
     protected override IActorRef Begin(RunKey key, Leadership leadership)
     {
         var queue = Image.Queue(leadership.Log.Partition.Topic)!;
-        return Context.ActorOf(
-            QueueActor.Props(queue, _queues, (backlog, self) => new LogStorage(queue, backlog, leadership, _positions, self)));
+        return Context.ActorOf(QueueActor.Props(
+            queue, _queues, (backlog, self) => new LogStorage(queue, backlog, leadership, _positions, self, _queues.Log)));
     }
 }

@@ -17,4 +17,8 @@ internal static partial class Log
 
     [LoggerMessage(19006, LogLevel.Warning, "Published messages wait, because {Problem}")]
     public static partial void PublishWaits(ILogger log, string problem);
+
+    [LoggerMessage(19007, LogLevel.Warning,
+        "The queue {Queue} delivers no new messages, because too many are unacknowledged or wait for their dead letters ({DeadLetters})")]
+    public static partial void TooManyUnfinished(ILogger log, string queue, long deadLetters);
 }

@@ -8,6 +8,7 @@ using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Threads;
 using Akka.Actor;
+using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Queues;
 
@@ -18,12 +19,16 @@ internal sealed class LogStorage : IQueueStorage, IPositionOwner
     /// <summary>No consumer waits for its acknowledgement, so those of this time share one write.</summary>
     private static readonly TimeSpan StoreDelay = TimeSpan.FromMilliseconds(10);
 
+    private static readonly TimeSpan LogInterval = TimeSpan.FromMinutes(1);
+
     private readonly QueueSettings _settings;
     private readonly Backlog _backlog;
     private readonly Leadership _leadership;
     private readonly IActorRef _owner;
     private readonly PositionClient _position;
     private readonly Alarm _storeDelay;
+    private readonly TimeProvider _time;
+    private readonly ILogger _log;
 
     /// <summary>The pull loop of each <see cref="QueueLane"/>.</summary>
     private readonly PullLoop[] _lanes;
@@ -38,12 +43,17 @@ internal sealed class LogStorage : IQueueStorage, IPositionOwner
     /// <summary>True if the changes are written as soon as no write is in flight.</summary>
     private bool _isWriteDue;
 
-    public LogStorage(QueueImage queue, Backlog backlog, Leadership leadership, PositionStore positions, IActorRef owner)
+    /// <summary>The time before which the limit of unfinished messages is not logged again.</summary>
+    private TimeSpan _logsLimitAt = TimeSpan.MinValue;
+
+    public LogStorage(QueueImage queue, Backlog backlog, Leadership leadership, PositionStore positions, IActorRef owner, ILogger log)
     {
         _settings = queue.Settings;
         _backlog = backlog;
         _leadership = leadership;
         _owner = owner;
+        _time = positions.Time;
+        _log = log;
         _position = new(new(OwnerKind.Queue, "", queue.Id, 0), leadership, positions, owner, this);
         _storeDelay = new(positions.Time, owner);
         var skipped = positions.Skipped.ReporterFor(ConsumerKind.Queue, queue.Name, leadership.Log.Partition);
@@ -102,6 +112,7 @@ internal sealed class LogStorage : IQueueStorage, IPositionOwner
         if (_reads is null) return;
         _reads.Cursor.Finish();
         _reads.Continue(hasConsumers);
+        if (!_reads.Cursor.HasRoom) ReportLimit();
         while (_awaiting.TryPeek(out var next) && next.Version <= _position.StoredVersion) _awaiting.Dequeue().Stored();
         if (!_position.CanStore || _finished!.Version == _position.StoredVersion) return;
         if (_isWriteDue || _awaiting.Count > 0) _position.Store(TimeSpan.Zero);
@@ -127,6 +138,14 @@ internal sealed class LogStorage : IQueueStorage, IPositionOwner
 
     /// <summary>The runner starts the next actor after a pause, if this broker still leads.</summary>
     void IPositionOwner.Resign() => _owner.Tell(PoisonPill.Instance, ActorRefs.NoSender);
+
+    private void ReportLimit()
+    {
+        var now = _time.MonotonicNow();
+        if (now < _logsLimitAt) return;
+        _logsLimitAt = now + LogInterval;
+        Log.TooManyUnfinished(_log, _leadership.Log.Partition.Topic, _backlog.DeadLetters);
+    }
 
     private void Pulled(QueueLane lane)
     {

@@ -19,14 +19,16 @@ internal sealed class RedriveActor : UntypedActor, IQueueEvents, IDisposable
 
     private readonly QueueImage _queue;
     private readonly LocalQueues _queues;
-    private readonly Promise<RedriveQueueResponse> _response;
+    private readonly Promise<Result> _response;
     private readonly QueueRedrive _redrive;
     private readonly QueueClient _client;
     private readonly QueuePublisher _publisher;
     private readonly TimeSpan _timeout;
 
-    /// <summary>Ends the scan, and then the wait for the origins.</summary>
-    private readonly Alarm _deadline;
+    private readonly Alarm _scanDeadline;
+
+    /// <summary>Ends the wait for the origins. It starts when the scan ends.</summary>
+    private readonly Alarm _publishDeadline;
 
     /// <summary>The messages that stay in the queue.</summary>
     private readonly List<QueueDelivery> _held = [];
@@ -34,6 +36,7 @@ internal sealed class RedriveActor : UntypedActor, IQueueEvents, IDisposable
     /// <summary>The messages whose copies are being published, by ticket.</summary>
     private readonly Dictionary<long, (QueueDelivery Delivery, string Origin)> _moving = [];
     private long _lastTicket;
+    private long _publishedBytes;
     private Phase _phase;
 
     /// <summary>True while a request to the queue has no answer.</summary>
@@ -42,10 +45,13 @@ internal sealed class RedriveActor : UntypedActor, IQueueEvents, IDisposable
     /// <summary>False until the queue has answered.</summary>
     private bool _isAvailable;
 
-    public static Props Props(QueueImage queue, RedriveQueueRequest request, LocalQueues queues, Promise<RedriveQueueResponse> response) =>
+    /// <param name="PublishedBytes">The size of the messages that were sent to their origins.</param>
+    public sealed record Result(RedriveQueueResponse Response, long PublishedBytes);
+
+    public static Props Props(QueueImage queue, RedriveQueueRequest request, LocalQueues queues, Promise<Result> response) =>
         Akka.Actor.Props.Create(() => new RedriveActor(queue, request, queues, response));
 
-    public RedriveActor(QueueImage queue, RedriveQueueRequest request, LocalQueues queues, Promise<RedriveQueueResponse> response)
+    public RedriveActor(QueueImage queue, RedriveQueueRequest request, LocalQueues queues, Promise<Result> response)
     {
         _queue = queue;
         _queues = queues;
@@ -54,7 +60,8 @@ internal sealed class RedriveActor : UntypedActor, IQueueEvents, IDisposable
         _client = new(queues, Self, this);
         _publisher = new(queues, Self, Published) { FailsForDeletedTargets = true };
         _timeout = TimeSpan.FromMilliseconds(Math.Clamp(request.TimeoutMs, 0, LongestTimeout.TotalMilliseconds));
-        _deadline = new(queues.Parts.Environment.ClientTime, Self);
+        _scanDeadline = new(queues.Parts.Environment.ClientTime, Self);
+        _publishDeadline = new(queues.Parts.Environment.ClientTime, Self);
     }
 
     private enum Phase
@@ -72,7 +79,8 @@ internal sealed class RedriveActor : UntypedActor, IQueueEvents, IDisposable
     {
         _client.Dispose();
         _publisher.Dispose();
-        _deadline.Dispose();
+        _scanDeadline.Dispose();
+        _publishDeadline.Dispose();
     }
 
     void IQueueEvents.Delivered(in QueueDelivery delivery, RecordCopy record) => throw NoConsumer();
@@ -83,7 +91,7 @@ internal sealed class RedriveActor : UntypedActor, IQueueEvents, IDisposable
 
     protected override void PreStart()
     {
-        _deadline.RingWithin(_timeout);
+        _scanDeadline.RingWithin(_timeout);
         if (!_redrive.WantsMore)
         {
             _isAsking = true;
@@ -100,7 +108,7 @@ internal sealed class RedriveActor : UntypedActor, IQueueEvents, IDisposable
 
     protected override void PostStop()
     {
-        _response.Set(RedriveQueueResponse.Failed(ErrorCode.UnknownServerError, "The redrive was interrupted. Run it again."));
+        Respond(RedriveQueueResponse.Failed(ErrorCode.UnknownServerError, "The redrive was interrupted. Run it again."));
         Dispose();
     }
 
@@ -109,7 +117,8 @@ internal sealed class RedriveActor : UntypedActor, IQueueEvents, IDisposable
         if (message is not ISignal signal) return;
         _publisher.Receive(signal);
         _client.Receive(signal);
-        if (_deadline.Rings(signal)) TimedOut();
+        if (_scanDeadline.Rings(signal)) EndScan();
+        if (_publishDeadline.Rings(signal) && _phase is Phase.Publishing) TimedOut();
         Continue();
     }
 
@@ -119,7 +128,7 @@ internal sealed class RedriveActor : UntypedActor, IQueueEvents, IDisposable
     {
         if (_phase is Phase.Scanning && !_isAsking)
         {
-            if (!_redrive.WantsMore) _phase = Phase.Publishing;
+            if (!_redrive.WantsMore) EndScan();
             else if (_publisher.PendingBytes < DeadLetterFlow.MaxSentBytes)
             {
                 _isAsking = true;
@@ -139,7 +148,7 @@ internal sealed class RedriveActor : UntypedActor, IQueueEvents, IDisposable
         _redrive.Counted(answer.Messages + (taken is null ? 0 : 1));
         if (taken is not { } delivery)
         {
-            if (_phase is Phase.Scanning) _phase = Phase.Publishing;
+            EndScan();
             return;
         }
 
@@ -149,6 +158,7 @@ internal sealed class RedriveActor : UntypedActor, IQueueEvents, IDisposable
         else if (_redrive.Examine(delivery.Offset, record!, nowMs) is var (origin, copy))
         {
             _moving.Add(++_lastTicket, (delivery, origin));
+            _publishedBytes += copy.MaxBytes;
             _publisher.Publish([new(_queues.Image.Queue(origin) is null ? TargetKind.Topic : TargetKind.Queue, origin)], copy, _lastTicket);
         }
         else _held.Add(delivery);
@@ -170,20 +180,21 @@ internal sealed class RedriveActor : UntypedActor, IQueueEvents, IDisposable
         else _held.Add(move.Delivery);
     }
 
+    private void EndScan()
+    {
+        if (_phase is not Phase.Scanning) return;
+        _phase = Phase.Publishing;
+        _publishDeadline.RingWithin(_timeout);
+    }
+
     private void TimedOut()
     {
-        if (_phase is Phase.Publishing)
-        {
-            foreach (var ticket in _moving.Keys.ToList())
-                Published(ticket, new(ErrorCode.RequestTimedOut, "no response, so it may have the message as well"));
-            Close();
-        }
-        else if (_phase is Phase.Scanning)
-        {
-            _phase = Phase.Publishing;
-            _deadline.RingWithin(_timeout);
-        }
+        foreach (var ticket in _moving.Keys.ToList())
+            Published(ticket, new(ErrorCode.RequestTimedOut, "no response, so it may have the message as well"));
+        Close();
     }
+
+    private void Respond(RedriveQueueResponse response) => _response.Set(new(response, _publishedBytes));
 
     private void Close()
     {
@@ -191,7 +202,7 @@ internal sealed class RedriveActor : UntypedActor, IQueueEvents, IDisposable
         foreach (var delivery in _held) _client.Consumers.Settle(delivery, Settlement.Unsent);
         _client.Close(() =>
         {
-            _response.Set(_isAvailable
+            Respond(_isAvailable
                 ? _redrive.ToResponse()
                 : RedriveQueueResponse.Failed(ErrorCode.LeaderNotAvailable, $"Queue '{_queue.Name}' is not available at the moment."));
             Context.Stop(Self);

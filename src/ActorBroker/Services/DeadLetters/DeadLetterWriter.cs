@@ -62,6 +62,16 @@ internal sealed class DeadLetterWriter(
         Action<DeadLetterResult> answered) =>
         new(environment, source, new TopicTarget(environment, partition, () => (topic, true), owner), owner, answered);
 
+    /// <inheritdoc cref="DeadLetterFlow.BeginPass"/>
+    public void BeginPass() => _flow.BeginPass();
+
+    /// <summary>All originals that were due have a result.</summary>
+    public void EndPass()
+    {
+        _flow.EndPass(Now);
+        SetAlarms();
+    }
+
     /// <summary>Makes one attempt to store a letter, beginning at the next <see cref="Flush"/>.</summary>
     public void Write(DeadLetter letter)
     {

@@ -77,12 +77,13 @@ internal sealed class TopicTarget(
         _writer.Begin();
         foreach (var letter in _next)
         {
-            if (letter.ToRecord(target.Topic, copies, rules.RequiresKeys, _writer.BeganMs) is not { } record)
+            if (letter.ClosesLoop(target.Topic) && AcceptsLetters(letter.Info.Topic!))
             {
-                Answer(letter.Offset, new("dead-letter loop detected: the record has been in that topic before"));
+                Answer(letter.Offset, new("dead-letter loop detected: the record has been in that topic too often"));
                 continue;
             }
 
+            var record = letter.ToRecord(target.Topic, copies, rules.RequiresKeys, _writer.BeganMs);
             // The new headers may make a record too large. Compression can then save the letter, and every client reads gzip.
             var needsCompression = letter.Codec is CompressionCodec.None
                 && record.MaxBytes + RecordBatchHeader.SizeBytes > rules.MaxBatchBytes;
@@ -92,6 +93,9 @@ internal sealed class TopicTarget(
         _writer.Send();
         if (_writer.IsDone) EndRound(failure: null);
     }
+
+    /// <summary>Any producer can write a path. The broker can't have put a letter into a topic that accepts none.</summary>
+    private bool AcceptsLetters(string topic) => DeadLetterTopic.ProblemWith(topic, environment.Metadata.Current) is null;
 
     private void Answer(Offset offset, DeadLetterFailure failure)
     {

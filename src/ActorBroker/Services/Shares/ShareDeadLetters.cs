@@ -16,7 +16,7 @@ namespace ActorBroker.Shares;
 /// <summary>Reads the records that a share partition has discarded, and hands them to the <see cref="DeadLetterWriter"/>. The share
 /// partition keeps them until their letters are stored. Its owner is the <see cref="SharePartitionActor"/>.</summary>
 /// <remarks>A round covers as much of one <see cref="DeadLetterRange"/> as the writer has room for. It ends when each of its letters has a
-/// result and the writer has room again.</remarks>
+/// result and the writer has room again. A pass consists of the rounds until only deferred records wait.</remarks>
 internal sealed class ShareDeadLetters : IRecordVisitor, IDisposable
 {
     private const string Removed = "the log no longer has them";
@@ -76,6 +76,7 @@ internal sealed class ShareDeadLetters : IRecordVisitor, IDisposable
         _range = range;
         _phase = Phase.Reading;
         _next = range.First;
+        _writer.BeginPass();
         _reader.Pull(range.First, DeadLetterFlow.MaxSentBytes, waits: false);
     }
 
@@ -104,6 +105,7 @@ internal sealed class ShareDeadLetters : IRecordVisitor, IDisposable
         _hasLoggedLimit = Partition.IsFullOfDeadLetters || (_hasLoggedLimit && _writer.Waiting > 0);
         if (_phase is not Phase.Writing || _unanswered > 0 || !_writer.HasRoom) return;
         _phase = Phase.Idle;
+        if (!Partition.HasDueDeadLetters) _writer.EndPass();
         _leader.DeadLettersWritten();
     }
 

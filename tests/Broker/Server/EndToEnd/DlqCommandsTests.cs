@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using ActorBroker.Tests.Broker.Server.Support;
 
 namespace ActorBroker.Tests.Broker.Server.EndToEnd;
@@ -146,6 +147,51 @@ public sealed class DlqCommandsTests(RunningBroker broker) : IClassFixture<Runni
             Assert.True(exit == expected, $"{line}: {io.Error}");
             return io;
         }
+    }
+
+    [Theory]
+    [InlineData("step", "", true)]
+    [InlineData("worker", ",__dlq.errors.delivery.count:3", false)]
+    public async Task A_letter_returns_to_its_partition_and_that_of_a_stream_step_with_its_timestamp(
+        string origin, string header, bool keepsTimestamp)
+    {
+        var timestampMs = DateTimeOffset.UtcNow.AddHours(-1).ToUnixTimeMilliseconds();
+        await broker.RunAsync($"topics create {origin} --partitions 3");
+        await broker.RunAsync(
+            $"produce {origin}.dead --property parse.headers=true --property parse.key=true",
+            string.Concat(Enumerable.Range(0, 4).Select(partition =>
+                $"__dlq.errors.topic:{origin},__dlq.errors.partition:{partition},__dlq.errors.reason:failed,"
+                + $"__dlq.errors.timestamp:{timestampMs}{header}\tkey\t{partition}\n")));
+
+        Assert.Contains($"4 to {origin}", (await broker.RunAsync($"dlq redrive {origin}.dead")).Error, StringComparison.Ordinal);
+
+        foreach (var line in (await broker.RunAsync($"consume {origin} --from-beginning --max-messages 4 --json")).Lines)
+        {
+            var record = JsonNode.Parse(line)!;
+            Assert.Equal(keepsTimestamp, (long)record["timestamp"]! == timestampMs);
+            Assert.Contains((string?)record["value"], new[] { $"{record["partition"]}", "3" });
+        }
+    }
+
+    [Fact]
+    public async Task A_letter_that_its_origin_rejects_stays_pending_and_the_others_are_sent_once()
+    {
+        await broker.RunAsync("topics create keyed --partitions 1 --config cleanup.policy=compact");
+        await broker.RunAsync("topics create refused --partitions 1");
+        await broker.RunAsync(
+            "produce refused --property parse.headers=true --property parse.key=true --property null.marker=NULL",
+            "__dlq.errors.topic:keyed\ta\t1\n__dlq.errors.topic:keyed\tNULL\t2\n__dlq.errors.topic:keyed\tc\t3\n");
+        foreach (var sent in new[] { 2, 0 })
+        {
+            var report = await broker.FailAsync("dlq redrive refused");
+            Assert.Contains("refused-0@1 was not accepted by keyed", report, StringComparison.Ordinal);
+            Assert.Contains($"{sent} records of refused were sent back", report, StringComparison.Ordinal);
+        }
+
+        await broker.RunAsync("dlq redrive refused --skip-others");
+        Assert.DoesNotContain("not accepted", (await broker.RunAsync("dlq redrive refused")).Error, StringComparison.Ordinal);
+        await broker.RunAsync("produce keyed --property parse.key=true", "z\tend\n");
+        Assert.Equal(["1", "3", "end"], (await broker.RunAsync("consume keyed --from-beginning --max-messages 3")).Lines);
     }
 
     private static string[] Words(string line) => line.Split(' ', StringSplitOptions.RemoveEmptyEntries);

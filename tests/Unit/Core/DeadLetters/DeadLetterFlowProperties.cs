@@ -37,6 +37,31 @@ public sealed class DeadLetterFlowProperties
     public void Many_failing_letters_are_retried_less_often(int mebibytes, int seconds) =>
         Assert.Equal(TimeSpan.FromSeconds(seconds), Fail(new(isAtMostOnce: false), mebibytes << 20));
 
+    [Fact]
+    public void The_retry_delay_starts_when_a_pass_ends_and_a_later_pass_does_not_extend_it()
+    {
+        var flow = new DeadLetterFlow(isAtMostOnce: false);
+        var end = TimeSpan.FromMinutes(5);
+        flow.BeginPass();
+        flow.Sent(Offset.Zero, 1, TimeSpan.Zero);
+        flow.Answered(Offset.Zero, new("too large"), TimeSpan.Zero);
+        flow.BeginPass();
+        Assert.False(flow.TryRetry(end));
+        flow.EndPass(end);
+        flow.BeginPass();
+        flow.EndPass(end + (DeadLetterFlow.FirstBackoff / 2));
+        Assert.Equal(end + DeadLetterFlow.FirstBackoff, flow.RetryAt);
+    }
+
+    [Fact]
+    public void A_pause_ends_during_a_pass()
+    {
+        var flow = new DeadLetterFlow(isAtMostOnce: false);
+        flow.BeginPass();
+        flow.Pause(TimeSpan.Zero);
+        Assert.True(flow.TryRetry(DeadLetterFlow.FirstBackoff));
+    }
+
     private static TimeSpan Fail(DeadLetterFlow flow, int bytes)
     {
         flow.Sent(Offset.Zero, bytes, TimeSpan.Zero);

@@ -33,7 +33,7 @@ public sealed class DeadLetterFormatProperties
         var letter = info.ToHeaders(original, "dead");
         Assert.Equal(info, DeadLetterInfo.Read(letter));
         Assert.Equal(original.Where(header => header.Key is "own" or "other"), letter.Where(DeadLetterInfo.IsCopied));
-        Assert.Equal(DeadLetterInfo.PathOf(original).Union(["dead"]), DeadLetterInfo.PathOf(letter).Distinct());
+        Assert.Equal(DeadLetterInfo.PathOf(original).Append("dead"), DeadLetterInfo.PathOf(letter));
 
         string? Text() => random.Next(3) == 0 ? null : $"ü{random.Next()}";
 
@@ -47,24 +47,48 @@ public sealed class DeadLetterFormatProperties
         if (DeadLetterInfo.Read(headers) is { } info) Assert.True(Enum.IsDefined(info.Reason));
     }).Check(Runs.Of(300));
 
-    [Fact]
-    public void A_record_enters_each_dead_letter_topic_at_most_once() => Prop.ForAll<byte[]>(hops =>
+    [Theory]
+    [InlineData(1, DeadLetter.MaxPasses)]
+    [InlineData(2, 2 * DeadLetter.MaxPasses)]
+    [InlineData(5, DeadLetterInfo.MaxPathLength)]
+    [InlineData(DeadLetterInfo.MaxPathLength, DeadLetterInfo.MaxPathLength)]
+    public void A_loop_of_dead_letter_topics_ends(int topics, int letters)
     {
         var record = RecordCopy.Of(default, 0, OptionalBytes.Null, "job"u8.ToArray(), []);
-        HashSet<string> entered = [];
-        foreach (var topic in hops.Select(hop => $"dead-{hop % 5}"))
+        var source = "jobs";
+        for (var hop = 0; hop < letters; hop++)
         {
-            var letter = DeadLetter.Of(record, new("t", 0), "g", 1, DeadLetterReason.Rejected)
-                .ToRecord(topic, copies: hops.Length % 2 == 0, needsKey: false, nowMs: 0);
-            Assert.Equal(entered.Add(topic), letter is not null);
-            record = letter ?? record;
+            var letter = LetterOf(record, source);
+            source = $"dead-{hop % topics}";
+            Assert.False(letter.ClosesLoop(source));
+            record = letter.ToRecord(source, copies: hop % 2 == 0, needsKey: false, nowMs: 0);
         }
-    }).Check(Runs.Of(100));
+
+        Assert.True(LetterOf(record, source).ClosesLoop($"dead-{letters % topics}"));
+        Assert.False(LetterOf(record, source).ClosesLoop("another"));
+    }
+
+    [Fact]
+    public void Letters_that_are_copied_back_to_their_origin_are_no_loop_and_their_path_is_bounded()
+    {
+        RecordHeader[] forged = [new(DeadLetterNames.Path, Encoding.UTF8.GetBytes(new string('x', 1 << 16)))];
+        var record = RecordCopy.Of(default, 0, OptionalBytes.Null, "job"u8.ToArray(), forged);
+        for (var pass = 1; pass <= 100; pass++)
+        {
+            var letter = LetterOf(record, "jobs");
+            Assert.False(letter.ClosesLoop("dead"));
+            record = letter.ToRecord("dead", copies: true, needsKey: false, nowMs: 0);
+            Assert.InRange(record.MaxBytes, 1, 1000);
+        }
+    }
 
     [Fact]
     public void A_long_message_is_truncated() => Assert.Equal(
         DeadLetterInfo.MaxMessageLength,
         DeadLetterInfo.Read(DeadLetterInfo.Of(new IOException(new string('x', 1 << 20))).ToHeaders([], null))?.Message?.Length);
+
+    private static DeadLetter LetterOf(RecordCopy record, string source) =>
+        DeadLetter.Of(record, new(source, 0), "g", 1, DeadLetterReason.Rejected);
 
     private static RecordHeader[] AnyHeaders(Random random) =>
     [

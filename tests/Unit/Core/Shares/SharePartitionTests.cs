@@ -213,8 +213,10 @@ public sealed class SharePartitionTests
         _partition.RetryDeadLetters();
         Assert.Equal(new DeadLetterRange(new(1), new(2), 1, DeadLetterCause.Rejected), _partition.NextDeadLetters());
         _partition.DeadLettered(new(1), new(2));
+        Assert.True(_partition.HasDueDeadLetters);
         Assert.Equal(Offset.Zero, _partition.NextDeadLetters()?.First);
         _partition.DeferDeadLetter(Offset.Zero);
+        Assert.False(_partition.HasDueDeadLetters);
         Assert.Null(_partition.NextDeadLetters());
         _partition.SkipDeleted(new(1));
         Assert.Equal((1, 0), (_partition.TakeDeletedDeadLetters(), _partition.WaitingDeadLetters));

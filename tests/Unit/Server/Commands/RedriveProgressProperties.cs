@@ -30,6 +30,15 @@ public sealed class RedriveProgressProperties
     public void Ten_thousand_letters_of_two_origins_in_random_order_fit_into_the_metadata() => Assert.InRange(
         Build(new Random(1).GetItems([true, false], 10_000), start: 0).ToMetadata().Length, 1, RedriveProgress.MaxMetadataLength);
 
+    [Fact]
+    public void A_shortened_progress_fits_and_skips_no_pending_letter()
+    {
+        var pending = new Random(1).GetItems([true, false], 50_000);
+        var progress = Build(pending, start: 0).Shortened();
+        Assert.InRange(progress.ToMetadata().Length, 1, RedriveProgress.MaxMetadataLength);
+        Assert.DoesNotContain(pending.Index(), each => each.Item && !progress.IsPending(new(each.Index)));
+    }
+
     private static RedriveProgress Build(bool[] pending, int start)
     {
         var builder = new RedriveProgress.Builder();

@@ -22,8 +22,10 @@ internal sealed class RedriveQueueHandler(LocalQueues queues) : ApiHandler<Redri
         if (queue.Owner.Length > 0 && request.MaxExamined > 0)
             return RedriveQueueResponse.Failed(
                 ErrorCode.InvalidRequest, $"Queue '{queue.Name}' is exclusive, so only its connection can read its messages.");
-        var response = new Promise<RedriveQueueResponse>(queues.Parts.Environment.Pool);
-        queues.Parts.System.ActorSystem.ActorOf(RedriveActor.Props(queue, request, queues, response));
-        return await response.Task.ConfigureAwait(false);
+        var result = new Promise<RedriveActor.Result>(queues.Parts.Environment.Pool);
+        queues.Parts.System.ActorSystem.ActorOf(RedriveActor.Props(queue, request, queues, result));
+        var (response, publishedBytes) = await result.Task.ConfigureAwait(false);
+        if (publishedBytes > 0 && context.Quotas is { } quotas) context.ThrottleFor(quotas.Produced(publishedBytes));
+        return response;
     }
 }

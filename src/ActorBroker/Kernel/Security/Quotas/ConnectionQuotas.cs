@@ -41,7 +41,7 @@ internal sealed class ConnectionQuotas(ClientQuotas quotas)
     }
 
     /// <returns>How long the client must wait before its next request.</returns>
-    public TimeSpan Produced(int bytes) => Count(_producer, bytes);
+    public TimeSpan Produced(long bytes) => Count(_producer, bytes);
 
     /// <inheritdoc cref="Produced"/>
     public TimeSpan Fetched(long bytes) => Count(_consumer, bytes);

@@ -1,0 +1,57 @@
+using ActorBroker.Core.Controller;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Queues;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
+using ActorBroker.Queues;
+using ActorBroker.Threads;
+using Akka.Actor;
+using Akka.TestKit.Xunit2;
+using Microsoft.Extensions.Time.Testing;
+using static ActorBroker.Core.Queues.QueueMessage;
+
+namespace ActorBroker.Tests.Actors.Queues;
+
+/// <summary>The test actor stands in for the dead-letter queue and for the origin. The broker only provides their metadata.</summary>
+public sealed class RedriveActorTests() : TestKit("akka.test.single-expect-default = 60s")
+{
+    [Fact]
+    public async Task The_origins_get_the_whole_timeout_however_long_the_scan_took()
+    {
+        await using var broker = await EmbeddedBroker.StartAsync(new());
+        var real = broker.Host.Modules.Queues;
+        var time = new FakeTimeProvider();
+        var parts = real.Parts with { Environment = real.Parts.Environment with { ClientTime = time } };
+        var queues = new LocalQueues(parts, controller: null!, internalTopics: null!, real.DeadLetters); // A redrive declares nothing.
+        var parked = new QueueImage("parked", new(7), "/", "parked", real.Self, "alice", "", new(), "");
+        foreach (var queue in new[] { parked, parked with { Name = "jobs", Label = "jobs", Id = new(8) } })
+        {
+            Assert.True((await real.ChangeAsync(new ControllerCommand.DeclareQueue(queue))).IsOk);
+            queues.Register(queue.Id, TestActor);
+        }
+
+        var result = new Promise<RedriveActor.Result>(parts.Environment.Pool);
+        var actor = Sys.ActorOf(RedriveActor.Props(parked, new("parked", new(), ["jobs"], 1, 0, TimeoutMs: 500), queues, result));
+        var (asked, get) = Expect<Request>();
+        time.Advance(TimeSpan.FromMilliseconds(400));
+        var record = RecordCopy.Of(Offset.Zero, 0, OptionalBytes.Null, "job"u8.ToArray(), [new(DeadLetterNames.Topic, "jobs"u8.ToArray())]);
+        Reply(asked, new Deliveries(get.Session, 0, [new(Offset.Zero, IsRedelivered: false, Returns: 0)], [record]));
+        Reply(asked, new Answer(get.Id, new(QueueError.None)));
+        var (published, enqueue) = Expect<Enqueue>();
+        time.Advance(TimeSpan.FromMilliseconds(400));
+        Reply(published, new Answer(enqueue.Id, new(QueueError.None, Messages: 1)));
+        var (closed, detach) = Expect<Request>();
+        Reply(closed, new Answer(detach.Id, new(QueueError.None)));
+
+        var (response, _) = await result.Task.WaitAsync(TimeSpan.FromSeconds(60));
+        Assert.Equal([new("jobs", Obstacle: null, IsMoved: true, Count: 1)], response.Outcomes);
+
+        void Reply(Letter to, QueueMessage message) => actor.Tell(new Letter(to.To, to.From, message));
+    }
+
+    private (Letter Letter, T Message) Expect<T>() where T : QueueMessage
+    {
+        var letter = FishForMessage<Letter>(each => each.Message is T);
+        return (letter, (T)letter.Message);
+    }
+}
