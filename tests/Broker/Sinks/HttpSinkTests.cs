@@ -264,7 +264,7 @@ public sealed class HttpSinkTests : SinkTest
         await RunAsync("configs alter topic __share_group_state --add max.message.bytes=70"); // The store rejects each write.
         await Client.ProduceAsync("t", 0, "1");
         await CreateAsync();
-        await UntilAsync(() => Log.Has("The position of sink 's' in t-0 can't be loaded or stored"));
+        await UntilAsync(() => Log.Has("The position of sink 's' in t-0 can't be loaded or stored: MessageTooLarge"));
         Assert.EndsWith("starting -", (await RunAsync("sinks list")).Lines[1], StringComparison.Ordinal);
     }
 

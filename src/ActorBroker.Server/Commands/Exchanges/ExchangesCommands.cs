@@ -71,7 +71,9 @@ internal static class ExchangesCommands
         io, OwnerKind.Exchange, async (client, name, cancellation) =>
         {
             await new ExchangeAdmin(client).DescribeAsync(name, cancellation);
-            return name;
+            return (await new TopicAdmin(client).AllAsync(cancellation)).Any(topic => topic.Name == name)
+                ? name
+                : throw new InvalidDataException($"Exchange '{name}' has no position, because it has no topic for Kafka producers");
         });
 
     public static Command Delete(CommandIo io)

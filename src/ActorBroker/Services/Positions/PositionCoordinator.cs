@@ -86,11 +86,15 @@ internal sealed class PositionCoordinator(Leadership leadership, PositionsEnviro
 
     private static PositionKey KeyOf(string group, NewStart start) => new(OwnerKind.ShareGroup, group, start.Topic, start.Partition);
 
-    /// <summary>The owner retries after all errors except those that say that its transaction has ended.</summary>
-    private static ErrorCode ErrorOf(ErrorCode logError) => logError is ErrorCode.InvalidProducerEpoch or ErrorCode.InvalidTxnState
-        or ErrorCode.InvalidProducerIdMapping or ErrorCode.TransactionAbortable
-        ? ErrorCode.ProducerFenced
-        : ErrorCode.CoordinatorNotAvailable;
+    /// <summary>The owner retries after all errors except those that say that its transaction has ended. A size limit keeps its own
+    /// error, because the owner's warning must name a cause that only an operator can remove.</summary>
+    private static ErrorCode ErrorOf(ErrorCode logError) => logError switch
+    {
+        ErrorCode.InvalidProducerEpoch or ErrorCode.InvalidTxnState or ErrorCode.InvalidProducerIdMapping
+            or ErrorCode.TransactionAbortable => ErrorCode.ProducerFenced,
+        ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge => logError,
+        _ => ErrorCode.CoordinatorNotAvailable,
+    };
 
     private ImmutableArray<GroupPosition> PositionsOf(string groupId) =>
     [
