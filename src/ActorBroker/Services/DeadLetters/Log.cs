@@ -12,6 +12,6 @@ internal static partial class Log
         "Dropped {Count} dead letters of {Source} for {Target}: {Cause}. Set x-dead-letter-strategy=at-least-once to keep them")]
     public static partial void Dropped(ILogger log, long count, DeadLetterSource source, string target, string cause);
 
-    [LoggerMessage(3303, LogLevel.Error, "Lost {Count} records of {Source} before their dead letters were stored: {Cause}")]
+    [LoggerMessage(3303, LogLevel.Warning, "Lost {Count} records of {Source} before their dead letters were stored: {Cause}")]
     public static partial void Lost(ILogger log, long count, DeadLetterSource source, string cause);
 }
