@@ -1,3 +1,4 @@
+using ActorBroker.Core.DeadLetters;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
@@ -78,16 +79,20 @@ public sealed class OneWayInTests : AcceptanceTest
     }
 
     [Fact]
-    public async Task A_dead_letter_enters_a_topic_only_once()
+    public async Task A_dead_letter_enters_a_topic_only_a_limited_number_of_times()
     {
         await Client.CreateAsync("dead", 1, AcceptsLetters);
         await RejectAsync(TestBatch.Of("job"));
         var member = await ShareMember.JoinAsync(Client, "m", "dead", group: "dead");
-        Assert.Single(await member.FetchAsync(LongMs));
-        Assert.Equal(ErrorCode.None, await member.AcknowledgeAsync(0, 0, AcknowledgeType.Reject));
+        for (var offset = 0; offset < DeadLetter.MaxPasses; offset++)
+        {
+            Assert.Single(await member.FetchAsync(LongMs));
+            Assert.Equal(ErrorCode.None, await member.AcknowledgeAsync(offset, offset, AcknowledgeType.Reject));
+        }
+
         await UntilAsync(() => Task.FromResult(
             Measured.Of(Broker).Any(each => each is { Name: "actorbroker_dead_letter_failures_total", Value: > 0 })));
-        Assert.Single(await Client.ReadAsync("dead", 0));
+        Assert.Equal(DeadLetter.MaxPasses, (await Client.ReadAsync("dead", 0)).Count);
 
         // The group has kept the record, so its letter is stored as soon as the loop is broken.
         await Client.CreateAsync("last", 1, AcceptsLetters);
