@@ -1,0 +1,35 @@
+using ActorBroker.Core.Controller;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Protocol;
+
+namespace ActorBroker.Tests.Unit.Core.Controller;
+
+/// <summary>A power cut has corrupted the offsets 180 to 189 of broker 2 together with its epoch checkpoint.</summary>
+public sealed class RebuiltEpochsTests
+{
+    private static readonly BrokerId Intact = new(1);
+    private static readonly BrokerId Corrupt = new(2);
+
+    [Fact]
+    public void An_epoch_that_begins_in_a_corrupt_range_does_not_make_the_longer_log_diverge() =>
+        Assert.Equal(Intact, Best(Position(Intact, end: 196, (2, 180)), Position(Corrupt, end: 191, (2, 190))));
+
+    [Fact]
+    public void An_epoch_above_that_of_the_next_intact_record_still_proves_a_stale_log() =>
+        Assert.Equal(Corrupt, Best(Position(Intact, end: 196, (2, 180)) with { HighWatermark = new(180) }, Position(Corrupt, end: 191)));
+
+    private static LogPosition Position(BrokerId replica, long end, params (int Epoch, long Start)[] later) => new(
+        replica, new(end), HighWatermark: new(190),
+        [new(new(1), Offset.Zero), .. later.Select(each => new EpochBoundary(new(each.Epoch), new(each.Start)))]);
+
+    private static BrokerId Best(params LogPosition[] positions)
+    {
+        var health = PartitionHealth.Healthy with
+        {
+            LastKnownElr = [Intact],
+            Faults = [new(Corrupt, ReplicaFaultKind.Corrupt, new(180), new(190))],
+            Positions = [.. positions],
+        };
+        return Assert.Single(new LogComparison(PartitionImage.New(0, [Intact, Corrupt]) with { Health = health }).Best(static _ => true));
+    }
+}
