@@ -42,7 +42,7 @@ internal sealed class ExchangeRules : IControllerRules
     {
         if (target.Contains('/', StringComparison.Ordinal))
             return Refuse($"'{target}' is not a topic. To deliver records to actors, bind a topic and consume it with workers.");
-        if (image.Topic(target) is null) return Refuse($"{exchange} can't be bound to '{target}', because there is no such topic.");
+        if (image.Topic(target) is null) return Refuse($"{exchange} can't be bound to '{target}', because the topic does not exist.");
         if (TopicKinds.ProblemWith(image, target, TopicOperation.RouteTo) is { } problem) return Refuse(problem);
         return Delays(image.ConfigsOf(ConfigResource.Topic(target)))
             ? Refuse($"'{target}' delays records, so it can't get them from an exchange. "

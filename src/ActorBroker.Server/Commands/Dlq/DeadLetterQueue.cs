@@ -14,7 +14,7 @@ internal sealed class DeadLetterQueue(KafkaClient client, DescribeExchangesRespo
 
     public string Name => queue.Name;
 
-    /// <returns>Null if there is no such queue.</returns>
+    /// <returns>Null if the queue does not exist.</returns>
     public static async Task<DeadLetterQueue?> FindAsync(KafkaClient client, string name, CancellationToken cancellation) =>
         (await new ExchangeAdmin(client).RoutesAsync(name, cancellation)).Queues is [var found] ? new(client, found) : null;
 

@@ -19,7 +19,7 @@ public sealed class ExchangeRulesTests
 
     public static TheoryData<ExchangeType, Binding, string> WrongBindings => new()
     {
-        { ExchangeType.Fanout, new("missing"), "'missing', because there is no such topic" },
+        { ExchangeType.Fanout, new("missing"), "'missing', because the topic does not exist" },
         { ExchangeType.Fanout, new("/user/mailer"), "bind a topic and consume it with workers" },
         { ExchangeType.Fanout, new("akka.tcp://other@host:1/user/a"), "is not a topic" },
         { ExchangeType.Fanout, new("a", "key"), "has no routing keys" },
