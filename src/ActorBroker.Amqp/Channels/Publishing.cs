@@ -28,7 +28,9 @@ internal sealed class Publishing : IDisposable
 
     public Publishing(ChannelState channel)
     {
-        (_channel, _send, _records) = (channel, channel.Out.Send, new(channel.Session.User.Name, channel.Host.Name));
+        _channel = channel;
+        _send = channel.Out.Send;
+        _records = new(channel.Session.User.Name, channel.Host.Name);
         _publisher = new(channel.Server.Queues, channel.Self, Published);
     }
 

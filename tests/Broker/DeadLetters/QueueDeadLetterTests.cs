@@ -16,6 +16,7 @@ public sealed class QueueDeadLetterTests : IAsyncLifetime
     private static readonly (string, object?)[] HoldsTwo = [("x-max-length", 2), ("x-overflow", "reject-publish")];
 
     private readonly TempFolder _data = new();
+    // xUnit calls InitializeAsync, which sets these fields, before each test.
     private EmbeddedBroker _broker = null!;
     private QueueUser _user = null!;
 
