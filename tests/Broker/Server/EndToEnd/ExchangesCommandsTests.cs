@@ -43,7 +43,7 @@ public sealed class ExchangesCommandsTests(RunningBroker broker) : IClassFixture
 
     [Theory]
     [InlineData("exchanges bind missing t", "There is no exchange missing")]
-    [InlineData("exchanges bind direct missing --key 1", "there is no such topic")]
+    [InlineData("exchanges bind direct missing --key 1", "the topic does not exist")]
     [InlineData("exchanges bind direct t", "has the type direct: give --key")]
     [InlineData("exchanges bind direct t --header a=b", "has the type direct: give --key")]
     [InlineData("exchanges unbind direct t --key 1", "has no such binding")]
