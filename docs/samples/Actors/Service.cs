@@ -16,7 +16,8 @@ internal sealed class Service(IHost host) : IAsyncDisposable
         builder.Logging.ClearProviders(); // Some workers fail on purpose, and their stack traces would hide the output.
         builder.Services
             .AddAkka("shop", akka => configure(akka
-                .ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
+                // When a system stops, Akka.NET prints the events that its logger has not handled yet to the console.
+                .AddHocon("akka.loglevel = OFF", HoconAddMode.Prepend)
                 .WithActorBroker(_ => broker.Gateway))) // For a real broker: WithActorBroker("127.0.0.1:9092")
             .AddActorBrokerClient();
         var host = builder.Build();

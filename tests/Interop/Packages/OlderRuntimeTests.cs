@@ -30,6 +30,8 @@ public sealed class OlderRuntimeTests(Xunit.Abstractions.ITestOutputHelper outpu
         var builder = Host.CreateEmptyApplicationBuilder(new());
         builder.Services.AddAkka("program", akka => akka
             .ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
+            // Otherwise the event that announces the shutdown is printed to the console if the logger stops before handling it.
+            .AddHocon("akka.loglevel = WARNING", HoconAddMode.Prepend)
             .WithActorBroker(args[0])
             .WithActorBrokerPersistence()
             .WithTopicWorkers<Order>("orders", "workers", _ => Props.Create<Worker>()));
