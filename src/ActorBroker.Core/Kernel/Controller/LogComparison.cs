@@ -80,9 +80,10 @@ internal sealed class LogComparison(PartitionImage partition)
 
     /// <summary>Returns whether a log has the records that another one has below <paramref name="end"/>.</summary>
     /// <remarks>A replica that has rebuilt its epochs from the batches misses an epoch that begins in a corrupt range. So within that
-    /// range, any epoch up to that of its next intact record may be the true one.</remarks>
+    /// range, any epoch up to that of its next intact record may be the true one. Without such a record, the replica's epochs count as
+    /// they are, because nothing else would rule out a stale log.</remarks>
     private bool Contains(LogPosition log, LogPosition other, Offset end) => log.Contains(other, end) || _health.Faults.Any(fault =>
-        fault.Replica == other.Replica && (fault.Kind & ReplicaFaultKind.AnyCorruption) != 0 && fault.From < end && end <= fault.To
+        fault.Is(other.Replica, ReplicaFaultKind.AnyCorruption) && fault.From < end && end <= fault.To && fault.To < other.End
         && log.End >= end && log.LastEpoch >= other.EpochAt(end + -1) && log.Contains(other, fault.From)
-        && (fault.To >= other.End || log.EpochAt(end + -1) <= other.EpochAt(fault.To)));
+        && log.EpochAt(end + -1) <= other.EpochAt(fault.To));
 }

@@ -18,6 +18,10 @@ public sealed class RebuiltEpochsTests
     public void An_epoch_above_that_of_the_next_intact_record_still_proves_a_stale_log() =>
         Assert.Equal(Corrupt, Best(Position(Intact, end: 196, (2, 180)) with { HighWatermark = new(180) }, Position(Corrupt, end: 191)));
 
+    [Fact]
+    public void A_corrupt_end_does_not_let_a_stale_log_with_a_higher_epoch_win() =>
+        Assert.Equal(Corrupt, Best(Position(Intact, end: 196, (2, 180)) with { HighWatermark = new(180) }, Position(Corrupt, end: 190)));
+
     private static LogPosition Position(BrokerId replica, long end, params (int Epoch, long Start)[] later) => new(
         replica, new(end), HighWatermark: new(190),
         [new(new(1), Offset.Zero), .. later.Select(each => new EpochBoundary(new(each.Epoch), new(each.Start)))]);
