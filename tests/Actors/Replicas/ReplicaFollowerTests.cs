@@ -102,6 +102,25 @@ public sealed class ReplicaFollowerTests : ReplicaTest
         Assert.Equal((truncates, truncates ? leaderEnd : 6), (processed.Succeeded, processed.LogEnd.Value));
     }
 
+    /// <summary>The leader has rebuilt its epochs from its intact batches, so it does not know epoch 2.</summary>
+    [Theory]
+    [InlineData(2, false, 4)]
+    [InlineData(2, true, 2)]
+    [InlineData(0, false, 2)]
+    public async Task A_follower_keeps_the_records_that_its_leader_needs_for_a_repair(long corruptFrom, bool isAccepted, long expectedEnd)
+    {
+        await FollowAsync(new(9));
+        await Fetch(9, 0, Batch(0, 1, records: 2));
+        await Fetch(9, 2, Batch(2, 2, records: 2), highWatermark: 2);
+        var assign = Assignment(epoch: new(9), replicas: [One, Two], leader: Two);
+        var fault = new ReplicaFault(Two, ReplicaFaultKind.Corrupt, new(corruptFrom), new(corruptFrom + 2), isAccepted);
+        var health = PartitionHealth.Healthy with { Faults = [fault] };
+        await AssignAsync(assign with { TracksHealth = true, Image = assign.Image with { Health = health } });
+
+        var processed = await Fetch(9, 4, [], outcome: FetchOutcome.Truncate, diverging: new(new(1), new(4)));
+        Assert.Equal(expectedEnd, processed.LogEnd.Value);
+    }
+
     [Fact]
     public async Task Records_of_a_lower_epoch_can_follow_a_leader_epoch_without_records()
     {

@@ -222,7 +222,8 @@ internal sealed class FollowerAppends(
         }
         var discardsCommitted = follower.DiscardsCommitted(end, PartitionLog.Config.CleanupCompact ? fetched.Diverging.EndOffset : null);
         var committed = new OffsetRange(Offset.Max(end, follower.LogStart), follower.HighWatermark);
-        if (discardsCommitted && !health.MayDiscard(committed, PartitionLog.Epochs.At(committed.To + -1)))
+        if (health.MustKeepForRepair(new(end, follower.LogEnd))
+            || (discardsCommitted && !health.MayDiscard(committed, PartitionLog.Epochs.At(committed.To + -1))))
         {
             Processed(fetched, succeeded: false);
             return;

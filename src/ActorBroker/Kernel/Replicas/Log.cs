@@ -129,6 +129,10 @@ internal static partial class Log
         + "and stops following. See 'actorbroker cluster status'")]
     public static partial void KeepsCommitted(ILogger log, TopicPartition partition, OffsetRange offsets, BrokerId leader);
 
+    [LoggerMessage(2053, LogLevel.Warning,
+        "{Partition}: postponing the truncation of offsets {Offsets} until leader {Leader} has repaired its corrupt records there")]
+    public static partial void KeepsForRepair(ILogger log, TopicPartition partition, OffsetRange offsets, BrokerId leader);
+
     [LoggerMessage(2101, LogLevel.Warning, "Fetching from broker {Leader} failed. The broker tries again: {Cause}")]
     public static partial void FetchFails(ILogger log, string cause, BrokerId leader);
 

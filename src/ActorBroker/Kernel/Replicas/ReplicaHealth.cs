@@ -33,6 +33,9 @@ internal sealed class ReplicaHealth
 
     private bool _hasRequestedRebuild;
 
+    /// <summary>The last result of <see cref="MustKeepForRepair"/>, so that retries are not logged.</summary>
+    private bool _keepsForRepair;
+
     public ReplicaHealth(ReplicaEnvironment environment, LocalReplica replica, ReplicaDisk disk, Replica.Assign assigned)
     {
         _environment = environment;
@@ -104,6 +107,19 @@ internal sealed class ReplicaHealth
         foreach (var range in ranges.Except(_unrepairable)) Log.Unrepairable(_environment.Log, _replica.Partition, range);
         _unrepairable = ranges;
         Report(OfLog, FaultsOfLog());
+    }
+
+    /// <summary>Returns whether the follower must postpone a truncation, because the leader's copy of these offsets is corrupt.</summary>
+    /// <remarks>A leader that has rebuilt its epochs from the batches misses an epoch that lies in a corrupt range, so these records may
+    /// only seem to diverge. Waiting costs nothing, because the follower can't fetch past that range until it is repaired.</remarks>
+    public bool MustKeepForRepair(OffsetRange truncated)
+    {
+        var leader = _assigned.Image.Leader;
+        var mustKeep = _assigned.Image.Health.Faults.Any(
+            fault => fault.Is(leader, ReplicaFaultKind.AnyCorruption) && !fault.IsAccepted && RangeOf(fault).Overlaps(truncated));
+        if (mustKeep && !_keepsForRepair) Log.KeepsForRepair(_environment.Log, _replica.Partition, truncated, leader);
+        _keepsForRepair = mustKeep;
+        return mustKeep;
     }
 
     /// <summary>Decides whether the follower may discard these committed records, and reports a fault if not.</summary>
