@@ -86,6 +86,20 @@ public sealed class ShareDeadLetterTests : AcceptanceTest
         Assert.Equal(2, Metric("lost_total"));
     }
 
+    [Fact]
+    public async Task A_reset_takes_effect_although_records_of_the_empty_group_still_wait()
+    {
+        var first = await RejectAsync("rejected");
+        await first.LeaveAsync();
+        await Client.ProduceAsync("t", 0, "skipped");
+        await Client.ProduceAsync("t", 0, "wanted");
+        var reset = await Client.AskAsync(new AlterShareGroupOffsetsRequest("g", [new("t", [new(0, new(2))])]));
+        Assert.Equal(ErrorCode.None, reset.Responses[0].Partitions[0].ErrorCode);
+
+        var second = await ShareMember.JoinAsync(Client, "b", "t");
+        Assert.Equal("wanted", Assert.Single(await second.FetchAsync(LongMs)).Value);
+    }
+
     private async Task<ShareMember> RejectAsync(params string[] values)
     {
         await Client.CreateAsync("t", 1);

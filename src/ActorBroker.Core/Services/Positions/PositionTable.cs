@@ -76,6 +76,8 @@ internal sealed class PositionTable
     {
         if (_positions.GetValueOrDefault(key) is not { } position) return new(ErrorCode.FencedStateEpoch);
         if (update.LeaderEpoch < position.LeaderEpoch) return new(ErrorCode.FencedLeaderEpoch);
+        // The writer has stored its leader epoch with its read, so an administrator has since deleted and recreated the position.
+        if (update.LeaderEpoch > position.LeaderEpoch) return new(ErrorCode.FencedStateEpoch);
         var lastSequence = (PendingOf(key)?.Last ?? position.Last).Sequence;
         if (update.Epoch != position.Epoch || update.Sequence <= lastSequence) return new(ErrorCode.FencedStateEpoch);
         return new(RecordOf(key, position, update, nowMs, asSnapshot: isTransactional));

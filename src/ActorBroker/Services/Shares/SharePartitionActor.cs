@@ -40,6 +40,9 @@ internal sealed class SharePartitionActor : UntypedActor, IWithTimers, IGroupPos
     /// <summary>The parent stops an unused actor only if the actor has handled all requests that the parent has sent.</summary>
     private long _requests;
 
+    /// <summary>True if the last member has left, and only waiting dead letters keep this actor alive.</summary>
+    private bool _outlivesMembers;
+
     private sealed record Wake;
 
     public static Props Props(ShareKey key, Leadership leadership, SharesEnvironment environment) =>
@@ -144,6 +147,11 @@ internal sealed class SharePartitionActor : UntypedActor, IWithTimers, IGroupPos
         switch (request)
         {
             case AcknowledgeRecords acknowledge: leader.Acknowledge(request.Member, acknowledge.Batches, acknowledge, Now); break;
+            case AcquireRecords when _outlivesMembers:
+                // An administrator may have reset the empty group, so a new actor must load the position and serve the request.
+                Context.Parent.Tell(new SharePartitions.Outdated(_key));
+                Context.Parent.Tell(request);
+                break;
             case AcquireRecords acquire:
                 _members.Add(request.Member);
                 reads.Add(acquire);
@@ -153,6 +161,7 @@ internal sealed class SharePartitionActor : UntypedActor, IWithTimers, IGroupPos
                 _members.Remove(request.Member);
                 reads.Remove(request.Member);
                 leader.Partition.Release(request.Member, Now);
+                _outlivesMembers = _members.Count == 0 && leader.Partition.WaitingDeadLetters > 0;
                 break;
             default: throw new InvalidOperationException($"{request.GetType().Name} is no request of a member.");
         }

@@ -24,8 +24,7 @@ internal sealed class SharePartitions : PartitionRunner
     /// <summary>A child reports that it has processed this number of requests, and has no members.</summary>
     public sealed record Unused(ShareKey Key, long Requests);
 
-    /// <summary>A child reports that the coordinator has refused its state, because a later leader or an administrator has written another
-    /// state.</summary>
+    /// <summary>A child reports that a later leader or an administrator has replaced its state, or may have.</summary>
     public sealed record Outdated(ShareKey Key);
 
     public static Props Props(SharesEnvironment environment) => Akka.Actor.Props.Create(() => new SharePartitions(environment));

@@ -67,6 +67,17 @@ public sealed class PositionTableTests
     }
 
     [Fact]
+    public void The_writer_of_a_deleted_position_does_not_overwrite_a_new_one_with_the_same_epoch()
+    {
+        _store.Commit(_store.Table.Reset(Key, new(5), Epoch.None));
+        var epoch = _store.Read().Stored.Epoch;
+        foreach (var record in _store.Table.Delete(Key).ToList()) _store.Commit(record);
+        _store.Commit(_store.Table.Reset(Key, new(90), Epoch.None));
+
+        Assert.Equal(ErrorCode.FencedStateEpoch, _store.Update(Update(1, start: 5) with { Epoch = epoch }));
+    }
+
+    [Fact]
     public void Owners_of_different_kinds_never_share_a_position()
     {
         _store.Read();
