@@ -94,7 +94,7 @@ internal sealed class PositionWriter(Epoch leaderEpoch, bool verifiesLog)
     public void ReadCompleted(ErrorCode error, StoredPosition? stored, LastUpdate last)
     {
         if (State is not States.Loading) return; // A retried read can get two responses.
-        if (error is ErrorCode.FencedLeaderEpoch) Fence();
+        if (error is ErrorCode.FencedLeaderEpoch) Fence(error);
         else if (error is not ErrorCode.None) Fail(error);
         else if (stored is null) Effects.Enqueue(new Missing());
         else
@@ -154,15 +154,15 @@ internal sealed class PositionWriter(Epoch leaderEpoch, bool verifiesLog)
                 _source!.ConfirmWrite();
                 Effects.Enqueue(new CancelRetry());
                 break;
-            case ErrorCode.FencedLeaderEpoch or ErrorCode.FencedStateEpoch or ErrorCode.ProducerFenced: Fence(); break;
+            case ErrorCode.FencedLeaderEpoch or ErrorCode.FencedStateEpoch or ErrorCode.ProducerFenced: Fence(error); break;
             default: Fail(error); break;
         }
     }
 
-    /// <summary>Another leader or an administrator has taken over the position.</summary>
-    public void Fence()
+    /// <summary>Another leader or an administrator has taken over the position, or the transaction of the write has ended.</summary>
+    public void Fence(ErrorCode error)
     {
-        if (State is not States.Fenced) Effects.Enqueue(new Resign());
+        if (State is not States.Fenced) Effects.Enqueue(new Resign(error));
         State = States.Fenced;
     }
 
@@ -223,5 +223,5 @@ internal abstract record PositionEffect
     public sealed record Unavailable(ErrorCode Error) : PositionEffect;
 
     /// <summary>Stop the owner. Its successor loads the position again.</summary>
-    public sealed record Resign : PositionEffect;
+    public sealed record Resign(ErrorCode Error) : PositionEffect;
 }

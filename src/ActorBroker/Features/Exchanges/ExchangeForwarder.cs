@@ -97,7 +97,7 @@ internal sealed class ExchangeForwarder : UntypedActor, IWithTimers, IPositionOw
         return position;
     }
 
-    void IPositionOwner.Resign() => _forwarding.Failed("its position was reset, or another leader has taken it over", isTemporary: false);
+    void IPositionOwner.Resign() => _forwarding.Failed("the position store has fenced its write", isTemporary: false);
 
     protected override void PreStart() => Continue();
 

@@ -19,4 +19,8 @@ internal static partial class Log
     [LoggerMessage(3704, LogLevel.Warning,
         "The position of {Owner} was {Offset}, but {Partition} has since been truncated. Continuing at offset {End}")]
     public static partial void Truncated(ILogger log, string owner, Offset offset, TopicPartition partition, Offset end);
+
+    [LoggerMessage(3705, LogLevel.Information,
+        "The position of {Owner} in {Partition} was reset or taken over by another leader, or its transaction has ended ({Error})")]
+    public static partial void Fenced(ILogger log, string owner, TopicPartition partition, ErrorCode error);
 }

@@ -92,7 +92,7 @@ internal sealed class PositionClient(PositionKey key, Leadership leadership, Pos
             case PositionWritten when isLoading: RetryAfter(RetryDelay); break; // Another leader may have stored its start first.
             case PositionWritten written: _writer.WriteCompleted(written.Error, written.Sequence); break;
             case Replica.EpochEndFound found: _writer.EpochEndFound(found.End.EndOffset); break;
-            case PositionStore.WasReset: _writer.Fence(); break;
+            case PositionStore.WasReset: _writer.Fence(ErrorCode.FencedStateEpoch); break;
             case Alarm when _retry.Rings(message): RetryOrWait(isLoading); break;
             default: return false;
         }
@@ -123,7 +123,10 @@ internal sealed class PositionClient(PositionKey key, Leadership leadership, Pos
                 case PositionEffect.RetryLater: RetryAfter(RetryDelay); break;
                 case PositionEffect.CancelRetry: _retry.Dispose(); break;
                 case PositionEffect.Unavailable(var error): Log.Unavailable(store.Log, OwnerText(), leadership.Log.Partition, error); break;
-                default: owner.Resign(); break;
+                case PositionEffect.Resign(var error):
+                    Log.Fenced(store.Log, OwnerText(), leadership.Log.Partition, error);
+                    owner.Resign();
+                    break;
             }
         }
     }

@@ -75,7 +75,7 @@ public sealed class PositionWriterTests
         _writer.Retry(default);
         _writer.Store(default);
 
-        Assert.Equal([new Resign()], Take());
+        Assert.Equal([new Resign(error)], Take());
         Assert.Equal(0, _writer.StoredVersion);
     }
 
