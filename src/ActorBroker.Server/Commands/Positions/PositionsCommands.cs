@@ -13,6 +13,8 @@ internal static class PositionsCommands
 {
     private static readonly string[] Columns = ["KIND", "OWNER", "TOPIC", "PARTITION", "OFFSET", "END", "LAG", "LAG-SECONDS", "PROBLEM"];
 
+    private static readonly TimeSpan MaxLoadWait = TimeSpan.FromSeconds(5);
+
     public static Command List(CommandIo io)
     {
         var command = new ClusterVerb(io, "list", "List the position and the lag of each queue, exchange and sink, by partition");
@@ -20,7 +22,7 @@ internal static class PositionsCommands
         return command.Runs(async (client, output, cancellation) =>
         {
             if (topic.Value is { } name) (await new TopicAdmin(client).ListAsync([name], cancellation)).RequireTopic(name);
-            var positions = await new PositionAdmin(client).ListAsync(topic.Value, cancellation);
+            var positions = await ReadAsync(client, topic.Value, io, cancellation);
             output.Objects(Columns, (await WithLagsAsync(client, positions, cancellation)).Select(each => new
             {
                 Kind = each.Position.Kind.ToString().ToLowerInvariant(),
@@ -67,7 +69,8 @@ internal static class PositionsCommands
 
             async Task<Dictionary<TopicPartition, Offset>> ReadCurrentAsync()
             {
-                var own = (await admin.ListAsync(topic, cancellation)).Where(each => each.Kind == kind && each.Owner == name.Required);
+                var stored = await ReadAsync(client, topic, io, cancellation);
+                var own = stored.Where(each => each.Kind == kind && each.Owner == name.Required);
                 var current = own.ToDictionary(PartitionOf, each => each.Offset);
                 // Without this check, --to-current would mean the end of the log, as it does for a group.
                 return partitions.Find(partition => !current.ContainsKey(partition)) is { Topic: not null } unknown
@@ -75,6 +78,16 @@ internal static class PositionsCommands
                     : current;
             }
         });
+    }
+
+    /// <summary>Returns the stored positions, and prints a warning if some are missing.</summary>
+    /// <param name="topic">The topic whose positions are wanted, or null for all topics.</param>
+    public static async Task<List<DescribedPosition>> ReadAsync(
+        KafkaClient client, string? topic, CommandIo io, CancellationToken cancellation)
+    {
+        var (positions, isComplete) = await new PositionAdmin(client).ListAsync(topic, MaxLoadWait, cancellation);
+        if (!isComplete) io.Warn("Some positions may be missing, because their coordinator is loading. See 'actorbroker cluster status'.");
+        return positions;
     }
 
     /// <summary>Adds the lag to each position, in the order of kinds, owners and partitions.</summary>

@@ -46,7 +46,7 @@ internal static class SinksCommands
         return command.Runs(async (client, output, cancellation) =>
         {
             List<object?[]> rows = [];
-            var positions = await PositionsAsync(client, topic: null, cancellation);
+            var positions = await PositionsAsync(client, topic: null, io, cancellation);
             foreach (var (topic, _, sink) in (await new SinkAdmin(client).ListAsync(cancellation)).Select(Read))
             {
                 var partitions = await PartitionsAsync(client, topic, positions[sink.Name], cancellation);
@@ -69,7 +69,7 @@ internal static class SinksCommands
         {
             var (topic, options, sink) = await FindAsync(client, name.Required, cancellation);
             if (sink.Url is not null) options[Sink.UrlKey] = TargetOf(sink);
-            var positions = await PositionsAsync(client, topic, cancellation);
+            var positions = await PositionsAsync(client, topic, io, cancellation);
             var partitions = (await PartitionsAsync(client, topic, positions[sink.Name], cancellation)).Select(p => new
             {
                 Partition = p.Index,
@@ -129,8 +129,8 @@ internal static class SinksCommands
 
     /// <summary>Returns the positions of sinks, by the name of the sink.</summary>
     private static async Task<ILookup<string, DescribedPosition>> PositionsAsync(
-        KafkaClient client, string? topic, CancellationToken cancellation) =>
-        (await new PositionAdmin(client).ListAsync(topic, cancellation)).Where(p => p.Kind is OwnerKind.Sink).ToLookup(p => p.Owner);
+        KafkaClient client, string? topic, CommandIo io, CancellationToken cancellation) =>
+        (await PositionsCommands.ReadAsync(client, topic, io, cancellation)).Where(p => p.Kind is OwnerKind.Sink).ToLookup(p => p.Owner);
 
     /// <summary>Returns all partitions of the topic. A partition has no lag until the sink has stored its first position.</summary>
     private static async Task<List<(int Index, GroupLag? Lag, string? Problem)>> PartitionsAsync(

@@ -39,7 +39,7 @@ internal sealed class ClusterReader(KafkaClient client, Action<Action<ClusterHis
     {
         // The listing runs in parallel, because thousands of groups take as long as all else that the first screen needs.
         var listing = Task.Run(() => new GroupAdmin(client).ListAsync(cancellation), cancellation);
-        var positions = new PositionAdmin(client).ListAsync(topic: null, cancellation);
+        var positions = new PositionAdmin(client).ListAsync(topic: null, maxLoadWait: TimeSpan.Zero, cancellation);
         var topics = await new TopicAdmin(client).AllAsync(cancellation);
         var described = await _cluster.DescribeAsync(cancellation);
         var isSlowTurn = _slowAt is not { } last || client.Options.Time.GetElapsedTime(last) >= SlowInterval;
@@ -47,7 +47,7 @@ internal sealed class ClusterReader(KafkaClient client, Action<Action<ClusterHis
             _minInSync = await _cluster.MinInSyncAsync(topics.Select(t => t.Name!), cancellation);
         var health = await ClusterHealth.ReadAsync(_cluster, described, _silent, topics, _minInSync, _brokers, cancellation);
         var groups = await listing;
-        var owners = OwnerState.ByListedName(await positions, groups);
+        var owners = OwnerState.ByListedName((await positions).Positions, groups);
         update(history =>
         {
             history.Add(health.WithFull(_full), described, topics, _minInSync);

@@ -166,7 +166,8 @@ internal sealed class GroupMetrics : IAsyncDisposable
     {
         try
         {
-            var (_, positions) = await _broker.Host.Modules.Positions.DescribeAsync(cancellation);
+            var (error, positions) = await _broker.Host.Modules.Positions.DescribeAsync(cancellation);
+            if (error != ErrorCode.None) _errors.Add($"some positions can't be read: {ErrorTexts.NameOf(error)}");
             return
             [
                 .. positions.GroupBy(p => (p.Kind, p.Owner), p => new Committed(new(p.Topic, p.Partition), p.Offset, Offset.None, null))
