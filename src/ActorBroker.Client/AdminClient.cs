@@ -96,17 +96,30 @@ public sealed partial class AdminClient
     /// <summary>Creates an exchange with a topic, whose records the broker forwards. An exchange that an AMQP client has declared gets
     /// only the topic. A topic of this name that a client has auto-created is adopted.</summary>
     /// <param name="alternate">The topic for records that match no binding. With null, such records are not forwarded.</param>
-    /// <returns>False if an exchange of this name and type already exists. It then stays unchanged.</returns>
-    /// <exception cref="InvalidDataException">The name is that of a plain topic, or of an exchange of another type.</exception>
+    /// <param name="bindings">The bindings that the exchange starts with. An adopted topic may already have records, and the exchange
+    /// routes them at once. So adoption requires these bindings or <paramref name="alternate"/>.</param>
+    /// <returns>False if an exchange of this name and type already exists. Then only the missing bindings are added.</returns>
+    /// <exception cref="InvalidDataException">The name is that of a topic that can't be adopted, or of an exchange of another
+    /// type.</exception>
     public async Task<bool> CreateExchangeAsync(
         string exchange, ExchangeType type, string? alternate = null, TopicOptions? options = null,
-        CancellationToken cancellation = default)
+        IReadOnlyList<Binding>? bindings = null, CancellationToken cancellation = default)
     {
-        var request = new CreateExchangeRequest((options ?? new()).RequestFor(exchange), type, alternate, Bindings: []);
-        if (await IsNewAsync(_exchanges.CreateAsync(request, cancellation)).ConfigureAwait(false)) return true;
-        var found = await _exchanges.FindAsync(exchange, cancellation).ConfigureAwait(false);
-        if (!found.HasTopic) throw new InvalidDataException($"The topic {exchange} does not belong to the exchange of that name");
-        return found.Type == type ? false : throw new InvalidDataException($"The exchange {exchange} has the type {found.Type}");
+        bindings ??= [];
+        var request = new CreateExchangeRequest((options ?? new()).RequestFor(exchange), type, alternate, [.. bindings]);
+        try
+        {
+            await _exchanges.CreateAsync(request, cancellation).ConfigureAwait(false);
+            return true;
+        }
+        catch (KafkaException refusal) when (refusal.Code == ErrorCode.TopicAlreadyExists)
+        {
+            var found = await _exchanges.TryFindAsync(exchange, cancellation).ConfigureAwait(false);
+            if (found is not { HasTopic: true }) throw new InvalidDataException(refusal.Message, refusal);
+            if (found.Type != type) throw new InvalidDataException($"The exchange {exchange} has the type {found.Type}");
+        }
+        foreach (var binding in bindings) await BindAsync(exchange, binding, cancellation).ConfigureAwait(false);
+        return false;
     }
 
     /// <summary>Returns the type and the bindings of an exchange.</summary>

@@ -25,19 +25,26 @@ internal sealed class ExchangeAdmin(KafkaClient client)
     /// <inheritdoc cref="DescribeAsync"/>
     public async Task<DescribeExchangesResponse.Exchange> FindAsync(string name, CancellationToken cancellation)
     {
-        if ((await RoutesAsync(name, cancellation)).Exchanges is [var found]) return found;
         try
         {
-            // The list omits an exchange that the user may not describe. This request needs the same right, and reports its lack.
-            await new ConfigAdmin(client).DescribeAsync(ConfigResourceType.Topic, name, cancellation);
+            return await TryFindAsync(name, cancellation) ?? throw Missing(null);
         }
         catch (TopicNotFoundException e)
         {
             throw Missing(e);
         }
-        throw Missing(null);
 
         InvalidDataException Missing(Exception? cause) => new($"There is no exchange {name}", cause);
+    }
+
+    /// <returns>Null if the name is that of a topic without an exchange.</returns>
+    /// <exception cref="TopicNotFoundException">Neither an exchange nor a topic has this name.</exception>
+    public async Task<DescribeExchangesResponse.Exchange?> TryFindAsync(string name, CancellationToken cancellation)
+    {
+        if ((await RoutesAsync(name, cancellation)).Exchanges is [var found]) return found;
+        // The list omits an exchange that the user may not describe. This request needs the same right, and reports its lack.
+        await new ConfigAdmin(client).DescribeAsync(ConfigResourceType.Topic, name, cancellation);
+        return null;
     }
 
     /// <summary>Adds or removes one binding, so that concurrent changes of other clients are kept.</summary>

@@ -4,6 +4,7 @@ using ActorBroker.Client.Admin;
 using ActorBroker.Client.Connections;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Exchanges;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Tests.Broker.Acceptance;
 using ActorBroker.Tests.Broker.Queues;
@@ -42,6 +43,43 @@ public sealed class AdoptionTests
         await user.DeclareAsync("orders");
         await user.ConsumeAsync("orders");
         Assert.Equal("early", (await user.ReceiveAsync(1))[0].Body);
+    }
+
+    [Fact]
+    public async Task The_admin_client_adopts_the_topic_for_an_exchange_and_adds_its_bindings_at_each_start()
+    {
+        await using var broker = await KindsBroker.StartAsync();
+        await broker.Kafka.DescribeAsync("sales", create: true);
+        await broker.Kafka.ProduceAsync("sales", 0, "early");
+        await broker.Kafka.CreateAsync("receipts");
+        await broker.Kafka.CreateAsync("audit");
+        Binding[] bindings = [new("receipts", ""), new("audit", "")];
+
+        Assert.True(await broker.Client.Admin.CreateExchangeAsync("sales", ExchangeType.Fanout, bindings: bindings[..1]));
+        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        await using var consumer = broker.Client.CreateConsumer<string>("printers");
+        consumer.Subscribe("receipts");
+        Assert.Equal("early", (await consumer.ReadAsync(limit.Token).FirstAsync(limit.Token)).Value);
+
+        Assert.False(await broker.Client.Admin.CreateExchangeAsync("sales", ExchangeType.Fanout, bindings: bindings));
+        Assert.Equal(2, broker.Image.Exchange("sales")!.Bindings.Count);
+    }
+
+    [Fact]
+    public async Task A_topic_that_an_operator_has_made_compacted_is_not_adopted()
+    {
+        await using var broker = await KindsBroker.StartAsync();
+        await broker.Kafka.DescribeAsync("table", create: true);
+        await broker.Kafka.AlterAsync("table", "cleanup.policy", "compact");
+        await broker.Kafka.CreateAsync("other");
+
+        await using var user = await QueueUser.ConnectAsync(broker.Broker);
+        var queue = await Assert.ThrowsAsync<OperationInterruptedException>(() => user.DeclareAsync("table"));
+        var exchange = await Assert.ThrowsAsync<InvalidDataException>(
+            () => broker.Client.Admin.CreateExchangeAsync("table", ExchangeType.Fanout, alternate: "other"));
+
+        Assert.Contains("cleanup.policy=compact", queue.Message, StringComparison.Ordinal);
+        Assert.Contains("cleanup.policy=compact", exchange.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -31,7 +31,7 @@ internal static class InboxRules
             return new(
                 ErrorCode.InvalidRequest,
                 $"Topic '{topic.Name}' was auto-created, and an exchange without a target would discard its records. "
-                + "Create the exchange with --bind or --alternate, or delete the topic first.");
+                + "Create the exchange with bindings (--bind) or an alternate (--alternate), or delete the topic first.");
         return command.Alternate is { } alternate ? ExchangeRules.CheckTarget(edit.Image, topic.Name, alternate) : Verdict.Ok;
     }
 

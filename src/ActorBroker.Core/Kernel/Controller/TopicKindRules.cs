@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorBroker.Core.Configs;
 using ActorBroker.Core.Kinds;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
@@ -75,8 +76,10 @@ internal static class TopicKindRules
     public static Verdict CheckAdoption(MetadataImage image, string topic, bool mayAdopt, ControllerPolicy policy)
     {
         var role = image.RoleOf(topic);
+        var cleanup = image.ConfigsOf(ConfigResource.Topic(topic)).GetValueOrDefault(TopicConfigs.CleanupPolicy, "delete");
         var problem = role.Kind != TopicKind.Plain ? $"and has the kind {role.Kind.Name()}. Use another name."
             : !role.IsAutoCreated ? "and was not auto-created. Use another name, or delete the topic."
+            : cleanup != "delete" ? $"and has cleanup.policy={cleanup}. Use another name, or remove that config."
             : !mayAdopt ? "and adopting it requires the permissions Alter and Delete on it."
             : !policy.DeleteTopicEnabled ? "and adopting it requires delete.topic.enable=true, because its records would be deleted."
             : null;
