@@ -11,7 +11,10 @@ namespace ActorBroker.Tests.Simulation;
 public sealed class SimulationTests(Simulators simulators, ITestOutputHelper output) : IClassFixture<Simulators>
 {
     private const int DefaultSeeds = 12;
-    private const int SeedsOfACase = 6;
+    private const int MinSeedsOfACase = 6;
+
+    /// <summary>A case must end within the test runner's timeout, also on a busy machine.</summary>
+    private const int MaxSeedsOfACase = 24;
 
     /// <summary>First and last seed of each case.</summary>
     public static TheoryData<int, int> Ranges()
@@ -20,7 +23,9 @@ public sealed class SimulationTests(Simulators simulators, ITestOutputHelper out
         var first = Number("ACTORBROKER_SIMULATION_FROM") ?? 0;
         var end = first + (Number("ACTORBROKER_SIMULATION_SEEDS") ?? DefaultSeeds);
         var ranges = new TheoryData<int, int>();
-        for (var from = first; from < end; from += SeedsOfACase) ranges.Add(from, Math.Min(from + SeedsOfACase, end) - 1);
+        // One simulator is idle at the end of each case, so a long run has larger cases.
+        var size = Math.Clamp((end - first) / 4, MinSeedsOfACase, MaxSeedsOfACase);
+        for (var from = first; from < end; from += size) ranges.Add(from, Math.Min(from + size, end) - 1);
         return ranges;
     }
 
