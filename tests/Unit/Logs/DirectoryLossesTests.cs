@@ -10,7 +10,7 @@ namespace ActorBroker.Tests.Unit.Logs;
 
 public sealed class DirectoryLossesTests : IDisposable
 {
-    private static readonly TopicPartition Orders = new("orders", 0);
+    private static readonly TopicId Orders = new(7);
 
     private readonly InMemoryFileSystem _files = new(TimeProvider.System);
     private readonly LogDirectory _directory;
@@ -24,26 +24,40 @@ public sealed class DirectoryLossesTests : IDisposable
     public void A_directory_that_is_older_than_the_last_registration_is_rolled_back()
     {
         Start(_directory);
-        Assert.Equal(ReplicaFaultKind.None, Start(_directory).Of(Orders));
+        Assert.Equal(ReplicaFaultKind.None, Start(_directory).Of(Orders, 0));
         DirectoryGeneration.Write(_files, "data", 1);
-        Assert.Equal(ReplicaFaultKind.RolledBack, Start(_directory).Of(Orders));
+        Assert.Equal(ReplicaFaultKind.RolledBack, Start(_directory).Of(Orders, 0));
     }
 
     [Fact]
     public void A_replaced_disk_is_remembered_across_restarts_until_the_controller_knows_it()
     {
         _recorded = [new(new(4), 3)];
-        Assert.Equal(ReplicaFaultKind.DiskReplaced, Start(home: null).Of(Orders));
+        Assert.Equal(ReplicaFaultKind.DiskReplaced, Start(home: null).Of(Orders, 0));
         var second = Start(_directory);
-        Assert.Equal(ReplicaFaultKind.DiskReplaced, second.Of(Orders));
-        second.Remove(Orders);
-        Assert.Equal(ReplicaFaultKind.None, Start(_directory).Of(Orders));
+        Assert.Equal(ReplicaFaultKind.DiskReplaced, second.Of(Orders, 0));
+        second.Remove(Orders, 0);
+        Assert.Equal(ReplicaFaultKind.None, Start(_directory).Of(Orders, 0));
+    }
+
+    [Fact]
+    public void A_topic_that_was_deleted_during_the_start_does_not_keep_the_reported_losses_alive()
+    {
+        var deleted = new TopicId(8);
+        var losses = new DirectoryLosses(_files, [_directory], NullLogger.Instance);
+        _recorded = losses.Identify([new(new(4), 3)], [(Orders, 0, null), (deleted, 0, null)], hasFailedDirectory: false);
+
+        losses.KeepOnly([(Orders, 0)]);
+        Assert.Equal((ReplicaFaultKind.DiskReplaced, ReplicaFaultKind.None), (losses.Of(Orders, 0), losses.Of(deleted, 0)));
+
+        losses.Remove(Orders, 0);
+        Assert.Equal(ReplicaFaultKind.None, Start(_directory).Of(Orders, 0));
     }
 
     private DirectoryLosses Start(LogDirectory? home)
     {
         var losses = new DirectoryLosses(_files, [_directory], NullLogger.Instance);
-        _recorded = losses.Identify(_recorded, [(Orders, home)], hasFailedDirectory: false);
+        _recorded = losses.Identify(_recorded, [(Orders, 0, home)], hasFailedDirectory: false);
         return losses;
     }
 }

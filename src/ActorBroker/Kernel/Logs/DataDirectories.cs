@@ -185,13 +185,13 @@ internal sealed partial class DataDirectories : IDataDirectories
             from partition in topic.Partitions
             where partition.Replicas.Contains(broker)
             let name = new TopicPartition(topic.Name, partition.Index)
-            select (name, _directories.FirstOrDefault(directory => directory.Has(name)));
+            select (topic.Id, partition.Index, _directories.FirstOrDefault(directory => directory.Has(name)));
         return _losses.Identify(image.Brokers.GetValueOrDefault(broker)?.Directories ?? [], replicas, _directories.Length < _paths.Length);
     }
 
-    public ReplicaFaultKind LossOf(TopicPartition partition) => _losses.Of(partition);
+    public ReplicaFaultKind LossOf(TopicPartition partition, TopicId topic) => _losses.Of(topic, partition.Partition);
 
-    public void AcknowledgeLoss(TopicPartition partition) => _losses.Remove(partition);
+    public void AcknowledgeLoss(TopicPartition partition, TopicId topic) => _losses.Remove(topic, partition.Partition);
 
     /// <summary>Renames the folders of stray partitions, which the metadata does not have: their files are kept, but a new topic
     /// of that name does not use them. If a directory could not be opened, partitions without a folder are expected to be
@@ -199,6 +199,7 @@ internal sealed partial class DataDirectories : IDataDirectories
     public void RenameStrays(ReplicaPlan plan)
     {
         var known = plan.Replicas.ToDictionary(a => a.Partition, a => a.Topic);
+        _losses.KeepOnly(known.Select(replica => (replica.Value, replica.Key.Partition)));
         foreach (var directory in _directories) Guarded(directory, RenameStraysOf);
         lock (_gate)
         {
@@ -254,7 +255,7 @@ internal sealed partial class DataDirectories : IDataDirectories
 
     public void Delete(TopicPartition partition, TopicId topic)
     {
-        _losses.Remove(partition);
+        _losses.Remove(topic, partition.Partition);
         LogDirectory? home;
         lock (_gate)
         {

@@ -14,7 +14,8 @@ namespace ActorBroker.Logs;
 /// has recorded their faults, and a restart meanwhile forgets nothing.</remarks>
 internal sealed class DirectoryLosses(ILogFileSystem files, ImmutableArray<LogDirectory> directories, ILogger log)
 {
-    /// <summary>The file has the format of Kafka's checkpoints, with a <see cref="ReplicaFaultKind"/> for each offset.</summary>
+    /// <summary>The file has the format of Kafka's checkpoints, with a topic id for each name, and a
+    /// <see cref="ReplicaFaultKind"/> for each offset.</summary>
     private const string FileName = "lost-replicas-checkpoint";
 
     private readonly Lock _gate = new();
@@ -26,7 +27,7 @@ internal sealed class DirectoryLosses(ILogFileSystem files, ImmutableArray<LogDi
     /// <param name="hasFailedDirectory">True if a directory could not be opened. It may be any of those that are missing.</param>
     /// <returns>The directories for the next registration.</returns>
     public ImmutableArray<DirectoryImage> Identify(
-        ImmutableArray<DirectoryImage> recorded, IEnumerable<(TopicPartition Partition, LogDirectory? Home)> replicas,
+        ImmutableArray<DirectoryImage> recorded, IEnumerable<(TopicId Topic, int Index, LogDirectory? Home)> replicas,
         bool hasFailedDirectory)
     {
         Dictionary<LogDirectory, long?> generations = [];
@@ -44,8 +45,9 @@ internal sealed class DirectoryLosses(ILogFileSystem files, ImmutableArray<LogDi
         foreach (var directory in isReplaced ? missing : []) Log.DirectoryReplaced(log, directory.Id);
 
         Dictionary<TopicPartition, Offset> losses = [];
-        foreach (var (partition, home) in replicas)
+        foreach (var (topic, index, home) in replicas)
         {
+            var partition = KeyOf(topic, index);
             var kind = home is null && isReplaced ? ReplicaFaultKind.DiskReplaced
                 : (home is null ? !rolledBack.IsEmpty : rolledBack.Contains(home)) ? ReplicaFaultKind.RolledBack
                 : (ReplicaFaultKind)saved.GetValueOrDefault(partition).Value;
@@ -68,16 +70,30 @@ internal sealed class DirectoryLosses(ILogFileSystem files, ImmutableArray<LogDi
         }
     }
 
-    public ReplicaFaultKind Of(TopicPartition partition)
+    public ReplicaFaultKind Of(TopicId topic, int index)
     {
-        lock (_gate) return (ReplicaFaultKind)_losses.GetValueOrDefault(partition).Value;
+        lock (_gate) return (ReplicaFaultKind)_losses.GetValueOrDefault(KeyOf(topic, index)).Value;
     }
 
     /// <summary>Forgets a replica. The files are deleted with the last one.</summary>
-    public void Remove(TopicPartition partition)
+    public void Remove(TopicId topic, int index) => Remove(KeyOf(topic, index));
+
+    /// <summary>Forgets the replicas that were deleted or moved away while the broker registered. Nobody will report them.</summary>
+    public void KeepOnly(IEnumerable<(TopicId Topic, int Index)> replicas)
+    {
+        List<TopicPartition> known;
+        lock (_gate) known = [.. _losses.Keys];
+        if (known.Count == 0) return;
+        foreach (var gone in known.Except(replicas.Select(replica => KeyOf(replica.Topic, replica.Index)))) Remove(gone);
+    }
+
+    /// <summary>A new topic that reuses a name has lost nothing, so the key has the topic's id instead of its name.</summary>
+    private static TopicPartition KeyOf(TopicId topic, int index) => new(topic.ToString(), index);
+
+    private void Remove(TopicPartition key)
     {
         lock (_gate)
-            if (!_losses.Remove(partition) || _losses.Count > 0)
+            if (!_losses.Remove(key) || _losses.Count > 0)
                 return;
         Save([]);
     }

@@ -118,7 +118,7 @@ internal sealed partial class ReplicaActor
     private void AcknowledgeLoss() => _disk!.Run("acknowledging lost records", () =>
     {
         _disk.PartitionLog!.AcknowledgeLostTail();
-        _environment.Logs.AcknowledgeLoss(_replica!.Partition);
+        _environment.Logs.AcknowledgeLoss(_replica!.Partition, _replica.Topic);
     }, failure =>
     {
         if (failure is not null)

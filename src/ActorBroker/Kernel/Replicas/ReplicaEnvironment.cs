@@ -82,10 +82,10 @@ internal interface IDataDirectories
     bool IsOffline(TopicPartition partition, Exception cause) => false;
 
     /// <summary>Returns whether the partition's data directory was replaced or rolled back before this start. Does not block.</summary>
-    ReplicaFaultKind LossOf(TopicPartition partition) => ReplicaFaultKind.None;
+    ReplicaFaultKind LossOf(TopicPartition partition, TopicId topic) => ReplicaFaultKind.None;
 
     /// <summary>Forgets <see cref="LossOf"/>, after the controller has recorded it.</summary>
-    void AcknowledgeLoss(TopicPartition partition)
+    void AcknowledgeLoss(TopicPartition partition, TopicId topic)
     {
     }
 

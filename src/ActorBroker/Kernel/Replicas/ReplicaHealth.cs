@@ -153,7 +153,7 @@ internal sealed class ReplicaHealth
 
     private IEnumerable<ReplicaFault> LossesAtOpening()
     {
-        if (_environment.Logs.LossOf(_replica.Partition) is not ReplicaFaultKind.None and var kind)
+        if (_environment.Logs.LossOf(_replica.Partition, _replica.Topic) is not ReplicaFaultKind.None and var kind)
             yield return new(Self, kind, PartitionLog.LogEndOffset, Offset.None);
         if (PartitionLog.Damage.LostTail is not { } tail) yield break;
         if (tail.Flushed != tail.From) yield return new(Self, ReplicaFaultKind.Truncated, tail.From, tail.Flushed);
