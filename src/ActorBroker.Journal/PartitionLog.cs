@@ -38,6 +38,7 @@ internal sealed partial class PartitionLog : IDisposable
     private long _highWatermark;
     private long _firstOpenTransaction;
     private int _truncations;
+    private int _ledEpoch = Epoch.None.Value;
     private bool _namesAreUnflushed = true;
     private int _rollsSinceFlush;
     private long _lastFlushMs;
@@ -112,6 +113,10 @@ internal sealed partial class PartitionLog : IDisposable
 
     public LeaderEpochs Epochs => _epochs.Epochs;
 
+    /// <summary>The last epoch that this instance has begun as a leader, or none. Its start is exact. Other starts may have been read from
+    /// the batches, and are then too high if the epoch's first batches are corrupt or compacted.</summary>
+    internal Epoch LedEpoch => new(Volatile.Read(ref _ledEpoch));
+
     /// <summary>The size of all segments, without their indexes.</summary>
     public long SizeBytes
     {
@@ -173,6 +178,7 @@ internal sealed partial class PartitionLog : IDisposable
     public void BeginEpoch(Epoch epoch)
     {
         LimitRemovedBelow(); // An unclean election may have chosen a replica that has copied only a part of the log.
+        Volatile.Write(ref _ledEpoch, epoch.Value);
         _epochs.Epochs = Epochs.Assign(epoch, LogEndOffset);
     }
 

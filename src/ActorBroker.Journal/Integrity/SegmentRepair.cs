@@ -107,7 +107,8 @@ internal sealed class SegmentRepair : IDisposable
         var end = Offset.Max(log.Damage.FirstFrom(needed.From)?.To ?? needed.To, Offset.Max(needed.To, batch.LastOffset));
         var after = log.Epochs.At(end);
         if (batch.NextOffset <= committed) return own <= batch.LeaderEpoch && batch.LeaderEpoch <= after;
-        return own == batch.LeaderEpoch && (own == after || own != log.Epochs.At(end + -1));
+        var mayHaveEndedEarlier = own != after && own == log.Epochs.At(end + -1) && after != log.LedEpoch;
+        return own == batch.LeaderEpoch && !mayHaveEndedEarlier;
     }
 
     /// <summary>Returns whether the log itself has an intact batch within these offsets, as after a read error that has passed.</summary>

@@ -80,6 +80,9 @@ internal sealed class CopyGuard(IReadOnlyList<SimulatedBroker> brokers)
     /// <summary>Returns whether the broker is right to ask an operator after this edit, although no record is lost.</summary>
     public bool NeedsOperator(SimulatedBroker victim, DiskEdit edit, DiskImage after)
     {
+        // Appends that wait for the disk would go into the unreadable page before a follower can copy them. That destroys unreplicated
+        // batches of a running broker, which MayDestroy rules out for the batches that exist now.
+        if (edit.Unreadable is var (path, range)) return victim.HasSlowDisk && after.IsAtEndOfLog(path, range);
         if (edit.DeletedFolder is not { } folder) return false;
         // Nobody knows that the only replica was empty.
         if (_partitions.Values.Any(partition => partition.Replicas is [var only] && only == victim.Id)) return true;

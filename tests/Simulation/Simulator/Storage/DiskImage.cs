@@ -70,6 +70,10 @@ internal sealed record DiskImage(ImmutableSortedDictionary<string, byte[]> Files
     /// <summary>The paths of the files in a folder, without those of its subfolders.</summary>
     public IEnumerable<string> In(string folder) => Files.Keys.Where(path => Path.GetDirectoryName(path) == folder);
 
+    /// <summary>Returns whether a range of a file touches the page that its log appends to next.</summary>
+    public bool IsAtEndOfLog(string path, Range range) =>
+        path == In(Path.GetDirectoryName(path)!).LastOrDefault(IsSegment) && range.End.Value > Files[path].Length / PageBytes * PageBytes;
+
     /// <summary>The intact batches of all segments that survive a crash, including those of the controller's journal.</summary>
     public HashSet<BatchId> IntactBatches() =>
         [.. Files.Keys.Where(IsSegment).GroupBy(path => Path.GetDirectoryName(path)!).SelectMany(log => IntactBatchesIn(log.Key, log))];

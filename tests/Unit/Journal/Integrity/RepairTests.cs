@@ -100,6 +100,26 @@ public sealed class RepairTests
         Assert.Equal(intact.ReadAll(), log.ReadAll());
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(3)]
+    public void A_new_leader_repairs_the_end_of_the_previous_epoch_from_a_log_that_is_out_of_sync(int laterBatches)
+    {
+        using var log = Filled(_disk, Config);
+        using var other = Filled(_otherDisk, Config);
+        other.HighWatermark = Offset.Zero;
+        var epoch = log.Epochs.Latest.Value + 1;
+        log.BeginEpoch(new(epoch));
+        for (var i = 0; i < laterBatches; i++) log.Append(TestBatch.Of(1), epoch: epoch);
+        _disk.Files.FlipBit(_disk.PathOf(30), 8 * ((9 * BatchBytes) + 70));
+        log.Scrub();
+        Assert.Equal([(Batches - 1, Batches)], log.Corrupt());
+
+        log.RepairFrom(other);
+        Assert.Empty(log.Corrupt());
+        Assert.Equal(other.ReadAll(), log.ReadAll().Take(Batches));
+    }
+
     [Fact]
     public void A_log_that_has_compacted_the_records_away_closes_the_gap_without_them()
     {
