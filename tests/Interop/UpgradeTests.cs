@@ -72,7 +72,7 @@ public sealed class UpgradeTests(ITestOutputHelper output)
 
         await FinalizeAsync(cluster.Bootstrap);
         await load.UntilWrittenAsync();
-        Assert.Contains("The cluster has metadata.version 6", await RefusalAsync(cluster[order[0]].Process, old), StringComparison.Ordinal);
+        Assert.Contains("The cluster has metadata.version 7", await RefusalAsync(cluster[order[0]].Process, old), StringComparison.Ordinal);
         await cluster.HealAsync(_healing);
         await load.UntilWrittenAsync();
 
@@ -95,7 +95,7 @@ public sealed class UpgradeTests(ITestOutputHelper output)
     {
         Assert.Contains("is not finalized", await RepeatAsync("actorbroker cluster status -b $B", bootstrap), StringComparison.Ordinal);
         foreach (var line in CommandsOf("## Finalize")) await RepeatAsync(line, bootstrap);
-        Assert.EndsWith("metadata.version: 6", await RepeatAsync("actorbroker cluster status -b $B", bootstrap), StringComparison.Ordinal);
+        Assert.EndsWith("metadata.version: 7", await RepeatAsync("actorbroker cluster status -b $B", bootstrap), StringComparison.Ordinal);
     }
 
     /// <summary>Starts the broker with an executable that must end, and then with the new one again.</summary>

@@ -26,13 +26,16 @@ internal enum MetadataVersion : short
 
     /// <summary>This level adds topic kinds, sinks and bindings as metadata objects, and the position store with its deltas.</summary>
     V6 = 6,
+
+    /// <summary>This level adds priorities, byte limits and exact length limits of queues, and their management.</summary>
+    V7 = 7,
 }
 
 /// <summary>The levels at which a broker's program can run.</summary>
 internal readonly record struct MetadataVersions(MetadataVersion Min, MetadataVersion Max)
 {
     /// <summary>The levels that this release supports.</summary>
-    public static readonly MetadataVersions Supported = new(MetadataVersion.V1, MetadataVersion.V6);
+    public static readonly MetadataVersions Supported = new(MetadataVersion.V1, MetadataVersion.V7);
 
     /// <summary>The levels of a broker that reports none.</summary>
     public static readonly MetadataVersions Unreported = new(MetadataVersion.V1, MetadataVersion.V1);
