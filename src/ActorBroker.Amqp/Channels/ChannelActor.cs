@@ -56,6 +56,7 @@ internal sealed class ChannelActor : UntypedActor
         _publishing.Dispose();
         _consuming.Dispose();
         _throttle.Dispose();
+        _channel.Memory.Dispose();
     }
 
     protected override void OnReceive(object message)

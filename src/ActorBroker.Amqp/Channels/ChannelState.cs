@@ -1,6 +1,7 @@
 using ActorBroker.Amqp.Connections;
 using ActorBroker.Amqp.Topology;
 using ActorBroker.Amqp.Wire;
+using ActorBroker.Core.Quotas;
 using ActorBroker.Security;
 using Akka.Actor;
 
@@ -15,6 +16,7 @@ internal sealed class ChannelState
     {
         (Session, Self, Out) = (session, self, new(number, session.Agreed.FrameMax));
         Client = Server.ContextOf(session.Client, session.User.Principal);
+        Memory = Server.Parts.Memory.Open(MemoryUse.Connections, Client.Tenant);
         Host = new(session.Agreed.Host, session.Owner, session.User.Name, Client.Rights, () => Server.Parts.Metadata.Current);
     }
 
@@ -25,6 +27,9 @@ internal sealed class ChannelState
     public IActorRef Self { get; }
 
     public ClientContext Client { get; }
+
+    /// <summary>The memory of the channel's consumers, deliveries and transaction. It is released when the channel stops.</summary>
+    public MemoryAccount Memory { get; }
 
     public VirtualHost Host { get; }
 

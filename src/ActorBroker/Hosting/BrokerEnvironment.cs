@@ -43,6 +43,7 @@ internal sealed record BrokerEnvironment(ILogFileSystem Files, TimeProvider Time
         new(files, time ?? TimeProvider.System, logging ?? NullLoggerFactory.Instance, RandomId)
         {
             ClientTime = TimeProvider.System,
+            AvailableMemoryBytes = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes,
             ResolveOwnHost = OwnAddresses.ResolveAsync,
         };
 

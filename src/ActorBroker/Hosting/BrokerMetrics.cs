@@ -4,6 +4,7 @@ using ActorBroker.Kafka;
 using ActorBroker.Logs;
 using ActorBroker.Modules;
 using ActorBroker.Replicas;
+using ActorBroker.Security.Quotas;
 
 namespace ActorBroker.Hosting;
 
@@ -28,6 +29,7 @@ internal sealed class BrokerMetrics : IDisposable
         PartitionMetrics.AddTo(Meter, parts.Metadata, parts.Replicas, parts.Options.Id);
         TrafficMetrics.AddTo(Meter, parts.Replicas, listeners, requests);
         DiskMetrics.AddTo(Meter, parts.Directories, parts.Disks, parts.Replicas);
+        BrokerMemory.AddMetrics(Meter, parts.Memory);
         parts.Repairs.AddTo(Meter);
         QueueMetrics.AddTo(Meter, parts.Replicas);
         foreach (var module in modules.All) module.AddMetrics(Meter);

@@ -100,6 +100,7 @@ internal static class BrokerConfigs
 
     // Connections and requests.
     public static readonly BrokerKey<TimeSpan> ConnectionsMaxIdle = new(LongTime("connections.max.idle.ms", AtLeast(1)));
+    public static readonly BrokerKey<long> MemoryBudgetBytes = new(Long("memory.budget.bytes", AtLeast(-1)));
     public static readonly BrokerKey<long> QueuedMaxRequestBytes = new(Long("queued.max.request.bytes", AtLeast(-1)));
     public static readonly BrokerKey<int> PipelinedMaxRequests = new(Int("pipelined.max.requests", Between(1, 4096)));
     public static readonly BrokerKey<int> PipelinedMaxRequestBytes = new(Int("pipelined.max.request.bytes", AtLeast(1)));
@@ -205,7 +206,7 @@ internal static class BrokerConfigs
 
     // Queues and exchanges.
     public static readonly BrokerKey<int> QueueMaxMessageBytes = new(Int("queue.max.message.bytes", Between(1, 512 << 20)));
-    public static readonly BrokerKey<long> QueueMemoryBytes = new(Long("queue.memory.bytes", AtLeast(1)));
+    public static readonly BrokerKey<long> QueueMemoryBytes = new(Long("queue.memory.bytes", AtLeast(-1)));
     public static readonly BrokerKey<int> QueueReplicationFactor = new(Int("queue.replication.factor", AtLeast(1)));
     public static readonly BrokerKey<bool> QueueFlushEnable = new(Flag("queue.flush.enable"));
     public static readonly BrokerKey<int> MaxQueuesPerUser = new(Int("max.queues.per.user", AtLeast(0)));

@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
 using ActorBroker.Controller;
-using ActorBroker.Core.Configs;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Queues;
+using ActorBroker.Core.Quotas;
 using ActorBroker.DeadLetters;
 using ActorBroker.Diagnostics;
 using ActorBroker.Modules;
@@ -38,7 +38,7 @@ internal sealed class LocalQueues(
 
     public MetadataImage Image => parts.Metadata.Current;
 
-    public QueueMemory Memory { get; } = new(BrokerConfigs.QueueMemoryBytes.Of(parts.Options.Settings));
+    public MemoryPool Memory => parts.Memory[MemoryUse.Queues];
 
     public QueueGauges Gauges { get; } = new();
 

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
-using ActorBroker.Core.Queues;
+using ActorBroker.Core.Quotas;
 
 namespace ActorBroker.Queues;
 
@@ -13,7 +13,7 @@ internal sealed class QueueGauges
 
     public void Remove(string queue, OfQueue gauges) => _queues.TryRemove(new(queue, gauges));
 
-    public void AddTo(Meter meter, QueueMemory memory)
+    public void AddTo(Meter meter, MemoryPool memory)
     {
         meter.CreateObservableGauge(
             "actorbroker_queue_messages_ready", Each(queue => queue.Ready + queue.Uncounted()),

@@ -2,6 +2,7 @@ using ActorBroker.Appending;
 using ActorBroker.Configuration;
 using ActorBroker.Controller.Quorum;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Quotas;
 using ActorBroker.Core.Replicas;
 using ActorBroker.Logs;
 using ActorBroker.Membership;
@@ -37,6 +38,9 @@ internal sealed record BrokerParts(
     public ReplicationQuotas Quotas { get; } = new(Options.Id, Options.Settings);
 
     public ClientQuotas ClientQuotas { get; } = new(Metadata, Environment.ClientTime);
+
+    public MemoryBudget Memory { get; } = BrokerMemory.CreateBudget(
+        Options.Settings, Environment.AvailableMemoryBytes, Environment.ClientTime, Environment.Logging.CreateLogger<MemoryBudget>());
 
     public RepairMetrics Repairs { get; } = new();
 

@@ -21,6 +21,9 @@ internal record KernelEnvironment(ILogFileSystem Files, TimeProvider Time, ILogg
     /// <summary>Checks if another broker's process has ended.</summary>
     public IsRefused IsRefused { get; init; } = PortProbe.IsRefusedAsync;
 
+    /// <summary>The memory that the process may use. The default is fixed, so that a simulation does not depend on its machine.</summary>
+    public long AvailableMemoryBytes { get; init; } = 4L << 30;
+
     /// <summary>Runs work outside of actors.</summary>
     public WorkPool Pool { get; init; } = WorkPool.Real;
 }

@@ -9,4 +9,9 @@ internal static partial class Log
 
     [LoggerMessage(7502, LogLevel.Warning, "The keys for tokens can't be read from {Source}, so the earlier ones stay in use")]
     public static partial void KeysNotRead(ILogger log, Exception cause, Uri source);
+
+    [LoggerMessage(19101, LogLevel.Warning,
+        "User or address '{User}' reached its share of the memory pool '{Pool}' ({UsedBytes} of {MaxBytes} bytes in use); delaying or "
+        + "rejecting its clients. See memory.budget.bytes. Occurrences since the last such line: {Count}")]
+    public static partial void MemoryLimitReached(ILogger log, string user, string pool, long usedBytes, long maxBytes, int count);
 }

@@ -1,5 +1,6 @@
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Queues;
+using ActorBroker.Core.Quotas;
 using ActorBroker.Protocol.Records;
 using FsCheck;
 using FsCheck.Fluent;
@@ -185,7 +186,7 @@ public sealed class QueueStateTests
     [Fact]
     public void A_full_queue_leaves_memory_for_its_user_and_a_full_user_for_other_users()
     {
-        var memory = new QueueMemory(3_000_000);
+        var memory = new MemoryPool(MemoryUse.Queues, 3_000_000, null);
         long Fill(string user) => new TestQueue(new(), memory, user).Publish(1000, bytes: 10_000);
         Assert.InRange(Fill("alice"), 90, 100);
         Assert.InRange(Fill("alice"), 30, 35);

@@ -1,6 +1,7 @@
 using System.Text;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Queues;
+using ActorBroker.Core.Quotas;
 using ActorBroker.Protocol.Records;
 using static ActorBroker.Core.Queues.QueueMessage;
 
@@ -16,10 +17,11 @@ internal sealed class TestQueue
     private QueueAnswer? _answer;
     private long _nowMs;
 
-    public TestQueue(QueueSettings settings, QueueMemory? memory = null, string user = "alice")
+    public TestQueue(QueueSettings settings, MemoryPool? memory = null, string user = "alice")
     {
         Backlog = new(settings, isDurable: false);
-        _storage = new(Backlog, Memory = memory ?? new(1 << 30), user, static () => { });
+        Memory = memory ?? new(MemoryUse.Queues, 1 << 30, null);
+        _storage = new(Backlog, Memory.Open(user), static () => { });
         State = new(settings, Backlog, _storage, Received);
         Advance(0);
     }
@@ -28,7 +30,7 @@ internal sealed class TestQueue
 
     public QueueState State { get; }
 
-    public QueueMemory Memory { get; }
+    public MemoryPool Memory { get; }
 
     /// <summary>The unsettled deliveries of all sessions, in the order of their arrival.</summary>
     public List<QueueDelivery> Held { get; } = [];
