@@ -21,6 +21,7 @@
     - href: managed-topics.md
     - href: limits.md
     - href: amqp.md
+    - href: amqp-arguments.md
 - name: .NET
   expanded: true
   items:

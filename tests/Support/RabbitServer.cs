@@ -40,6 +40,10 @@ internal sealed class RabbitServer : IDisposable
         }
     }
 
+    /// <summary>Runs an Erlang expression in the server, and returns the printed result.</summary>
+    public Task<string> EvaluateAsync(string expression) =>
+        Start("rabbitmqctl", "eval", expression).StandardOutput.ReadToEndAsync().WaitAsync(TimeSpan.FromMinutes(2));
+
     public void Dispose()
     {
         while (_processes.TryPop(out var process))
@@ -62,9 +66,9 @@ internal sealed class RabbitServer : IDisposable
         throw new IOException($"RabbitMQ did not start: {printed}");
     }
 
-    private Process Start(string program)
+    private Process Start(string program, params string[] arguments)
     {
-        _processes.Push(Process.Start(new ProcessStartInfo(Path.Combine(_programs, program))
+        _processes.Push(Process.Start(new ProcessStartInfo(Path.Combine(_programs, program), arguments)
         {
             RedirectStandardOutput = true,
             Environment =

@@ -98,6 +98,7 @@ internal sealed class ChannelActor : UntypedActor
                 break;
             case ISignal signal:
                 _publishing.Receive(signal);
+                ContinueCommit();
                 _consuming.Queues.Receive(signal);
                 _consuming.Deliveries.Receive(signal);
                 _throttle.Receive(signal);
@@ -182,8 +183,24 @@ internal sealed class ChannelActor : UntypedActor
                 _consuming.Get(get);
                 break;
             case BasicRecover(true) or BasicRecoverAsync(true):
-                _consuming.Deliveries.Settle(0, multiple: true, Settlement.Requeue);
+                _consuming.Deliveries.Recover();
                 _channel.Answer(method is BasicRecover ? new BasicRecoverOk() : null);
+                break;
+            case ConfirmSelect when _channel.Transaction is not null:
+                throw ReplyCode.PreconditionFailed.Because("cannot switch from tx to confirm mode");
+            case TxSelect when _publishing.HasConfirms:
+                throw ReplyCode.PreconditionFailed.Because("cannot switch from confirm to tx mode");
+            case TxSelect:
+                _channel.Transaction ??= new(_channel.Memory);
+                _channel.Answer(new TxSelectOk());
+                break;
+            case TxCommit when _channel.Transaction is { } transaction:
+                transaction.BeginCommit();
+                ContinueCommit();
+                break;
+            case TxRollback when _channel.Transaction is { } transaction:
+                transaction.Rollback(_consuming.Deliveries);
+                _channel.Answer(new TxRollbackOk());
                 break;
             case ConfirmSelect:
                 _publishing.SelectConfirms();
@@ -195,13 +212,20 @@ internal sealed class ChannelActor : UntypedActor
         }
     }
 
+    /// <summary>Ends a commit whose publishes are all stored.</summary>
+    private void ContinueCommit()
+    {
+        if (_channel is not { Error: null, Transaction: { IsCommitting: true } transaction } || !_publishing.IsIdle) return;
+        transaction.EndCommit(_consuming.Deliveries);
+        _channel.Answer(new TxCommitOk());
+    }
+
     private static ChannelFlowOk? FixedAnswerTo(Method method) => method switch
     {
         ChannelFlow(true) => new(true),
         BasicCancelOk => null, // Some clients answer the broker's cancel.
         ChannelFlow => throw ReplyCode.NotImplemented.Because("active=false"),
         BasicRecover or BasicRecoverAsync => throw ReplyCode.NotImplemented.Because("requeue=false"),
-        TxSelect => throw ReplyCode.NotImplemented.Because("transactions are not supported; use publisher confirms"),
         TxCommit or TxRollback => throw ReplyCode.PreconditionFailed.Because("channel is not transactional"),
         _ => throw ReplyCode.CommandInvalid.Because("unimplemented method"),
     };

@@ -35,6 +35,9 @@ internal sealed class ChannelState
 
     public ChannelOutput Out { get; }
 
+    /// <summary>Null until the client selects transaction mode.</summary>
+    public Transaction? Transaction { get; set; }
+
     /// <summary>The <see cref="Method.Id"/> of the last command that has begun.</summary>
     public int Cause { get; set; }
 

@@ -61,8 +61,8 @@ internal sealed class Consuming : IQueueEvents, IDisposable
         }
 
         var queue = _channel.Host.QueueToRead(consume.Queue);
-        var priority = QueueArguments.PriorityOf(consume.Arguments, _channel.Host.Describe(Resource.Queue(queue.Label)));
-        var consumer = ConsumerOf(tag, consume.NoAck, queue);
+        var (priority, timeout) = QueueArguments.OfConsumer(consume.Arguments, _channel.Host.Describe(Resource.Queue(queue.Label)));
+        var consumer = ConsumerOf(tag, consume.NoAck, queue, timeout);
         Queues.Consumers.WindowBytes = Math.Min(AllWindowsBytes / CountConsumer(), MaxWindowBytes);
         _links[tag] = Queues.Consumers.Consume(queue, PrefetchOf(consumer), consume.Exclusive, priority, answer =>
         {
@@ -86,6 +86,7 @@ internal sealed class Consuming : IQueueEvents, IDisposable
     public void Get(BasicGet get)
     {
         var queue = _channel.Host.QueueToRead(get.Queue);
+        if (!get.NoAck) Deliveries.CheckRoom();
         Queues.Consumers.Get(queue, (answer, delivery, record) =>
         {
             if (_channel.Host.ErrorOf(queue, answer) is { } error) _channel.Fail(error);
@@ -144,8 +145,8 @@ internal sealed class Consuming : IQueueEvents, IDisposable
         return link;
     }
 
-    private Consumer ConsumerOf(string tag, bool noAck, QueueImage queue) => new(
-        tag, noAck, _prefetch, QueueArguments.ConsumerTimeoutOf(queue) ?? _channel.Server.ConsumerTimeout,
+    private Consumer ConsumerOf(string tag, bool noAck, QueueImage queue, TimeSpan? timeout = null) => new(
+        tag, noAck, _prefetch, timeout ?? QueueArguments.ConsumerTimeoutOf(queue) ?? _channel.Server.ConsumerTimeout,
         QueueArguments.CountsReturns(queue));
 
     /// <summary>The queue also obeys the channel's limit, so that a single consumer holds back no messages from other channels.</summary>

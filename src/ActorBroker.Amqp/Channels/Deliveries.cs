@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using ActorBroker.Amqp.Connections;
 using ActorBroker.Amqp.Messages;
 using ActorBroker.Amqp.Wire;
@@ -15,8 +16,13 @@ namespace ActorBroker.Amqp.Channels;
 /// <param name="CountsReturns">True if deliveries have <c>x-delivery-count</c>.</param>
 internal sealed record Consumer(string Tag, bool NoAck, int Prefetch, TimeSpan Timeout, bool CountsReturns);
 
+/// <summary>A delivery that the client must acknowledge.</summary>
+/// <param name="At">The time of the delivery, by a clock that never jumps.</param>
+internal readonly record struct Outstanding(long Tag, QueueDelivery Delivery, Consumer Consumer, TimeSpan At);
+
 /// <summary>The deliveries of a channel, from their queue to their acknowledgement. A delivery is held back while the channel's prefetch
-/// limit or the client's quota is used up. Its queue counts it as unsent meanwhile, which limits the held deliveries.</summary>
+/// limit, the client's quota or its memory is used up. Its queue counts it as unsent meanwhile, which limits the held
+/// deliveries.</summary>
 internal sealed class Deliveries(ChannelState channel, QueueConsumers queues) : IDisposable
 {
     /// <summary>Direct replies have no queue that could wait, so they are dropped above this many unsent bytes.</summary>
@@ -24,7 +30,8 @@ internal sealed class Deliveries(ChannelState channel, QueueConsumers queues) : 
 
     private readonly ContentWriter _content = new(channel.Session.Agreed.FrameMax);
     private readonly Throttle _throttle = new(channel.Server.Time, channel.Self);
-    private readonly Unsettled<(QueueDelivery Delivery, Consumer Consumer, TimeSpan At)> _unsettled = new();
+    private readonly Unsettled<Outstanding> _unsettled = new();
+    private readonly DeliveryMemory _memory = new(channel.Memory);
     private readonly Queue<Held> _held = new(), _heldNoAck = new(); // The prefetch limit does not apply without acknowledgements.
     private readonly Queue<QueueDelivery> _unsent = new();
 
@@ -53,6 +60,14 @@ internal sealed class Deliveries(ChannelState channel, QueueConsumers queues) : 
             channel.Fail(ReplyCode.ResourceError.Because("too many large deliveries wait for the prefetch limit or the quota"), cause: 0);
     }
 
+    /// <exception cref="AmqpException">A further unacknowledged delivery would exceed the memory. A get can't wait for that, because its
+    /// client sends no acknowledgements meanwhile.</exception>
+    public void CheckRoom()
+    {
+        if (!_memory.TryMakeRoom())
+            throw ReplyCode.PreconditionFailed.Because("too many unacknowledged messages. Acknowledge some, or raise memory.budget.bytes");
+    }
+
     public void AddGotten(Consumer getter, in QueueDelivery delivery, RecordCopy record, int left)
     {
         var properties = PropertiesOf(record, getter.CountsReturns ? delivery.Returns : 0);
@@ -74,18 +89,39 @@ internal sealed class Deliveries(ChannelState channel, QueueConsumers queues) : 
         channel.Out.Deliver(deliver, properties, record.View.Value, isFromQueue: false);
     }
 
+    /// <summary>In transaction mode, the settlement takes effect with the commit.</summary>
     public void Settle(long tag, bool multiple, Settlement settlement)
     {
         var settled = _unsettled.Take(tag, multiple);
-        foreach (var (delivery, consumer, _) in settled)
+        if (channel.Transaction is not { } transaction) Apply(CollectionsMarshal.AsSpan(settled), settlement);
+        else
         {
-            if (consumer.Tag.Length > 0) _prefetched--;
-            queues.Settle(delivery, settlement);
+            foreach (var outstanding in settled) transaction.Add(outstanding, settlement);
+        }
+    }
+
+    /// <summary>Requeues all unacknowledged deliveries at once, also in transaction mode.</summary>
+    public void Recover() => Apply(CollectionsMarshal.AsSpan(_unsettled.Take(0, multiple: true)), Settlement.Requeue);
+
+    public void Apply(ReadOnlySpan<Outstanding> settled, Settlement settlement)
+    {
+        foreach (var outstanding in settled)
+        {
+            if (outstanding.Consumer.Tag.Length > 0) _prefetched--;
+            queues.Settle(outstanding.Delivery, settlement);
         }
 
+        _memory.Remove(settled.Length);
         channel.Server.Counts.Add(
             settlement switch { Settlement.Accept => Counted.Acknowledged, Settlement.Reject => Counted.Rejected, _ => Counted.Requeued },
-            settled.Count);
+            settled.Length);
+    }
+
+    /// <summary>Makes a delivery unacknowledged again, because its transaction was rolled back.</summary>
+    public void Restore(in Outstanding outstanding)
+    {
+        _unsettled.Restore(outstanding.Tag, outstanding);
+        Expect(outstanding.At + outstanding.Consumer.Timeout);
     }
 
     /// <summary>The socket has taken this many deliveries.</summary>
@@ -127,7 +163,7 @@ internal sealed class Deliveries(ChannelState channel, QueueConsumers queues) : 
         var now = channel.Server.Time.MonotonicNow();
         if (now < _nextTimeout) return;
         _nextTimeout = TimeSpan.MaxValue;
-        foreach (var (_, consumer, at) in _unsettled.All)
+        foreach (var (_, _, consumer, at) in _unsettled.All)
         {
             Expect(at + consumer.Timeout);
             if (now < _nextTimeout) continue;
@@ -156,7 +192,7 @@ internal sealed class Deliveries(ChannelState channel, QueueConsumers queues) : 
     }
 
     private bool MaySend(Queue<Held> held) =>
-        !IsStopped && !_throttle.IsPaused && (held == _heldNoAck || Limit == 0 || _prefetched < Limit);
+        !IsStopped && !_throttle.IsPaused && (held == _heldNoAck || ((Limit == 0 || _prefetched < Limit) && _memory.TryMakeRoom()));
 
     private void Send(in QueueDelivery delivery, RecordCopy record)
     {
@@ -185,7 +221,8 @@ internal sealed class Deliveries(ChannelState channel, QueueConsumers queues) : 
 
         var now = channel.Server.Time.MonotonicNow();
         Expect(now + consumer.Timeout);
-        return _unsettled.Add((delivery, consumer, now));
+        _memory.Add();
+        return _unsettled.Add(new(_unsettled.Next, delivery, consumer, now));
     }
 
     private void Expect(TimeSpan timeout) => _nextTimeout = timeout < _nextTimeout ? timeout : _nextTimeout;

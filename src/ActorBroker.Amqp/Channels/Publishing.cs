@@ -4,6 +4,7 @@ using ActorBroker.Amqp.Wire;
 using ActorBroker.Core.Controller;
 using ActorBroker.Kafka;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
 using ActorBroker.Queues;
 using ActorBroker.Threads;
 using static ActorBroker.Amqp.Wire.Method;
@@ -26,6 +27,9 @@ internal sealed class Publishing : IDisposable
 
     private long _pending, _reportedBytes, _uncounted;
 
+    /// <summary>True while a queue has no memory for this channel's next message.</summary>
+    private bool _isBlocked;
+
     public Publishing(ChannelState channel)
     {
         _channel = channel;
@@ -38,6 +42,8 @@ internal sealed class Publishing : IDisposable
 
     /// <summary>A message for many queues needs more memory than its frames, so the connection's back-pressure is not enough.</summary>
     public bool IsFull => _publisher.PendingBytes > ConnectionLimits.BacklogBytes;
+
+    public bool HasConfirms => _confirms is not null;
 
     /// <summary>The channel must be idle, because earlier messages have no tags.</summary>
     public void SelectConfirms() => _confirms ??= new();
@@ -58,14 +64,9 @@ internal sealed class Publishing : IDisposable
         var record = _records.Make(publish, command.Properties, command.Body, nowMs, replyAddress);
         if (exchange is null) host.CheckWrites(_records.Keys);
 
-        var tag = _confirms?.Begin() ?? 0;
-        (_pending, _uncounted) = (_pending + 1, _uncounted + 1);
-        if (_publisher.Publish(host.Name, exchange, _records.Keys, record, tag)) return;
-        server.Counts.Add(Counted.Unroutable);
-        if (publish.Mandatory)
-            _channel.Out.Send(
-                new BasicReturn((ushort)ReplyCode.NoRoute, "NO_ROUTE", publish.Exchange, publish.Key), command.Properties, command.Body);
-        Published(tag, Verdict.Ok);
+        var route = _publisher.RouteOf(host.Name, exchange, _records.Keys, record);
+        if (_channel.Transaction is { } transaction) Defer(transaction, publish, route, record, command.Properties);
+        else Send(publish, route, record, command.Properties);
     }
 
     public void Receive(ISignal signal)
@@ -80,6 +81,7 @@ internal sealed class Publishing : IDisposable
     {
         _publisher.Flush();
         FlushConfirms();
+        SetBlocked(_publisher.BlockedTargets > 0);
         var bytes = _publisher.PendingBytes + (_pending * OverheadBytes);
         _channel.Out.AddBacklog(bytes - _reportedBytes);
         if (_uncounted > 0) _channel.Server.Counts.Add(Counted.Published, _uncounted);
@@ -88,8 +90,37 @@ internal sealed class Publishing : IDisposable
 
     public void Dispose()
     {
+        SetBlocked(false);
         _publisher.Dispose();
         _records.Dispose();
+    }
+
+    /// <summary>As in RabbitMQ, a message of a transaction is routed when it is published, and is sent or returned at the commit.</summary>
+    private void Defer(Transaction transaction, BasicPublish publish, Route found, RecordCopy record, ReadOnlySpan<byte> properties)
+    {
+        var route = found with { Targets = [.. found.Targets] };
+        var returned = publish.Mandatory && route.Targets.Count == 0 ? properties.ToArray() : [];
+        var bytes = record.MaxBytes + returned.Length + ((route.Targets.Count + 4L) * OverheadBytes);
+        transaction.Add(() => Send(publish, route, record, returned), bytes);
+    }
+
+    private void Send(BasicPublish publish, in Route route, RecordCopy record, ReadOnlySpan<byte> properties)
+    {
+        var tag = _confirms?.Begin() ?? 0;
+        _pending++;
+        _uncounted++;
+        if (_publisher.Publish(route, record, tag)) return;
+        _channel.Server.Counts.Add(Counted.Unroutable);
+        if (publish.Mandatory)
+            _channel.Out.Send(
+                new BasicReturn((ushort)ReplyCode.NoRoute, "NO_ROUTE", publish.Exchange, publish.Key), properties, record.View.Value);
+        Published(tag, Verdict.Ok);
+    }
+
+    private void SetBlocked(bool isBlocked)
+    {
+        if (isBlocked != _isBlocked) _channel.Session.AddBlockedChannels(isBlocked ? 1 : -1);
+        _isBlocked = isBlocked;
     }
 
     private void Published(long tag, Verdict verdict)
@@ -98,8 +129,10 @@ internal sealed class Publishing : IDisposable
         _confirms?.End(tag, verdict.IsOk);
         if (verdict.IsOk) return;
         _channel.Server.Counts.Add(Counted.Refused);
+        if (_channel.Transaction is not null)
+            _channel.Fail(ReplyCode.PreconditionFailed.Because($"partial tx completion: {verdict.Message}"), TxCommit.Number);
         // Without confirms, only the channel's end can tell the client. A full queue drops the message in silence, as in RabbitMQ.
-        if (_confirms is null && verdict.Error != ErrorCode.PolicyViolation)
+        else if (_confirms is null && verdict.Error != ErrorCode.PolicyViolation)
             _channel.Fail(ReplyCode.PreconditionFailed.Because(verdict.Message ?? $"{verdict.Error}"), BasicPublish.Number);
     }
 }

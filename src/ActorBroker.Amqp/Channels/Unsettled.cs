@@ -17,6 +17,16 @@ internal sealed class Unsettled<T>
     /// <summary>Returns the tag of a delivery that needs no acknowledgement.</summary>
     public long Skip() => ++_last;
 
+    /// <summary>The tag of the next delivery.</summary>
+    public long Next => _last + 1;
+
+    /// <summary>Undoes <see cref="Take"/> for one delivery.</summary>
+    public void Restore(long tag, T delivery)
+    {
+        _oldest = Math.Min(_oldest, tag);
+        _byTag.Add(tag, delivery);
+    }
+
     public long Add(T delivery)
     {
         if (_byTag.Count == 0) _oldest = _last + 1;

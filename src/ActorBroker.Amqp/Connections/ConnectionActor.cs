@@ -194,7 +194,7 @@ internal sealed class ConnectionActor : UntypedActor, IConnectionEffects
         if (!_isOpened || _liveness.IsReading || !_machine.WantsInput) return;
         var isFull = _machine.BacklogBytes > ConnectionLimits.BacklogBytes || _unsentOwnBytes > ConnectionLimits.AnswerBytes;
         if (isFull && _machine.Phase == Phase.Running) return;
-        SetBlocked(false);
+        if (_session is not { HasBlockedChannels: true }) SetBlocked(false);
         _liveness.Reads(true, Now);
         _ = ReceiveAsync(_socket, _input.Room(_machine.Agreed.FrameMax), Self);
     }
@@ -216,7 +216,7 @@ internal sealed class ConnectionActor : UntypedActor, IConnectionEffects
         else if (_cannotWrite && _liveness.IsBlocked(now)) Drop(null);
         else if (_liveness.NeedsHeartbeat(heartbeat, now)) SendOwn(WireWriter.ToBytes(wire => wire.Framed(FrameType.Heartbeat, 0, [])));
         if (_machine.Phase != Phase.Running) return;
-        SetBlocked(_liveness.IsBlocked(now));
+        SetBlocked(_liveness.IsBlocked(now) || _session is { HasBlockedChannels: true });
         if (++_ticks % TicksOfChannels == 0) TellChannels(Tick.Instance);
         if (now - _liveness.StartedAt > _server.Logins.MaxSession)
             _machine.Fail(ReplyCode.ConnectionForced.Because("the login is older than connections.max.reauth.ms"));

@@ -8,10 +8,16 @@ namespace ActorBroker.Amqp.Connections;
 internal sealed record Session(AmqpServer Server, ClientConnection Client, User User, Handshake Agreed, string Owner)
 {
     private int _consumers;
+    private int _blockedChannels;
     private long _heldBytes;
 
     /// <summary>True if a channel has declared an exclusive queue. It is final when the channels have ended.</summary>
     public bool OwnsQueues { get; set; }
+
+    /// <summary>True while a queue has no memory for a message of this connection.</summary>
+    public bool HasBlockedChannels => Volatile.Read(ref _blockedChannels) > 0;
+
+    public void AddBlockedChannels(int count) => Interlocked.Add(ref _blockedChannels, count);
 
     /// <returns>The number of the connection's consumers.</returns>
     public int AddConsumers(int count)

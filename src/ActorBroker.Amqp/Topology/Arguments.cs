@@ -1,5 +1,6 @@
 using ActorBroker.Amqp.Messages;
 using ActorBroker.Amqp.Wire;
+using ActorBroker.Protocol;
 
 namespace ActorBroker.Amqp.Topology;
 
@@ -39,10 +40,11 @@ internal sealed class Arguments(FieldTable table, string subject)
     public bool Flag(string name) =>
         Read(name) is ({ Exists: false } or { Type: 't' }) and var flag ? flag.IsTrue : throw Invalid(name, "expected a boolean");
 
-    /// <summary>Refuses arguments whose meaning the broker does not implement, because a program may rely on them.</summary>
-    public void Refuse(params string[] names)
+    /// <summary>Rejects the arguments that the broker does not implement, because an application may rely on them.</summary>
+    public void RejectUnsupported(ArgumentScope scope)
     {
-        if (Array.Find(names, name => table[name].Exists) is { } given) throw Invalid(given, "ActorBroker does not support it");
+        foreach (var rejected in ArgumentTable.RejectedIn(scope))
+            if (table[rejected.Name].Exists) throw Invalid(rejected.Name, rejected.Description);
     }
 
     /// <summary>Compares each argument that was read.</summary>
@@ -70,6 +72,7 @@ internal sealed class Arguments(FieldTable table, string subject)
 
     private Field Read(string name)
     {
+        Invariant.Holds(ArgumentTable.IsHonored(name));
         var field = table[name];
         _read.Add((name, field.Exists ? FieldText.Of(field) : null));
         return field;

@@ -158,6 +158,7 @@ internal sealed class Declarations(VirtualHost host, BrokerId self, string user,
 
     private ExchangeImage ExchangeOf(ExchangeDeclare declare, Arguments arguments)
     {
+        arguments.RejectUnsupported(ArgumentScope.Exchange);
         var delays = declare.Type == Delayed;
         var typeName = delays ? arguments.Text(DelayedType) ?? throw arguments.Invalid(DelayedType, "it is missing") : declare.Type;
         var type = Exchange.TypeNames.IndexOf(typeName);

@@ -10,28 +10,38 @@ internal static class QueueArguments
 {
     private const string Type = "x-queue-type", Classic = "classic", Quorum = "quorum";
     private const string ConsumerTimeout = "x-consumer-timeout", DeadLetterKey = "x-dead-letter-routing-key";
+    private const string MaxPriority = "x-max-priority";
+    private const string RejectPublish = "reject-publish";
+    private const string RejectPublishDlx = "reject-publish-dlx";
 
     public static bool IsDurable(QueueDeclare declare) => declare is { Durable: true, Exclusive: false };
 
     public static QueueSettings SettingsOf(QueueDeclare declare, Arguments arguments)
     {
-        arguments.Refuse("x-max-length-bytes", "x-max-age", "x-stream-max-segment-size-bytes", "x-message-deduplication");
-        if (arguments.Text(Type, Classic, Quorum) == Quorum && (!IsDurable(declare) || declare.AutoDelete || declare.Queue.Length == 0))
+        arguments.RejectUnsupported(ArgumentScope.Queue);
+        var isQuorum = arguments.Text(Type, Classic, Quorum) == Quorum;
+        if (isQuorum && (!IsDurable(declare) || declare.AutoDelete || declare.Queue.Length == 0))
             throw arguments.Invalid(Type, "a quorum queue is durable, has a name, and is neither exclusive nor auto-delete");
         arguments.Number(ConsumerTimeout, min: 1, RecordMaker.MaxTtlMs);
-        arguments.Number("x-max-priority", max: byte.MaxValue); // The broker has no priorities, but frameworks set them by default.
+        var maxPriority = arguments.Number(MaxPriority, max: byte.MaxValue);
+        if (isQuorum && maxPriority is not null) throw arguments.Invalid(MaxPriority, "a quorum queue always has two priorities");
+        var overflow = arguments.Text("x-overflow", "drop-head", RejectPublish, RejectPublishDlx);
         var settings = new QueueSettings(
             declare.AutoDelete,
             ExpiresMs: arguments.Number("x-expires", min: 1, RecordMaker.MaxTtlMs) ?? -1,
             MessageTtlMs: arguments.Number("x-message-ttl", max: RecordMaker.MaxTtlMs) ?? -1,
             MaxLength: arguments.Number("x-max-length") ?? -1,
-            RejectsPublish: arguments.Text("x-overflow", "drop-head", "reject-publish") == "reject-publish",
+            RejectsPublish: overflow is RejectPublish or RejectPublishDlx,
             DeliveryLimit: arguments.Number("x-delivery-limit", min: -1) ?? -1,
             SingleActiveConsumer: arguments.Flag("x-single-active-consumer"),
             DeadLetterExchange: arguments.Text("x-dead-letter-exchange"),
             DeadLetterKey: arguments.Text(DeadLetterKey))
         {
             KeepsDeadLetters = arguments.Text("x-dead-letter-strategy", "at-most-once", "at-least-once") == "at-least-once",
+            MaxBytes = arguments.Number("x-max-length-bytes") ?? -1,
+            DeadLettersRejected = overflow is RejectPublishDlx,
+            MaxPriority = (int)(maxPriority ?? 0),
+            HasHighPriority = isQuorum,
         };
         return settings is { DeadLetterExchange: null, DeadLetterKey: not null }
             ? throw arguments.Invalid(DeadLetterKey, "routing_key_but_no_dlx_defined")
@@ -47,11 +57,14 @@ internal static class QueueArguments
         arguments.CheckSame(queue.Declaration, except: Type);
     }
 
-    public static int PriorityOf(FieldTable ofConsumer, string subject)
+    /// <returns>The consumer's priority, and its own timeout for acknowledgements or null.</returns>
+    public static (int Priority, TimeSpan? Timeout) OfConsumer(FieldTable table, string subject)
     {
-        var arguments = new Arguments(ofConsumer, subject);
-        arguments.Refuse("x-stream-offset", "x-stream-filter");
-        return int.CreateSaturating(arguments.Number("x-priority", min: long.MinValue) ?? 0);
+        var arguments = new Arguments(table, subject);
+        arguments.RejectUnsupported(ArgumentScope.Consumer);
+        var priority = int.CreateSaturating(arguments.Number("x-priority", min: long.MinValue) ?? 0);
+        var timeoutMs = arguments.Number(ConsumerTimeout, min: 1, RecordMaker.MaxTtlMs);
+        return (priority, timeoutMs is { } ms ? TimeSpan.FromMilliseconds(ms) : null);
     }
 
     public static TimeSpan? ConsumerTimeoutOf(QueueImage queue) =>

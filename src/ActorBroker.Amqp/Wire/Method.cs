@@ -119,8 +119,11 @@ internal abstract partial record Method
     [Id(85, 11)] public sealed partial record ConfirmSelectOk;
 
     [Id(90, 10)] public sealed partial record TxSelect;
+    [Id(90, 11)] public sealed partial record TxSelectOk;
     [Id(90, 20)] public sealed partial record TxCommit;
+    [Id(90, 21)] public sealed partial record TxCommitOk;
     [Id(90, 30)] public sealed partial record TxRollback;
+    [Id(90, 31)] public sealed partial record TxRollbackOk;
 }
 
 /// <summary>A method whose sender can do without the answer.</summary>

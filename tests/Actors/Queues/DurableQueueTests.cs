@@ -125,7 +125,7 @@ public sealed class DurableQueueTests : TestKit, IAsyncLifetime
         Send(new Request(2, QueueOperation.Count));
         Expect<Answer>();
 
-        Assert.Equal(1, _log.Count("The queue t delivers no new messages"));
+        Assert.Equal(1, _log.Count("Queue 't' has reached its limit of 30000 unacknowledged messages"));
     }
 
     private static StoredRange Finished(long offset) => StoredRange.Of(new(offset), new(offset + 1), DeliveryState.Acknowledged);

@@ -30,6 +30,55 @@ public sealed class QueueClusterTests
         Assert.Equal(1u, await user.Channel.ConsumerCountAsync("q"));
     }
 
+    [Fact]
+    public async Task Deliveries_that_a_consumer_holds_when_the_leader_dies_count_for_the_delivery_limit()
+    {
+        await using var cluster = await StartAsync();
+        await using (var admin = await ConnectAsync(cluster[1])) await admin.DeclareAsync("q", ("x-delivery-limit", 1), ("x-max-priority", 2));
+        var leader = cluster[1].Host.Metadata.Current.Partition(new("q", 0))!.Leader.Value;
+        await using var user = await ConnectAsync(cluster[(leader % 3) + 1]);
+        await user.PublishAsync("q", "first time");
+        await user.PublishAsync("q", "second time", priority: 1);
+        await user.Channel.BasicRejectAsync((await user.Channel.BasicGetAsync("q", autoAck: false))!.DeliveryTag, requeue: true);
+        await user.ConsumeAsync("q");
+        await user.ReceiveAsync(2);
+        await AwaitStoredAsync(user);
+
+        await cluster.CrashAsync(leader);
+
+        Assert.Equal("first time", (await user.ReceiveAsync(1))[0].Body);
+    }
+
+    /// <summary>Celery holds scheduled tasks unacknowledged, and acknowledges the ordinary ones between them. The position then has two
+    /// million ranges, and the next leader reads it from another broker.</summary>
+    [Fact]
+    [Trait("Category", "Process")]
+    public async Task A_consumer_holds_a_million_scattered_messages_and_the_next_leader_delivers_exactly_those()
+    {
+        const int Held = 1_000_000;
+        await using var cluster = await StartAsync(budgetBytes: 4L << 30);
+        await using (var admin = await ConnectAsync(cluster[1])) await admin.DeclareAsync("q");
+        var leader = cluster[1].Host.Metadata.Current.Partition(new("q", 0))!.Leader.Value;
+        var other = cluster[(leader % 3) + 1];
+        using (var kafka = await TestKafkaClient.ConnectAsync(cluster[leader]))
+            foreach (var batch in Numbers(2 * Held).Chunk(20_000)) await kafka.ProduceAsync("q", 0, batch);
+
+        await using var user = await ConnectAsync(other);
+        await user.ConsumeAsync("q");
+        for (var received = 0; received < 2 * Held; received += 10_000)
+            foreach (var each in await user.ReceiveAsync(10_000))
+                if (each.Tag % 2 == 0) await user.Channel.BasicAckAsync(each.Tag, multiple: false);
+        Assert.Equal(0u, await user.Channel.MessageCountAsync("q"));
+        await AwaitStoredAsync(user);
+        await cluster.CrashAsync(leader);
+
+        for (var received = 0; received < Held; received += 10_000)
+        {
+            var expected = Enumerable.Range(received, 10_000).Select(number => $"{2 * number}");
+            Assert.Equal(expected, (await user.ReceiveAsync(10_000)).Select(each => each.Body));
+        }
+    }
+
     /// <summary>A message between brokers has at most 4 MiB.</summary>
     [Fact]
     public async Task Large_messages_and_replies_cross_brokers_and_a_temporary_queue_ends_with_its_broker()
@@ -85,11 +134,14 @@ public sealed class QueueClusterTests
         await UntilAsync(() => user.Channel.CloseReason?.ReplyCode == 320);
     }
 
-    private static async Task<BrokerCluster> StartAsync(int replicas = 3)
+    /// <summary>A purge is answered when the position is stored. The queue is empty, so it removes nothing.</summary>
+    private static async Task AwaitStoredAsync(QueueUser user) => Assert.Equal(0u, await user.Channel.QueuePurgeAsync("q"));
+
+    private static async Task<BrokerCluster> StartAsync(int replicas = 3, long budgetBytes = -1)
     {
         var cluster = await BrokerCluster.StartAsync(
             3, ("listeners", "PLAINTEXT://127.0.0.1:0,AMQP://127.0.0.1:0"), ("share.coordinator.state.topic.num.partitions", "3"),
-            ("queue.replication.factor", $"{replicas}"));
+            ("queue.replication.factor", $"{replicas}"), ("memory.budget.bytes", $"{budgetBytes}"));
         await cluster.UntilAsync(image => ThreeBrokers.Ids.All(id => image.IsServing(new(id))));
         return cluster;
     }

@@ -7,16 +7,20 @@ using RabbitMQ.Client.Events;
 
 namespace ActorBroker.Tests.Broker.Queues;
 
-/// <summary>One channel of RabbitMQ's client, with confirms. It does not reconnect, so a test notices a closed connection.</summary>
+/// <summary>One channel of RabbitMQ's client, by default with confirms. It does not reconnect, so a test notices a closed
+/// connection.</summary>
 internal sealed class QueueUser(IConnection connection, IChannel channel) : IAsyncDisposable
 {
     private readonly Channel<Received> _received = System.Threading.Channels.Channel.CreateUnbounded<Received>();
+    private volatile bool _isBlocked;
 
     public sealed record Received(string Body, ulong Tag, bool IsRedelivered, string? ReplyTo);
 
     public IChannel Channel => channel;
 
-    public static async Task<QueueUser> ConnectAsync(EmbeddedBroker broker)
+    public bool IsBlocked => _isBlocked;
+
+    public static async Task<QueueUser> ConnectAsync(EmbeddedBroker broker, bool confirms = true)
     {
         var connection = await new ConnectionFactory
         {
@@ -24,7 +28,10 @@ internal sealed class QueueUser(IConnection connection, IChannel channel) : IAsy
             AutomaticRecoveryEnabled = false,
             ContinuationTimeout = BrokerCluster.Patience,
         }.CreateConnectionAsync();
-        return new(connection, await connection.CreateChannelAsync(new(true, true)));
+        var user = new QueueUser(connection, await connection.CreateChannelAsync(new(confirms, confirms)));
+        connection.ConnectionBlockedAsync += (_, _) => Task.FromResult(user._isBlocked = true);
+        connection.ConnectionUnblockedAsync += (_, _) => Task.FromResult(user._isBlocked = false);
+        return user;
     }
 
     public static string[] Numbers(int count) => [.. Enumerable.Range(0, count).Select(number => $"{number}")];
@@ -38,6 +45,13 @@ internal sealed class QueueUser(IConnection connection, IChannel channel) : IAsy
             await channel.BasicPublishAsync("", queue, mandatory: true, Encoding.UTF8.GetBytes(body)).AsTask()
                 .WaitAsync(BrokerCluster.Patience);
     }
+
+    public Task PublishAsync(string queue, string body, byte priority) =>
+        channel.BasicPublishAsync("", queue, mandatory: true, new BasicProperties { Priority = priority }, Encoding.UTF8.GetBytes(body))
+            .AsTask().WaitAsync(BrokerCluster.Patience);
+
+    /// <summary>Ends the connection without closing the channel first.</summary>
+    public Task DropAsync() => connection.AbortAsync();
 
     public async Task<AsyncEventingBasicConsumer> ConsumeAsync(string queue, bool autoAck = false)
     {

@@ -8,6 +8,7 @@ public sealed class AmqpBroker : IAsyncLifetime
 {
     private static readonly string? _other = Environment.GetEnvironmentVariable("ACTORBROKER_AMQP_URI");
     private readonly TempFolder _folder = new();
+    private readonly HttpClient _http = new() { BaseAddress = new($"http://127.0.0.1:{Ports.Free()}") };
     private BrokerProcess? _process;
 
     public Uri Uri { get; } = new(_other ?? $"amqp://guest:guest@127.0.0.1:{Ports.Free()}/");
@@ -28,16 +29,43 @@ public sealed class AmqpBroker : IAsyncLifetime
         return await (await channel.ConsumeAsync(queue)).NextAsync();
     }
 
+    /// <summary>True if a queue has dead-lettered a message whose target has not answered yet.</summary>
+    public bool HasDeadLettersUnderway()
+    {
+        if (_process is null) return false;
+        using var response = _http.Send(new(HttpMethod.Get, "/metrics")).EnsureSuccessStatusCode();
+        using var metrics = new StreamReader(response.Content.ReadAsStream());
+        while (metrics.ReadLine() is { } line)
+            if (line.StartsWith("actorbroker_dead_letters_waiting{", StringComparison.Ordinal) && line.Split("} ")[1][0] != '0') return true;
+        return false;
+    }
+
     public async Task InitializeAsync()
     {
         if (_other is not null) return;
         var kafka = $"127.0.0.1:{Ports.Free()}";
-        _process = await BrokerProcess.StartAsync(_folder["data"], kafka, "", [$"listeners=PLAINTEXT://{kafka},AMQP://{Uri.Authority}"]);
+        var listeners = $"listeners=PLAINTEXT://{kafka},AMQP://{Uri.Authority}";
+        _process = await BrokerProcess.StartWithHttpAsync(_folder["data"], kafka, _http.BaseAddress!.Authority, listeners);
+        await UntilAsync(ServesHttpAsync);
     }
 
     public async Task DisposeAsync()
     {
         if (_process is not null) await _process.DisposeAsync();
         _folder.Dispose();
+        _http.Dispose();
+    }
+
+    private async Task<bool> ServesHttpAsync()
+    {
+        try
+        {
+            using var response = await _http.GetAsync("/metrics");
+            return response.IsSuccessStatusCode;
+        }
+        catch (HttpRequestException)
+        {
+            return false; // The HTTP port opens after the broker has reported that it is ready.
+        }
     }
 }

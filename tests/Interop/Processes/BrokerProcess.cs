@@ -44,6 +44,15 @@ internal sealed class BrokerProcess : IAsyncDisposable
     public static Task<BrokerProcess> StartAsync(string data, params string[] settings) =>
         StartAsync(data, $"127.0.0.1:{Ports.Free()}", "", settings);
 
+    /// <param name="listen"><c>host:port</c> for clients.</param>
+    /// <param name="http"><c>host:port</c> for the dashboard and the metrics.</param>
+    public static async Task<BrokerProcess> StartWithHttpAsync(string data, string listen, string http, params string[] settings)
+    {
+        string[] arguments = ["--http", http, .. settings.SelectMany(setting => new[] { "--set", setting })];
+        var (process, bootstrap) = await LaunchAsync(data, listen, arguments, []);
+        return new(data, arguments, process, bootstrap);
+    }
+
     /// <param name="maxOpenFiles">The limit of file handles (<c>ulimit -n</c>).</param>
     public static async Task<BrokerProcess> StartLimitedAsync(string data, int maxOpenFiles, params string[] settings)
     {
@@ -114,7 +123,8 @@ internal sealed class BrokerProcess : IAsyncDisposable
     {
         string[] serve =
         [
-            .. wrapper, executable ?? Repository.Broker, "serve", "--no-http", "--data", data, "--listen", listen,
+            .. wrapper, executable ?? Repository.Broker, "serve", "--data", data, "--listen", listen,
+            .. arguments.Contains("--http") ? [] : new[] { "--no-http" },
             "--set", "group.initial.rebalance.delay.ms=0", // Rebalances begin at once.
             .. arguments,
         ];

@@ -1,47 +1,52 @@
 using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Positions;
 using ActorBroker.Core.Shares;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Core.Queues;
 
-/// <summary>A message of a queue.</summary>
-/// <param name="Record">The record, or null if only the log has it.</param>
-/// <param name="ExpiresAtMs">The end of the time to live, in milliseconds since 1970.</param>
-/// <param name="IsImmediate">True if the time to live is 0: the message goes only to a consumer that is ready when it arrives.</param>
-internal readonly record struct QueueEntry(
-    Offset Offset, RecordCopy? Record, int Bytes, long ExpiresAtMs, bool IsImmediate, bool IsRedelivered, int Returns = 0);
+/// <summary>A message of a durable queue has a new history.</summary>
+/// <param name="StartsWrite">False if the change may wait for the next write of the position.</param>
+internal readonly record struct HistoryChange(Offset Offset, DeliveryHistory History, bool StartsWrite);
 
-/// <summary>The messages of a queue that no consumer holds, in the order of their offsets.</summary>
+/// <summary>The messages of a queue that no consumer holds: the highest priority level first, and then in the order of their
+/// offsets.</summary>
 /// <remarks>A durable queue has only its next records in memory. It forgets a record when it delivers it, and reads it from the log again
 /// if it returns. So consumers that never acknowledge cost little memory.</remarks>
 internal sealed class Backlog(QueueSettings settings, bool isDurable)
 {
-    private readonly Queue<QueueEntry> _new = new();
+    /// <summary>Rejected publishes get offsets from here on, which no log reaches.</summary>
+    private const long FirstRejectedOffset = 1L << 62;
 
-    /// <summary>All these messages are older than those of <see cref="_new"/>.</summary>
-    private readonly PriorityQueue<QueueEntry, long> _returned = new();
+    /// <summary>A level is null until it gets its first message.</summary>
+    private readonly BacklogLevel?[] _levels = new BacklogLevel?[QueuePriorities.LevelsOf(settings)];
+    private readonly PendingDeadLetters _dead = new();
 
-    /// <summary>The dead-lettered messages that are due for an attempt.</summary>
-    private readonly Queue<(QueueEntry Entry, DeadLetterReason Reason)> _dead = new();
+    /// <summary>True if the position must know each message that leaves the backlog, and not only those that return.</summary>
+    private readonly bool _recordsDeliveries = isDurable && (ScanningCursor.IsNeeded(settings) || settings.DeliveryLimit >= 0);
 
-    /// <summary>The dead-lettered messages whose letters are being written, by offset.</summary>
-    private readonly Dictionary<Offset, (QueueEntry Entry, DeadLetterReason Reason)> _writing = [];
-
-    /// <summary>The dead-lettered messages whose last attempt has failed. They wait for <see cref="RetryDead"/>.</summary>
-    private readonly List<(QueueEntry Entry, DeadLetterReason Reason)> _kept = [];
+    /// <summary>All levels above this one are empty.</summary>
+    private int _top;
+    private long _rejected;
 
     /// <summary>The messages that wait for a consumer.</summary>
-    public long Count => _new.Count + _returned.Count + Unread;
+    public long Count { get; private set; }
 
-    /// <summary>The messages that the storage has counted, but has not added yet.</summary>
-    public long Unread { get; set; }
+    /// <summary>The size of their bodies. It is complete if the queue has a limit for it.</summary>
+    public long BodyBytes { get; private set; }
 
-    /// <summary>The bytes of the added messages that were never delivered.</summary>
+    /// <summary>The memory of the added messages that were never delivered.</summary>
     public long NewBytes { get; private set; }
+
+    /// <summary>True while the storage may still find a message of a higher level, so that the backlog has no first message.</summary>
+    public bool IsSearching { get; set; }
 
     /// <summary>The messages that have left the queue. The storage removes them from this list.</summary>
     public List<QueueEntry> Finished { get; } = [];
+
+    /// <summary>The storage of a durable queue removes these changes, before it removes the <see cref="Finished"/> messages.</summary>
+    public List<HistoryChange> Changes { get; } = [];
 
     /// <summary>The record that the storage must put into <see cref="Reloaded"/>, or none.</summary>
     public Offset Missing { get; set; } = Offset.None;
@@ -53,30 +58,88 @@ internal sealed class Backlog(QueueSettings settings, bool isDurable)
     public Offset Last { get; private set; } = Offset.None;
 
     /// <summary>The number of dead-lettered messages whose letters are not stored yet.</summary>
-    public long DeadLetters => _dead.Count + _writing.Count + _kept.Count;
+    public long DeadLetters => _dead.Count;
 
     public bool HasDeadLetters => DeadLetters > 0;
 
+    /// <inheritdoc cref="PendingDeadLetters.RejectedBytes"/>
+    public long RejectedBytes => _dead.RejectedBytes;
+
+    /// <summary>The levels, from the lowest priority to the highest. A level is null until it gets its first message.</summary>
+    public ReadOnlySpan<BacklogLevel?> Levels => _levels;
+
+    /// <summary>The highest level that has messages, or 0.</summary>
+    public int TopLevel
+    {
+        get
+        {
+            while (_top > 0 && _levels[_top] is null or { IsEmpty: true }) _top--;
+            return _top;
+        }
+    }
+
     /// <param name="maxKeptBytes">A larger record is read again for its delivery, so that a waiting queue needs little memory.</param>
-    public void Add(Offset offset, RecordCopy record, bool isRedelivered = false, long maxKeptBytes = long.MaxValue)
+    /// <param name="history">What an earlier leader has stored about the message.</param>
+    public void Add(
+        Offset offset, RecordCopy record, bool isRedelivered = false, long maxKeptBytes = long.MaxValue, DeliveryHistory history = default)
     {
         var view = record.View;
         var ttlMs = Math.Min(TimeToLive.Of(view), settings.MessageTtlMs < 0 ? long.MaxValue : settings.MessageTtlMs);
         var expiresAtMs = view.TimestampMs < 0 ? long.MaxValue : view.TimestampMs + Math.Min(ttlMs, long.MaxValue - view.TimestampMs);
         var kept = record.MaxBytes <= maxKeptBytes || ttlMs == 0 ? record : null;
-        _new.Enqueue(new(offset, kept, record.MaxBytes, ttlMs == 0 ? 0 : expiresAtMs, IsImmediate: ttlMs == 0, isRedelivered));
-        NewBytes += record.MaxBytes;
-        Last = offset;
+        var entry = new QueueEntry(
+            offset, kept, record.MaxBytes, ttlMs == 0 ? 0 : expiresAtMs, IsImmediate: ttlMs == 0, isRedelivered, history.Deliveries)
+        {
+            BodyBytes = view.Value.Length,
+            Level = QueuePriorities.LevelOf(view, settings),
+        };
+        Last = Offset.Max(Last, offset);
+        if (history.Cause is not DeadLetterCause.None) GiveUp(entry with { Record = null }, ReasonOf(history.Cause));
+        else if (IsOverDeliveryLimit(entry)) GiveUp(entry with { Record = null }, DeadLetterReason.DeliveryLimit);
+        else
+        {
+            var level = Use(entry.Level, messages: 1, entry.BodyBytes);
+            level.New.Enqueue(entry);
+            level.NewBytes += entry.Bytes;
+            NewBytes += entry.Bytes;
+        }
     }
 
-    public bool TryPeek(out QueueEntry first) => _returned.TryPeek(out first, out _) || _new.TryPeek(out first);
+    /// <summary>Changes the number of a level's messages that the storage has counted, but has not added yet.</summary>
+    public void AddUnread(int level, long messages, long bodyBytes = 0)
+    {
+        var unread = Use(level, messages, bodyBytes);
+        unread.Unread += messages;
+        unread.UnreadBodyBytes += bodyBytes;
+        Invariant.Holds(unread is { Unread: >= 0, UnreadBodyBytes: >= 0 });
+    }
+
+    public long UnreadOf(int level) => _levels[level]?.Unread ?? 0;
+
+    public void ClearUnread(int level)
+    {
+        if (_levels[level] is { Unread: > 0 } unread) AddUnread(level, -unread.Unread, -unread.UnreadBodyBytes);
+    }
+
+    /// <returns>False if the backlog is empty, or if the storage must add its first message first.</returns>
+    public bool TryPeek(out QueueEntry first)
+    {
+        first = default;
+        return !IsSearching && _levels[TopLevel] is { } level && (level.Returned.TryPeek(out first, out _) || level.New.TryPeek(out first));
+    }
 
     public QueueEntry RemoveFirst()
     {
-        if (_returned.TryDequeue(out var entry, out _)) return entry;
-        entry = _new.Dequeue();
-        NewBytes -= entry.Bytes;
-        return isDurable ? entry with { Record = null } : entry;
+        var entry = RemoveFirstOf(_levels[TopLevel]!);
+        if (_recordsDeliveries) Changes.Add(new(entry.Offset, new(entry.Returns + 1), StartsWrite: settings.DeliveryLimit >= 0));
+        return entry;
+    }
+
+    /// <summary>Finishes all added messages.</summary>
+    public void Purge()
+    {
+        foreach (var level in _levels)
+            while (level is not null && level.Returned.Count + level.New.Count > 0) Finished.Add(RemoveFirstOf(level));
     }
 
     /// <param name="record">The record, or null if the log has lost it.</param>
@@ -94,14 +157,32 @@ internal sealed class Backlog(QueueSettings settings, bool isDurable)
         if (settlement is Settlement.Requeue) entry = entry with { IsRedelivered = true, Returns = entry.Returns + 1 };
         if (settlement is Settlement.Accept) Finished.Add(entry);
         else if (settlement is Settlement.Reject) GiveUp(entry, DeadLetterReason.Rejected);
-        else if (settings.DeliveryLimit >= 0 && entry.Returns > settings.DeliveryLimit) GiveUp(entry, DeadLetterReason.DeliveryLimit);
-        else _returned.Enqueue(entry, entry.Offset.Value);
+        else if (IsOverDeliveryLimit(entry)) GiveUp(entry, DeadLetterReason.DeliveryLimit);
+        else
+        {
+            Use(entry.Level, messages: 1, entry.BodyBytes).Returned.Enqueue(entry, entry.Offset.Value);
+            if (_recordsDeliveries || (isDurable && entry.Returns > 0)) Changes.Add(new(entry.Offset, new(entry.Returns), StartsWrite: true));
+        }
     }
 
     public void GiveUp(in QueueEntry entry, DeadLetterReason reason)
     {
-        if (settings.DeadLetterExchange is null) Finished.Add(entry);
-        else _dead.Enqueue((entry, reason));
+        if (settings.DeadLetterExchange is null)
+        {
+            Finished.Add(entry);
+            return;
+        }
+
+        _dead.Add(entry, reason);
+        if (isDurable) Changes.Add(new(entry.Offset, new(entry.Returns, CauseOf(reason)), StartsWrite: true));
+    }
+
+    /// <summary>Dead-letters a message that the full queue has not accepted.</summary>
+    public void GiveUpRejected(RecordCopy record)
+    {
+        var offset = new Offset(FirstRejectedOffset + _rejected++);
+        var entry = new QueueEntry(offset, record, record.MaxBytes, long.MaxValue, IsImmediate: false, IsRedelivered: false);
+        _dead.Add(entry with { IsRejected = true }, DeadLetterReason.MaxLength);
     }
 
     /// <summary>Begins an attempt with the next message for the dead-letter exchange. The caller ends it with <see cref="DeadLettered"/> or
@@ -111,25 +192,58 @@ internal sealed class Backlog(QueueSettings settings, bool isDurable)
     {
         record = null;
         if (!_dead.TryPeek(out dead) || !TryLoad(dead.Entry, out record)) return false;
-        _writing.Add(dead.Entry.Offset, _dead.Dequeue());
+        _dead.BeginAttempt();
         return true;
     }
 
-    public void DeadLettered(Offset offset) => Finished.Add(EndAttempt(offset).Entry);
-
-    public void KeepDead(Offset offset) => _kept.Add(EndAttempt(offset));
-
-    /// <summary>Makes the kept messages due again, behind the others, so that they can't starve those.</summary>
-    public void RetryDead()
+    public void DeadLettered(Offset offset)
     {
-        _kept.ForEach(_dead.Enqueue);
-        _kept.Clear();
+        if (_dead.Remove(offset) is { IsRejected: false } entry) Finished.Add(entry);
     }
 
-    private (QueueEntry Entry, DeadLetterReason Reason) EndAttempt(Offset offset)
+    public void KeepDead(Offset offset) => _dead.Keep(offset);
+
+    /// <inheritdoc cref="PendingDeadLetters.Retry"/>
+    public void RetryDead() => _dead.Retry();
+
+    private static DeadLetterCause CauseOf(DeadLetterReason reason) => reason switch
     {
-        var wasWriting = _writing.Remove(offset, out var dead);
-        Invariant.Holds(wasWriting);
-        return dead;
+        DeadLetterReason.Expired => DeadLetterCause.Expired,
+        DeadLetterReason.MaxLength => DeadLetterCause.MaxLength,
+        DeadLetterReason.DeliveryLimit => DeadLetterCause.DeliveryLimit,
+        _ => DeadLetterCause.Rejected,
+    };
+
+    private static DeadLetterReason ReasonOf(DeadLetterCause cause) => cause switch
+    {
+        DeadLetterCause.Expired => DeadLetterReason.Expired,
+        DeadLetterCause.MaxLength => DeadLetterReason.MaxLength,
+        DeadLetterCause.DeliveryLimit => DeadLetterReason.DeliveryLimit,
+        _ => DeadLetterReason.Rejected,
+    };
+
+    private bool IsOverDeliveryLimit(in QueueEntry entry) => settings.DeliveryLimit >= 0 && entry.Returns > settings.DeliveryLimit;
+
+    /// <summary>Counts messages that the caller adds to a level, or removes from it.</summary>
+    private BacklogLevel Use(int level, long messages, long bodyBytes)
+    {
+        Count += messages;
+        BodyBytes += bodyBytes;
+        _top = Math.Max(_top, level);
+        return _levels[level] ??= new();
+    }
+
+    private QueueEntry RemoveFirstOf(BacklogLevel level)
+    {
+        if (!level.Returned.TryDequeue(out var entry, out _))
+        {
+            entry = level.New.Dequeue();
+            level.NewBytes -= entry.Bytes;
+            NewBytes -= entry.Bytes;
+        }
+
+        Count--;
+        BodyBytes -= entry.BodyBytes;
+        return isDurable ? entry with { Record = null } : entry;
     }
 }

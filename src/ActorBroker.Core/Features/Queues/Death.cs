@@ -48,7 +48,8 @@ internal sealed record Death(
     public static DeadLetter LetterOf(in QueueEntry entry, RecordCopy record, QueueImage queue, DeadLetterReason reason)
     {
         var deliveries = entry.Returns + (reason is DeadLetterReason.Rejected ? 1 : 0);
-        return DeadLetter.Of(record.At(entry.Offset), new(queue.Name, 0), group: null, deliveries, reason);
+        var letter = DeadLetter.Of(record.At(entry.Offset), new(queue.Name, 0), group: null, deliveries, reason);
+        return entry.IsRejected ? letter with { Info = letter.Info with { Offset = null } } : letter;
     }
 
     /// <summary>Makes the record for the dead-letter exchange. Its time to live starts again, and it is not delayed again.</summary>

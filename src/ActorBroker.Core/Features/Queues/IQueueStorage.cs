@@ -2,6 +2,17 @@ using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Core.Queues;
 
+internal enum AddResult
+{
+    Added,
+
+    /// <summary>The publisher must wait until consumers have freed some memory.</summary>
+    NoMemory,
+
+    /// <summary>The message would not fit even if all queues were empty.</summary>
+    TooLarge,
+}
+
 /// <summary>Fills the <see cref="Backlog"/> of a queue, from a log or from memory. Its work is asynchronous, and the queue's actor calls
 /// <see cref="QueueState.Continue"/> after each step.</summary>
 internal interface IQueueStorage : IDisposable
@@ -21,14 +32,15 @@ internal interface IQueueStorage : IDisposable
     /// <summary>The offsets from the first open transaction on, at the last count. No consumer gets these messages yet.</summary>
     long Undecided { get; }
 
-    /// <summary>True if the storage is about to add messages to an empty backlog.</summary>
+    /// <summary>True if the storage is about to add the backlog's first message.</summary>
     bool HasMore { get; }
 
     void BeginCount();
 
     /// <summary>Adds a message to a temporary queue.</summary>
-    /// <returns>False if there is no room for it.</returns>
-    bool TryAdd(RecordCopy record);
+    /// <param name="isDeadLetter">True if accepting the message frees its memory in another queue. An empty queue accepts it beyond its
+    /// share, because queues that dead-letter to each other would otherwise block each other.</param>
+    AddResult Add(RecordCopy record, bool isDeadLetter);
 
     /// <summary>Finishes the messages up to the end of the last count that the backlog does not have yet.</summary>
     void Purge();

@@ -6,8 +6,8 @@ namespace ActorBroker.Core.Queues;
 
 /// <summary>The storage of a temporary queue. The backlog has all its records, so it only counts their memory.</summary>
 /// <param name="memory">The queue's account, which the storage disposes.</param>
-/// <param name="refused">Is called for each record that gets no memory.</param>
-internal sealed class MemoryStorage(Backlog backlog, MemoryAccount memory, Action refused) : IQueueStorage
+/// <param name="blocked">Is called whenever a publisher must wait for memory.</param>
+internal sealed class MemoryStorage(Backlog backlog, MemoryAccount memory, Action blocked) : IQueueStorage
 {
     /// <summary>The memory of a message's objects, beside its bytes.</summary>
     private const int OverheadBytes = 160;
@@ -31,16 +31,19 @@ internal sealed class MemoryStorage(Backlog backlog, MemoryAccount memory, Actio
         // The backlog's count is always complete.
     }
 
-    public bool TryAdd(RecordCopy record)
+    public AddResult Add(RecordCopy record, bool isDeadLetter)
     {
-        if (!memory.TryReserve(record.MaxBytes + OverheadBytes))
+        var bytes = record.MaxBytes + OverheadBytes;
+        if (bytes > memory.MaxBytes) return AddResult.TooLarge;
+        if (isDeadLetter && backlog.Count == 0 && !memory.IsOverdrawn) memory.Reserve(bytes);
+        else if (!memory.TryReserve(bytes))
         {
-            refused();
-            return false;
+            blocked();
+            return AddResult.NoMemory;
         }
 
         backlog.Add(new Offset(_added++), record);
-        return true;
+        return AddResult.Added;
     }
 
     public void Purge()

@@ -1,89 +1,124 @@
+using System.Runtime.InteropServices;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Positions;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Core.Queues;
 
-/// <summary>Moves the records of a durable queue's log into its backlog, and the finished messages into its position.</summary>
-/// <remarks>Invariants: each record before <see cref="Next"/> is finished or in flight, which means in the backlog or with a consumer.
-/// <see cref="Backlog.Unread"/> is the number of unfinished records from there to <see cref="Counted"/>. Offsets alone don't give that
-/// number, because markers and aborted transactions have offsets too.</remarks>
+/// <summary>Moves the records of a durable queue's log into its backlog, and the backlog's changes into its position.</summary>
+/// <remarks>A message is in flight from its loading until it is finished. Invariant: each unfinished record before <see cref="Counted"/>
+/// is in flight, or counts as unread in the backlog.</remarks>
 /// <param name="deliveredBelow">An earlier leader may have delivered the records before this offset.</param>
-internal sealed class QueueCursor(FinishedOffsets finished, Backlog backlog, Offset deliveredBelow)
+internal abstract class QueueCursor(QueuePosition position, Backlog backlog, Offset deliveredBelow)
 {
-    /// <summary>Each message in flight can become a range of the position, whose snapshot must fit into one batch.</summary>
-    private const int MaxRanges = 30_000;
+    private long _inFlight;
 
-    public Offset Next { get; private set; } = finished.Start;
+    /// <inheritdoc cref="InFlightLimit"/>
+    public long MaxInFlight { get; set; } = InFlightLimit.Lowest;
 
-    public Offset Counted { get; private set; } = finished.Start;
+    public bool HasRoom => _inFlight < MaxInFlight;
 
-    /// <summary>False while too many messages are in flight. The gaps of a restored position are in flight already.</summary>
-    public bool HasRoom => Next < finished.End || finished.CountUnfinished(finished.Start, Next) + finished.RangeCount < MaxRanges;
+    public Offset Counted { get; protected set; } = position.Start;
+
+    /// <summary>The number of messages that this cursor has loaded so far.</summary>
+    public long LoadedMessages { get; private set; }
+
+    /// <summary>The size of these messages.</summary>
+    public long LoadedBytes { get; private set; }
+
+    protected QueuePosition Position => position;
+
+    protected Backlog Backlog => backlog;
+
+    public static QueueCursor For(QueueSettings settings, QueuePosition position, Backlog backlog, Offset deliveredBelow) =>
+        ScanningCursor.IsNeeded(settings)
+            ? new ScanningCursor(settings, position, backlog, deliveredBelow)
+            : new FifoCursor(position, backlog, deliveredBelow);
 
     /// <summary>Counts the unfinished offsets from <see cref="Counted"/> to before the end. An earlier leader's records always count,
     /// because a new leader may not know yet that they are committed.</summary>
-    public long UncountedBefore(Offset end) => finished.CountUnfinished(Counted, Offset.Max(end, deliveredBelow));
+    public long UncountedBefore(Offset end) => position.CountUnfinished(Counted, Offset.Max(end, deliveredBelow));
 
-    /// <summary>Adds the log's next record to the backlog, unless it is finished.</summary>
-    /// <returns>False if the backlog has enough bytes, or too many messages are in flight.</returns>
-    public bool TryLoad(in RecordView record, long maxBytes)
-    {
-        if (record.Offset < Next) return true;
-        if (backlog.NewBytes >= maxBytes || !HasRoom) return false;
-        finished.Add(Next, record.Offset);
-        if (finished.NextUnfinished(record.Offset) == record.Offset)
-        {
-            backlog.Add(record.Offset, record.Copy(), isRedelivered: record.Offset < deliveredBelow, maxKeptBytes: maxBytes);
-            backlog.Unread = Math.Max(backlog.Unread - 1, 0);
-        }
-        MoveTo(record.Offset + 1);
-        return true;
-    }
+    /// <summary>True if the log may have messages before the end that are not loaded.</summary>
+    public abstract bool HasUnloaded(Offset end);
 
-    /// <summary>Finishes the offsets from <see cref="Next"/> to the end, and moves past those that an earlier leader finished.</summary>
-    public void SkipTo(Offset end)
-    {
-        finished.Add(Next, end);
-        MoveTo(finished.NextUnfinished(Offset.Max(Next, end)));
-    }
+    /// <summary>Returns where the next load must read, or none if the backlog has enough.</summary>
+    /// <param name="loadBytes">About this many bytes of records should wait in memory.</param>
+    public abstract Offset BeginLoad(int loadBytes);
+
+    /// <summary>Takes the read that the last <see cref="BeginLoad"/> has asked for.</summary>
+    public abstract void Load(IPulledRecords read, int loadBytes);
+
+    /// <summary>Takes a read that began at an earlier value of <see cref="Counted"/>.</summary>
+    public abstract void Count(IPulledRecords read, int loadBytes);
+
+    /// <summary>Finishes the messages before the end that are not loaded.</summary>
+    public abstract void SkipTo(Offset end);
 
     /// <summary>Skips the records that were deleted before the queue had loaded them.</summary>
-    /// <returns>The number of offsets that were not finished.</returns>
-    public long SkipDeleted(Offset logStart)
+    /// <returns>The number of offsets that may have had an unfinished message.</returns>
+    public abstract long SkipDeleted(Offset logStart);
+
+    /// <summary>Moves the backlog's changes and finished messages into the position, neighbors together.</summary>
+    public void UpdatePosition()
     {
-        if (logStart <= Next) return 0;
-        var lost = finished.CountUnfinished(Next, logStart);
-        Counted = Next; // The count may include deleted records, so it starts again.
-        SkipTo(logStart);
-        return lost;
+        Hold(CollectionsMarshal.AsSpan(backlog.Changes));
+        backlog.Changes.Clear();
+        Pass();
+        Finish(CollectionsMarshal.AsSpan(backlog.Finished));
+        _inFlight -= backlog.Finished.Count;
+        backlog.Finished.Clear();
+        Invariant.Holds(_inFlight >= 0);
     }
 
-    public void Count(RecordBatchHeader batch)
+    /// <summary>Tells the position how far the levels have come, if the cursor does not do that while it loads.</summary>
+    protected virtual void Pass()
     {
-        if (batch.NextOffset <= Counted) return;
-        backlog.Unread += Math.Min(finished.CountUnfinished(Offset.Max(batch.BaseOffset, Counted), batch.NextOffset), batch.RecordCount);
     }
 
-    public void CountedTo(Offset end) => Counted = Offset.Max(Counted, end);
-
-    /// <summary>Moves the backlog's finished messages into the position, neighbours together.</summary>
-    public void Finish()
+    protected void Add(in RecordView record, DeliveryHistory history, long maxKeptBytes)
     {
-        var entries = backlog.Finished;
-        for (int first = 0, last = 0; first < entries.Count; first = ++last)
+        var copy = record.Copy();
+        backlog.Add(record.Offset, copy, isRedelivered: record.Offset < deliveredBelow || history.Deliveries > 0, maxKeptBytes, history);
+        _inFlight++;
+        LoadedMessages++;
+        LoadedBytes += copy.MaxBytes;
+    }
+
+    private void Hold(ReadOnlySpan<HistoryChange> changes)
+    {
+        for (int first = 0, last = 0; first < changes.Length; first = ++last)
         {
-            while (last + 1 < entries.Count && entries[last + 1].Offset == entries[last].Offset + 1) last++;
-            Invariant.Holds(entries[last].Offset < Next);
-            finished.Add(entries[first].Offset, entries[last].Offset + 1);
+            while (last + 1 < changes.Length && changes[last + 1] == changes[last] with { Offset = changes[last].Offset + 1 }) last++;
+            position.Hold(changes[first].Offset, changes[last].Offset + 1, changes[first].History, changes[first].StartsWrite);
         }
-        entries.Clear();
     }
 
-    private void MoveTo(Offset next)
+    private void Finish(ReadOnlySpan<QueueEntry> entries)
     {
-        Next = next;
-        if (Counted > next) return;
-        Counted = next;
-        backlog.Unread = 0;
+        for (int first = 0, last = 0; first < entries.Length; first = ++last)
+        {
+            var level = entries[first].Level;
+            while (last + 1 < entries.Length && entries[last + 1].Offset == entries[last].Offset + 1 && entries[last + 1].Level == level)
+                last++;
+            position.Finish(entries[first].Offset, entries[last].Offset + 1, level);
+        }
     }
+}
+
+/// <summary>The most messages that a durable queue has in flight. Each can take two ranges of its position, whose snapshot must fit into
+/// one batch of the position store.</summary>
+internal static class InFlightLimit
+{
+    /// <summary>The limit with Kafka's default batch size, and while some brokers can't read a position in pages.</summary>
+    public const int Lowest = 30_000;
+
+    /// <summary>A larger snapshot could exceed the limit for decompressed batches.</summary>
+    private const int Highest = 2_000_000;
+
+    /// <summary>Two ranges take less than this in a compressed snapshot.</summary>
+    private const int BytesPerMessage = 32;
+
+    public static int For(int maxBatchBytes) => Math.Clamp(maxBatchBytes / BytesPerMessage, Lowest, Highest);
 }

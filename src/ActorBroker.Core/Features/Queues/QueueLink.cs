@@ -38,9 +38,6 @@ internal enum LinkState
 /// broken session count for the prefetch until the client settles them.</summary>
 internal sealed class QueueLink(QueueImage queue, QueueOperation operation, int priority = 0)
 {
-    /// <summary>One consumer without a prefetch must not hold all messages that a queue can have in flight.</summary>
-    public const int MaxPrefetch = 10_000;
-
     private readonly List<Settled> _settled = [];
     private long _flows, _messages, _count, _bytes, _unsentBytes;
 
@@ -54,7 +51,7 @@ internal sealed class QueueLink(QueueImage queue, QueueOperation operation, int 
     /// <summary>Any object of the link's owner.</summary>
     public object? Tag { get; set; }
 
-    /// <summary>The most unsettled deliveries, or 0 for <see cref="MaxPrefetch"/>.</summary>
+    /// <summary>The most unsettled deliveries, or 0 for no limit.</summary>
     public int Prefetch { get; set; }
 
     public LinkState State { get; private set; }
@@ -143,7 +140,7 @@ internal sealed class QueueLink(QueueImage queue, QueueOperation operation, int 
 
     public QueueMessage.Flow NextFlow(int windowBytes)
     {
-        var credit = IsWanted ? (Prefetch is > 0 and < MaxPrefetch ? Prefetch : MaxPrefetch) - Unsettled : 0;
+        var credit = IsWanted ? (Prefetch > 0 ? Prefetch : int.MaxValue) - Unsettled : 0;
         var flow = new QueueMessage.Flow(Session, _flows++, _count + credit, _bytes + windowBytes - _unsentBytes, [.. _settled]);
         _settled.Clear();
         return flow;

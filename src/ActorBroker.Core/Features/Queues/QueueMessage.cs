@@ -16,15 +16,43 @@ internal abstract partial record QueueMessage
     /// <param name="Id">The number that the <see cref="Answer"/> repeats.</param>
     /// <param name="Session">The client's number for the session, if the operation has one.</param>
     [Message("request")]
-    public sealed record Request(long Id, QueueOperation Operation, long Session = 0, int Priority = 0) : QueueMessage;
+    public sealed record Request(long Id, QueueOperation Operation, long Session = 0, int Priority = 0) : QueueMessage
+    {
+        /// <summary>The size of each body for <see cref="QueueOperation.Admit"/>.</summary>
+        [Tag(0)] public int[]? BodyBytes { get; init; }
+    }
 
     /// <summary>Adds records to a temporary queue. The <see cref="Answer"/> says how many of the first records it has accepted.</summary>
     /// <param name="IsReply">True if the records are for a client. A queue refuses them, because no right was checked.</param>
     [Message("enqueue")]
-    public sealed record Enqueue(long Id, bool IsReply, [Codec(typeof(AsBatch))] RecordCopy[] Records) : QueueMessage;
+    public sealed record Enqueue(long Id, bool IsReply, [Codec(typeof(AsBatch))] RecordCopy[] Records) : QueueMessage
+    {
+        /// <summary>True if a durable queue has rejected these records, and must only dead-letter them.</summary>
+        [Tag(0)] public bool AreRejected { get; init; }
+
+        /// <summary>True if another queue holds these records until this queue has them.</summary>
+        [Tag(1)] public bool AreDeadLetters { get; init; }
+    }
 
     [Message("answer")]
-    public sealed record Answer(long Id, QueueAnswer Result) : QueueMessage;
+    public sealed record Answer(long Id, QueueAnswer Result) : QueueMessage
+    {
+        /// <inheritdoc cref="QueueAnswer.Deferred"/>
+        [Tag(0)]
+        public int Deferred
+        {
+            get => Result.Deferred;
+            init => Result = Result with { Deferred = value };
+        }
+
+        /// <inheritdoc cref="QueueAnswer.IsTooLarge"/>
+        [Tag(1)]
+        public bool IsTooLarge
+        {
+            get => Result.IsTooLarge;
+            init => Result = Result with { IsTooLarge = value };
+        }
+    }
 
     /// <summary>The client settles deliveries, and gives credit. Both limits count from the start of the session.</summary>
     [Message("flow")]
@@ -80,7 +108,8 @@ internal enum QueueOperation : sbyte
     DeleteIfEmpty = 4,
     DeleteIfUnusedAndEmpty = 5,
 
-    /// <summary>Counts the messages for a publisher, also those behind an open transaction. It is no use of the queue.</summary>
+    /// <summary>Counts the messages, also those behind an open transaction. It is no use of the queue. Publishers send it instead of
+    /// <see cref="Admit"/> below metadata.version 7.</summary>
     Inspect = 6,
     Consume = 7,
     ConsumeExclusively = 8,
@@ -96,6 +125,13 @@ internal enum QueueOperation : sbyte
 
     /// <summary>Counts the messages if the first is a dead letter, and otherwise answers 0. It is no use of the queue.</summary>
     CountDeadLetters = 12,
+
+    /// <summary>Reserves room in a durable queue for a publisher's batch (metadata.version 7). The answer is that of an
+    /// <see cref="QueueMessage.Enqueue"/>.</summary>
+    Admit = 13,
+
+    /// <summary>Ends the reservation, because the append has ended. There is no answer.</summary>
+    Release = 14,
 }
 
 internal enum QueueError : sbyte
@@ -112,8 +148,16 @@ internal enum QueueError : sbyte
     Unavailable = 5,
 }
 
-/// <param name="Messages">The messages that wait for a consumer, or that the operation has removed.</param>
-internal readonly record struct QueueAnswer(QueueError Error, long Messages = 0, int Consumers = 0);
+/// <param name="Messages">The messages that wait for a consumer, or that the operation has removed or accepted.</param>
+internal readonly record struct QueueAnswer(QueueError Error, long Messages = 0, int Consumers = 0)
+{
+    /// <summary>The number of records at the end of a publisher's batch that it must offer again. The records between the accepted ones
+    /// and these are rejected.</summary>
+    [NotSent] public int Deferred { get; init; }
+
+    /// <summary>True if the rejected records can never fit into the queue's memory. Otherwise the queue has reached its length.</summary>
+    [NotSent] public bool IsTooLarge { get; init; }
+}
 
 internal enum Settlement : sbyte
 {
@@ -132,5 +176,5 @@ internal enum Settlement : sbyte
 internal readonly record struct Settled(Offset Offset, Settlement Settlement);
 
 /// <param name="IsRedelivered">True if a consumer may have seen the message.</param>
-/// <param name="Returns">How often the message has returned to this leader of the queue.</param>
+/// <param name="Returns">How often the message has returned to the queue.</param>
 internal readonly record struct Delivered(Offset Offset, bool IsRedelivered, int Returns);

@@ -36,7 +36,7 @@ internal readonly record struct QueuePull(QueueLane Lane, Offset From, int MaxBy
 /// </code>
 /// </remarks>
 /// <param name="pull">Starts a read.</param>
-internal sealed class QueueReads(QueueSettings settings, QueueCursor cursor, Backlog backlog, Action<QueuePull> pull) : IRecordVisitor
+internal sealed class QueueReads(QueueSettings settings, QueueCursor cursor, Backlog backlog, Action<QueuePull> pull)
 {
     private const int ReadBytes = 1 << 20;
 
@@ -48,11 +48,20 @@ internal sealed class QueueReads(QueueSettings settings, QueueCursor cursor, Bac
 
     private readonly LaneState[] _lanes = new LaneState[3];
 
+    /// <summary>True if the lane Count reads each new record, and not only when a request needs the count.</summary>
+    private readonly bool _followsLog = ScanningCursor.IsNeeded(settings) || settings is { MaxLength: >= 0, RejectsPublish: false };
+
+    /// <summary>True if an estimate would break the order of priorities or the byte limit.</summary>
+    private readonly bool _countsAll = settings.MaxPriority > 0 || settings.MaxBytes >= 0;
+
     /// <summary>The size of the next read of the lane Load.</summary>
     private int _loadBytes = ReadBytes;
 
     /// <summary>The reads that the current count may still use.</summary>
     private int _readsLeft;
+
+    /// <summary>The end of the committed records at the first read of the current count, or none before that read.</summary>
+    private Offset _countEnd = Offset.None;
 
     private enum LaneState
     {
@@ -76,13 +85,16 @@ internal sealed class QueueReads(QueueSettings settings, QueueCursor cursor, Bac
     /// <inheritdoc cref="IQueueStorage.Undecided"/>
     public long Undecided { get; private set; }
 
-    private bool WantsRecords => backlog.NewBytes < _loadBytes / 2 && cursor.HasRoom;
+    /// <summary>A compressed batch is decompressed again for each part, so its parts are larger.</summary>
+    public static int PartOf(CompressionCodec codec, int bytes) => codec is CompressionCodec.None ? bytes : 2 * ReadBytes;
 
     public void BeginCount()
     {
         CountState = CountStates.Counting;
-        _readsLeft = ReadsPerCount;
+        _readsLeft = _countsAll ? int.MaxValue : ReadsPerCount;
+        _countEnd = Offset.None;
         _lanes[(int)QueueLane.Count] = LaneState.Idle;
+        backlog.IsSearching = backlog.Levels.Length > 1;
     }
 
     /// <summary>Starts a read in each idle lane that needs one.</summary>
@@ -90,9 +102,9 @@ internal sealed class QueueReads(QueueSettings settings, QueueCursor cursor, Bac
     {
         _loadBytes = hasConsumers ? ReadBytes : IdleBytes;
         if (!backlog.Missing.IsNone) Begin(new(QueueLane.Reload, backlog.Missing, IdleBytes, Waits: false));
-        if (WantsRecords) Begin(new(QueueLane.Load, cursor.Next, _loadBytes, Waits: true));
-        var dropsOldest = settings is { MaxLength: >= 0, RejectsPublish: false };
-        if (CountState is CountStates.Counting || dropsOldest)
+        if (_lanes[(int)QueueLane.Load] is LaneState.Idle && cursor.BeginLoad(_loadBytes) is { IsNone: false } from)
+            Begin(new(QueueLane.Load, from, cursor is FifoCursor ? _loadBytes : ReadBytes, Waits: true));
+        if (CountState is CountStates.Counting || _followsLog)
             Begin(new(QueueLane.Count, cursor.Counted, ReadBytes, Waits: CountState is CountStates.Counted));
     }
 
@@ -100,7 +112,7 @@ internal sealed class QueueReads(QueueSettings settings, QueueCursor cursor, Bac
     {
         _lanes[(int)lane] = LaneState.Idle;
         if (lane is QueueLane.Reload) Reload(read);
-        else if (lane is QueueLane.Load) Load(read);
+        else if (lane is QueueLane.Load) cursor.Load(read, _loadBytes);
         else Count(read);
     }
 
@@ -118,11 +130,6 @@ internal sealed class QueueReads(QueueSettings settings, QueueCursor cursor, Bac
     /// <summary>The lane's read was cancelled, because records were deleted.</summary>
     public void Skipped(QueueLane lane) => _lanes[(int)lane] = LaneState.Idle;
 
-    bool IRecordVisitor.TryTake(in RecordView record, CompressionCodec codec) => cursor.TryLoad(record, PartOf(codec, 2 * _loadBytes));
-
-    /// <summary>A compressed batch is decompressed again for each part, so its parts are larger.</summary>
-    private static int PartOf(CompressionCodec codec, int bytes) => codec is CompressionCodec.None ? bytes : 2 * ReadBytes;
-
     private void Begin(QueuePull read)
     {
         if (_lanes[(int)read.Lane] is LaneState.Reading) return;
@@ -130,21 +137,15 @@ internal sealed class QueueReads(QueueSettings settings, QueueCursor cursor, Bac
         pull(read);
     }
 
-    private void Load(IPulledRecords read)
-    {
-        Invariant.Holds(read.From <= cursor.Next);
-        cursor.SkipTo(read.VisitRecords(this));
-    }
-
     private void Count(IPulledRecords read)
     {
         End = read.LastStable;
         Undecided = read.HighWatermark - End;
-        // Loading also counts, and lets the new messages expire or reach their consumers before the request is answered.
-        if (cursor.Next == cursor.Counted && read.From <= cursor.Next && WantsRecords) Load(read);
-        // A read that began after the counted records is useless: a deletion has reset the count meanwhile.
-        else if (read.From <= cursor.Counted) cursor.CountedTo(read.VisitBatches(cursor.Count));
-        if (cursor.Counted >= End || --_readsLeft <= 0) CountState = CountStates.Counted;
+        if (_countEnd.IsNone) _countEnd = End;
+        cursor.Count(read, _loadBytes);
+        if (CountState is CountStates.Counted || (cursor.Counted < _countEnd && --_readsLeft > 0)) return;
+        CountState = CountStates.Counted;
+        backlog.IsSearching = false;
     }
 
     private void Reload(IPulledRecords read)

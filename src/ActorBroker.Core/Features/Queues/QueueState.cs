@@ -25,6 +25,10 @@ internal sealed class QueueState(QueueSettings settings, Backlog backlog, IQueue
     /// <summary>The queue reads the clock at least this often, because the system's clock may jump and timers do not.</summary>
     private const int MaxExpiryWaitMs = 60_000;
 
+    /// <summary>Publishers wait while the rejected messages that are not dead-lettered yet take this much memory.</summary>
+    private const int MaxRejectedBytes = 1 << 20;
+
+    private readonly Admissions _admissions = new(settings, send);
     private readonly QueueSessions _sessions = new(backlog, settings.SingleActiveConsumer, send);
 
     /// <summary>These requests need the number of messages. The storage counts for the first <see cref="_counting"/> of them.</summary>
@@ -50,6 +54,10 @@ internal sealed class QueueState(QueueSettings settings, Backlog backlog, IQueue
     /// <summary>The messages that make the queue full for a publisher, and that a deletion would lose.</summary>
     private long Stored => Messages + storage.Undecided + KeptDeadLetters;
 
+    private QueueLength Length => new(Stored, backlog.BodyBytes);
+
+    private bool DeadLettersRejected => settings is { DeadLettersRejected: true, DeadLetterExchange: not null };
+
     /// <summary>A queue for delays often expires just after its messages, and must not take their dead letters with it.</summary>
     private bool MayEnd => Deletion is null && Consumers == 0 && _waiting.Count == 0 && !backlog.HasDeadLetters;
 
@@ -65,6 +73,7 @@ internal sealed class QueueState(QueueSettings settings, Backlog backlog, IQueue
             // A client that leaves may not repeat its request, and its session would keep its messages.
             case Request { Operation: QueueOperation.Cancel or QueueOperation.Detach } leave when _isOpen: Begin(client, leave, now); break;
             case Request request when serves && _waiting.Count < MaxWaiting: Begin(client, request, now); break;
+            case Enqueue { IsReply: false, AreRejected: true } rejected when serves: DeadLetter(client, rejected); break;
             case Enqueue { IsReply: false } enqueue when serves: Add(client, enqueue, now); break;
             case var _ when message.Refusal() is { } refusal: send(client, refusal); break;
         }
@@ -83,6 +92,8 @@ internal sealed class QueueState(QueueSettings settings, Backlog backlog, IQueue
         }
 
         Dispatch(now);
+        if (_admissions.NextDeadline <= now.Elapsed)
+            foreach (var client in _admissions.TakeOverdue(now.Elapsed)) _waiting.Enqueue((client, new(0, QueueOperation.Release)));
         while (_waiting.TryPeek(out var next))
         {
             if (_counting == 0)
@@ -97,10 +108,11 @@ internal sealed class QueueState(QueueSettings settings, Backlog backlog, IQueue
         }
 
         if (IsOver(now)) Deletion = new();
-        var end = MayEnd ? Lifetime.EndsAt - now.Elapsed : null;
-        if (!backlog.TryPeek(out var first) || first.ExpiresAtMs == long.MaxValue) return end;
-        var expiry = TimeSpan.FromMilliseconds(Math.Min(first.ExpiresAtMs - now.UnixMs, MaxExpiryWaitMs));
-        return end < expiry ? end : expiry;
+        var wake = Earlier(MayEnd ? Lifetime.EndsAt : null, _admissions.NextDeadline) - now.Elapsed;
+        if (!backlog.TryPeek(out var first) || first.ExpiresAtMs == long.MaxValue) return wake;
+        return Earlier(wake, TimeSpan.FromMilliseconds(Math.Min(first.ExpiresAtMs - now.UnixMs, MaxExpiryWaitMs)));
+
+        static TimeSpan? Earlier(TimeSpan? a, TimeSpan? b) => a is null || b < a ? b : a;
     }
 
     /// <summary>Sends heartbeats to the sessions of other brokers, and ends those that are silent or whose broker is gone.</summary>
@@ -119,6 +131,7 @@ internal sealed class QueueState(QueueSettings settings, Backlog backlog, IQueue
     {
         foreach (var session in _sessions.All) send(session.Client, new SessionLost(session.Id));
         foreach (var (client, request) in _waiting) Reply(client, request, QueueError.Unavailable);
+        _admissions.Stop();
     }
 
     private bool TryOpen(QueueTime now)
@@ -139,6 +152,7 @@ internal sealed class QueueState(QueueSettings settings, Backlog backlog, IQueue
                 var isExclusive = request.Operation is QueueOperation.ConsumeExclusively;
                 var consumes = _sessions.TryConsume(client, request.Session, isExclusive, request.Priority);
                 Reply(client, request, consumes ? QueueError.None : QueueError.Exclusive);
+                if (backlog.Levels.Length > 1) storage.BeginCount(); // The consumer may have just published an urgent message.
                 break;
             case QueueOperation.Cancel:
                 if (session is not null) _sessions.Cancel(session);
@@ -166,11 +180,19 @@ internal sealed class QueueState(QueueSettings settings, Backlog backlog, IQueue
         if (request.Operation is QueueOperation.Count or QueueOperation.Get) Lifetime.Used(now.Elapsed);
         switch (request.Operation)
         {
+            case QueueOperation.Release:
+                _admissions.Release(client);
+                _admissions.Decide(Length, now.Elapsed);
+                break;
             case var _ when Deletion is not null: Reply(client, request, QueueError.Unavailable); break;
+            case QueueOperation.Admit:
+                _admissions.Add(client, request);
+                _admissions.Decide(Length, now.Elapsed);
+                break;
             case QueueOperation.Get: return TryGet(client, request, now);
             case QueueOperation.CountDeadLetters: return TryCountDeadLetters(client, request);
             case QueueOperation.Purge:
-                while (backlog.TryPeek(out _)) backlog.Finished.Add(backlog.RemoveFirst());
+                backlog.Purge();
                 storage.Purge();
                 storage.WhenStored(() => send(client, answer));
                 break;
@@ -211,20 +233,47 @@ internal sealed class QueueState(QueueSettings settings, Backlog backlog, IQueue
         return true;
     }
 
+    /// <summary>Accepts the first records, rejects the following ones that exceed a limit, and defers the rest.</summary>
     private void Add(QueueAddress client, Enqueue enqueue, QueueTime now)
     {
-        var added = 0;
-        foreach (var record in enqueue.Records)
+        var records = enqueue.Records;
+        var accepted = 0;
+        var result = AddResult.Added;
+        while (accepted < records.Length)
         {
-            if (IsFull()) Dispatch(now);
-            if ((IsFull() && settings.RejectsPublish) || !storage.TryAdd(record)) break;
-            added++;
+            if (WouldOverflow(records[accepted])) Dispatch(now);
+            if (IsRejected(records[accepted])) break;
+            result = storage.Add(records[accepted], enqueue.AreDeadLetters);
+            if (result is not AddResult.Added) break;
+            accepted++;
         }
 
+        var decided = result is AddResult.TooLarge ? accepted + 1 : accepted;
+        while (result is AddResult.Added && decided < records.Length && IsRejected(records[decided]) && TryDeadLetter(records[decided]))
+            decided++;
         Dispatch(now);
-        send(client, new Answer(enqueue.Id, new(QueueError.None, added)));
+        var answer = new QueueAnswer(QueueError.None, accepted) { Deferred = records.Length - decided };
+        send(client, new Answer(enqueue.Id, answer with { IsTooLarge = result is AddResult.TooLarge }));
 
-        bool IsFull() => settings.MaxLength >= 0 && backlog.Count + KeptDeadLetters >= settings.MaxLength;
+        bool IsRejected(RecordCopy record) => settings.RejectsPublish && WouldOverflow(record);
+
+        bool WouldOverflow(RecordCopy record) => settings.HasLengthLimit() && Length.Plus(new(1, record.View.Value.Length)).Exceeds(settings);
+    }
+
+    private void DeadLetter(QueueAddress client, Enqueue rejected)
+    {
+        var taken = 0;
+        while (taken < rejected.Records.Length && TryDeadLetter(rejected.Records[taken])) taken++;
+        send(client, new Answer(rejected.Id, new(QueueError.None) { Deferred = rejected.Records.Length - taken }));
+    }
+
+    /// <returns>False if the queue must dead-letter the rejected record, but has no room for it now.</returns>
+    private bool TryDeadLetter(RecordCopy rejected)
+    {
+        if (!DeadLettersRejected) return true;
+        if (backlog.RejectedBytes >= MaxRejectedBytes) return false;
+        backlog.GiveUpRejected(rejected);
+        return true;
     }
 
     private void Dispatch(QueueTime now)
@@ -234,15 +283,15 @@ internal sealed class QueueState(QueueSettings settings, Backlog backlog, IQueue
             var consumer = _sessions.Next();
             var mayOverflow = consumer is null || first.Returns > 0; // As in RabbitMQ, only a new message can pass the queue.
             // The messages of a burst count one by one, so an expired message has left the head before the next one arrives.
-            mayOverflow &= first.Returns > 0 || settings.MaxLength == 0 || first.ExpiresAtMs > now.UnixMs;
-            if (mayOverflow && settings is { MaxLength: >= 0, RejectsPublish: false } && backlog.Count > settings.MaxLength)
+            mayOverflow &= first.Returns > 0 || first.ExpiresAtMs > now.UnixMs || new QueueLength(1, first.BodyBytes).Exceeds(settings);
+            if (mayOverflow && !settings.RejectsPublish && new QueueLength(backlog.Count, backlog.BodyBytes).Exceeds(settings))
                 backlog.GiveUp(backlog.RemoveFirst(), DeadLetterReason.MaxLength);
             else if (first.ExpiresAtMs <= now.UnixMs && !(first.IsImmediate && consumer is not null && first.Offset > _dispatched))
                 backlog.GiveUp(backlog.RemoveFirst(), DeadLetterReason.Expired);
             else if (consumer is null || !TryDeliver(consumer, first)) break;
         }
 
-        _dispatched = backlog.Last;
+        if (!backlog.IsSearching) _dispatched = backlog.Last;
         _sessions.Flush();
     }
 

@@ -42,6 +42,13 @@ internal abstract partial record ControllerCommand
             get => Queue.Settings.KeepsDeadLetters;
             init => Queue = Queue.KeepingDeadLetters(value);
         }
+
+        [Tag(2)]
+        public ExtendedQueueSettings? Extended
+        {
+            get => ExtendedQueueSettings.Of(Queue.Settings);
+            init => Queue = value?.ApplyTo(Queue) ?? Queue;
+        }
     }
 
     /// <summary>Changes nothing if the queue of that name has another id.</summary>

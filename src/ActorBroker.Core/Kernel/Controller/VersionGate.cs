@@ -20,6 +20,7 @@ internal static class VersionGate
         MetadataVersionRaised => MetadataVersion.V1, // VersionRules commits it only if all brokers support the new level.
         VotersRecorded => MetadataVersion.V2,
         TopicRoleChanged or SinkChanged or SinkDeleted or InboxChanged => MetadataVersion.V6,
+        QueueDeclared { Queue.Settings: { } settings } when ExtendedQueueSettings.Of(settings) is not null => MetadataVersion.V7,
         RoutesChanged => MetadataVersion.V4,
         _ => throw new ArgumentOutOfRangeException(nameof(change), change, "An event without a metadata.version."),
     };
@@ -45,6 +46,10 @@ internal static class VersionGate
             Needs(image, MetadataVersion.V2, "DescribeQuorum") is { IsOk: false } no ? new DescribeQuorum.Answer(no, null) : null,
         ChangeTopicKind => Needs(image, MetadataVersion.V6, "A topic kind") is { IsOk: false } no ? new ChangeTopicKind.Answer(no) : null,
         ChangeSink => Needs(image, MetadataVersion.V6, "A sink") is { IsOk: false } no ? new ChangeSink.Answer(no) : null,
+        DeclareQueue { Queue.Settings: { } settings } when ExtendedQueueSettings.Of(settings) is not null =>
+            Needs(image, MetadataVersion.V7, "A queue with priorities, a byte limit or reject-publish-dlx") is { IsOk: false } no
+                ? new RoutesAnswer(no)
+                : null,
         DeclareQueue { Queue.IsDurable: true } =>
             Needs(image, MetadataVersion.V6, "A durable queue") is { IsOk: false } no ? new RoutesAnswer(no) : null,
         CreateInbox or DeclareExchange { Exchange.Delays: true } =>

@@ -162,6 +162,13 @@ internal abstract partial record MetadataEvent
             get => Queue.Settings.KeepsDeadLetters;
             init => Queue = Queue.KeepingDeadLetters(value);
         }
+
+        [Tag(1)]
+        public ExtendedQueueSettings? Extended
+        {
+            get => ExtendedQueueSettings.Of(Queue.Settings);
+            init => Queue = value?.ApplyTo(Queue) ?? Queue;
+        }
     }
 
     /// <summary>A temporary queue is deleted. <see cref="TopicDeleted"/> deletes a durable queue.</summary>

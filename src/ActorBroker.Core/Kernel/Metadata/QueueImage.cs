@@ -27,6 +27,7 @@ internal sealed record QueueImage(
 }
 
 /// <summary>The rules of a queue. A limit of -1 means that the queue has no such limit.</summary>
+/// <remarks>This structure has no room for tagged fields, so the messages that contain a queue carry its later properties.</remarks>
 /// <param name="AutoDelete">The broker deletes the queue when its last consumer has left.</param>
 /// <param name="ExpiresMs">The broker deletes the queue when no client has used it for this long.</param>
 /// <param name="MessageTtlMs">A message expires this long after its timestamp.</param>
@@ -43,6 +44,40 @@ internal sealed record QueueSettings(
 {
     /// <summary>True for RabbitMQ's at-least-once strategy. With at-most-once, a dead letter is dropped if its target is missing or full,
     /// or rejects it.</summary>
-    /// <remarks>This structure has no room for tagged fields, so the messages that contain a queue carry the value.</remarks>
     [NotSent] public bool KeepsDeadLetters { get; init; }
+
+    /// <summary>The most bytes that the bodies of the waiting messages have together.</summary>
+    [NotSent] public long MaxBytes { get; init; } = -1;
+
+    /// <summary>True if the messages that <see cref="RejectsPublish"/> rejects go to the dead-letter exchange.</summary>
+    [NotSent] public bool DeadLettersRejected { get; init; }
+
+    /// <summary>The highest priority, from 1 to 255, or 0 if the queue has no such priorities. Higher priorities count as this one.</summary>
+    [NotSent] public int MaxPriority { get; init; }
+
+    /// <summary>True if the queue distinguishes only normal and high priorities, as RabbitMQ's quorum queues do.</summary>
+    [NotSent] public bool HasHighPriority { get; init; }
+
+    public bool HasLengthLimit() => MaxLength >= 0 || MaxBytes >= 0;
+}
+
+/// <summary>Carries the <see cref="QueueSettings"/> of <see cref="MetadataVersion.V7"/> in a tagged field.</summary>
+internal sealed record ExtendedQueueSettings(long MaxBytes, bool DeadLettersRejected, int MaxPriority, bool HasHighPriority)
+{
+    /// <returns>Null if the queue uses none of these settings.</returns>
+    public static ExtendedQueueSettings? Of(QueueSettings settings) =>
+        settings is { MaxBytes: < 0, DeadLettersRejected: false, MaxPriority: 0, HasHighPriority: false }
+            ? null
+            : new(settings.MaxBytes, settings.DeadLettersRejected, settings.MaxPriority, settings.HasHighPriority);
+
+    public QueueImage ApplyTo(QueueImage queue) => queue with
+    {
+        Settings = queue.Settings with
+        {
+            MaxBytes = MaxBytes,
+            DeadLettersRejected = DeadLettersRejected,
+            MaxPriority = MaxPriority,
+            HasHighPriority = HasHighPriority,
+        },
+    };
 }

@@ -11,6 +11,9 @@ internal interface IPositionSource
     /// <summary>Returns all changes that the store has not confirmed, including those of earlier calls.</summary>
     PositionDelta BeginWrite(TimeSpan now);
 
+    /// <summary>True if the changes were too many for one delta, so that the last <see cref="BeginWrite"/> has omitted some.</summary>
+    bool IsWritePartial => false;
+
     /// <summary>The store has the changes of the last <see cref="BeginWrite"/>.</summary>
     void ConfirmWrite();
 }
@@ -37,4 +40,7 @@ internal sealed class ChangedOffsets
     }
 
     public void ConfirmWrite() => _unconfirmed.Clear();
+
+    /// <summary>Confirms a write that had only the offsets before the given one.</summary>
+    public void ConfirmBefore(Offset end) => _unconfirmed.RemoveBefore(end);
 }

@@ -21,6 +21,9 @@ internal enum DeliveryState : sbyte
 
     /// <summary>The record is never delivered again.</summary>
     Archived = 4,
+
+    /// <summary>Only for queues: the messages whose priority level is at least <see cref="StoredRange.Deliveries"/> are finished.</summary>
+    Passed = 100,
 }
 
 /// <summary>Why a record gets to the dead-letter topic.</summary>
@@ -32,6 +35,9 @@ internal enum DeadLetterCause : sbyte
 
     /// <summary>The record's time to live has ended.</summary>
     Expired = 3,
+
+    /// <summary>Only for queues: the queue has exceeded its length.</summary>
+    MaxLength = 4,
 }
 
 /// <summary>Consecutive offsets with the same state.</summary>
@@ -49,7 +55,9 @@ internal readonly record struct StoredRange(
     public bool IsUntouched() => this == Of(First, Last + 1, DeliveryState.Available);
 
     /// <summary>True if this range directly follows the other one, and has the same state.</summary>
-    public bool Continues(in StoredRange previous) => previous.Last + 1 == First && previous with { First = First, Last = Last } == this;
+    public bool Continues(in StoredRange previous) => previous.Last + 1 == First && HasStateOf(previous);
+
+    public bool HasStateOf(in StoredRange other) => other with { First = First, Last = Last } == this;
 }
 
 /// <summary>The complete progress of one owner in one partition.</summary>

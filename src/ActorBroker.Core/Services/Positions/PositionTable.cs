@@ -1,4 +1,5 @@
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Positions;
 
@@ -8,6 +9,9 @@ namespace ActorBroker.Core.Positions;
 /// a slot although the log has rejected the snapshot that frees it.</remarks>
 internal sealed class PositionTable
 {
+    /// <summary>A queue reads a position with more ranges in pages, because each must fit into one message between brokers.</summary>
+    public const int PageRanges = 65_536;
+
     private readonly Dictionary<PositionKey, Position> _positions = [];
 
     /// <summary>The number of delta slots that each key has used in the log, also before its last snapshot.</summary>
@@ -55,7 +59,7 @@ internal sealed class PositionTable
     /// <summary>A leader loads the position. Its epoch is stored first, so that the next coordinator fences earlier leaders too.</summary>
     /// <param name="start">The start of a position that does not exist yet, or none if it must not be created.</param>
     /// <param name="allowsDeltas">False while some brokers can't read deltas.</param>
-    /// <param name="found">The position before this read, or null if there is none.</param>
+    /// <param name="found">The position before this read, or null if there is none. For a queue, it is the first page.</param>
     public PositionDecision Read(
         PositionKey key, Epoch leaderEpoch, Offset start, bool allowsDeltas, long nowMs, out PositionRecord.Snapshot? found)
     {
@@ -64,10 +68,19 @@ internal sealed class PositionTable
         if (position?.LeaderEpoch > leaderEpoch) return new(ErrorCode.FencedLeaderEpoch);
         if (PendingOf(key) is not null) return new(ErrorCode.UnstableOffsetCommit);
         if (position is null && start.IsNone) return new(ErrorCode.None);
-        found = position?.SnapshotAt(key, nowMs) ?? new(key, new(0, Epoch.None, new(start, [])), new(0, leaderEpoch, ""));
+        var maxRanges = key.Kind is OwnerKind.Queue && allowsDeltas ? PageRanges : int.MaxValue;
+        found = position?.PageAt(key, nowMs, position.Start, maxRanges) ?? new(key, new(0, Epoch.None, new(start, [])), new(0, leaderEpoch, ""));
         if (position is null || !allowsDeltas) return new(found with { Stored = found.Stored with { LeaderEpoch = leaderEpoch } });
         var fence = new PositionUpdate(position.Epoch, leaderEpoch, position.Last.Sequence, new(position.Start, []));
         return new(RecordOf(key, position, fence, nowMs, asSnapshot: false));
+    }
+
+    /// <summary>The leader that has loaded the first page reads a further one.</summary>
+    public PositionDecision ReadPage(PositionKey key, Epoch leaderEpoch, Offset from, long nowMs, out PositionRecord.Snapshot? found)
+    {
+        var position = _positions.GetValueOrDefault(key);
+        found = position?.LeaderEpoch == leaderEpoch ? position.PageAt(key, nowMs, from, PageRanges) : null;
+        return new(found is null ? ErrorCode.FencedLeaderEpoch : ErrorCode.None);
     }
 
     /// <param name="isTransactional">True if the update takes effect only with its transaction. It is then stored as a snapshot, because

@@ -9,6 +9,7 @@ namespace ActorBroker.Core.Positions;
 /// <code>
 /// state      input                                     effect           next state
 /// Loading    the store has a position                  FindEpochEnd     Verifying (Loaded if the position is new)
+/// Loading    the store has a further page              Read             Loading
 /// Loading    the store has none (only share groups)    Missing          Loading
 /// Verifying  the end of the last update's epoch        FindEpochEnd     Locating (Loaded if no later leader has loaded it)
 /// Locating   the end of the last leader's epoch        Opened           Loaded
@@ -30,8 +31,11 @@ internal sealed class PositionWriter(Epoch leaderEpoch, bool verifiesLog)
 
     private IPositionSource? _source;
 
-    /// <summary>The position in the states Verifying and Locating.</summary>
+    /// <summary>The position in the states Verifying and Locating, or its first pages in the state Loading.</summary>
     private LoadedPosition? _loaded;
+
+    /// <summary>The offset at which the next page begins, or none before the first page.</summary>
+    private Offset _nextPage = Offset.None;
 
     /// <summary>The leader epoch of the last update that the store had.</summary>
     private Epoch _updatedIn;
@@ -84,30 +88,22 @@ internal sealed class PositionWriter(Epoch leaderEpoch, bool verifiesLog)
     /// <summary>Makes the request of the current state. The caller begins with this method.</summary>
     public void Request()
     {
-        if (State is States.Loading) Effects.Enqueue(new Read());
+        if (State is States.Loading) Effects.Enqueue(new Read(_nextPage));
         else if (State is States.Verifying) Effects.Enqueue(new FindEpochEnd(_updatedIn));
         else if (State is States.Locating) Effects.Enqueue(new FindEpochEnd(_loaded!.LeaderEpoch));
         else if (State is States.Writing) State = States.Stored;
     }
 
     /// <param name="stored">The position, or null if the store has none.</param>
-    public void ReadCompleted(ErrorCode error, StoredPosition? stored, LastUpdate last)
+    /// <param name="page">The <see cref="Read.From"/> of the request, or null for the first page.</param>
+    /// <param name="hasMore">True if a further page may follow.</param>
+    public void ReadCompleted(ErrorCode error, StoredPosition? stored, LastUpdate last, Offset? page = null, bool hasMore = false)
     {
         if (State is not States.Loading) return; // A retried read can get two responses.
         if (error is ErrorCode.FencedLeaderEpoch) Fence(error);
         else if (error is not ErrorCode.None) Fail(error);
         else if (stored is null) Effects.Enqueue(new Missing());
-        else
-        {
-            _warnAt = null;
-            _stateEpoch = stored.Epoch;
-            _sequence = last.Sequence;
-            _updatedIn = last.LeaderEpoch;
-            _loaded = new(stored.State, last.Problem, stored.LeaderEpoch);
-            State = States.Verifying;
-            if (verifiesLog && !_loaded.IsNew) Request();
-            else Open(_loaded);
-        }
+        else if ((page ?? Offset.None) == _nextPage) AddPage(stored, last, hasMore);
     }
 
     /// <param name="end">The offset after the records of the epoch in <see cref="FindEpochEnd"/>, or none if the log can't tell.</param>
@@ -138,8 +134,9 @@ internal sealed class PositionWriter(Epoch leaderEpoch, bool verifiesLog)
     {
         if (State is not States.Stored || _source!.Version == StoredVersion) return;
         State = States.Writing;
-        _writingVersion = _source.Version;
+        var version = _source.Version;
         Effects.Enqueue(new Write(new(_stateEpoch, leaderEpoch, ++_sequence, _source.BeginWrite(now))));
+        _writingVersion = _source.IsWritePartial ? StoredVersion : version;
     }
 
     public void WriteCompleted(ErrorCode error, long sequence)
@@ -164,6 +161,30 @@ internal sealed class PositionWriter(Epoch leaderEpoch, bool verifiesLog)
     {
         if (State is not States.Fenced) Effects.Enqueue(new Resign(error));
         State = States.Fenced;
+    }
+
+    private void AddPage(StoredPosition stored, LastUpdate last, bool hasMore)
+    {
+        _warnAt = null;
+        if (_loaded is null)
+        {
+            _stateEpoch = stored.Epoch;
+            _sequence = last.Sequence;
+            _updatedIn = last.LeaderEpoch;
+            _loaded = new(stored.State, last.Problem, stored.LeaderEpoch);
+        }
+        else if (stored.Epoch == _stateEpoch && last.Sequence == _sequence)
+            _loaded = _loaded with { State = new(_loaded.State.Start, _loaded.State.Ranges.AddRange(stored.State.Ranges)) };
+        else
+        {
+            Fence(ErrorCode.FencedStateEpoch); // A delayed write has changed the position between two pages.
+            return;
+        }
+
+        if (hasMore) _nextPage = stored.State.Ranges[^1].Last + 1;
+        else State = States.Verifying;
+        if (hasMore || (verifiesLog && !_loaded.IsNew)) Request();
+        else Open(_loaded);
     }
 
     private void Fail(ErrorCode error)
@@ -201,7 +222,8 @@ internal sealed record LoadedPosition(PositionState State, string Problem, Epoch
 internal abstract record PositionEffect
 {
     /// <summary>Ask the store for the position, and call Retry if it does not respond in time.</summary>
-    public sealed record Read : PositionEffect;
+    /// <param name="From">The offset at which a further page begins, or none for the first page.</param>
+    public sealed record Read(Offset From) : PositionEffect;
 
     /// <summary>The share group has no position yet. Create one, and call Request.</summary>
     public sealed record Missing : PositionEffect;

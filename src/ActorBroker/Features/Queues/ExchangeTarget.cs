@@ -43,7 +43,7 @@ internal sealed class ExchangeTarget : IDeadLetterTarget
     {
         _queue = queue;
         _queues = queues;
-        _publisher = new(queues, owner, Published) { FailsForDeletedTargets = true };
+        _publisher = new(queues, owner, Published) { FailsForDeletedTargets = true, MovesMessages = true };
         _quotas = new(queues.Parts.ClientQuotas);
         _user = new(KafkaPrincipal.User, queue.User);
         _throttle = new(queues.Parts.Environment.ClientTime, owner);

@@ -6,7 +6,7 @@ namespace ActorBroker.Queues;
 internal static partial class Log
 {
     [LoggerMessage(19001, LogLevel.Warning,
-        "The temporary queue {Queue} refuses messages, because it has its part of queue.memory.bytes ({Count} times since the last line)")]
+        "Queue '{Queue}' reached its memory limit (queue.memory.bytes); blocking publishers ({Count} times since the last such line)")]
     public static partial void NoMemory(ILogger log, string queue, int count);
 
     [LoggerMessage(19003, LogLevel.Warning, "The queue {Queue} can't be deleted now: {Why}")]
@@ -19,6 +19,7 @@ internal static partial class Log
     public static partial void PublishWaits(ILogger log, string problem);
 
     [LoggerMessage(19007, LogLevel.Warning,
-        "The queue {Queue} delivers no new messages, because too many are unacknowledged or wait for their dead letters ({DeadLetters})")]
-    public static partial void TooManyUnfinished(ILogger log, string queue, long deadLetters);
+        "Queue '{Queue}' has reached its limit of {Limit} unacknowledged messages, including {DeadLetters} that wait to be dead-lettered, "
+        + "and delivers no new ones. The limit is max.message.bytes of __share_group_state divided by 32, and at most 2,000,000")]
+    public static partial void TooManyUnfinished(ILogger log, string queue, long limit, long deadLetters);
 }

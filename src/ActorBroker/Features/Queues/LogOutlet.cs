@@ -24,6 +24,9 @@ internal sealed class LogOutlet(QueuePublisher publisher, TopicId topic, TopicPa
     private int _writing;
     private int _failures;
 
+    /// <summary>True while the queue has reserved room for the messages that are being written.</summary>
+    private bool _isAdmitted;
+
     public sealed record Written(QueuePublisher Publisher, LogOutlet Outlet, RecordWriter.Append Append) : ISignal;
 
     private LocalQueues Queues => Publisher.Queues;
@@ -32,20 +35,9 @@ internal sealed class LogOutlet(QueuePublisher publisher, TopicId topic, TopicPa
 
     public override void Send()
     {
-        if (queue?.Settings is not { RejectsPublish: true, MaxLength: >= 0 and var maxLength })
-        {
-            Write(Batch.Length);
-            return;
-        }
-
-        // Publishers that ask at the same time can exceed the length together, as with RabbitMQ's quorum queues.
-        Publisher.Requests.Ask(
-            () => QueuePlace.Of(queue, Queues.Image), id => new QueueMessage.Request(id, QueueOperation.Inspect), TimeSpan.MaxValue,
-            (answer, _) =>
-            {
-                if (answer.Messages >= maxLength) Refuse(0, Full(queue));
-                else Write((int)Math.Min(Batch.Length, maxLength - answer.Messages));
-            });
+        if (queue is null || !queue.Settings.RejectsPublish || !queue.Settings.HasLengthLimit()) Write(Batch.Length);
+        else if (Queues.Image.Allows(MetadataVersion.V7)) Ask(AdmitRequest, Admitted);
+        else Ask(id => new QueueMessage.Request(id, QueueOperation.Inspect), Inspected);
     }
 
     public void Answered(RecordWriter.Append append)
@@ -55,10 +47,13 @@ internal sealed class LogOutlet(QueuePublisher publisher, TopicId topic, TopicPa
         if (outcome is RecordWriter.Outcome.Progress)
         {
             _failures = 0;
-            if (writer.IsDone) End(_writing);
+            if (!writer.IsDone) return;
+            Release();
+            End(_writing);
             return;
         }
 
+        Release();
         _writer = null;
         var unfinished = writer.Unfinished.First();
         var stored = 0;
@@ -72,6 +67,47 @@ internal sealed class LogOutlet(QueuePublisher publisher, TopicId topic, TopicPa
     void ICanTell.Tell(object message, IActorRef sender) =>
         Publisher.Owner.Tell(new Written(Publisher, this, (RecordWriter.Append)message), sender);
 
+    private void Ask(Func<long, QueueMessage> request, Action<QueueAnswer> answered) => Publisher.Requests.Ask(
+        () => QueuePlace.Of(queue!, Queues.Image), request, TimeSpan.MaxValue, (answer, _) =>
+        {
+            if (answer.Error is QueueError.None) answered(answer);
+            else EndDeleted();
+        });
+
+    private QueueMessage.Request AdmitRequest(long id) =>
+        new(id, QueueOperation.Admit) { BodyBytes = Array.ConvertAll(Records(), record => record.View.Value.Length) };
+
+    private void Admitted(QueueAnswer answer)
+    {
+        if (answer.Messages > 0)
+        {
+            _isAdmitted = true;
+            SetBlocked(false);
+            Write((int)answer.Messages);
+        }
+        else if (queue!.Settings is { DeadLettersRejected: true, DeadLetterExchange: not null })
+        {
+            Shorten(Batch.Length - answer.Deferred);
+            Ask(id => new QueueMessage.Enqueue(id, IsReply: false, Records()) { AreRejected = true }, taken => End(queue, taken));
+        }
+        else End(queue, answer);
+    }
+
+    /// <summary>An older leader reserves nothing, so publishers that ask at the same time can exceed the length together.</summary>
+    private void Inspected(QueueAnswer answer)
+    {
+        var room = queue!.Settings.MaxLength - answer.Messages;
+        if (room > 0) Write((int)Math.Min(Batch.Length, room));
+        else End(queue, new(QueueError.None));
+    }
+
+    private void Release()
+    {
+        if (_isAdmitted && QueuePlace.Of(queue!, Queues.Image) is { Address.Broker.IsNone: false } place)
+            Publisher.Requests.Send(place.Address, new QueueMessage.Request(0, QueueOperation.Release));
+        _isAdmitted = false;
+    }
+
     private void Write(int count)
     {
         if (IsDeleted)
@@ -83,6 +119,7 @@ internal sealed class LogOutlet(QueuePublisher publisher, TopicId topic, TopicPa
         if (Queues.Image.Partition(partition) is { IsUnwritable: true })
         {
             Failed($"{partition} has no leader, or too few replicas in sync");
+            Release();
             End(0, pauses: true);
             return;
         }
@@ -92,7 +129,9 @@ internal sealed class LogOutlet(QueuePublisher publisher, TopicId topic, TopicPa
         _writer.Begin();
         foreach (var publication in Batch[..(_writing = count)]) _writer.Add(partition, rules, publication.Record, CompressionCodec.None);
         _writer.Send();
-        if (_writer.IsDone) End(count);
+        if (!_writer.IsDone) return;
+        Release();
+        End(count);
     }
 
     private void Failed(string problem)

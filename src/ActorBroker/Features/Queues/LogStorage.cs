@@ -12,7 +12,7 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Queues;
 
-/// <summary>The storage of a durable queue: its topic has the messages, and the position store has its <see cref="FinishedOffsets"/>. It
+/// <summary>The storage of a durable queue: its topic has the messages, and the position store has its <see cref="QueuePosition"/>. It
 /// runs the <see cref="QueueReads"/> once that position is loaded.</summary>
 internal sealed class LogStorage : IQueueStorage, IPositionOwner
 {
@@ -25,6 +25,7 @@ internal sealed class LogStorage : IQueueStorage, IPositionOwner
     private readonly Backlog _backlog;
     private readonly Leadership _leadership;
     private readonly IActorRef _owner;
+    private readonly PositionStore _store;
     private readonly PositionClient _position;
     private readonly Alarm _storeDelay;
     private readonly TimeProvider _time;
@@ -37,11 +38,14 @@ internal sealed class LogStorage : IQueueStorage, IPositionOwner
     private readonly Queue<(long Version, Action Stored)> _awaiting = new();
 
     /// <summary>Null until the position is loaded, as is <see cref="_reads"/>.</summary>
-    private FinishedOffsets? _finished;
+    private QueuePosition? _progress;
     private QueueReads? _reads;
 
     /// <summary>True if the changes are written as soon as no write is in flight.</summary>
     private bool _isWriteDue;
+
+    /// <summary>The version of the metadata from which the limit of unfinished messages was computed.</summary>
+    private long _limitVersion = -1;
 
     /// <summary>The time before which the limit of unfinished messages is not logged again.</summary>
     private TimeSpan _logsLimitAt = TimeSpan.MinValue;
@@ -52,6 +56,7 @@ internal sealed class LogStorage : IQueueStorage, IPositionOwner
         _backlog = backlog;
         _leadership = leadership;
         _owner = owner;
+        _store = positions;
         _time = positions.Time;
         _log = log;
         _position = new(new(OwnerKind.Queue, "", queue.Id, 0), leadership, positions, owner, this);
@@ -77,7 +82,7 @@ internal sealed class LogStorage : IQueueStorage, IPositionOwner
 
     public long Undecided => _reads!.Undecided;
 
-    public bool HasMore => _reads!.Cursor.Next < _reads.End && _reads.Cursor.HasRoom;
+    public bool HasMore => _reads!.Cursor.HasUnloaded(_reads.End) && _reads.Cursor.HasRoom;
 
     /// <summary>Any thread may call this method.</summary>
     public long OffsetsAfterCount() => _reads is { } reads ? Math.Max(_leadership.Log.HighWatermark - reads.Cursor.Counted, 0) : 0;
@@ -85,14 +90,14 @@ internal sealed class LogStorage : IQueueStorage, IPositionOwner
     public void BeginCount() => _reads!.BeginCount();
 
     /// <summary>Publishers append to the topic themselves.</summary>
-    public bool TryAdd(RecordCopy record) => false;
+    public AddResult Add(RecordCopy record, bool isDeadLetter) => AddResult.TooLarge;
 
     public void Purge() => _reads!.Cursor.SkipTo(_reads.End);
 
     public void WhenStored(Action stored)
     {
-        _reads!.Cursor.Finish();
-        _awaiting.Enqueue((_finished!.Version, stored));
+        _reads!.Cursor.UpdatePosition();
+        _awaiting.Enqueue((_progress!.Version, stored));
     }
 
     public void Receive(object message)
@@ -110,11 +115,12 @@ internal sealed class LogStorage : IQueueStorage, IPositionOwner
     public void Continue(bool hasConsumers)
     {
         if (_reads is null) return;
-        _reads.Cursor.Finish();
+        _reads.Cursor.UpdatePosition();
+        if (!_reads.Cursor.HasRoom) UpdateLimit(_reads.Cursor);
         _reads.Continue(hasConsumers);
         if (!_reads.Cursor.HasRoom) ReportLimit();
         while (_awaiting.TryPeek(out var next) && next.Version <= _position.StoredVersion) _awaiting.Dequeue().Stored();
-        if (!_position.CanStore || _finished!.Version == _position.StoredVersion) return;
+        if (!_position.CanStore || _progress!.Version == _position.StoredVersion) return;
         if (_isWriteDue || _awaiting.Count > 0) _position.Store(TimeSpan.Zero);
         else _storeDelay.RingWithin(StoreDelay);
         _isWriteDue = false;
@@ -130,29 +136,39 @@ internal sealed class LogStorage : IQueueStorage, IPositionOwner
     IPositionSource IPositionOwner.Open(LoadedPosition position)
     {
         IsRestored = !position.IsNew;
-        _finished = new(position);
-        var cursor = new QueueCursor(_finished, _backlog, position.DeliveredEnd);
+        _progress = new(position, _backlog.Levels.Length);
+        var cursor = QueueCursor.For(_settings, _progress, _backlog, position.DeliveredEnd);
         _reads = new(_settings, cursor, _backlog, read => _lanes[(int)read.Lane].Pull(read.From, read.MaxBytes, read.Waits));
-        return _finished;
+        if (_backlog.Levels.Length > 1) _reads.BeginCount(); // The first message may be anywhere in the log.
+        return _progress;
     }
 
     /// <summary>The runner starts the next actor after a pause, if this broker still leads.</summary>
     void IPositionOwner.Resign() => _owner.Tell(PoisonPill.Instance, ActorRefs.NoSender);
+
+    private void UpdateLimit(QueueCursor cursor)
+    {
+        var image = _store.Image;
+        if (image.Version == _limitVersion) return;
+        _limitVersion = image.Version;
+        cursor.MaxInFlight = image.Allows(MetadataVersion.V7) ? InFlightLimit.For(_store.MaxBatchBytes) : InFlightLimit.Lowest;
+    }
 
     private void ReportLimit()
     {
         var now = _time.MonotonicNow();
         if (now < _logsLimitAt) return;
         _logsLimitAt = now + LogInterval;
-        Log.TooManyUnfinished(_log, _leadership.Log.Partition.Topic, _backlog.DeadLetters);
+        Log.TooManyUnfinished(_log, _leadership.Log.Partition.Topic, _reads!.Cursor.MaxInFlight, _backlog.DeadLetters);
     }
 
     private void Pulled(QueueLane lane)
     {
-        var first = _reads!.Cursor.Next;
-        var bytes = _backlog.NewBytes;
+        var cursor = _reads!.Cursor;
+        var messages = cursor.LoadedMessages;
+        var bytes = cursor.LoadedBytes;
         _reads.Pulled(lane, _lanes[(int)lane]);
         _lanes[(int)lane].Dispose();
-        if (_backlog.NewBytes > bytes) _leadership.Log.Traffic.Consumed(_reads.Cursor.Next - first, (int)(_backlog.NewBytes - bytes));
+        if (cursor.LoadedBytes > bytes) _leadership.Log.Traffic.Consumed(cursor.LoadedMessages - messages, (int)(cursor.LoadedBytes - bytes));
     }
 }

@@ -33,6 +33,9 @@ internal abstract class Outlet(QueuePublisher publisher, (TopicId, int) key)
     private int _count;
     private long _bytes;
 
+    /// <summary>True if the target had no room for any message of the last batch.</summary>
+    private bool _isBlocked;
+
     public (TopicId, int) Key => key;
 
     public bool IsEmpty => _pending.Count == 0;
@@ -43,16 +46,18 @@ internal abstract class Outlet(QueuePublisher publisher, (TopicId, int) key)
 
     public void Add(Publication publication) => _pending.Add(publication);
 
-    /// <summary>Makes the oldest messages the <see cref="Batch"/>, and returns its bytes.</summary>
+    /// <summary>Makes the oldest messages the <see cref="Batch"/>, and returns its bytes. A blocked target is offered only
+    /// one.</summary>
     public long NextBatch()
     {
-        (_count, _bytes) = (1, _pending[0].Record.MaxBytes);
-        while (_count < _pending.Count && _bytes + _pending[_count].Record.MaxBytes <= BatchBytes)
+        _count = 1;
+        _bytes = _pending[0].Record.MaxBytes;
+        while (!_isBlocked && _count < _pending.Count && _bytes + _pending[_count].Record.MaxBytes <= BatchBytes)
             _bytes += _pending[_count++].Record.MaxBytes;
         return _bytes;
     }
 
-    /// <summary>Sends the batch. <see cref="End"/> must follow, at once or later.</summary>
+    /// <summary>Sends the batch. <see cref="End(int, bool)"/> must follow, at once or later.</summary>
     public abstract void Send();
 
     /// <summary>The first messages of the batch have their verdicts. The others are sent again.</summary>
@@ -70,14 +75,26 @@ internal abstract class Outlet(QueuePublisher publisher, (TopicId, int) key)
         End(_count);
     }
 
+    /// <summary>Ends the batch as a queue has decided: it has accepted the first messages, deferred the last, and rejected those in
+    /// between. If it has deferred all, the publisher is blocked.</summary>
+    protected void End(QueueImage queue, QueueAnswer answer)
+    {
+        var decided = _count - answer.Deferred;
+        foreach (var publication in Batch[(int)answer.Messages..decided]) publication.Verdict = RejectionBy(queue, answer);
+        SetBlocked(decided == 0);
+        End(decided, pauses: decided == 0);
+    }
+
     /// <summary>Ends the batch, because the target no longer exists.</summary>
     protected void EndDeleted()
     {
         foreach (var publication in Batch) publisher.MarkDeleted(publication);
+        SetBlocked(false);
         End(_count);
     }
 
-    protected static Verdict Full(QueueImage queue) => new(ErrorCode.PolicyViolation, $"The queue {queue.Name} is full.");
+    /// <summary>Makes the batch end after this many messages.</summary>
+    protected void Shorten(int count) => _count = count;
 
     protected RecordCopy[] Records()
     {
@@ -85,18 +102,28 @@ internal abstract class Outlet(QueuePublisher publisher, (TopicId, int) key)
         for (var i = 0; i < _count; i++) records[i] = _pending[i].Record;
         return records;
     }
+
+    protected void SetBlocked(bool isBlocked)
+    {
+        if (isBlocked != _isBlocked) publisher.BlockedTargets += isBlocked ? 1 : -1;
+        _isBlocked = isBlocked;
+    }
+
+    private static Verdict RejectionBy(QueueImage queue, QueueAnswer answer) => answer.IsTooLarge
+        ? new(ErrorCode.MessageTooLarge, $"The message exceeds the memory that queue '{queue.Label}' may use. Use a durable queue.")
+        : new(ErrorCode.PolicyViolation, $"The queue {queue.Name} is full.");
 }
 
-/// <summary>Sends messages to a temporary queue.</summary>
+/// <summary>Sends messages to a temporary queue. If the queue has no memory for them, it offers them again after a pause.</summary>
 internal sealed class MemoryOutlet(QueuePublisher publisher, QueueImage queue) : Outlet(publisher, (queue.Id, 0))
 {
     public override void Send() => Publisher.Requests.Ask(
-        () => QueuePlace.Of(queue, Publisher.Queues.Image), id => new QueueMessage.Enqueue(id, IsReply: false, Records()),
+        () => QueuePlace.Of(queue, Publisher.Queues.Image),
+        id => new QueueMessage.Enqueue(id, IsReply: false, Records()) { AreDeadLetters = Publisher.MovesMessages },
         TimeSpan.MaxValue, (answer, _) =>
         {
             if (answer.Error is not QueueError.None) EndDeleted();
-            else if (answer.Messages < Batch.Length) Refuse((int)answer.Messages, Full(queue));
-            else End(Batch.Length);
+            else End(queue, answer);
         });
 }
 

@@ -11,6 +11,11 @@ using Akka.Actor;
 
 namespace ActorBroker.Queues;
 
+/// <summary>The receivers of a message.</summary>
+/// <param name="ReplyTo">The client for a direct reply, or null.</param>
+/// <param name="Problem">Why the message must be rejected, or null.</param>
+internal readonly record struct Route(List<Target> Targets, QueueAddress? ReplyTo, string? Problem);
+
 /// <summary>Sends messages to queues and topics on any broker, in order for each target. One actor owns it, like a
 /// <see cref="QueueClient"/>.</summary>
 /// <remarks>It retries through failovers without a limit of time, so the owner must stop publishing when <see cref="PendingBytes"/> is
@@ -27,6 +32,8 @@ internal sealed class QueuePublisher(LocalQueues queues, IActorRef owner, Action
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(50);
 
+    private static readonly List<Target> NoTargets = [];
+
     private readonly QueueRoutes _routes = new();
     private readonly Alarm _alarm = new(queues.Parts.Environment.ClientTime, owner);
 
@@ -38,6 +45,12 @@ internal sealed class QueuePublisher(LocalQueues queues, IActorRef owner, Action
 
     /// <summary>If false, a target that is deleted meanwhile counts as having the message, as for RabbitMQ's publishers.</summary>
     public bool FailsForDeletedTargets { get; init; }
+
+    /// <inheritdoc cref="QueueMessage.Enqueue.AreDeadLetters"/>
+    public bool MovesMessages { get; init; }
+
+    /// <summary>The number of targets that have no room for their next message.</summary>
+    public int BlockedTargets { get; internal set; }
 
     public long PendingBytes { get; private set; }
 
@@ -51,26 +64,37 @@ internal sealed class QueuePublisher(LocalQueues queues, IActorRef owner, Action
 
     internal KnownRules Rules { get; } = new(queues.Self, queues.Parts.Metadata, queues.Parts.Options.Settings);
 
+    /// <summary>Finds the receivers of a message. The result is valid until the next call.</summary>
     /// <param name="exchange">The exchange, or null for the default exchange, which also knows the addresses for replies.</param>
-    /// <returns>False if the message has no target. Its ticket is then not reported.</returns>
-    public bool Publish(string virtualHost, ExchangeImage? exchange, ReadOnlySpan<string> keys, RecordCopy record, long ticket)
+    public Route RouteOf(string virtualHost, ExchangeImage? exchange, ReadOnlySpan<string> keys, RecordCopy record)
     {
         if (exchange is null && ReplyOutlet.AddressOf(keys[0]) is { } address)
+            return new(NoTargets, queues.MayExist(address) ? address : null, Problem: null);
+        var targets = _routes.Find(queues.Image, virtualHost, exchange, keys, record.View);
+        return new(targets, ReplyTo: null, _routes.Problem);
+    }
+
+    /// <returns>False if the message has no target. Its ticket is then not reported.</returns>
+    public bool Publish(in Route route, RecordCopy record, long ticket)
+    {
+        if (route.ReplyTo is { } address)
         {
-            if (!queues.MayExist(address)) return false;
             var reply = Begin(record, ticket, targets: 1);
             (_outlets.GetValueOrDefault((address.Id, -1)) ?? Open(new ReplyOutlet(this, address))).Add(reply);
             return true;
         }
 
-        var targets = _routes.Find(queues.Image, virtualHost, exchange, keys, record.View);
-        if (targets.Count > 0) Publish(CollectionsMarshal.AsSpan(targets), record, ticket);
-        if (_routes.Problem is not { } problem) return targets.Count > 0;
+        if (route.Targets.Count > 0) Publish(CollectionsMarshal.AsSpan(route.Targets), record, ticket);
+        if (route.Problem is not { } problem) return route.Targets.Count > 0;
         var refused = Begin(record, ticket, targets: 1);
         refused.Verdict = new(ErrorCode.InvalidRecord, $"The message is refused: {problem}.");
         Complete(refused);
         return true;
     }
+
+    /// <inheritdoc cref="Publish(in Route, RecordCopy, long)"/>
+    public bool Publish(string virtualHost, ExchangeImage? exchange, ReadOnlySpan<string> keys, RecordCopy record, long ticket) =>
+        Publish(RouteOf(virtualHost, exchange, keys, record), record, ticket);
 
     /// <param name="targets">At least one queue or topic.</param>
     public void Publish(ReadOnlySpan<Target> targets, RecordCopy record, long ticket)

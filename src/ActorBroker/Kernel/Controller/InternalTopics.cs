@@ -10,6 +10,9 @@ namespace ActorBroker.Controller;
 /// <summary>Settings of the topics that brokers create by themselves.</summary>
 internal static class InternalTopics
 {
+    /// <summary>The snapshot of a queue with two million unacknowledged messages must fit into one batch.</summary>
+    private const int MaxPositionBytes = 64 << 20;
+
     /// <summary>Describes a topic that is created when a client first uses it. An internal topic has its own settings, and other topics
     /// have the broker's defaults.</summary>
     public static NewTopic Auto(string name, TopicId id, BrokerOptions options, int brokers)
@@ -37,6 +40,7 @@ internal static class InternalTopics
                 new(TopicConfigs.SegmentBytes, Text(segmentBytes.Of(options.Settings))),
                 new(TopicConfigs.CompressionType, "producer"),
             ];
+            if (name == TopicImage.ShareGroupState) configs.Add(new(TopicConfigs.MaxMessageBytes, Text(MaxPositionBytes)));
             if (minInSync?.Of(options.Settings) is { } min) configs.Add(new(TopicConfigs.MinInSyncReplicas, Text(Math.Min(min, replicas))));
             return NewTopic.Named(name, id, partitions.Of(options.Settings), replicas, [.. configs]);
         }

@@ -87,7 +87,9 @@ internal sealed class PositionClient(PositionKey key, Leadership leadership, Pos
         var isLoading = _writer.State is PositionWriter.States.Loading;
         switch (message)
         {
-            case PositionRead read: _writer.ReadCompleted(read.Error, read.Position, read.Last ?? LastUpdate.None); break;
+            case PositionRead read:
+                _writer.ReadCompleted(read.Error, read.Position, read.Last ?? LastUpdate.None, read.Page, read.HasMore);
+                break;
             case PositionWritten { Error: ErrorCode.None } when isLoading: _writer.Request(); break;
             case PositionWritten when isLoading: RetryAfter(RetryDelay); break; // Another leader may have stored its start first.
             case PositionWritten written: _writer.WriteCompleted(written.Error, written.Sequence); break;
@@ -112,7 +114,7 @@ internal sealed class PositionClient(PositionKey key, Leadership leadership, Pos
         {
             switch (effect)
             {
-                case PositionEffect.Read: Read(); break;
+                case PositionEffect.Read(var page): Read(page); break;
                 case PositionEffect.Missing: ((IGroupPositionOwner)owner).FindStart(); break;
                 case PositionEffect.FindEpochEnd(var epoch):
                     _retry.Dispose(); // The replica responds or ends this run, and a second response would be taken for the next one.
@@ -132,7 +134,7 @@ internal sealed class PositionClient(PositionKey key, Leadership leadership, Pos
     }
 
     /// <summary>All owners except share groups start at the oldest record.</summary>
-    private void Read()
+    private void Read(Offset page)
     {
         var start = key.Kind is OwnerKind.ShareGroup ? Offset.None : leadership.Log.LogStart;
         if (key.Kind is not OwnerKind.ShareGroup && start.IsNone)
@@ -140,7 +142,7 @@ internal sealed class PositionClient(PositionKey key, Leadership leadership, Pos
             RetryAfter(RetryDelay); // The replica is still opening its log.
             return;
         }
-        Send(new ReadPosition(key.Owner, key.Topic, key.Partition, leadership.Epoch) { Kind = key.Kind, InitialStart = start });
+        Send(new ReadPosition(key.Owner, key.Topic, key.Partition, leadership.Epoch) { Kind = key.Kind, InitialStart = start, Page = page });
     }
 
     private void Open(LoadedPosition position)

@@ -174,9 +174,12 @@ internal sealed class PositionCoordinator(Leadership leadership, PositionsEnviro
     private (PositionDecision, IPositionMessage) Read(ReadPosition read)
     {
         var allowsDeltas = Image.Allows(MetadataVersion.V6);
-        var decision = _table.Read(read.KeyOf(), read.LeaderEpoch, read.InitialStart, allowsDeltas, NowMs, out var found);
+        var decision = read.Page.IsNone
+            ? _table.Read(read.KeyOf(), read.LeaderEpoch, read.InitialStart, allowsDeltas, NowMs, out var found)
+            : _table.ReadPage(read.KeyOf(), read.LeaderEpoch, read.Page, NowMs, out found);
+        var hasMore = read.Kind is OwnerKind.Queue && found?.Stored.State.Ranges.Length >= PositionTable.PageRanges;
         var last = found?.Last == LastUpdate.None ? null : found?.Last;
-        return (decision, new PositionRead(ErrorCode.None, found?.Stored) { Last = last });
+        return (decision, new PositionRead(ErrorCode.None, found?.Stored) { Last = last, Page = read.Page, HasMore = hasMore });
     }
 
     /// <param name="response">The sender gets this message when the log has committed the records.</param>

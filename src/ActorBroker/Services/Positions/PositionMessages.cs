@@ -49,6 +49,9 @@ internal static class PositionMessages
         /// <summary>The start of a position that does not exist yet, or none if it must not be created.</summary>
         [Tag(1)] public Offset InitialStart { get; init; } = Offset.None;
 
+        /// <summary>The offset at which a further page begins, or none for the first page.</summary>
+        [Tag(2)] public Offset Page { get; init; } = Offset.None;
+
         public PositionKey KeyOf() => new(Kind, Owner, Topic, Partition);
     }
 
@@ -58,6 +61,12 @@ internal static class PositionMessages
     {
         /// <summary>Null if the position has had no update.</summary>
         [Tag(0)] public LastUpdate? Last { get; init; }
+
+        /// <summary>Repeats <see cref="ReadPosition.Page"/>.</summary>
+        [Tag(1)] public Offset Page { get; init; } = Offset.None;
+
+        /// <summary>True if a further page may follow. That happens only from metadata.version 7 on.</summary>
+        [Tag(2)] public bool HasMore { get; init; }
     }
 
     /// <summary>The owner stores its changes. The response is <see cref="PositionWritten"/>.</summary>

@@ -49,6 +49,9 @@ internal sealed class PositionStore(
     /// <inheritdoc cref="PositionsEnvironment.WriteTimeout"/>
     public TimeSpan WriteTimeout { get; } = BrokerConfigs.ShareCoordinatorWriteTimeout.Of(settings);
 
+    /// <summary>The size of the largest snapshot that the store accepts, after compression.</summary>
+    public int MaxBatchBytes => new TopicSettings(TopicImage.ShareGroupState, Image, self, settings).RecordRules.MaxBatchBytes;
+
     /// <summary>Returns the leader epoch of the coordinator for a <see cref="PositionKey.CoordinatorKey"/>, or none without a
     /// store.</summary>
     public Epoch CoordinatorEpochOf(string coordinatorKey) => Image.Topic(TopicImage.ShareGroupState)?.Partitions is { } all

@@ -22,13 +22,13 @@ public sealed class BadInputTests
             (505, [3, 0, 1, 0, 0, 0, 0, 0xCE]), (505, Encode(publish)), (503, Encode(new BasicQosOk())),
             (504, Encode(new ChannelOpen())), (504, Encode(new BasicGet("q"), 2)), (530, Encode(new ChannelOpen(), 2048)),
             (530, [.. Encode(new BasicConsume("q", "c")), .. Encode(new BasicConsume("q", "c"))]),
-            (540, Encode(new TxSelect())), (540, Message(publish with { Immediate = true })),
+            (406, [.. Encode(new TxSelect()), .. Encode(new ConfirmSelect())]), (540, Message(publish with { Immediate = true })),
             (403, Encode(new QueueDeclare("amq.q"))), (403, Encode(new QueueBind("q", "", "k"))), (405, Encode(new BasicGet("own"))),
             (404, Encode(new BasicGet(""))), (404, Message(new("missing", ""))),
             (406, Encode(new BasicAck(1))), (406, Encode(new QueueDeclare("q"))), (406, Message(publish, new('m', 2001))),
             (406, Message(publish, properties: [0, 0x10, 3, .. "bob"u8])), (406, Message(publish, properties: [1, 0, 2, .. "-1"u8])),
             (406, Encode(new QueueDeclare("s", Durable: true, Arguments: FieldTable.Of(("x-queue-type", "stream"))))),
-            (406, Encode(new QueueDeclare("s", Arguments: FieldTable.Of(("x-max-length-bytes", 1))))),
+            (406, Encode(new QueueDeclare("s", Arguments: FieldTable.Of(("x-max-length-bytes", -1))))),
             (200, Message(publish, new('m', 2000), [0, 0x10, 5, .. "guest"u8])),
         ];
         foreach (var (index, (code, bytes)) in faults.Index())

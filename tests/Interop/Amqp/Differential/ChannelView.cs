@@ -4,10 +4,15 @@ namespace ActorBroker.Tests.Interop.Amqp.Differential;
 internal sealed class ChannelView
 {
     private readonly HashSet<long> _gotten = [];
+
+    /// <summary>The deliveries that the open transaction has settled.</summary>
+    private readonly List<long> _uncommitted = [];
     private long _published;
     private bool _consumerAcknowledges;
 
     public bool Confirms { get; private set; }
+
+    public bool IsTransactional { get; private set; }
 
     public bool HasConsumer { get; private set; }
 
@@ -26,7 +31,9 @@ internal sealed class ChannelView
     {
         if (step.Method == Method.BasicPublish && Confirms) Unconfirmed.Add(++_published);
         if (step.Method == Method.BasicRecover) Unsettled.Clear();
-        if (step["tag"] is long tag) Remove(Unsettled, tag, step["multiple"] is true);
+        if (step["tag"] is long tag) _uncommitted.AddRange(Remove(Unsettled, tag, step["multiple"] is true));
+        if (step.Method == Method.TxRollback && IsTransactional) Unsettled.AddRange(_uncommitted);
+        if (!IsTransactional || step.Method is Method.TxCommit or Method.TxRollback) _uncommitted.Clear();
     }
 
     /// <summary>Returns the fields as text, without the explanation of an error. A confirm gives one text for each message.</summary>
@@ -34,6 +41,7 @@ internal sealed class ChannelView
     public string[] Received(Method method, FieldReader fields, RawConnection connection, Step step)
     {
         Confirms |= method == Method.ConfirmSelectOk;
+        IsTransactional |= method == Method.TxSelectOk;
         if (method == Method.BasicConsumeOk) (HasConsumer, _consumerAcknowledges) = (true, step["noAck"] is false);
         if (method is Method.BasicCancel or Method.BasicCancelOk) HasConsumer = false;
         return method switch

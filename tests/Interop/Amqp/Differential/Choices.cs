@@ -57,7 +57,9 @@ internal sealed class Choices(int seed, string prefix)
         else if (!HasCopies && Percent(70))
             (arguments["x-dead-letter-exchange"], arguments["x-dead-letter-routing-key"]) = ("", DeadOf(queue));
         if (Percent(30)) arguments["x-max-length"] = OneOf<object>(0, 1, 2, 2L, (short)3);
-        if (Percent(25)) arguments["x-overflow"] = OneOf("drop-head", "reject-publish");
+        if (Percent(15)) arguments["x-max-length-bytes"] = OneOf(0, 2, 7);
+        if (Percent(30)) arguments["x-overflow"] = OneOf("drop-head", "reject-publish", "reject-publish-dlx");
+        if (Percent(25)) arguments["x-max-priority"] = OneOf(1, 5);
         if (Percent(25)) arguments["x-message-ttl"] = OneOf(0, 3_600_000);
         if (Percent(10)) arguments["x-expires"] = 3_600_000;
         if (Percent(15)) arguments["x-single-active-consumer"] = true;
@@ -92,6 +94,7 @@ internal sealed class Choices(int seed, string prefix)
         var properties = Percent(10) ? new Properties("text/plain", "", null, 1, 3, "c", "r", null, "m", 5, "t", "guest", "app") : new();
         if (Percent(70)) properties = properties with { Headers = headers };
         if (Percent(30)) properties = properties with { DeliveryMode = 2 };
+        if (Percent(30)) properties = properties with { Priority = OneOf<byte>(0, 1, 9) };
         if (Percent(8)) properties = properties with { Expiration = OneOf("0", "3600000") };
         return new(properties, $"m{++_messages}");
     }

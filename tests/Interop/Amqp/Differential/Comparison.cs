@@ -4,11 +4,14 @@ using System.Text;
 namespace ActorBroker.Tests.Interop.Amqp.Differential;
 
 /// <summary>Sends each step to both brokers, and observes them until they agree and nothing changes any more.</summary>
-/// <param name="pause">How long the observations must stay the same before the next step.</param>
 /// <param name="patience">How long the brokers may disagree after a step.</param>
-internal sealed class Comparison(Uri rabbit, Uri ours, TimeSpan pause, TimeSpan patience) : IDisposable
+internal sealed class Comparison(Uri rabbit, AmqpBroker ours, TimeSpan patience) : IDisposable
 {
-    private readonly Session _ours = new(ours);
+    /// <summary>RabbitMQ's work passes from a channel to a queue, to its dead-letter queue and to another channel. An observation visits
+    /// each of these processes, so the work advances by at least one hop, and only the first hop can be invisible.</summary>
+    private const int QuietObservations = 2;
+
+    private readonly Session _ours = new(ours.Uri);
 
     public Session Rabbit { get; } = new(rabbit);
 
@@ -46,17 +49,22 @@ internal sealed class Comparison(Uri rabbit, Uri ours, TimeSpan pause, TimeSpan 
         _ours.Dispose();
     }
 
+    /// <summary>Waits until both brokers are idle, so that the next step does not race with the effects of this one.</summary>
     private (string Expected, string Actual) Settle()
     {
-        var (started, seen) = (Stopwatch.GetTimestamp(), (Expected: "", Actual: ""));
-        var changedAt = TimeSpan.Zero;
+        var started = Stopwatch.GetTimestamp();
+        var seen = (Expected: "", Actual: "");
+        var quiet = 0;
         while (true)
         {
-            var (before, waited) = (seen, Stopwatch.GetElapsedTime(started));
+            var before = seen;
             seen = (Rabbit.Observe(), _ours.Observe());
-            var agree = seen.Expected == seen.Actual && !Rabbit.AwaitsConfirms;
-            if (seen != before) changedAt = Stopwatch.GetElapsedTime(started);
-            else if (agree ? waited - changedAt >= pause : waited > patience) return seen;
+            if (seen != before || seen.Expected != seen.Actual || Rabbit.AwaitsConfirms) quiet = 0;
+            else if (++quiet == QuietObservations) return seen;
+            // Our dead letters travel beside the observations, and a target may drop them without a trace.
+            else if (ours.HasDeadLettersUnderway()) quiet = 0;
+            if (quiet == 0 && Stopwatch.GetElapsedTime(started) > patience)
+                return seen.Expected == seen.Actual ? (seen.Expected, "      The brokers agree, but do not become idle.\n") : seen;
         }
     }
 }

@@ -1,11 +1,8 @@
-using Xunit.Abstractions;
-
 namespace ActorBroker.Tests.Interop.Amqp.Differential;
 
-/// <summary>The same methods get the same answers from RabbitMQ's classic queues and from this broker. The sequences avoid the differences
-/// that <c>docs/reference/amqp-differences.md</c> lists.</summary>
-public sealed class DifferentialTests(AmqpBroker broker, Oracle rabbit, ITestOutputHelper output)
-    : IClassFixture<AmqpBroker>, IClassFixture<Oracle>
+/// <summary>The same methods get the same answers from RabbitMQ and from this broker. The sequences avoid the differences that
+/// <c>docs/reference/amqp-differences.md</c> lists. Each runs once, so any mismatch fails the test.</summary>
+public sealed class DifferentialTests(AmqpBroker broker, Oracle rabbit) : IClassFixture<AmqpBroker>, IClassFixture<Oracle>
 {
     private static readonly TimeSpan _patience = TimeSpan.FromSeconds(Setting("PATIENCE", 30));
     private static readonly Step[] _mistakes = Mistakes.All(new(0, 1));
@@ -16,32 +13,41 @@ public sealed class DifferentialTests(AmqpBroker broker, Oracle rabbit, ITestOut
 
     [SkippableTheory]
     [MemberData(nameof(Seeds))]
-    public void A_random_sequence_gets_the_same_answers(int seed)
-    {
-        if (Compare(seed, pause: TimeSpan.Zero, _patience / 10) is not { } hurried) return;
+    public void A_random_sequence_gets_the_same_answers(int seed) => Compare(seed, (choose, known) => new Sequence(choose, known));
 
-        // AMQP can't ask whether a broker is idle. If both brokers are late with the same work, such as a dead letter, they agree too
-        // early, and the next step races with that work. So the run that decides pauses after each step.
-        output.WriteLine($"Without pauses:\n{hurried}");
-        if (Compare(seed, pause: _patience / 200, _patience) is { } story) Assert.Fail($"Seed {seed}:\n{story}");
-    }
+    [SkippableTheory]
+    [MemberData(nameof(Seeds))]
+    public void Transactions_priorities_and_limits_of_a_classic_or_quorum_queue_get_the_same_answers(int seed) =>
+        Compare(seed, (choose, known) => new SingleQueueSequence(choose, known, isQuorum: seed % 3 == 0));
 
     [SkippableTheory]
     [MemberData(nameof(MistakeNumbers))]
     public void A_mistake_gets_the_same_error(int number)
     {
-        using var comparison = new Comparison(rabbit.Uri, broker.Uri, TimeSpan.Zero, _patience);
+        using var comparison = new Comparison(rabbit.Uri, broker, _patience);
         if (comparison.Run([_mistakes[number]]) is { } story) Assert.Fail(story);
     }
 
-    private string? Compare(int seed, TimeSpan pause, TimeSpan patience)
+    /// <summary>The page is generated from the broker's table of arguments.</summary>
+    [SkippableFact]
+    public async Task The_reference_lists_each_argument_that_RabbitMQ_knows()
     {
-        using var comparison = new Comparison(rabbit.Uri, broker.Uri, pause, patience);
+        var page = await File.ReadAllTextAsync(Repository.PathOf("docs/reference/amqp-arguments.md"));
+        var known = await rabbit.Server.EvaluateAsync(
+            "[rabbit_queue_type:arguments(queue_arguments), rabbit_queue_type:arguments(consumer_arguments)].");
+        var names = known.Split('"').Where(part => part.StartsWith("x-", StringComparison.Ordinal)).ToList();
+        Assert.Contains("x-max-priority", names);
+        Assert.DoesNotContain(names, name => !page.Contains($"| `{name}` |", StringComparison.Ordinal));
+    }
+
+    private void Compare(int seed, Func<Choices, Session, ISequence> sequenceOf)
+    {
+        using var comparison = new Comparison(rabbit.Uri, broker, _patience);
         var prefix = AmqpBroker.NewName("run");
-        var sequence = new Sequence(new(seed, prefix), comparison.Rabbit);
+        var sequence = sequenceOf(new(seed, prefix), comparison.Rabbit);
         var story = comparison.Run(sequence.All());
         foreach (var step in sequence.Cleanup()) comparison.Send(step);
-        return story?.Replace(prefix, "", StringComparison.Ordinal);
+        if (story is not null) Assert.Fail($"Seed {seed}:\n{story.Replace(prefix, "", StringComparison.Ordinal)}");
     }
 
     private static int Setting(string name, int otherwise) =>
@@ -53,7 +59,9 @@ public sealed class Oracle : IAsyncLifetime
 {
     private RabbitServer? _server;
 
-    public Uri Uri => _server?.Uri ?? throw new SkipException(RabbitServer.Missing);
+    public Uri Uri => Server.Uri;
+
+    internal RabbitServer Server => _server ?? throw new SkipException(RabbitServer.Missing);
 
     public async Task InitializeAsync() => _server = RabbitServer.IsInstalled ? await RabbitServer.StartAsync() : null;
 

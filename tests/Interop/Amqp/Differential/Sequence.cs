@@ -1,10 +1,18 @@
 namespace ActorBroker.Tests.Interop.Amqp.Differential;
 
 /// <summary>The steps of a seed. Each step is chosen after RabbitMQ has answered the previous step, so that most steps succeed.</summary>
+internal interface ISequence
+{
+    IEnumerable<Step> All();
+
+    IEnumerable<Step> Cleanup();
+}
+
+/// <summary>All methods, on several classic queues and exchanges.</summary>
 /// <remarks>Three rules leave a broker only one right answer. A channel has one consumer, or two queues would race for its tags. A
 /// connection reads a queue through one channel, or its channels would race to requeue when it closes. The consumers of a queue have
 /// different priorities, because the protocol does not say whose turn it is.</remarks>
-internal sealed class Sequence(Choices choose, Session known)
+internal sealed class Sequence(Choices choose, Session known) : ISequence
 {
     private const int Length = 120;
     private static readonly Place[] _places = [new(0, 1), new(0, 2), new(0, 3), new(1, 1), new(1, 2), new(1, 3)];
@@ -28,7 +36,14 @@ internal sealed class Sequence(Choices choose, Session known)
             yield return Steps.Bind(at, new(ToQueue: true, dead, dead, "", []));
         }
         for (var count = 0; count < 10; count++) yield return Bind(at);
-        for (var count = 0; count < Length; count++) yield return Next();
+        for (var count = 0; count < Length; count++)
+        {
+            var step = Next();
+            yield return step;
+            // A longer transaction would race with the consumers.
+            if (!step.HasReply && known[step.Place].IsTransactional)
+                yield return choose.Percent(75) ? Steps.Commit(step.Place) : Steps.Rollback(step.Place);
+        }
     }
 
     /// <summary>Removes what could receive the messages of a later sequence through the predeclared exchanges.</summary>
@@ -49,6 +64,7 @@ internal sealed class Sequence(Choices choose, Session known)
         if (!known.HasQueue(queue) && choose.Percent(50)) return DeclareQueue(at, queue);
         return choose.Below(100) switch
         {
+            < 2 => Steps.Select(at),
             < 6 when !known[at].Confirms => Steps.Confirm(at),
             < 18 => Steps.Publish(at, "", choose.OneOf(choose.Queues), mandatory, choose.Content(mandatory)),
             < 42 => Steps.Publish(at, choose.Exchange(), choose.Key(), mandatory, choose.Content(mandatory)),

@@ -44,5 +44,6 @@ internal enum Method
     BasicQos = 60_010, BasicQosOk, BasicConsume = 60_020, BasicConsumeOk, BasicCancel = 60_030, BasicCancelOk,
     BasicPublish = 60_040, BasicReturn = 60_050, BasicDeliver = 60_060, BasicGet = 60_070, BasicGetOk, BasicGetEmpty,
     BasicAck = 60_080, BasicReject = 60_090, BasicRecover = 60_110, BasicRecoverOk, BasicNack = 60_120,
-    ConfirmSelect = 85_010, ConfirmSelectOk, TxCommit = 90_020,
+    ConfirmSelect = 85_010, ConfirmSelectOk, TxSelect = 90_010, TxSelectOk, TxCommit = 90_020, TxCommitOk,
+    TxRollback = 90_030, TxRollbackOk,
 }

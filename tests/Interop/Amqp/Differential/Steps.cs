@@ -14,6 +14,12 @@ internal static class Steps
 
     public static Step Confirm(Place at) => new(at, Method.ConfirmSelect, new { NoWait });
 
+    public static Step Select(Place at) => new(at, Method.TxSelect, new());
+
+    public static Step Commit(Place at) => new(at, Method.TxCommit, new());
+
+    public static Step Rollback(Place at) => new(at, Method.TxRollback, new());
+
     public static Step DeclareExchange(Place at, string exchange, ExchangeShape s, bool passive = false) => new(
         at, Method.ExchangeDeclare, new { Reserved, exchange, s.Type, passive, s.Durable, s.AutoDelete, s.Internal, NoWait, s.Arguments });
 

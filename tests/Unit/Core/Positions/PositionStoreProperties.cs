@@ -59,7 +59,7 @@ public sealed class PositionStoreProperties
                 {
                     var first = random.Next(10) == 0 ? offsets.Start.Value : random.Next(LogLength);
                     var end = Math.Min(first + 1 + (random.Next(8) / 7 * random.Next(5)), LogLength);
-                    offsets.Add(new(first), new(end));
+                    offsets.Finish(new(first), new(end));
                     for (var offset = first; offset < end; offset++) finished.Add(offset);
                     Assert.Equal(finished, Finished(offsets));
 
@@ -88,18 +88,18 @@ public sealed class PositionStoreProperties
             }
         }).Check(Runs.Of(60));
 
-    private static (PositionWriter, FinishedOffsets) Load(TestStore store, int epoch, int validEnd)
+    private static (PositionWriter, QueuePosition) Load(TestStore store, int epoch, int validEnd)
     {
         var writer = new PositionWriter(new(epoch), verifiesLog: true);
         var found = store.Read(epoch);
         writer.ReadCompleted(ErrorCode.None, found.Stored, found.Last);
         writer.EpochEndFound(new(validEnd));
         writer.EpochEndFound(new(LogLength));
-        var offsets = new FinishedOffsets(writer.Effects.OfType<PositionEffect.Opened>().Single().Position);
+        var offsets = new QueuePosition(writer.Effects.OfType<PositionEffect.Opened>().Single().Position);
         writer.Attach(offsets);
         return (writer, offsets);
     }
 
-    private static HashSet<long> Finished(FinishedOffsets offsets) =>
+    private static HashSet<long> Finished(QueuePosition offsets) =>
         [.. Enumerable.Range(0, LogLength).Where(offset => offsets.CountUnfinished(new(offset), new(offset + 1)) == 0)];
 }

@@ -158,15 +158,15 @@ public sealed class PositionTableTests
     public void The_bytes_per_acknowledgement_do_not_depend_on_the_outstanding_messages(int outstanding)
     {
         const int Acknowledgements = 20_000;
-        var finished = new FinishedOffsets(new(_store.Read().Stored.State, "", Epoch.None));
+        var finished = new QueuePosition(new(_store.Read().Stored.State, "", Epoch.None));
         var sequence = 0;
-        for (var i = 0; i < outstanding; i++) finished.Add(new((2 * i) + 1), new((2 * i) + 2));
+        for (var i = 0; i < outstanding; i++) finished.Finish(new((2 * i) + 1), new((2 * i) + 2));
         Store();
         var before = _store.WrittenBytes;
 
         for (var offset = new Offset(2 * outstanding); offset.Value < (2 * outstanding) + Acknowledgements; offset += 1)
         {
-            finished.Add(offset, offset + 1);
+            finished.Finish(offset, offset + 1);
             Store();
         }
 

@@ -1,7 +1,5 @@
-using ActorBroker.Core.Positions;
 using ActorBroker.Core.Queues;
 using ActorBroker.Protocol;
-using ActorBroker.Protocol.Records;
 using ActorBroker.Tests.Unit.Core.Positions;
 using FsCheck;
 using FsCheck.Fluent;
@@ -22,20 +20,20 @@ public sealed class QueueCursorProperties
             for (var epoch = 0; unfinished.Count > 0; epoch++)
             {
                 var stored = store.Read(epoch);
-                var finished = new FinishedOffsets(new(stored.Stored.State, "", Epoch.None));
+                var finished = new QueuePosition(new(stored.Stored.State, "", Epoch.None));
                 var backlog = new Backlog(new(), isDurable: true);
-                var cursor = new QueueCursor(finished, backlog, Offset.Zero);
-                cursor.CountedTo(new TestPull(log, end, cursor.Counted).VisitBatches(cursor.Count));
+                var cursor = new FifoCursor(finished, backlog, Offset.Zero);
+                cursor.Count(new TestPull(log, end, cursor.Counted), loadBytes: 0);
                 var waiting = new Queue<long>(unfinished);
                 while (random.Next(20) > 0 && waiting.TryDequeue(out var expected))
                 {
-                    cursor.SkipTo(new TestPull(log, end, cursor.Next).VisitRecords(new Loader(cursor, random.Next(1, 200))));
+                    cursor.Load(new TestPull(log, end, cursor.Next), random.Next(1, 100));
                     var entry = backlog.RemoveFirst();
                     Assert.Equal((expected, (long)waiting.Count), (entry.Offset.Value, backlog.Count));
                     if (random.Next(3) > 0 && unfinished.Remove(expected)) backlog.Settle(entry, Settlement.Accept);
-                    if (random.Next(3) == 0) cursor.Finish();
+                    if (random.Next(3) == 0) cursor.UpdatePosition();
                 }
-                cursor.Finish();
+                cursor.UpdatePosition();
                 Assert.Equal(ErrorCode.None, store.Update(new(0, new(epoch), stored.Last.Sequence + 1, finished.BeginWrite(default))));
             }
         }).Check(Runs.Of(300));
@@ -48,10 +46,10 @@ public sealed class QueueCursorProperties
         var unseen = new SortedSet<long>();
         var log = TestPull.LogOf(random, unseen);
         var end = new Offset(unseen.Max + 1);
-        var finished = new FinishedOffsets(new(new(Offset.Zero, []), "", Epoch.None));
+        var finished = new QueuePosition(new(new(Offset.Zero, []), "", Epoch.None));
         var backlog = new Backlog(new(), isDurable: true);
         Dictionary<QueueLane, QueuePull> pulls = [];
-        var reads = new QueueReads(new(), new(finished, backlog, Offset.Zero), backlog, pull => pulls[pull.Lane] = pull);
+        var reads = new QueueReads(new(), new FifoCursor(finished, backlog, Offset.Zero), backlog, pull => pulls[pull.Lane] = pull);
         var logStart = Offset.Zero;
         var deleted = 0L;
         while (finished.Start < end)
@@ -73,7 +71,7 @@ public sealed class QueueCursorProperties
                 if (accepts && record is not null) Assert.True(unseen.Remove(record.Offset.Value));
                 backlog.Settle(backlog.RemoveFirst(), accepts ? Settlement.Accept : Settlement.Requeue);
             }
-            reads.Cursor.Finish();
+            reads.Cursor.UpdatePosition();
         }
         Assert.InRange(deleted, unseen.Count, logStart.Value);
         Assert.Equal(0, backlog.Count);
@@ -87,10 +85,5 @@ public sealed class QueueCursorProperties
         var names = labels.SelectMany(_ => labels, QueueNames.Of).ToList();
         Assert.Equal(names.Count, names.Distinct().Count());
         Assert.All(names, name => Assert.True(TopicNames.Problem(name) is null && name is not ['_', '_', ..], name));
-    }
-
-    private sealed class Loader(QueueCursor cursor, int maxBytes) : IRecordVisitor
-    {
-        public bool TryTake(in RecordView record, CompressionCodec codec) => cursor.TryLoad(record, maxBytes);
     }
 }

@@ -1,0 +1,44 @@
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
+
+namespace ActorBroker.Core.Queues;
+
+/// <summary>A message of a queue.</summary>
+/// <param name="Record">The record, or null if only the log has it.</param>
+/// <param name="Bytes">The memory of the record.</param>
+/// <param name="ExpiresAtMs">The end of the time to live, in milliseconds since 1970.</param>
+/// <param name="IsImmediate">True if the time to live is 0: the message goes only to a consumer that is ready when it arrives.</param>
+/// <param name="Returns">How often the message has returned from a consumer, including under earlier leaders.</param>
+internal readonly record struct QueueEntry(
+    Offset Offset, RecordCopy? Record, int Bytes, long ExpiresAtMs, bool IsImmediate, bool IsRedelivered, int Returns = 0)
+{
+    /// <summary>The size of the body, which counts for <see cref="Metadata.QueueSettings.MaxBytes"/>.</summary>
+    public int BodyBytes { get; init; }
+
+    /// <summary>The index of the message's <see cref="BacklogLevel"/>.</summary>
+    public byte Level { get; init; }
+
+    /// <summary>True if the queue has rejected the publish. The storage does not know such a message, and its offset is made up.</summary>
+    public bool IsRejected { get; init; }
+}
+
+/// <summary>The waiting messages of one priority level, in the order of their offsets. Only its <see cref="Backlog"/> changes it.</summary>
+internal sealed class BacklogLevel
+{
+    /// <summary>The messages that have not left the backlog under this leader.</summary>
+    public Queue<QueueEntry> New { get; } = new();
+
+    /// <summary>All these messages are older than those of <see cref="New"/>.</summary>
+    public PriorityQueue<QueueEntry, long> Returned { get; } = new();
+
+    /// <summary>The memory of the records of <see cref="New"/>.</summary>
+    public long NewBytes { get; set; }
+
+    /// <summary>The messages that the storage has counted, but has not added yet. They are newer than all others.</summary>
+    public long Unread { get; set; }
+
+    /// <summary>The size of the bodies of the <see cref="Unread"/> messages, if the storage counts it.</summary>
+    public long UnreadBodyBytes { get; set; }
+
+    public bool IsEmpty => New.Count == 0 && Returned.Count == 0 && Unread == 0;
+}

@@ -1,0 +1,84 @@
+using ActorBroker.Amqp;
+using RabbitMQ.Client;
+using RabbitMQ.Client.Exceptions;
+using static ActorBroker.Tests.Broker.Queues.QueueUser;
+
+namespace ActorBroker.Tests.Broker.Queues;
+
+/// <summary>AMQP's class <c>tx</c> when something goes wrong. The differential test has the ordinary cases.</summary>
+public sealed class TransactionTests : IAsyncLifetime
+{
+    // xUnit calls InitializeAsync, which sets these fields, before each test.
+    private EmbeddedBroker _broker = null!;
+    private QueueUser _observer = null!;
+    private QueueUser _user = null!;
+
+    public async Task InitializeAsync()
+    {
+        var options = new EmbeddedBrokerOptions().WithAmqp();
+        options.Configs["memory.budget.bytes"] = $"{100 << 20}";
+        _broker = await EmbeddedBroker.StartAsync(options);
+        _observer = await ConnectAsync(_broker);
+        await _observer.DeclareAsync("in");
+        await _observer.DeclareAsync("out", ("x-max-length", 1), ("x-overflow", "reject-publish"));
+        await _observer.PublishAsync("in", "order");
+
+        _user = await ConnectAsync(_broker, confirms: false);
+        await _user.Channel.TxSelectAsync();
+        await _user.Channel.BasicAckAsync((await _user.Channel.BasicGetAsync("in", autoAck: false))!.DeliveryTag, multiple: false);
+        await _user.PublishAsync("out", "invoice");
+    }
+
+    public async Task DisposeAsync()
+    {
+        await _user.DisposeAsync();
+        await _observer.DisposeAsync();
+        await _broker.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task A_commit_stores_the_publish_and_applies_the_acknowledgement()
+    {
+        Assert.Empty(await _observer.DrainAsync("out"));
+        await _user.Channel.TxCommitAsync();
+        Assert.Equal(["invoice"], await _observer.DrainAsync("out"));
+        await _user.Channel.CloseAsync();
+        Assert.Empty(await _observer.DrainAsync("in"));
+    }
+
+    [Fact]
+    public async Task A_connection_that_ends_inside_a_transaction_leaves_no_effect()
+    {
+        await _user.DropAsync();
+        await AssertRequeuedAsync();
+        Assert.Empty(await _observer.DrainAsync("out"));
+    }
+
+    [Fact]
+    public async Task A_commit_whose_publish_is_rejected_fails_and_acknowledges_nothing()
+    {
+        await _observer.PublishAsync("out", "fills the queue");
+        var failure = await Assert.ThrowsAnyAsync<OperationInterruptedException>(() => _user.Channel.TxCommitAsync());
+        Assert.Contains("partial tx completion", failure.ShutdownReason!.ReplyText, StringComparison.Ordinal);
+        await AssertRequeuedAsync();
+    }
+
+    [Fact]
+    public async Task A_transaction_beyond_the_memory_of_its_user_closes_only_its_channel()
+    {
+        var body = new byte[1 << 20];
+        var failure = await Assert.ThrowsAnyAsync<OperationInterruptedException>(async () =>
+        {
+            for (var i = 0; i < 20; i++) await _user.Channel.BasicPublishAsync("", "in", body);
+            await _user.Channel.TxCommitAsync();
+        });
+        Assert.Contains("the transaction exceeds its memory", failure.ShutdownReason!.ReplyText, StringComparison.Ordinal);
+        await AssertRequeuedAsync();
+    }
+
+    private async Task AssertRequeuedAsync()
+    {
+        await UntilAsync(async () => await _observer.Channel.MessageCountAsync("in") > 0);
+        Assert.Equal(["order"], await _observer.DrainAsync("in"));
+    }
+}
