@@ -13,6 +13,7 @@
     - href: persistence.md
     - href: store-and-forward.md
     - href: amqp.md
+    - href: priorities-and-limits.md
     - href: gateway.md
     - href: embed.md
     - href: testing.md
