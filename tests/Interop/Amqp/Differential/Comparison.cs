@@ -15,6 +15,16 @@ internal sealed class Comparison(Uri rabbit, AmqpBroker ours, TimeSpan patience)
 
     public Session Rabbit { get; } = new(rabbit);
 
+    /// <inheritdoc cref="Session.IgnoresConsumers"/>
+    public bool IgnoresConsumers
+    {
+        init
+        {
+            Rabbit.IgnoresConsumers = value;
+            _ours.IgnoresConsumers = value;
+        }
+    }
+
     /// <returns>The steps and answers up to the first difference, or null if there is none.</returns>
     public string? Run(IEnumerable<Step> steps)
     {

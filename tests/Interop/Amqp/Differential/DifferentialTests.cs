@@ -18,7 +18,7 @@ public sealed class DifferentialTests(AmqpBroker broker, Oracle rabbit) : IClass
     [SkippableTheory]
     [MemberData(nameof(Seeds))]
     public void Transactions_priorities_and_limits_of_a_classic_or_quorum_queue_get_the_same_answers(int seed) =>
-        Compare(seed, (choose, known) => new SingleQueueSequence(choose, known, isQuorum: seed % 3 == 0));
+        Compare(seed, (choose, known) => new SingleQueueSequence(choose, known, isQuorum: seed % 3 == 0), ignoresConsumers: true);
 
     [SkippableTheory]
     [MemberData(nameof(MistakeNumbers))]
@@ -40,9 +40,9 @@ public sealed class DifferentialTests(AmqpBroker broker, Oracle rabbit) : IClass
         Assert.DoesNotContain(names, name => !page.Contains($"| `{name}` |", StringComparison.Ordinal));
     }
 
-    private void Compare(int seed, Func<Choices, Session, ISequence> sequenceOf)
+    private void Compare(int seed, Func<Choices, Session, ISequence> sequenceOf, bool ignoresConsumers = false)
     {
-        using var comparison = new Comparison(rabbit.Uri, broker, _patience);
+        using var comparison = new Comparison(rabbit.Uri, broker, _patience) { IgnoresConsumers = ignoresConsumers };
         var prefix = AmqpBroker.NewName("run");
         var sequence = sequenceOf(new(seed, prefix), comparison.Rabbit);
         var story = comparison.Run(sequence.All());

@@ -16,6 +16,9 @@ internal sealed class Session(Uri broker) : IDisposable
     /// <summary>The answers since the start of the last step.</summary>
     private readonly List<string> _answers = [];
 
+    /// <summary>A quorum queue of RabbitMQ counts a channel that holds the message of a get as a consumer.</summary>
+    public bool IgnoresConsumers { get; set; }
+
     public bool AwaitsConfirms => _channels.Values.Any(channel => channel.Unconfirmed.Count > 0);
 
     public ChannelView this[Place place] => _channels.GetValueOrDefault(place) ?? new();
@@ -41,7 +44,7 @@ internal sealed class Session(Uri broker) : IDisposable
         {
             var answer = Call(Steps.DeclareQueue(new(connection, Observer), queue, new(), passive: true));
             if (answer is (Method.ChannelClose, ['4', '0', '4', ..])) _queues.Remove(queue);
-            else counts.Add($"{answer?.Text}");
+            else counts.Add($"{(IgnoresConsumers ? answer?.Text.Split(" for ")[0] : answer?.Text)}");
         }
         return string.Concat(_answers.Order(StringComparer.Ordinal).Append(string.Join(", ", counts)).Select(line => $"      {line}\n"));
     }

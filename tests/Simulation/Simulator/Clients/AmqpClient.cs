@@ -32,7 +32,9 @@ internal sealed class AmqpClient(ClusterClient client, Recorder recorder, AmqpHi
         // This queue is often full, so Work must keep its rejected messages.
         Durable(Dead, ("x-max-length", 1), ("x-overflow", "reject-publish")),
         Durable(Expired, ("x-single-active-consumer", true)),
-        Durable(Work, ("x-dead-letter-exchange", ""), ("x-dead-letter-routing-key", Dead), ("x-dead-letter-strategy", "at-least-once")),
+        Durable(
+            Work, ("x-dead-letter-exchange", ""), ("x-dead-letter-routing-key", Dead), ("x-dead-letter-strategy", "at-least-once"),
+            ("x-max-priority", 3)),
         Durable(Expiring, ("x-message-ttl", 2000), ("x-dead-letter-exchange", ""), ("x-dead-letter-routing-key", Expired)),
         new ExchangeBind(Copies, Events, "#"), new QueueBind(Work, Events, "*"), new QueueBind(Copy, Copies, ""),
         new QueueBind(Expiring, Copies, ""));
@@ -49,7 +51,8 @@ internal sealed class AmqpClient(ClusterClient client, Recorder recorder, AmqpHi
             {
                 var isDelayed = Random.Next(6) == 0;
                 unconfirmed[++tag] = FormattableString.Invariant($"{client.Node.Name}-{(isDelayed ? "late" : "now")}-{++_published}");
-                await link.PublishAsync(Events, unconfirmed[tag], FieldTable.Of(("x-delay", isDelayed ? 1500 : null)));
+                var headers = FieldTable.Of(("x-delay", isDelayed ? 1500 : null));
+                await link.PublishAsync(Events, unconfirmed[tag], headers, priority: (byte)(_published % 5));
             }
             while (unconfirmed.Count > 0) Confirm(await link.ReceiveAsync(), unconfirmed, link.Host);
         }

@@ -55,12 +55,14 @@ internal sealed class AmqpLink(SimulatedNode node, SimulatedSocket socket)
             if (await ReceiveAsync() is not BasicDeliver and var answer) return answer;
     }
 
-    public ValueTask PublishAsync(string exchange, string body, FieldTable headers) => socket.SendAllAsync(WireWriter.ToBytes(wire =>
-    {
-        const byte HasHeaders = 0x20;
-        wire.Method(1, new BasicPublish(exchange, "key", Mandatory: true));
-        wire.Content(1, [HasHeaders, 0, .. WireWriter.ToBytes(w => w.Table(headers))], Encoding.UTF8.GetBytes(body), Frame.MinBytes);
-    }));
+    public ValueTask PublishAsync(string exchange, string body, FieldTable headers, byte priority = 0) =>
+        socket.SendAllAsync(WireWriter.ToBytes(wire =>
+        {
+            const byte HasHeadersAndPriority = 0x28;
+            byte[] properties = [HasHeadersAndPriority, 0, .. WireWriter.ToBytes(w => w.Table(headers)), priority];
+            wire.Method(1, new BasicPublish(exchange, "key", Mandatory: true));
+            wire.Content(1, properties, Encoding.UTF8.GetBytes(body), Frame.MinBytes);
+        }));
 
     /// <exception cref="InvalidDataException">The broker has sent an error that no fault explains.</exception>
     public async Task<Method> ReceiveAsync() => Read(await NextAsync(FrameType.Method)) switch
