@@ -15,6 +15,7 @@
     - href: differences-from-kafka.md
     - href: amqp-differences.md
     - href: cli.md
+    - href: memory.md
     - href: metrics.md
     - href: kafka-apis.md
     - href: rights.md

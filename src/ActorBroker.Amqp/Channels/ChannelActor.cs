@@ -84,7 +84,7 @@ internal sealed class ChannelActor : UntypedActor
             _consuming.Close(() => _isClosed = true);
         }
 
-        _consuming.Queues.Consumers.Flush();
+        _consuming.Flush();
         if (_channel.Out.Take() is { } output) Context.Parent.Tell(output);
         if (_isClosed && _publishing.IsIdle) Context.Stop(Self);
     }
@@ -131,6 +131,7 @@ internal sealed class ChannelActor : UntypedActor
             commands.Skip(command);
             if (command.Id == BasicPublish.Number) _publishing.Publish(command, _consuming.ReplyAddress);
             else Execute(Read(command.Method));
+            if (_publishing.TakeCopyBytes() is > 0 and var copies) _throttle.Pause(_channel.Client.Quotas?.Produced(copies));
             if (!commands.IsEmpty) continue;
             _channel.Out.AddBacklog(-commands.Cost);
             _commands.Dequeue().Dispose();

@@ -18,9 +18,6 @@ internal sealed record Receipt(int AnswerBytes, int DeliveryBytes, int Deliverie
 /// <summary>Collects the frames of a channel, and knows how many of them the client has not read.</summary>
 internal sealed class ChannelOutput(ushort channel, int frameMax)
 {
-    /// <summary>A smaller change of the backlog is not worth a message. For all channels together, this is half of the limit.</summary>
-    private const int ReportedBytes = ConnectionLimits.BacklogBytes / ConnectionLimits.Channels / 2;
-
     private WireWriter? _frames;
     private int _deliveryBytes, _deliveries;
     private long _backlogChange;
@@ -47,7 +44,7 @@ internal sealed class ChannelOutput(ushort channel, int frameMax)
     /// <returns>Null if the connection needs no message.</returns>
     public Output? Take()
     {
-        if (_frames is null && Math.Abs(_backlogChange) < ReportedBytes) return null;
+        if (_frames is null && Math.Abs(_backlogChange) < ConnectionLimits.UnreportedBytes) return null;
         var receipt = new Receipt((_frames?.Length ?? 0) - _deliveryBytes, _deliveryBytes, _deliveries);
         var output = new Output(channel, _frames, receipt, _backlogChange);
         (_frames, _deliveryBytes, _deliveries, _backlogChange) = (null, 0, 0, 0);

@@ -21,6 +21,7 @@ internal sealed class Consuming : IQueueEvents, IDisposable
     private string? _replyTag;
     private object? _checkedAcls;
     private int _prefetch;
+    private int _windowBytes = MaxWindowBytes;
 
     public Consuming(ChannelState channel)
     {
@@ -63,7 +64,7 @@ internal sealed class Consuming : IQueueEvents, IDisposable
         var queue = _channel.Host.QueueToRead(consume.Queue);
         var (priority, timeout) = QueueArguments.OfConsumer(consume.Arguments, _channel.Host.Describe(Resource.Queue(queue.Label)));
         var consumer = ConsumerOf(tag, consume.NoAck, queue, timeout);
-        Queues.Consumers.WindowBytes = Math.Min(AllWindowsBytes / CountConsumer(), MaxWindowBytes);
+        _windowBytes = Math.Min(AllWindowsBytes / CountConsumer(), MaxWindowBytes);
         _links[tag] = Queues.Consumers.Consume(queue, PrefetchOf(consumer), consume.Exclusive, priority, answer =>
         {
             if (_channel.Host.ErrorOf(queue, answer) is { } error) _channel.Fail(error);
@@ -118,6 +119,14 @@ internal sealed class Consuming : IQueueEvents, IDisposable
         if (_channel.Session.Agreed.KnowsCancel) _channel.Out.Send(new BasicCancel(tag, NoWait: true));
     }
 
+    /// <summary>Sends settlements and credit to the queues. While the user's share of the memory is exhausted, each consumer gets its next
+    /// message only when its socket has taken the previous one.</summary>
+    public void Flush()
+    {
+        Queues.Consumers.WindowBytes = _channel.Session.Memory.Responses.IsExhausted ? 1 : _windowBytes;
+        Queues.Consumers.Flush();
+    }
+
     public void Close(Action done)
     {
         Deliveries.IsStopped = true;
@@ -134,6 +143,7 @@ internal sealed class Consuming : IQueueEvents, IDisposable
 
     private int CountConsumer()
     {
+        if (!_channel.Memory.TryReserve(ConnectionLimits.ConsumerBytes)) throw ConnectionLimits.NoMemory("another consumer");
         if (_channel.Session.AddConsumers(1) is <= ConnectionLimits.Consumers and var count) return count;
         _channel.Session.AddConsumers(-1);
         throw ReplyCode.NotAllowed.Because($"reached maximum ({ConnectionLimits.Consumers}) of consumers per connection");
@@ -141,7 +151,9 @@ internal sealed class Consuming : IQueueEvents, IDisposable
 
     private QueueLink? Remove(string tag)
     {
-        if (_links.Remove(tag, out var link)) _channel.Session.AddConsumers(-1);
+        if (!_links.Remove(tag, out var link)) return null;
+        _channel.Session.AddConsumers(-1);
+        _channel.Memory.Release(ConnectionLimits.ConsumerBytes);
         return link;
     }
 

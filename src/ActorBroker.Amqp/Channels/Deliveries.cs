@@ -56,8 +56,8 @@ internal sealed class Deliveries(ChannelState channel, QueueConsumers queues) : 
         }
 
         held.Enqueue(new(delivery, record));
-        if (channel.Session.AddHeld(record.MaxBytes) > channel.Server.Limits.UnsentBytes)
-            channel.Fail(ReplyCode.ResourceError.Because("too many large deliveries wait for the prefetch limit or the quota"), cause: 0);
+        if (!channel.Session.Memory.Responses.TryOverdraw(record.MaxBytes))
+            channel.Fail(ConnectionLimits.NoMemory("deliveries that wait for the prefetch limit or the quota"), cause: 0);
     }
 
     /// <exception cref="AmqpException">A further unacknowledged delivery would exceed the memory. A get can't wait for that, because its
@@ -175,7 +175,7 @@ internal sealed class Deliveries(ChannelState channel, QueueConsumers queues) : 
 
     public void Dispose()
     {
-        channel.Session.AddHeld(-_held.Concat(_heldNoAck).Sum(held => (long)held.Record.MaxBytes));
+        channel.Session.Memory.Responses.Release(_held.Concat(_heldNoAck).Sum(held => (long)held.Record.MaxBytes));
         _content.Dispose();
         _throttle.Dispose();
     }
@@ -187,7 +187,7 @@ internal sealed class Deliveries(ChannelState channel, QueueConsumers queues) : 
 
     private Held Take(Queue<Held> held)
     {
-        channel.Session.AddHeld(-held.Peek().Record.MaxBytes);
+        channel.Session.Memory.Responses.Release(held.Peek().Record.MaxBytes);
         return held.Dequeue();
     }
 

@@ -35,7 +35,7 @@ internal sealed class Publishing : IDisposable
         _channel = channel;
         _send = channel.Out.Send;
         _records = new(channel.Session.User.Name, channel.Host.Name);
-        _publisher = new(channel.Server.Queues, channel.Self, Published);
+        _publisher = new(channel.Server.Queues, channel.Self, Published) { Memory = channel.Session.Memory.Requests };
     }
 
     public bool IsIdle => _publisher.IsIdle;
@@ -74,6 +74,9 @@ internal sealed class Publishing : IDisposable
         _publisher.Receive(signal);
         FlushConfirms();
     }
+
+    /// <inheritdoc cref="QueuePublisher.TakeCopyBytes"/>
+    public long TakeCopyBytes() => _publisher.TakeCopyBytes();
 
     public void FlushConfirms() => _confirms?.Flush(_send);
 

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using ActorBroker.Amqp.Wire;
 using ActorBroker.Protocol.Kafka;
 using static ActorBroker.Amqp.Wire.Method;
@@ -16,7 +17,17 @@ internal sealed class ChannelInbox(int maxMessageBytes) : IDisposable
 
     public bool HasCommands => _wholeBytes > 0;
 
-    public int PartialBytes => _bytes.Length - _wholeBytes;
+    /// <summary>The announced size of the incomplete message, with its method and header, or 0.</summary>
+    public long IncompleteBytes { get; private set; }
+
+    /// <summary>Returns by how much the frame would raise <see cref="IncompleteBytes"/>.</summary>
+    public long GrowthBy(in Frame frame)
+    {
+        if (frame.MethodId == BasicPublish.Number) return frame.Length;
+        if (frame.Type != FrameType.Header || _expected != FrameType.Header || frame.Payload.Length < Frame.PropertiesAt) return 0;
+        var size = BinaryPrimitives.ReadUInt64BigEndian(frame.Payload[Frame.BodySizeAt..]);
+        return frame.Length + (size > (ulong)maxMessageBytes ? 0 : (long)size);
+    }
 
     public void Add(in Frame frame)
     {
@@ -26,12 +37,15 @@ internal sealed class ChannelInbox(int maxMessageBytes) : IDisposable
             if (_expected != FrameType.Method) error.Cause = BasicPublish.Number;
             throw error;
         }
+        var growth = GrowthBy(frame);
         if (frame.Type == FrameType.Method) _bytes.LongString(frame.Payload);
         else if (frame.Type == FrameType.Header) AddHeader(frame.Payload);
         else AddBody(frame.Payload);
         _expected = frame.MethodId == BasicPublish.Number ? FrameType.Header : _missingBytes > 0 ? FrameType.Body : FrameType.Method;
         // The channel refuses a message that is too large by its header alone.
-        if (_expected == FrameType.Method || (_expected == FrameType.Body && _isTooLarge)) _wholeBytes = _bytes.Length;
+        var isWhole = _expected == FrameType.Method || (_expected == FrameType.Body && _isTooLarge);
+        if (isWhole) _wholeBytes = _bytes.Length;
+        IncompleteBytes = isWhole ? 0 : IncompleteBytes + growth;
     }
 
     public Commands Take()
@@ -52,6 +66,7 @@ internal sealed class ChannelInbox(int maxMessageBytes) : IDisposable
     {
         _bytes.Dispose();
         _wholeBytes = 0;
+        IncompleteBytes = 0;
     }
 
     private static string NameOf(FrameType type) =>

@@ -1,6 +1,8 @@
 using ActorBroker.Amqp.Channels;
+using ActorBroker.Amqp.Topology;
 using ActorBroker.Amqp.Wire;
 using ActorBroker.Apis;
+using ActorBroker.Core.Quotas;
 using ActorBroker.Core.Security;
 using ActorBroker.Kafka;
 using ActorBroker.Protocol.Kafka;
@@ -20,18 +22,24 @@ internal sealed class ConnectionActor : UntypedActor, IConnectionEffects
     /// <summary>The channels check their consumers' timeouts at each tick with this distance.</summary>
     private const int TicksOfChannels = 4;
 
+    /// <summary>Unsent bytes up to this size are never a reason to close the connection.</summary>
+    private const int FreeOutputBytes = 8 << 10;
+
     private readonly AmqpServer _server;
     private readonly ClientSocket _socket;
     private readonly ClientConnection _client;
     private readonly Promise<bool> _done;
     private readonly ConnectionMachine _machine;
     private readonly Liveness _liveness;
-    private readonly InputBuffer _input = new();
+    private readonly InputBuffer _input;
+    private readonly ClientMemory _memory;
+    private readonly IActorRef _self;
     private readonly Outbox<(IActorRef To, Receipt Receipt)> _outbox = new();
     private readonly SortedDictionary<ushort, IActorRef> _channels = [];
     private KafkaPrincipal? _certified;
     private User? _user;
     private Session? _session;
+    private TimeSpan? _expiresAt; // The end of the user's authentication, or null if it has no end.
     private TimeSpan? _deadline; // The deadline is set when the connection begins to end.
     private long _ticks, _unsentOwnBytes;
     private bool _isOpened, _isBlocked, _cannotWrite, _hasFreedQueues, _deletesQueues, _hasFinished;
@@ -39,7 +47,10 @@ internal sealed class ConnectionActor : UntypedActor, IConnectionEffects
     public ConnectionActor(AmqpServer server, ListenerActor.Serve serve)
     {
         (_server, (_socket, _client, _done)) = (server, serve);
-        _machine = new(server.Limits, this);
+        _self = Self;
+        _memory = new(server.Parts.Memory, _client.Host, ConnectionLimits.ConnectionBytes);
+        _input = new(_memory);
+        _machine = new(server.Limits, _memory, this);
         _liveness = new(Now, server.Parts.Options.Sockets.AuthenticationTimeout, server.Parts.Options.Sockets.MaxIdle);
     }
 
@@ -49,6 +60,10 @@ internal sealed class ConnectionActor : UntypedActor, IConnectionEffects
     private sealed record Opened(KafkaPrincipal? Certified) : IDeadLetterSuppression;
 
     private sealed record Refused(Exception Cause) : IDeadLetterSuppression;
+
+    private sealed record Renewed(User User) : IDeadLetterSuppression;
+
+    private sealed record Admitted : IDeadLetterSuppression;
 
     private sealed record Received(int Count) : IDeadLetterSuppression;
 
@@ -64,11 +79,28 @@ internal sealed class ConnectionActor : UntypedActor, IConnectionEffects
 
     public void RefuseProtocol() => SendOwn(Wire.Frame.Greeting);
 
-    public void LogIn(ConnectionStartOk login) => _server.Logins.CheckAsync(login, _certified).PipeTo(Self, failure: e => new Refused(e));
+    public void LogIn(ConnectionStartOk login) =>
+        _server.Logins.CheckAsync(login, _certified, _client).PipeTo(Self, failure: e => new Refused(e));
+
+    public void UpdateSecret(byte[] secret)
+    {
+        // As in RabbitMQ, a connection that never expires has no use for a new secret, and accepts any.
+        var renewal = _expiresAt is null ? Task.FromResult(_user!) : _server.Logins.RenewAsync(_user!, secret);
+        renewal.PipeTo(Self, success: user => new Renewed(user), failure: e => new Refused(e));
+    }
+
+    public void CheckAccess(string host)
+    {
+        if (_server.ContextOf(_client, _user!.Principal).Rights is { } rights && !HostAccess.Allows(rights, host))
+            throw ReplyCode.NotAllowed.Because(
+                $"access to vhost '{host}' refused for user '{_user.Name}': no ACL allows it to use a queue or exchange there");
+    }
+
+    public void MemoryAdmitted() => _self.Tell(new Admitted(), ActorRefs.NoSender);
 
     public void Start(ushort channel)
     {
-        _session ??= new(_server, _client, _user!, _machine.Agreed, Self.Path.Name);
+        _session ??= new(_server, _client, _user!, _machine.Agreed, Self.Path.Name, _memory);
         _channels[channel] = Context.ActorOf(Props.Create<ChannelActor>(_session, channel));
     }
 
@@ -76,12 +108,16 @@ internal sealed class ConnectionActor : UntypedActor, IConnectionEffects
 
     protected override SupervisorStrategy SupervisorStrategy() => Akka.Actor.SupervisorStrategy.StoppingStrategy;
 
-    protected override void PreStart() =>
-        _socket.OpenAsync().AsTask().PipeTo(Self, success: user => new Opened(user), failure: e => new Refused(e));
+    protected override void PreStart()
+    {
+        if (_memory.TryStart()) _socket.OpenAsync().AsTask().PipeTo(Self, success: user => new Opened(user), failure: e => new Refused(e));
+        else Self.Tell(new Refused(new LoginException("its address has too many unauthenticated connections (memory.budget.bytes)")));
+    }
 
     protected override void PostStop()
     {
         _socket.Dispose();
+        _memory.Dispose();
         if (_isBlocked) _server.Counts.Add(Counted.Blocked, -1);
         _done.Set(true);
     }
@@ -89,8 +125,10 @@ internal sealed class ConnectionActor : UntypedActor, IConnectionEffects
     protected override void OnReceive(object message)
     {
         Handle(message);
-        if (_machine.Phase > Phase.Running) ContinueEnding();
+        if (_machine.Pause != Pause.None) ParseInput();
+        _machine.UpdateMemory();
         ReadIfPossible();
+        if (_machine.Phase > Phase.Running) ContinueEnding();
         if (_outbox.Bytes == 0 || _liveness.IsWriting || _cannotWrite) return;
         _liveness.Writes(true, Now);
         Self.Tell(new Write()); // The output that is in the mailbox already becomes a part of this write.
@@ -129,7 +167,7 @@ internal sealed class ConnectionActor : UntypedActor, IConnectionEffects
                 _liveness.Reads(false, Now);
                 _input.Received(count);
                 if (count == 0) Drop(null);
-                else _input.Used(_machine.Receive(_input.Unused));
+                else ParseInput();
                 break;
             case Output output:
                 Accept(output);
@@ -139,7 +177,7 @@ internal sealed class ConnectionActor : UntypedActor, IConnectionEffects
                 break;
             case Written(var isOk):
                 _liveness.Writes(false, Now);
-                if (isOk) _outbox.Sent(static sent => sent.To.Tell(sent.Receipt));
+                if (isOk) _memory.Responses.Release(_outbox.Sent(static sent => sent.To.Tell(sent.Receipt)));
                 else _cannotWrite = true; // The socket may still have messages that the client has sent before its end.
                 break;
             case Receipt own:
@@ -157,9 +195,18 @@ internal sealed class ConnectionActor : UntypedActor, IConnectionEffects
                 (_isOpened, _certified, _machine.HasCertificate) = (true, certified, certified is not null);
                 break;
             case User user when _machine.Phase == Phase.Login:
-                _user = user;
-                _machine.LoggedIn();
-                _input.Used(_machine.Receive(_input.Unused));
+                Authenticated(user);
+                if (_memory.TryAssign(_server.ContextOf(_client, user.Principal).Tenant)) _machine.LoggedIn();
+                else _machine.Fail(ConnectionLimits.NoMemory("another connection"));
+                ParseInput();
+                break;
+            case Renewed(var user) when _machine.Pause == Pause.ForSecret:
+                Authenticated(user);
+                _machine.SecretUpdated();
+                ParseInput();
+                break;
+            case Admitted:
+                _machine.Incoming.Admitted();
                 break;
             case Refused(var cause):
                 Refuse(cause);
@@ -174,29 +221,50 @@ internal sealed class ConnectionActor : UntypedActor, IConnectionEffects
         }
     }
 
+    /// <summary>No receive may be pending, because this moves the bytes of the buffer.</summary>
+    private void ParseInput() => _input.Used(_machine.Receive(_input.Unused));
+
+    private void Authenticated(User user)
+    {
+        _user = user;
+        _expiresAt = Now + user.Lifetime;
+    }
+
     private void Accept(Output output)
     {
         _machine.AddBacklog(output.Channel, output.BacklogChange);
         using var frames = output.Frames;
         if (frames is null || _machine.Phase > Phase.Closing) return;
-        _outbox.Add(frames.WrittenSpan, (Sender, output.Receipt));
-        if (_outbox.Bytes > _server.Limits.UnsentBytes) Drop($"the client has not read {_outbox.Bytes} bytes");
+        var isSmall = _outbox.Bytes + frames.Length <= FreeOutputBytes;
+        if (isSmall) _memory.Responses.Reserve(frames.Length);
+        if (isSmall || _memory.Responses.TryOverdraw(frames.Length)) _outbox.Add(frames.WrittenSpan, (Sender, output.Receipt));
+        else Drop($"it has {_outbox.Bytes + frames.Length} unsent bytes, and its user is far above its share of memory.budget.bytes");
     }
 
     private void SendOwn(ReadOnlySpan<byte> bytes)
     {
         _unsentOwnBytes += bytes.Length;
+        _memory.Responses.Reserve(bytes.Length);
         _outbox.Add(bytes, (Self, new(bytes.Length, 0, 0)));
     }
 
     private void ReadIfPossible()
     {
         if (!_isOpened || _liveness.IsReading || !_machine.WantsInput) return;
-        var isFull = _machine.BacklogBytes > ConnectionLimits.BacklogBytes || _unsentOwnBytes > ConnectionLimits.AnswerBytes;
+        var isFull = _machine.BacklogBytes > ConnectionLimits.BacklogBytes || _unsentOwnBytes > ConnectionLimits.AnswerBytes
+            || _machine.Incoming.IsFull;
         if (isFull && _machine.Phase == Phase.Running) return;
+        var room = _input.Room(_machine.Agreed.FrameMax);
+        if (room.IsEmpty)
+        {
+            _machine.Fail(ConnectionLimits.NoMemory("a large frame"));
+            _input.Used(_input.Unused.Length);
+            room = _input.Room(_machine.Agreed.FrameMax);
+        }
+
         if (_session is not { HasBlockedChannels: true }) SetBlocked(false);
         _liveness.Reads(true, Now);
-        _ = ReceiveAsync(_socket, _input.Room(_machine.Agreed.FrameMax), Self);
+        _ = ReceiveAsync(_socket, room, Self);
     }
 
     private void SetBlocked(bool isBlocked)
@@ -218,8 +286,11 @@ internal sealed class ConnectionActor : UntypedActor, IConnectionEffects
         if (_machine.Phase != Phase.Running) return;
         SetBlocked(_liveness.IsBlocked(now) || _session is { HasBlockedChannels: true });
         if (++_ticks % TicksOfChannels == 0) TellChannels(Tick.Instance);
-        if (now - _liveness.StartedAt > _server.Logins.MaxSession)
-            _machine.Fail(ReplyCode.ConnectionForced.Because("the login is older than connections.max.reauth.ms"));
+        if (now > _expiresAt)
+            _machine.Fail(ReplyCode.ConnectionForced.Because(
+                "credential expired: renew it with connection.update-secret before the token or connections.max.reauth.ms expires"));
+        if (_machine is { Pause: Pause.ForMemory, Incoming.HoldsIncomplete: true } && _liveness.IsStarved(now))
+            _machine.Fail(ConnectionLimits.NoMemory("interleaved messages of several channels"));
     }
 
     private void Refuse(Exception cause)
@@ -227,6 +298,7 @@ internal sealed class ConnectionActor : UntypedActor, IConnectionEffects
         if (cause is LoginException) _server.Log.Closed(_client, $"its client has not authenticated: {cause.Message}");
         if (!_isOpened) Drop(null);
         else if (cause is not LoginException) _machine.Fail(_server.Log.ErrorOf(_client, cause));
+        else if (_user is not null) _machine.Fail(ReplyCode.NotAllowed.Because("New secret was refused. The broker's log has the reason."));
         else
             _machine.Fail(ReplyCode.AccessRefused.Because(
                 $"Login was refused using authentication mechanism {_machine.Agreed.Mechanism}. The broker's log has the reason."));

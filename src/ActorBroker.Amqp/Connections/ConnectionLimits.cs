@@ -1,3 +1,5 @@
+using ActorBroker.Amqp.Wire;
+
 namespace ActorBroker.Amqp.Connections;
 
 /// <summary>The limits of each connection. <c>docs/reference/amqp.md</c> lists them for users.</summary>
@@ -13,10 +15,13 @@ internal sealed record ConnectionLimits(int MessageBytes, string[] Hosts)
     /// <summary>A channel or connection executes no method while its client has not read this many bytes of its answers.</summary>
     public const int AnswerBytes = 256 << 10;
 
-    /// <summary>Limits the incomplete messages of all channels. Back-pressure can't, because only further reading completes them.</summary>
-    public long PartialBytes { get; init; } = Math.Max(16 << 20, 4L * MessageBytes);
+    /// <summary>The memory that is charged for an idle connection, a channel and a consumer, including their small buffers.</summary>
+    public const int ConnectionBytes = 32 << 10, ChannelBytes = 16 << 10, ConsumerBytes = 2 << 10;
 
-    /// <summary>Limits the output that waits. The consumers' windows keep it far lower, but each window admits one message of any
-    /// size.</summary>
-    public long UnsentBytes { get; } = Math.Max(128 << 20, 16L * MessageBytes);
+    /// <summary>A channel need not report a smaller change of its backlog. For all channels together, this is half of the limit.</summary>
+    public const int UnreportedBytes = BacklogBytes / Channels / 2;
+
+    /// <summary>Returns the error for a client whose user has no memory left for this purpose.</summary>
+    public static AmqpException NoMemory(string purpose) => ReplyCode.ResourceError.Because(
+        $"no memory for {purpose}: the user has reached its share of memory.budget.bytes");
 }

@@ -1,4 +1,5 @@
 using ActorBroker.Amqp.Wire;
+using ActorBroker.Core.Quotas;
 using static ActorBroker.Amqp.Wire.Method;
 
 namespace ActorBroker.Amqp.Connections;
@@ -25,6 +26,18 @@ internal enum Phase
     Ended,
 }
 
+/// <summary>Why a running connection handles no further frames for now.</summary>
+internal enum Pause
+{
+    None,
+
+    /// <summary>The next frame begins a message for which the user's share has no room.</summary>
+    ForMemory,
+
+    /// <summary>The broker checks the secret of <c>connection.update-secret</c>.</summary>
+    ForSecret,
+}
+
 internal interface IConnectionEffects
 {
     void Send(ushort channel, Method method);
@@ -35,6 +48,15 @@ internal interface IConnectionEffects
     /// <summary><see cref="ConnectionMachine.LoggedIn"/> or <see cref="ConnectionMachine.Fail"/> must follow.</summary>
     void LogIn(ConnectionStartOk login);
 
+    /// <summary><see cref="ConnectionMachine.SecretUpdated"/> or <see cref="ConnectionMachine.Fail"/> must follow.</summary>
+    void UpdateSecret(byte[] secret);
+
+    /// <exception cref="AmqpException">The user has no permission in the virtual host.</exception>
+    void CheckAccess(string host);
+
+    /// <summary>Is called on any thread. <see cref="IncomingMemory.Admitted"/> must follow.</summary>
+    void MemoryAdmitted();
+
     /// <summary><see cref="ConnectionMachine.ChannelEnded"/> must follow.</summary>
     void Start(ushort channel);
 
@@ -42,15 +64,19 @@ internal interface IConnectionEffects
 }
 
 /// <summary>The rules of a connection: its handshake, the life of its channels, and its end. No socket, clock or actor is here.</summary>
-internal sealed class ConnectionMachine(ConnectionLimits limits, IConnectionEffects effects)
+internal sealed class ConnectionMachine(ConnectionLimits limits, ClientMemory memory, IConnectionEffects effects)
 {
     private const int ConnectionClass = 10;
 
     private readonly Dictionary<ushort, Channel> _channels = [];
     private readonly List<Channel> _withCommands = [];
-    private long _partialBytes;
 
     public Phase Phase { get; private set; }
+
+    /// <summary>While the connection is paused, the caller must pass the unused bytes again after each event.</summary>
+    public Pause Pause { get; private set; }
+
+    public IncomingMemory Incoming { get; } = new(memory, effects.MemoryAdmitted);
 
     public Handshake Agreed { get; private set; } = new();
 
@@ -62,18 +88,22 @@ internal sealed class ConnectionMachine(ConnectionLimits limits, IConnectionEffe
     /// <summary>The bytes that the channels have received, but have neither executed nor stored.</summary>
     public long BacklogBytes { get; private set; }
 
-    public bool WantsInput => Phase is not (Phase.Login or Phase.Closing or Phase.Ended);
+    public bool WantsInput => Pause == Pause.None && Phase is not (Phase.Login or Phase.Closing or Phase.Ended);
 
     /// <summary>Handles all whole frames. The commands before a wrong frame still reach their channels.</summary>
     /// <returns>The number of used bytes. The caller passes the rest again, with more bytes.</returns>
     public int Receive(ReadOnlySpan<byte> bytes)
     {
+        if (Pause == Pause.ForMemory || Phase != Phase.Running) Pause = Pause.None;
         var used = Phase == Phase.Greeting ? Greet(bytes) : 0;
         Frame frame = default;
         try
         {
-            for (; Phase != Phase.Greeting && WantsInput && Frame.TryRead(bytes[used..], Agreed.FrameMax, out frame); used += frame.Length)
+            while (Phase != Phase.Greeting && WantsInput && Frame.TryRead(bytes[used..], Agreed.FrameMax, out frame))
+            {
                 Receive(frame);
+                if (Pause != Pause.ForMemory) used += frame.Length;
+            }
         }
         catch (Exception e) when (AmqpException.Of(e) is { } error)
         {
@@ -97,6 +127,16 @@ internal sealed class ConnectionMachine(ConnectionLimits limits, IConnectionEffe
         if (Phase == Phase.Login) Enter(Phase.TuneOk, Handshake.Offer);
     }
 
+    public void SecretUpdated()
+    {
+        Pause = Pause.None;
+        effects.Send(0, new ConnectionUpdateSecretOk());
+    }
+
+    /// <summary>Adjusts the reserved memory after an event. The backlog that channels may not have reported is part of their own
+    /// memory.</summary>
+    public void UpdateMemory() => Incoming.Update(Math.Max(0, BacklogBytes - ((long)_channels.Count * ConnectionLimits.UnreportedBytes)));
+
     public void AddBacklog(ushort channel, long bytes)
     {
         _channels[channel].BacklogBytes += bytes;
@@ -108,7 +148,8 @@ internal sealed class ConnectionMachine(ConnectionLimits limits, IConnectionEffe
     {
         var channel = _channels[number];
         AddBacklog(number, -channel.BacklogBytes);
-        _partialBytes -= channel.Inbox.PartialBytes;
+        Incoming.IncompleteBytes -= channel.Inbox.IncompleteBytes;
+        memory.Connection.Release(ConnectionLimits.ChannelBytes);
         channel.Inbox.Dispose();
         channel.HasEnded = true;
         if (error is { EndsOnlyChannel: false }) Fail(error);
@@ -179,7 +220,12 @@ internal sealed class ConnectionMachine(ConnectionLimits limits, IConnectionEffe
                 break;
             case (Phase.Open, ConnectionOpen open):
                 Agreed = Agreed.With(open, limits.Hosts);
+                effects.CheckAccess(Agreed.Host);
                 Enter(Phase.Running, new ConnectionOpenOk());
+                break;
+            case (Phase.Running, ConnectionUpdateSecret update):
+                Pause = Pause.ForSecret;
+                effects.UpdateSecret(update.Secret);
                 break;
             case (_, ConnectionClose):
                 Phase = Phase.Closing;
@@ -213,6 +259,7 @@ internal sealed class ConnectionMachine(ConnectionLimits limits, IConnectionEffe
     {
         if (number > Agreed.ChannelMax)
             throw ReplyCode.NotAllowed.Because($"channel {number} is above the negotiated channel_max ({Agreed.ChannelMax})");
+        if (!memory.Connection.TryReserve(ConnectionLimits.ChannelBytes)) throw ConnectionLimits.NoMemory("another channel");
         _channels[number] = new(number, new(limits.MessageBytes));
         effects.Start(number);
         effects.Send(number, new ChannelOpenOk([]));
@@ -220,12 +267,18 @@ internal sealed class ConnectionMachine(ConnectionLimits limits, IConnectionEffe
 
     private void Add(Channel channel, in Frame frame)
     {
-        var (hadCommands, partial) = (channel.Inbox.HasCommands, channel.Inbox.PartialBytes);
+        if (!Incoming.TryGrow(channel.Inbox.GrowthBy(frame)))
+        {
+            Pause = Pause.ForMemory;
+            return;
+        }
+
+        var hadCommands = channel.Inbox.HasCommands;
+        var incompleteBefore = channel.Inbox.IncompleteBytes;
         channel.Inbox.Add(frame);
+        Incoming.IncompleteBytes += channel.Inbox.IncompleteBytes - incompleteBefore;
         channel.ClientCloses = frame.MethodId == ChannelClose.Number;
         if (!hadCommands && channel.Inbox.HasCommands) _withCommands.Add(channel);
-        if ((_partialBytes += channel.Inbox.PartialBytes - partial) > limits.PartialBytes)
-            throw ReplyCode.ResourceError.Because($"the incomplete messages of all channels have more than {limits.PartialBytes} bytes");
     }
 
     private sealed record Channel(ushort Number, ChannelInbox Inbox)

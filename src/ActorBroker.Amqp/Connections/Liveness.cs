@@ -11,6 +11,9 @@ internal sealed class Liveness(TimeSpan start, TimeSpan loginLimit, TimeSpan sta
     /// <summary>Shorter pauses are normal flow control. Some clients fail their publishes while they are blocked.</summary>
     private static readonly TimeSpan BlockedAfter = TimeSpan.FromSeconds(1);
 
+    /// <summary>A connection with incomplete messages waits this long for more memory, because the wait may be a deadlock.</summary>
+    private static readonly TimeSpan StarvedAfter = TimeSpan.FromSeconds(10);
+
     public TimeSpan StartedAt { get; } = start;
 
     /// <summary>True while a receive is pending. Only then does the client's silence count.</summary>
@@ -27,6 +30,8 @@ internal sealed class Liveness(TimeSpan start, TimeSpan loginLimit, TimeSpan sta
     public void Writes(bool isWriting, TimeSpan now) => (IsWriting, WriteChangedAt) = (isWriting, now);
 
     public bool IsBlocked(TimeSpan now) => !IsReading && now - ReadChangedAt >= BlockedAfter;
+
+    public bool IsStarved(TimeSpan now) => !IsReading && now - ReadChangedAt >= StarvedAfter;
 
     public bool NeedsHeartbeat(TimeSpan heartbeat, TimeSpan now) =>
         heartbeat > TimeSpan.Zero && !IsWriting && now - WriteChangedAt >= heartbeat * 0.4;

@@ -34,9 +34,12 @@ internal sealed class Outbox<TReceipt>
         return _chunks.Peek().WrittenMemory;
     }
 
-    public void Sent(Action<TReceipt> confirm)
+    /// <returns>The number of sent bytes.</returns>
+    public int Sent(Action<TReceipt> confirm)
     {
-        using (var chunk = _chunks.Dequeue()) _sent += chunk.Length;
+        using var chunk = _chunks.Dequeue();
+        _sent += chunk.Length;
         while (_receipts.TryPeek(out var next) && next.End <= _sent) confirm(_receipts.Dequeue().Receipt);
+        return chunk.Length;
     }
 }

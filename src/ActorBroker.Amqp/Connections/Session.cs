@@ -1,3 +1,4 @@
+using ActorBroker.Core.Quotas;
 using ActorBroker.Kafka;
 using ActorBroker.Security;
 
@@ -5,11 +6,10 @@ namespace ActorBroker.Amqp.Connections;
 
 /// <summary>What the channels of one connection share. Thread-safe.</summary>
 /// <param name="Owner">Identifies the connection in its exclusive queues.</param>
-internal sealed record Session(AmqpServer Server, ClientConnection Client, User User, Handshake Agreed, string Owner)
+internal sealed record Session(AmqpServer Server, ClientConnection Client, User User, Handshake Agreed, string Owner, ClientMemory Memory)
 {
     private int _consumers;
     private int _blockedChannels;
-    private long _heldBytes;
 
     /// <summary>True if a channel has declared an exclusive queue. It is final when the channels have ended.</summary>
     public bool OwnsQueues { get; set; }
@@ -25,7 +25,4 @@ internal sealed record Session(AmqpServer Server, ClientConnection Client, User 
         Server.Counts.Add(Counted.Consumers, count);
         return Interlocked.Add(ref _consumers, count);
     }
-
-    /// <returns>The bytes of the deliveries that the connection's channels hold back.</returns>
-    public long AddHeld(long bytes) => Interlocked.Add(ref _heldBytes, bytes);
 }

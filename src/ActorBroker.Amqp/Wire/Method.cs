@@ -35,6 +35,8 @@ internal abstract partial record Method
     [Id(10, 51)] public sealed partial record ConnectionCloseOk;
     [Id(10, 60)] public sealed partial record ConnectionBlocked(string Reason);
     [Id(10, 61)] public sealed partial record ConnectionUnblocked;
+    [Id(10, 70)] public sealed partial record ConnectionUpdateSecret(byte[] Secret, string Reason = "");
+    [Id(10, 71)] public sealed partial record ConnectionUpdateSecretOk;
 
     [Id(20, 10)] public sealed partial record ChannelOpen(string OutOfBand = "");
     [Id(20, 11)] public sealed partial record ChannelOpenOk(byte[] ChannelId);

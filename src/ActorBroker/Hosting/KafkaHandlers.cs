@@ -38,6 +38,7 @@ internal static class KafkaHandlers
             Refusals = new RefusalLines(environment.ClientTime),
             Audit = environment.Logging.CreateLogger(AuditLog.Category),
             Quotas = parts.ClientQuotas,
+            Memory = parts.Memory,
         };
     }
 }

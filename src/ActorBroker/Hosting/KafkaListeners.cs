@@ -99,7 +99,7 @@ internal sealed class KafkaListeners : IKafkaListeners
                 return environment.AmqpListener!(new(listener.Name, address, frontEnd, Connections(listener), TlsOf(listener)));
             return listener.IsAkka
                 ? new AkkaListener(
-                    address, new(listener, options, environment, LoginsOf(listener), peerClients, outcomes, readers),
+                    address, new(listener, options, environment, LoginsOf(listener), peerClients, outcomes, readers, parts.Memory),
                     Connections(listener), TlsOf(listener))
                 {
                     Failed = () => parts.System.StopAsync(BrokerFailedReason.Instance),

@@ -91,7 +91,7 @@ public sealed class KafkaConnectionTests : IDisposable
         _socket.Received = requests.SelectMany(r => r).ToArray();
         _connection = new KafkaConnection(
             _socket, new ClientConnection(1, "", "", "PLAINTEXT", ""), options, new ApiHandlers(_produce, [_other]),
-            new SocketBufferPool(0, new RequestMemory(long.MaxValue)), time, NullLogger.Instance, new RepeatedEvent(time),
+            new SocketBufferPool(0), time, NullLogger.Instance, new RepeatedEvent(time),
             _pool);
         // As on the broker's threads. With xunit's context, tasks would continue on other threads.
         SynchronizationContext.SetSynchronizationContext(null);

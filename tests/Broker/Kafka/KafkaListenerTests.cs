@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
 using ActorBroker.Configuration;
+using ActorBroker.Core.Quotas;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Journal.Files;
 using ActorBroker.Kafka;
@@ -36,12 +37,12 @@ public sealed class KafkaListenerTests : IAsyncLifetime
 
     private KafkaListener Listen(
         Func<SocketOptions, SocketOptions>? change = null, Func<(int, int)>? limits = null, FileHandles? handles = null,
-        Logins? logins = null, TimeProvider? time = null)
+        Logins? logins = null, TimeProvider? time = null, MemoryBudget? memory = null)
     {
         var options = OptionsLoader.Load().Sockets;
         _listener = new KafkaListener(
-            "PLAINTEXT", new(IPAddress.Loopback, 0), change?.Invoke(options) ?? options, new ApiHandlers(_produce, [_other]),
-            time ?? TimeProvider.System, _log)
+            "PLAINTEXT", new(IPAddress.Loopback, 0), change?.Invoke(options) ?? options,
+            new ApiHandlers(_produce, [_other]) { Memory = memory ?? MemoryBudget.Unlimited() }, time ?? TimeProvider.System, _log)
         {
             Limits = limits ?? (() => (int.MaxValue, int.MaxValue)),
             Handles = handles ?? FileHandles.OfProcess,
@@ -50,6 +51,8 @@ public sealed class KafkaListenerTests : IAsyncLifetime
         _listener.Start();
         return _listener;
     }
+
+    private static MemoryBudget Budget(MemoryUse limited, long bytes) => new(use => use == limited ? bytes : long.MaxValue);
 
     /// <summary>Time passes until the condition holds.</summary>
     private static Task UntilLaterAsync(FakeTimeProvider time, Func<bool> condition) => UntilAsync(() =>
@@ -222,7 +225,7 @@ public sealed class KafkaListenerTests : IAsyncLifetime
     public async Task Large_requests_stay_in_their_sockets_while_others_fill_the_memory()
     {
         _produce.Park = true;
-        Listen(o => o with { QueuedRequestBytes = 150_000 });
+        Listen(memory: Budget(MemoryUse.Requests, 600_000)); // The share of one address has room for two requests.
         var clients = new List<RawClient>();
         for (var i = 0; i < 6; i++) clients.Add(await ConnectAsync());
         var sending = clients.Select((client, i) => client.SendAsync(RawClient.Produce(i, recordBytes: 100_000)).AsTask())
@@ -242,12 +245,28 @@ public sealed class KafkaListenerTests : IAsyncLifetime
         await Task.WhenAll(sending);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_connection_above_its_share_of_memory_is_closed_and_all_memory_returns(bool needsLogin)
+    {
+        var sasl = OptionsLoader.Load(null, [new("listeners", "SASL_PLAINTEXT://127.0.0.1:0")]).Listeners[0].Sasl!;
+        var use = needsLogin ? MemoryUse.Authentication : MemoryUse.Connections;
+        var memory = Budget(use, 100_000);
+        Listen(memory: memory, logins: needsLogin ? new(sasl, new MetadataCache(), TimeProvider.System, WorkPool.Real, _log) : null);
+        var first = await ConnectAsync();
+        await UntilAsync(() => memory[use].UsedBytes > 0);
+        Assert.True(await (await ConnectAsync()).IsClosedByBrokerAsync());
+        first.Dispose();
+        await UntilAsync(() => memory.Pools.All(pool => pool.UsedBytes == 0));
+    }
+
     [Fact]
     public async Task Clients_that_have_not_logged_in_do_not_fill_the_memory_for_large_requests()
     {
         var sasl = OptionsLoader.Load(null, [new("listeners", "SASL_PLAINTEXT://127.0.0.1:0")]).Listeners[0].Sasl!;
         Listen(
-            o => o with { QueuedRequestBytes = 150_000 },
+            memory: Budget(MemoryUse.Requests, 150_000),
             logins: new Logins(sasl, new MetadataCache(), TimeProvider.System, WorkPool.Real, NullLogger.Instance));
         var claim = new byte[10];
         BinaryPrimitives.WriteInt32BigEndian(claim, 400_000);

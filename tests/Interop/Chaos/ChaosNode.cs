@@ -95,6 +95,7 @@ internal sealed class ChaosNode : IAsyncDisposable
             $"advertised.listeners=PLAINTEXT://{Address},BROKERS://{host}:{advertisedReplication}",
             $"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,AKKA:AKKA,BROKERS:PLAINTEXT{amqpProtocol}",
             "inter.broker.listener.name=BROKERS",
+            .. release is null ? ["amqp.loopback.users=none"] : Array.Empty<string>(), // Clients may be in another network namespace.
             $"akka.remote.dot-netty.tcp.hostname=\"{host}\"",
             $"akka.remote.dot-netty.tcp.port={remote}",
             $"akka.remote.dot-netty.tcp.public-port={RemotePort}",

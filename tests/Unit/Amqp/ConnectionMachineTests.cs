@@ -1,5 +1,6 @@
 using ActorBroker.Amqp.Connections;
 using ActorBroker.Amqp.Wire;
+using ActorBroker.Core.Quotas;
 using ActorBroker.Protocol.Kafka;
 using static ActorBroker.Amqp.Wire.Method;
 
@@ -40,12 +41,32 @@ public class ConnectionMachineTests
     [Fact]
     public void Incomplete_messages_of_all_channels_share_one_limit()
     {
-        var connection = new Connection();
+        var connection = new Connection(Requests(3 * 4000));
         connection.Receive(WireWriter.ToBytes(wire => Publish(wire, 1, new byte[(2 * 4088) + 1]))[..^9]);
         Assert.Null(connection.Machine.Error);
         connection.Receive(WireWriter.ToBytes(wire => Publish(wire, 2, new byte[9000])));
         Assert.Equal(ReplyCode.ResourceError, connection.Machine.Error?.Code);
     }
+
+    [Fact]
+    public void Connections_that_compete_for_memory_complete_all_their_messages() => AnyAmqp.ForAll(100, random =>
+    {
+        var budget = Requests(random.Pick(1000, 6000, 20_000));
+        var bytes = WireWriter.ToBytes(wire => Array.ForEach([10_000, 1, 9000], size => Publish(wire, 1, new byte[size])));
+        var all = Enumerable.Range(0, 5).Select(_ => (Client: new Connection(budget), Parts: new Queue<byte[]>(bytes.Chunk(3000))))
+            .ToList();
+        for (var step = 0; step < 2000; step++)
+        {
+            var (client, parts) = all[random.Next(all.Count)];
+            client.Receive(client.Machine.WantsInput && parts.TryDequeue(out var part) ? part : []);
+            client.Machine.AddBacklog(1, -client.Machine.BacklogBytes);
+            client.Machine.UpdateMemory();
+            Assert.InRange(budget[MemoryUse.Requests].UsedBytes, 0, Math.Max(2000, budget[MemoryUse.Requests].MaxBytes / 2));
+        }
+
+        Assert.All(all, each => Assert.Equal(3, each.Client.Bodies.Count));
+        Assert.Equal(0, budget[MemoryUse.Requests].UsedBytes);
+    });
 
     [Theory]
     [InlineData(false, false)]
@@ -63,6 +84,8 @@ public class ConnectionMachineTests
         Assert.True(connection.Sent is [ChannelClose { Code: 404 }, ChannelCloseOk, ChannelOpenOk]);
     }
 
+    private static MemoryBudget Requests(long bytes) => new(use => use == MemoryUse.Requests ? bytes : long.MaxValue);
+
     private static void Publish(WireWriter wire, ushort channel, byte[] body)
     {
         wire.Method(channel, new BasicPublish("", "q"));
@@ -73,10 +96,13 @@ public class ConnectionMachineTests
     private sealed class Connection : IConnectionEffects
     {
         private byte[] _unused = [.. Frame.Greeting];
+        private bool _isAdmitted;
 
-        public Connection()
+        public Connection(MemoryBudget? budget = null)
         {
-            Machine = new(new(MessageBytes: 10_000, Hosts: []) { PartialBytes = 12_000 }, this);
+            var memory = new ClientMemory(budget ?? MemoryBudget.Unlimited(), "/127.0.0.1", ConnectionLimits.ConnectionBytes);
+            Assert.True(memory.TryAssign("alice"));
+            Machine = new(new(MessageBytes: 10_000, Hosts: []), memory, this);
             Receive(0, new ConnectionStartOk(default, "PLAIN", [], ""));
             Receive(0, new ConnectionTuneOk(0, 0, 0));
             Receive(0, new ConnectionOpen("/"));
@@ -96,7 +122,10 @@ public class ConnectionMachineTests
         public void Receive(byte[] bytes)
         {
             _unused = [.. _unused, .. bytes];
+            if (_isAdmitted) Machine.Incoming.Admitted();
+            _isAdmitted = false;
             _unused = _unused[Machine.Receive(_unused)..];
+            Machine.UpdateMemory();
         }
 
         public void Send(ushort channel, Method method) => Sent.Add(method);
@@ -104,6 +133,12 @@ public class ConnectionMachineTests
         public void RefuseProtocol() => Assert.Fail("The greeting was right.");
 
         public void LogIn(ConnectionStartOk login) => Machine.LoggedIn();
+
+        public void UpdateSecret(byte[] secret) => Machine.SecretUpdated();
+
+        public void CheckAccess(string host) => Assert.Equal("/", host);
+
+        public void MemoryAdmitted() => _isAdmitted = true;
 
         public void Start(ushort channel) => Assert.Equal(Phase.Running, Machine.Phase);
 

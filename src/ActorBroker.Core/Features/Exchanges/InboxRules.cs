@@ -24,7 +24,8 @@ internal static class InboxRules
         if (!verdict.IsOk) return verdict;
         if (edit.Image.Exchange(topic.Name) is { } declared && Conflict(declared, command) is { } conflict)
             return new(ErrorCode.InvalidConfig, $"A client has declared the exchange '{topic.Name}' {conflict}.");
-        edit.Add(new MetadataEvent.InboxChanged(topic.Name, command.Type, command.Alternate));
+        var user = edit.Image.Allows(MetadataVersion.V7) ? command.User : "";
+        edit.Add(new MetadataEvent.InboxChanged(topic.Name, command.Type, command.Alternate) { User = user });
         // The controller can't know whether the topic is empty.
         if (existing is not null && command.Bindings.IsEmpty
             && edit.Image.Exchange(topic.Name) is { Bindings.IsEmpty: true, Alternate: null })

@@ -21,9 +21,14 @@ internal static class QueueNames
 
     private static readonly SearchValues<char> Hex = SearchValues.Create("0123456789abcdef");
 
-    public static string Of(string virtualHost, string label) => virtualHost == DefaultHost
-        ? Escape(label, MaxLabelLength)
-        : Escape(virtualHost, MaxHostLength) + Separator + Escape(label, MaxLabelLength);
+    public static string Of(string virtualHost, string label) => PrefixOf(virtualHost) + Escape(label, MaxLabelLength);
+
+    /// <summary>Returns the start of all names in a virtual host. It is empty for the default host.</summary>
+    public static string PrefixOf(string virtualHost) => virtualHost == DefaultHost ? "" : Escape(virtualHost, MaxHostLength) + Separator;
+
+    /// <summary>True if a name, or the start of a name, belongs to the virtual host with this prefix.</summary>
+    public static bool IsWithin(string prefix, string name) =>
+        prefix.Length == 0 ? !name.Contains(Separator, StringComparison.Ordinal) : name.StartsWith(prefix, StringComparison.Ordinal);
 
     private static string Escape(string text, int maxLength)
     {

@@ -39,6 +39,7 @@ internal static class BrokerConfigs
     public static readonly BrokerKey<string[]> ListenerSecurityProtocolMap = new(Items("listener.security.protocol.map"));
     public static readonly BrokerKey<string[]> UnauthenticatedListeners = new(Items("unauthenticated.listeners"));
     public static readonly BrokerKey<string[]> AmqpVirtualHosts = new(Items("amqp.virtual.hosts"));
+    public static readonly BrokerKey<string[]> AmqpLoopbackUsers = new(Items("amqp.loopback.users"));
     public static readonly BrokerKey<TimeSpan> AmqpConsumerTimeout = new(Time("amqp.consumer.timeout.ms", AtLeast(1)));
     public static readonly BrokerKey<string[]> ControllerListenerNames = new(Items("controller.listener.names"));
     public static readonly BrokerKey<string[]> ProcessRoles = new(Items("process.roles", ListOf("broker", "controller")));
@@ -100,7 +101,7 @@ internal static class BrokerConfigs
 
     // Connections and requests.
     public static readonly BrokerKey<TimeSpan> ConnectionsMaxIdle = new(LongTime("connections.max.idle.ms", AtLeast(1)));
-    public static readonly BrokerKey<long> MemoryBudgetBytes = new(Long("memory.budget.bytes", AtLeast(-1)));
+    public static readonly BrokerKey<long> MemoryBudgetBytes = new(Long("memory.budget.bytes", AutomaticOrAtLeast(8 << 20)));
     public static readonly BrokerKey<long> QueuedMaxRequestBytes = new(Long("queued.max.request.bytes", AtLeast(-1)));
     public static readonly BrokerKey<int> PipelinedMaxRequests = new(Int("pipelined.max.requests", Between(1, 4096)));
     public static readonly BrokerKey<int> PipelinedMaxRequestBytes = new(Int("pipelined.max.request.bytes", AtLeast(1)));
@@ -206,7 +207,7 @@ internal static class BrokerConfigs
 
     // Queues and exchanges.
     public static readonly BrokerKey<int> QueueMaxMessageBytes = new(Int("queue.max.message.bytes", Between(1, 512 << 20)));
-    public static readonly BrokerKey<long> QueueMemoryBytes = new(Long("queue.memory.bytes", AtLeast(-1)));
+    public static readonly BrokerKey<long> QueueMemoryBytes = new(Long("queue.memory.bytes", AutomaticOrAtLeast(1)));
     public static readonly BrokerKey<int> QueueReplicationFactor = new(Int("queue.replication.factor", AtLeast(1)));
     public static readonly BrokerKey<bool> QueueFlushEnable = new(Flag("queue.flush.enable"));
     public static readonly BrokerKey<int> MaxQueuesPerUser = new(Int("max.queues.per.user", AtLeast(0)));

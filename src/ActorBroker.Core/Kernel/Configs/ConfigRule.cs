@@ -15,6 +15,9 @@ internal abstract record ConfigRule
 
     public static ConfigRule AtLeast(double min) => new Range(min, double.PositiveInfinity);
 
+    /// <summary>An integer for which -1 lets the broker choose the value.</summary>
+    public static ConfigRule AutomaticOrAtLeast(long min) => new Automatic(AtLeast(min));
+
     public static ConfigRule Between(double min, double max) => new Range(min, max);
 
     public static ConfigRule OneOf(params string[] values) => new Choice(values, false);
@@ -40,6 +43,13 @@ internal abstract record ConfigRule
         public override string Describe => "";
 
         public override bool Allows(string value) => true;
+    }
+
+    private sealed record Automatic(ConfigRule Otherwise) : ConfigRule
+    {
+        public override string Describe => $"-1, or {Otherwise.Describe}";
+
+        public override bool Allows(string value) => value.Trim() == "-1" || Otherwise.Allows(value);
     }
 
     private sealed record CheckedElements(Predicate<string> IsValid, string Description) : ConfigRule

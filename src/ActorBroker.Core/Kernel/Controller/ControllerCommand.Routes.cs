@@ -65,7 +65,11 @@ internal abstract partial record ControllerCommand
     /// <param name="MayAdopt">True if the user may alter and delete the topic, so that an auto-created topic becomes the inbox.</param>
     [Message("create-inbox")]
     public sealed record CreateInbox(
-        NewTopic Topic, ExchangeType Type, string? Alternate, ImmutableArray<BindingImage> Bindings, bool MayAdopt) : ChangeRoutes;
+        NewTopic Topic, ExchangeType Type, string? Alternate, ImmutableArray<BindingImage> Bindings, bool MayAdopt) : ChangeRoutes
+    {
+        /// <summary>The user whose quota pays for the routed copies.</summary>
+        [Tag(0)] public string User { get; init; } = "";
+    }
 
     /// <param name="IfUnused">True if the controller must refuse to delete an exchange that has bindings.</param>
     [Message("delete-exchange")]

@@ -82,7 +82,7 @@ internal sealed class RouteEdit(MetadataImage image)
         {
             var exchange = Image.Exchange(route.Exchange)!;
             if (route.Binding is { } binding) Unbind(exchange, binding);
-            else Add(new MetadataEvent.InboxChanged(exchange.Name, exchange.Type, Alternate: null));
+            else Add(new MetadataEvent.InboxChanged(exchange.Name, exchange.Type, Alternate: null) { User = exchange.TopicUser });
         }
     }
 }

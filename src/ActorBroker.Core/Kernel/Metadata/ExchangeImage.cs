@@ -25,10 +25,15 @@ internal sealed record ExchangeImage(
     // Other events than the declaration set these fields. The generated codec would write properties.
     private ImmutableSortedSet<BindingImage> _bindings = NoBindings;
     private ExchangeOrigins _origins = ExchangeOrigins.Declaration;
+    private string _topicUser = "";
 
     public ImmutableSortedSet<BindingImage> Bindings => _bindings;
 
     public ExchangeOrigins Origins => _origins;
+
+    /// <summary>The user that has created the exchange's own topic. It is empty without such a topic, and if the topic is older than
+    /// <see cref="MetadataVersion.V7"/>.</summary>
+    public string TopicUser => _topicUser;
 
     public bool IsDeclared => _origins.HasFlag(ExchangeOrigins.Declaration);
 
@@ -38,11 +43,14 @@ internal sealed record ExchangeImage(
     public string? DelayTopic => Delays ? DelayPrefix + Name : null;
 
     /// <summary>The exchange as its declaration has created it.</summary>
-    public ExchangeImage AsDeclared() => this with { _bindings = NoBindings, _origins = ExchangeOrigins.Declaration };
+    public ExchangeImage AsDeclared() => this with { _bindings = NoBindings, _origins = ExchangeOrigins.Declaration, _topicUser = "" };
 
     public ExchangeImage With(ImmutableSortedSet<BindingImage> bindings) => this with { _bindings = bindings };
 
-    public ExchangeImage With(ExchangeOrigins origins) => this with { _origins = origins };
+    public ExchangeImage With(ExchangeOrigins origins) =>
+        this with { _origins = origins, _topicUser = origins.HasFlag(ExchangeOrigins.Topic) ? _topicUser : "" };
+
+    public ExchangeImage WithTopicUser(string user) => this with { _topicUser = user };
 }
 
 /// <summary>The reasons why an exchange exists.</summary>

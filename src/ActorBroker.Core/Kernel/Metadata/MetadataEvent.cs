@@ -185,7 +185,11 @@ internal abstract partial record MetadataEvent
     /// <summary>The topic of this name is the inbox of an exchange, which the event creates unless it exists.</summary>
     /// <param name="Alternate">The topic for unmatched records, or null. A declared exchange keeps its own alternate.</param>
     [Message("inbox-changed")]
-    public sealed record InboxChanged(string Exchange, ExchangeType Type, string? Alternate) : RoutesChanged;
+    public sealed record InboxChanged(string Exchange, ExchangeType Type, string? Alternate) : RoutesChanged
+    {
+        /// <summary>See <see cref="ExchangeImage.TopicUser"/>.</summary>
+        [Tag(0)] public string User { get; init; } = "";
+    }
 
     [Message("binding-changed")]
     public sealed record BindingChanged(string Exchange, BindingImage Binding, bool IsBound) : RoutesChanged;

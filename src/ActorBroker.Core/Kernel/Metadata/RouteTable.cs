@@ -86,7 +86,7 @@ internal sealed record RouteTable
     public IEnumerable<MetadataEvent> InboxesAndBindings() =>
     [
         .. Exchanges.Values.Where(e => e.HasOwnTopic).OrderBy(e => e.Name, StringComparer.Ordinal)
-            .Select(e => new MetadataEvent.InboxChanged(e.Name, e.Type, e.IsDeclared ? null : e.Alternate?.Name)),
+            .Select(e => new MetadataEvent.InboxChanged(e.Name, e.Type, e.IsDeclared ? null : e.Alternate?.Name) { User = e.TopicUser }),
         .. ByTarget.Where(route => route.Binding is not null)
             .Select(route => new MetadataEvent.BindingChanged(route.Exchange, route.Binding!, IsBound: true)),
     ];
@@ -96,7 +96,7 @@ internal sealed record RouteTable
         var exchange = Exchanges.GetValueOrDefault(inbox.Exchange) ?? new ExchangeImage(
             inbox.Exchange, DefaultHost, inbox.Exchange, inbox.Type, Alternate: null, IsDurable: true, AutoDelete: false, IsInternal: false,
             Delays: false, User: "", Declaration: "").With(ExchangeOrigins.None);
-        exchange = exchange.With(exchange.Origins | ExchangeOrigins.Topic);
+        exchange = exchange.With(exchange.Origins | ExchangeOrigins.Topic).WithTopicUser(inbox.User);
         return exchange.IsDeclared ? With(exchange) : WithAlternate(exchange, inbox.Alternate);
     }
 

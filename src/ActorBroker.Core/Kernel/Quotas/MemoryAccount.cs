@@ -17,28 +17,38 @@ internal sealed class MemoryAccount(MemoryPool pool, MemoryPool.Share share) : I
     /// <summary>True if the holder should stop growing, because it has its part of the share, or other holders of its user wait.</summary>
     public bool IsExhausted => share.HasWaiters || !pool.Fits(share.Bytes, HeldBytes, 0);
 
-    /// <summary>True if <see cref="Reserve"/> has filled the pool several times over, and this user exceeds its share. The holder must
-    /// then fail instead of growing.</summary>
-    public bool IsOverdrawn => pool.IsOverdrawn(share);
-
     /// <returns>False if the user's share has no room now. The broker logs and counts that.</returns>
     public bool TryReserve(long bytes)
     {
         if (TryAdd(HeldBytes, bytes, mayExceed: false)) return true;
-        ReportLimit();
+        pool.ReportLimit(share);
         return false;
     }
 
     /// <summary>Reserves memory that only makes the holder faster. It leaves room for the reservations that the user needs.</summary>
     public bool TryReserveSpare(long bytes) => TryAdd(HeldBytes + MaxBytes, bytes, mayExceed: false);
 
-    /// <summary>Counts memory that is already allocated, even above the share. The holder must then obey <see cref="IsExhausted"/> or
-    /// <see cref="IsOverdrawn"/>.</summary>
+    /// <summary>Counts memory that is already allocated, even above the share. The holder must then obey
+    /// <see cref="IsExhausted"/>.</summary>
     public void Reserve(long bytes)
     {
         if (bytes == 0) return;
         pool.Add(share, bytes);
         if (!TryKeep(bytes)) pool.Add(share, -bytes);
+    }
+
+    /// <summary>Like <see cref="Reserve"/>, for memory that back-pressure can't bound, such as the output of many consumers.</summary>
+    /// <returns>False if the pool is filled several times over, and this user exceeds its share. The holder must then fail.</returns>
+    public bool TryOverdraw(long bytes)
+    {
+        if (pool.IsOverdrawn(share))
+        {
+            pool.ReportLimit(share);
+            return false;
+        }
+
+        Reserve(bytes);
+        return true;
     }
 
     /// <summary>Reserves the memory of a whole request, unless earlier requests of the user wait. A request above
@@ -51,7 +61,7 @@ internal sealed class MemoryAccount(MemoryPool pool, MemoryPool.Share share) : I
     /// <param name="admitted">Is called on any thread when the bytes are reserved, possibly before this method returns.</param>
     public void AdmitLater(long bytes, Action admitted)
     {
-        ReportLimit();
+        pool.ReportLimit(share);
         pool.Enqueue(share, new(this, bytes, admitted));
     }
 
@@ -73,9 +83,6 @@ internal sealed class MemoryAccount(MemoryPool pool, MemoryPool.Share share) : I
         if (change > 0) Reserve(change);
         else Release(-change);
     }
-
-    /// <summary>Logs and counts that the holder waits or fails for lack of memory.</summary>
-    public void ReportLimit() => pool.ReportLimit(share);
 
     public void Dispose()
     {

@@ -3,12 +3,14 @@ using ActorBroker.Core.Controller;
 using ActorBroker.Core.Exchanges;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Positions;
+using ActorBroker.Core.Security;
 using ActorBroker.Leading;
 using ActorBroker.Positions;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Queues;
 using ActorBroker.Replicas;
+using ActorBroker.Security.Quotas;
 using ActorBroker.Threads;
 using ActorBroker.Transactions;
 using Akka.Actor;
@@ -37,6 +39,10 @@ internal sealed class ExchangeForwarder : UntypedActor, IWithTimers, IPositionOw
     private readonly RecordWriter _writer;
     private readonly RecordRoutes _routes;
     private readonly KnownRules _rules;
+    private readonly ConnectionQuotas _quotas;
+
+    /// <summary>Delays the next read while the exchange's user is above its produce quota.</summary>
+    private readonly Throttle _throttle;
 
     /// <summary>The targets whose first rejection was logged. Their further rejections are only counted.</summary>
     private readonly HashSet<string> _refusing = new(StringComparer.Ordinal);
@@ -52,6 +58,9 @@ internal sealed class ExchangeForwarder : UntypedActor, IWithTimers, IPositionOw
 
     /// <summary>Grows with each round, and selects the partition for its records without a key.</summary>
     private uint _turn;
+
+    /// <summary>True if a read waits for the end of the throttle's pause.</summary>
+    private bool _isPullDelayed;
 
     private enum Tick
     {
@@ -81,6 +90,8 @@ internal sealed class ExchangeForwarder : UntypedActor, IWithTimers, IPositionOw
             (topic, record, why) => Refused(topic, record.Offset, why));
         _routes = new(_source.Topic);
         _rules = new(environment.Self, environment.Replicas.Metadata, environment.Settings);
+        _quotas = new(environment.Queues.Parts.ClientQuotas);
+        _throttle = new(environment.Queues.Parts.Environment.ClientTime, Self);
     }
 
     public ITimerScheduler Timers { get; set; } = null!; // Akka sets it after the constructor.
@@ -106,6 +117,7 @@ internal sealed class ExchangeForwarder : UntypedActor, IWithTimers, IPositionOw
         _position.Dispose();
         _pull.Dispose();
         _publisher?.Dispose();
+        _throttle.Dispose();
         // If the exchange is gone, no other forwarder ends the transaction, and consumers of the bound topics would wait for its timeout.
         if (_forwarding.IsInTransaction)
             _route.Send(new EndTransaction(_transactionalId, _forwarding.Producer, Commits: false), ActorRefs.NoSender);
@@ -131,6 +143,8 @@ internal sealed class ExchangeForwarder : UntypedActor, IWithTimers, IPositionOw
             case ISignal signal:
                 _publisher?.Receive(signal);
                 _publisher?.Flush();
+                _throttle.Receive(signal);
+                if (_isPullDelayed && _forwarding.State is Forwarding.States.Reading) Pull();
                 break;
         }
         Continue();
@@ -152,7 +166,7 @@ internal sealed class ExchangeForwarder : UntypedActor, IWithTimers, IPositionOw
         {
             case ForwardingEffect.InitProducer: Call(new InitProducer(_transactionalId)); break;
             case ForwardingEffect.LoadPosition: _position.Load(); break;
-            case ForwardingEffect.Pull: _pull.Pull(_forwarding.Next, ReadBytes, waits: true); break;
+            case ForwardingEffect.Pull: Pull(); break;
             case ForwardingEffect.CheckTargets: _forwarding.TargetsChecked(ProblemOfTargets()); break;
             case ForwardingEffect.Publish: Publish(); break;
             case ForwardingEffect.Write:
@@ -163,6 +177,7 @@ internal sealed class ExchangeForwarder : UntypedActor, IWithTimers, IPositionOw
             case ForwardingEffect.Commit: Call(new EndTransaction(_transactionalId, _forwarding.Producer, Commits: true)); break;
             case ForwardingEffect.CountRound:
                 _environment.Counts.Of(_source.Topic).Add(_round!.Routed - _refused, _round.Unrouted, _refused);
+                ChargeQuota(_round);
                 _round = null;
                 _refused = 0;
                 break;
@@ -176,6 +191,19 @@ internal sealed class ExchangeForwarder : UntypedActor, IWithTimers, IPositionOw
                 Context.Stop(Self);
                 break;
         }
+    }
+
+    private void Pull()
+    {
+        _isPullDelayed = _throttle.IsPaused;
+        if (!_isPullDelayed) _pull.Pull(_forwarding.Next, ReadBytes, waits: true);
+    }
+
+    private void ChargeQuota(ExchangeRound round)
+    {
+        if (round.User.Length == 0) return;
+        _quotas.Identify(new(KafkaPrincipal.User, round.User), "");
+        _throttle.Pause(_quotas.Produced(round.RoutedBytes));
     }
 
     private void Call(IForwarderMessage request)

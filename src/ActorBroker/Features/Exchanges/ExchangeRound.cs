@@ -40,6 +40,12 @@ internal sealed class ExchangeRound(
 
     public long Unrouted { get; private set; }
 
+    /// <summary>The uncompressed bytes of the routed records. A record counts once for each of its targets.</summary>
+    public long RoutedBytes { get; private set; }
+
+    /// <summary>The user whose quota pays for <see cref="RoutedBytes"/>. It is empty if the inbox's creator is not known.</summary>
+    public string User => source.Topic == _exchange.Name && _exchange.TopicUser.Length > 0 ? _exchange.TopicUser : _exchange.User;
+
     /// <summary>Routes the record, unless the transaction is full.</summary>
     public bool TryTake(in RecordView record, CompressionCodec codec)
     {
@@ -63,6 +69,7 @@ internal sealed class ExchangeRound(
         foreach (var target in targets)
         {
             Routed++;
+            RoutedBytes += record.Length;
             _bytes += record.Length + RecordBatchHeader.SizeBytes;
             switch (target)
             {

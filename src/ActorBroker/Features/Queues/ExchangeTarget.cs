@@ -16,7 +16,7 @@ namespace ActorBroker.Queues;
 
 /// <summary>Routes the dead letters of a queue through its dead-letter exchange. A letter is stored when every queue and topic to which it
 /// is routed has it. The publisher retries through failovers, so only a missing, full or rejecting target fails a letter.</summary>
-/// <remarks>Letters count for the produce quota of the queue's user, because queues that feed each other can multiply a message.</remarks>
+/// <remarks>Each copy counts for the produce quota of the queue's user, because queues that feed each other multiply a message.</remarks>
 internal sealed class ExchangeTarget : IDeadLetterTarget
 {
     private static readonly TimeSpan LeaseCheck = TimeSpan.FromMilliseconds(200);
@@ -83,7 +83,7 @@ internal sealed class ExchangeTarget : IDeadLetterTarget
         }
 
         _quotas.Identify(_user, "");
-        _throttle.Pause(_quotas.Produced(record.MaxBytes));
+        _throttle.Pause(_quotas.Produced((long)targets.Count * record.MaxBytes));
     }
 
     public void Flush() => _publisher.Flush();

@@ -3,6 +3,7 @@ using ActorBroker.Appending;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Queues;
+using ActorBroker.Core.Quotas;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Partitioning;
 using ActorBroker.Protocol.Records;
@@ -42,6 +43,7 @@ internal sealed class QueuePublisher(LocalQueues queues, IActorRef owner, Action
     private readonly Queue<Outlet> _ready = new(), _paused = new();
     private readonly Queue<Publication> _done = new();
     private long _sendingBytes;
+    private long _copyBytes;
 
     /// <summary>If false, a target that is deleted meanwhile counts as having the message, as for RabbitMQ's publishers.</summary>
     public bool FailsForDeletedTargets { get; init; }
@@ -51,6 +53,9 @@ internal sealed class QueuePublisher(LocalQueues queues, IActorRef owner, Action
 
     /// <summary>The number of targets that have no room for their next message.</summary>
     public int BlockedTargets { get; internal set; }
+
+    /// <summary>Pays for the copies that are being sent, or is null. While it is exhausted, one batch is sent at a time.</summary>
+    public MemoryAccount? Memory { get; init; }
 
     public long PendingBytes { get; private set; }
 
@@ -63,6 +68,8 @@ internal sealed class QueuePublisher(LocalQueues queues, IActorRef owner, Action
     internal QueueRequests Requests { get; } = new(queues, owner);
 
     internal KnownRules Rules { get; } = new(queues.Self, queues.Parts.Metadata, queues.Parts.Options.Settings);
+
+    private bool MaySend => _sendingBytes == 0 || (_sendingBytes < MaxSendingBytes && Memory is not { IsExhausted: true });
 
     /// <summary>Finds the receivers of a message. The result is valid until the next call.</summary>
     /// <param name="exchange">The exchange, or null for the default exchange, which also knows the addresses for replies.</param>
@@ -113,6 +120,15 @@ internal sealed class QueuePublisher(LocalQueues queues, IActorRef owner, Action
         }
     }
 
+    /// <summary>Returns the bytes of the copies beyond the first of each message that was published since the last call. They count for
+    /// the publisher's quota.</summary>
+    public long TakeCopyBytes()
+    {
+        var bytes = _copyBytes;
+        _copyBytes = 0;
+        return bytes;
+    }
+
     public void Receive(ISignal signal)
     {
         Requests.Receive(signal);
@@ -130,9 +146,11 @@ internal sealed class QueuePublisher(LocalQueues queues, IActorRef owner, Action
     /// batches.</summary>
     public void Flush()
     {
-        while (_sendingBytes < MaxSendingBytes && _ready.TryDequeue(out var outlet))
+        while (MaySend && _ready.TryDequeue(out var outlet))
         {
-            _sendingBytes += outlet.NextBatch();
+            var bytes = outlet.NextBatch();
+            _sendingBytes += bytes;
+            Memory?.Reserve(bytes);
             outlet.Send();
         }
 
@@ -143,6 +161,7 @@ internal sealed class QueuePublisher(LocalQueues queues, IActorRef owner, Action
     {
         Requests.Dispose();
         _alarm.Dispose();
+        Memory?.Release(_sendingBytes);
     }
 
     /// <summary>One target has answered for this message.</summary>
@@ -161,6 +180,7 @@ internal sealed class QueuePublisher(LocalQueues queues, IActorRef owner, Action
     internal void Release(Outlet outlet, long bytes, bool pauses)
     {
         _sendingBytes -= bytes;
+        Memory?.Release(bytes);
         if (outlet.IsEmpty) _outlets.Remove(outlet.Key);
         else (pauses ? _paused : _ready).Enqueue(outlet);
         if (pauses) _alarm.RingWithin(RetryDelay);
@@ -171,6 +191,7 @@ internal sealed class QueuePublisher(LocalQueues queues, IActorRef owner, Action
         Invariant.Holds(targets > 0);
         var publication = new Publication(record, ticket, record.MaxBytes + ((long)targets * OverheadBytes)) { Targets = targets };
         PendingBytes += publication.Bytes;
+        _copyBytes += (targets - 1L) * record.MaxBytes;
         return publication;
     }
 

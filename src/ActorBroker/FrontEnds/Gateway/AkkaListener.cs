@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
+using ActorBroker.Core.Quotas;
 using ActorBroker.Diagnostics;
 using ActorBroker.Gateway.Remoting;
 using ActorBroker.Kafka;
@@ -119,18 +120,22 @@ internal sealed class AkkaListener : IClientListener
         await _parts.Environment.Pool.SwitchTo(); // The accepting loop must not read this peer's frames.
         var slot = _slots.Take();
         var paths = new PeerPaths(slot, id);
+        var host = "/" + AddressText.Of(address.Address);
+        using var memory = new ClientMemory(_parts.Memory, host, PeerConnection.ConnectionBytes, MemoryUse.Gateway);
         Peer? peer = null;
         try
         {
+            if (!memory.TryStart()) throw PeerConnection.NoMemory();
             using var encrypted = _tls?.Open(socket);
             var user = encrypted is null ? null : await encrypted.OpenAsync().ConfigureAwait(false);
             var uid = (ulong)(_parts.Environment.NewId() % (int.MaxValue - 1)) + 1;
             using var connection = new PeerConnection(
-                encrypted?.Stream ?? new NetworkStream(socket), paths, uid, _parts.Options.Sockets.AuthenticationTimeout, _parts.Time);
+                encrypted?.Stream ?? new NetworkStream(socket), paths, uid, _parts.Options.Sockets.AuthenticationTimeout, _parts.Time,
+                memory);
             using var stop = _stopping.Token.Register(() => connection.Close(null));
             var refusal = await connection.RunAsync(associations, peerSystem =>
             {
-                if (_parts.Logins is null) connection.ConfirmLogin();
+                if (_parts.Logins is null) connection.ConfirmLogin(user?.Name ?? host);
                 var started = new Peer(connection, address, peerSystem, user?.Name);
                 var actor = system.ActorOf(PeerActor.Props(_parts, started), paths.ActorName);
                 peer = started;

@@ -1,5 +1,6 @@
 using System.Net;
 using ActorBroker.Configuration;
+using ActorBroker.Core.Quotas;
 using ActorBroker.Diagnostics;
 using ActorBroker.Gateway.Remoting;
 using ActorBroker.Gateway.Requests;
@@ -13,7 +14,7 @@ namespace ActorBroker.Gateway;
 /// <param name="Logins">The listener's logins, or null if peers need no login.</param>
 internal sealed record GatewayParts(
     ListenerOptions Listener, BrokerOptions Options, KernelEnvironment Environment, Logins? Logins, PeerClients Clients,
-    ProduceOutcomes Outcomes, ReaderSlots Readers)
+    ProduceOutcomes Outcomes, ReaderSlots Readers, MemoryBudget Memory)
 {
     private readonly RepeatedEvent _refused = new(Environment.ClientTime), _failed = new(Environment.ClientTime);
 

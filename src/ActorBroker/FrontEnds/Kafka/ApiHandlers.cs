@@ -1,4 +1,5 @@
 using ActorBroker.Apis;
+using ActorBroker.Core.Quotas;
 using ActorBroker.Kafka.Handlers.Appending;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
@@ -41,6 +42,8 @@ internal sealed class ApiHandlers
 
     /// <summary>The quotas, or null if clients have none.</summary>
     public ClientQuotas? Quotas { get; init; }
+
+    public MemoryBudget Memory { get; init; } = MemoryBudget.Unlimited();
 
     /// <summary>Counts the requests of all connections.</summary>
     public RequestCounts Requests { get; } = new();

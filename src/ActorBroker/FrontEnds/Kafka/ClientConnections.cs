@@ -31,7 +31,7 @@ internal sealed class ClientConnections : IAsyncDisposable
     public ClientConnections(string listener, SocketOptions options, ApiHandlers handlers, TimeProvider time, ILogger log)
     {
         (_listener, _options, _handlers, _time, _log) = (listener, options, handlers, time, log);
-        Buffers = new SocketBufferPool(IdleBufferBytes, new RequestMemory(options.QueuedRequestBytes ?? long.MaxValue));
+        Buffers = new SocketBufferPool(IdleBufferBytes);
         _refused = new RepeatedEvent(time);
         _malformed = new RepeatedEvent(time);
         var period = TimeSpan.FromTicks(Math.Max(options.MaxIdle.Ticks / 4, TimeSpan.TicksPerMillisecond * 10));

@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using ActorBroker.Apis;
 using ActorBroker.Configuration;
+using ActorBroker.Core.Quotas;
 using ActorBroker.Diagnostics;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Connections;
@@ -23,6 +24,12 @@ namespace ActorBroker.Kafka;
 /// handles no further request.</remarks>
 internal sealed class KafkaConnection : IDisposable
 {
+    /// <summary>The memory of an idle connection: its objects, and its buffers for small requests and responses.</summary>
+    private const int ConnectionBytes = 32 << 10;
+
+    /// <summary>A response up to this size is part of <see cref="ConnectionBytes"/>.</summary>
+    private const int SmallResponseBytes = 8 << 10;
+
     /// <summary>After this time without a wait, the connection continues on the thread pool.</summary>
     private static readonly TimeSpan MaxTurn = TimeSpan.FromMilliseconds(1);
 
@@ -31,6 +38,7 @@ internal sealed class KafkaConnection : IDisposable
     private readonly ClientSocket _socket;
     private readonly ApiHandlers _handlers;
     private readonly ILogger _log;
+    private readonly ClientMemory _memory;
     private readonly FrameReader _reader;
     private readonly ProducePipeline _produces;
     private readonly RequestContext _context;
@@ -55,10 +63,11 @@ internal sealed class KafkaConnection : IDisposable
         _login = login;
         _pool = pool ?? WorkPool.Real;
         _idle = new IdleClock(time);
-        _reader = new FrameReader(socket, buffers, options.RequestMaxBytes, _idle);
+        _memory = new ClientMemory(handlers.Memory, client.Host, ConnectionBytes);
+        _reader = new FrameReader(socket, buffers, _memory, options.RequestMaxBytes, _idle, _closed.Token);
         _produces = new ProducePipeline(
             socket, options.PipelinedRequests, options.PipelinedBytes, _idle, Close, _pool, handlers.Requests, time);
-        _context = new RequestContext(client, new ResponseStream(socket, buffers), _closed.Token)
+        _context = new RequestContext(client, new ResponseStream(socket, buffers, _memory), _closed.Token)
         {
             Idle = _idle,
             Authorizer = handlers.Authorizer,
@@ -80,8 +89,10 @@ internal sealed class KafkaConnection : IDisposable
     {
         try
         {
+            if (!_memory.TryStart()) throw NoMemory();
             if (await _socket.OpenAsync().ConfigureAwait(false) is { } principal) _context.Principal = principal;
             if (_login is not null) LimitLogin(_login);
+            AssignMemory();
             await ServeAsync().ConfigureAwait(false);
         }
         catch (Exception e) when (e is WireException or FrameException)
@@ -117,6 +128,16 @@ internal sealed class KafkaConnection : IDisposable
         _produces.Dispose();
         _context.Fetched?.Dispose();
         _context.Output.Dispose();
+        _memory.Dispose();
+    }
+
+    /// <summary>The memory budget logs the cause, at a limited rate.</summary>
+    private static OperationCanceledException NoMemory() => new("its user or address has reached its share of memory.budget.bytes");
+
+    /// <summary>Charges the connection to its user, once the client has authenticated or acts for another user.</summary>
+    private void AssignMemory()
+    {
+        if (_loginLimit is null && !_memory.TryAssign(_context.Tenant)) throw NoMemory();
     }
 
     /// <remarks>Other connections may need the thread. In the executable, the thread that completes receives also polls the sockets of
@@ -240,9 +261,12 @@ internal sealed class KafkaConnection : IDisposable
                 if (!handled.IsCompleted) _context.Quotas?.PauseWork();
                 await handled.ConfigureAwait(false);
             }
+            var reserved = ReserveResponse();
             if (_context.Output.Length > 0) await _socket.SendAllAsync(_context.Output.WrittenMemory).ConfigureAwait(false);
+            _memory.Responses.Release(reserved);
             _handlers.Requests.Answered(_context.Key, _time.GetElapsedTime(started), _context.Output.TakeError());
             if (_login is not null && _context.Key == ApiKey.SaslAuthenticate) ApplyLogin(_login);
+            if (_context.Key == ApiKey.ActForUser) AssignMemory();
             _idle.Restart();
         }
         finally
@@ -250,6 +274,13 @@ internal sealed class KafkaConnection : IDisposable
             frame.Release();
             _context.Output.Clear();
         }
+    }
+
+    /// <returns>The bytes to release when the client has read the response.</returns>
+    private int ReserveResponse()
+    {
+        if (_context.Output.Length <= SmallResponseBytes) return 0;
+        return _memory.Responses.TryOverdraw(_context.Output.Length) ? _context.Output.Length : throw NoMemory();
     }
 
     /// <returns>Null if the request is answered already.</returns>
@@ -305,6 +336,7 @@ internal sealed class KafkaConnection : IDisposable
         _loginLimit = null;
         _context.Principal = login.Principal;
         _reader.LoginFrameBytes = null;
+        AssignMemory();
         Log.LoggedIn(_log, Client.Id, Client.Address, login.Principal.ToString());
     }
 

@@ -61,7 +61,7 @@ internal sealed record ListenerOptions(string Name, string Host, int Port, (stri
             var isAmqp = protocol is "AMQP" or "AMQPS";
             var sasl = isAmqp || protocol.StartsWith("SASL_", StringComparison.Ordinal) ? SaslOptions.From(own, problem) : null;
             // Each AMQP client sends a password, but that is a login only if the listener refuses guests.
-            if (isAmqp && (sasl!.Passwords.IsEmpty || OpenPorts.IsMeant(settings, name))) sasl = null;
+            if (isAmqp && (sasl is { Passwords.IsEmpty: true, Tokens: null } || OpenPorts.IsMeant(settings, name))) sasl = null;
             var hasTls = protocol == "AMQPS" || protocol.EndsWith("SSL", StringComparison.Ordinal);
             listeners.Add(new ListenerOptions(name, host, port, address)
             {

@@ -18,6 +18,10 @@ internal sealed record SaslOptions(
 
     private const string JaasKey = "sasl.jaas.config";
 
+    /// <summary>Returns the time until a client must authenticate again, or null for never.</summary>
+    /// <param name="untilExpiry">The time until the client's token expires, or null if it never does.</param>
+    public TimeSpan? LifetimeOf(TimeSpan? untilExpiry) => untilExpiry is { } rest && !(MaxSession < rest) ? rest : MaxSession;
+
     /// <param name="settings">The settings of the listener.</param>
     internal static SaslOptions From(BrokerSettings settings, Action<string, string> problem)
     {

@@ -15,9 +15,6 @@ internal sealed record SocketOptions(BrokerSettings Settings)
     public TimeSpan MaxIdle { get; init; } = BrokerConfigs.ConnectionsMaxIdle.Of(Settings);
     public TimeSpan AuthenticationTimeout { get; init; } = BrokerConfigs.AuthenticationTimeout.Of(Settings);
 
-    /// <summary>Limits the large requests in memory, across all connections of one listener. Null means no limit.</summary>
-    public long? QueuedRequestBytes { get; init; } = BrokerConfigs.QueuedMaxRequestBytes.Of(Settings) is > 0 and var n ? n : null;
-
     /// <summary>Limits the unanswered Produce requests of a connection. It is a power of two.</summary>
     public int PipelinedRequests { get; init; } =
         (int)BitOperations.RoundUpToPowerOf2((uint)BrokerConfigs.PipelinedMaxRequests.Of(Settings));

@@ -79,7 +79,7 @@ internal sealed class Login(SaslOptions options, UserDirectory users, TokenCheck
             Refusal = $"{Principal} has authenticated again as {principal}";
             return null;
         }
-        var lifetime = accepted.Expires - time.GetUtcNow() is { } rest && !(options.MaxSession < rest) ? rest : options.MaxSession;
+        var lifetime = options.LifetimeOf(accepted.Expires - time.GetUtcNow());
         _session = lifetime is { } length ? (time.GetTimestamp(), length) : null;
         Principal = principal;
         return lifetime ?? TimeSpan.Zero;

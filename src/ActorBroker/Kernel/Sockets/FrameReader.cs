@@ -1,5 +1,7 @@
 using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
+using ActorBroker.Core.Quotas;
+using ActorBroker.Protocol;
 
 namespace ActorBroker.Sockets;
 
@@ -10,7 +12,10 @@ namespace ActorBroker.Sockets;
 /// because there may be thousands. A large frame gets its own buffer, into which exactly the rest of the frame is received. This buffer
 /// starts with at most <see cref="GrowthStep"/> bytes and grows with the received bytes, so that a client can't take memory by a large size
 /// alone.</remarks>
-internal sealed class FrameReader(ClientSocket socket, SocketBufferPool pool, int maxFrameBytes, IdleClock idle) : IDisposable
+/// <param name="closed">Ends a wait for memory.</param>
+internal sealed class FrameReader(
+    ClientSocket socket, SocketBufferPool pool, ClientMemory memory, int maxFrameBytes, IdleClock idle, CancellationToken closed)
+    : IDisposable
 {
     private const int SizeBytes = sizeof(int);
 
@@ -35,9 +40,9 @@ internal sealed class FrameReader(ClientSocket socket, SocketBufferPool pool, in
     private int _start; // The next frame starts here.
     private int _end; // The received bytes end here.
     private bool _isBusy;
+    private bool _isAdmitted; // The next frame is large, and the buffer has its reservation.
 
-    /// <summary>The largest frame of a client that has not logged in, or null after the login. Such frames do not count in
-    /// <c>queued.max.request.bytes</c>, so that unauthenticated clients do not delay the requests of others.</summary>
+    /// <summary>The largest frame of a client that has not logged in, or null after the login.</summary>
     public int? LoginFrameBytes { get; set; }
 
     private int MaxFrameBytes => Math.Min(LoginFrameBytes ?? maxFrameBytes, maxFrameBytes);
@@ -56,6 +61,7 @@ internal sealed class FrameReader(ClientSocket socket, SocketBufferPool pool, in
         _buffer.Hold();
         frame = new Frame(_buffer, _start + SizeBytes, size);
         _start += SizeBytes + size;
+        _isAdmitted = false;
         return true;
     }
 
@@ -71,7 +77,7 @@ internal sealed class FrameReader(ClientSocket socket, SocketBufferPool pool, in
             UseBuffer(IdleBytes);
             await socket.ReceiveAsync(Memory<byte>.Empty).ConfigureAwait(false);
         }
-        if (IsLargeFrameNext() && _buffer.Admitted == 0 && LoginFrameBytes is null) await AdmitAsync().ConfigureAwait(false);
+        if (IsLargeFrameNext() && !_isAdmitted) await AdmitAsync().ConfigureAwait(false);
         var room = MakeRoom();
         var received = await socket.ReceiveAsync(room).ConfigureAwait(false);
         if (received == 0)
@@ -108,38 +114,60 @@ internal sealed class FrameReader(ClientSocket socket, SocketBufferPool pool, in
             return _buffer.Bytes.AsMemory(_end, Math.Min(_start + frameBytes, _buffer.Capacity) - _end);
         }
         var wanted = _isBusy ? BusyBytes : IdleBytes;
-        if (_buffer.Capacity < wanted || (_start == _end && _buffer.Capacity > wanted)) UseBuffer(wanted);
+        if (_buffer.Capacity < wanted || (_start == _end && _buffer.Capacity > wanted)) UseBufferForSmallFrames();
         else if (_start == _end && _buffer.IsHeldOnce) _start = _end = 0;
-        else if (_buffer.Capacity - _start < SmallFrameBytes()) UseBuffer(Math.Max(wanted, SmallFrameBytes()));
+        else if (_buffer.Capacity - _start < SmallFrameBytes()) UseBufferForSmallFrames();
         return _buffer.Bytes.AsMemory(_end);
     }
 
     /// <summary>The size of the next frame with its size field, or an estimate if the size is not received yet.</summary>
     private int SmallFrameBytes() => SizeBytes + (_end - _start < SizeBytes ? MinFrameRoom : Size());
 
-    /// <summary>Waits until <c>queued.max.request.bytes</c> allows the next frame, which is large.</summary>
+    private void UseBufferForSmallFrames()
+    {
+        var account = memory.Connection;
+        _isBusy = _isBusy && account.TryReserveSpare(BusyBytes);
+        UseBuffer(_isBusy ? BusyBytes : Math.Max(IdleBytes, SmallFrameBytes()));
+        if (_isBusy) _buffer.Reservation = (account, BusyBytes);
+    }
+
+    /// <summary>Waits until the user's share of the memory has room for the next frame, which is large.</summary>
     private async ValueTask AdmitAsync()
     {
         var bytes = SizeBytes + Size();
-        idle.Pause();
-        await pool.Requests.TakeAsync(bytes).ConfigureAwait(false);
-        idle.Resume();
+        // Other requests avoid the line if they can, because Produce requests may be waiting for one of them: a follower's Fetch.
+        var isSpare = !MayBeProduceNext() && memory.Connection.TryReserveSpare(bytes);
+        var account = isSpare ? memory.Connection : memory.Requests;
+        if (!isSpare && !account.TryAdmit(bytes)) await WaitForMemoryAsync(account, bytes).ConfigureAwait(false);
         UseBuffer(Math.Min(bytes, GrowthStep));
-        _buffer.Admitted = bytes;
+        _buffer.Reservation = (account, bytes);
+        _isAdmitted = true;
+    }
+
+    private bool MayBeProduceNext() => _end - _start < SizeBytes + sizeof(short)
+        || (ApiKey)BinaryPrimitives.ReadInt16BigEndian(_buffer.Bytes.AsSpan(_start + SizeBytes)) == ApiKey.Produce;
+
+    private async Task WaitForMemoryAsync(MemoryAccount account, int bytes)
+    {
+        var admitted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        account.AdmitLater(bytes, admitted.SetResult);
+        idle.Pause();
+        await admitted.Task.WaitAsync(closed).ConfigureAwait(false);
+        idle.Resume();
     }
 
     /// <summary>Copies the received part of the next frame into another buffer, and continues there.</summary>
     private void UseBuffer(int capacity)
     {
         var have = _end - _start;
-        if (have == 0 && _buffer.IsHeldOnce && _buffer.Capacity == capacity)
+        if (have == 0 && _buffer.IsHeldOnce && capacity == IdleBytes && _buffer.Capacity == IdleBytes)
         {
             _start = _end = 0;
             return;
         }
         var next = pool.Rent(Math.Max(capacity, have + 1));
         _buffer.Bytes.AsSpan(_start, have).CopyTo(next.Bytes);
-        if (have > 0) (next.Admitted, _buffer.Admitted) = (_buffer.Admitted, next.Admitted); // The admission moves with the frame.
+        if (_isAdmitted) (next.Reservation, _buffer.Reservation) = (_buffer.Reservation, next.Reservation); // It moves with the frame.
         _buffer.Release();
         (_buffer, _start, _end) = (next, 0, have);
     }

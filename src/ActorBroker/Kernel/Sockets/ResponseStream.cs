@@ -1,10 +1,11 @@
+using ActorBroker.Core.Quotas;
 using ActorBroker.Journal.Segments;
 
 namespace ActorBroker.Sockets;
 
 /// <summary>Sends a Fetch response, which does not fit into one buffer. Small pieces are collected in a buffer and sent together, as are
 /// records that are read from files. It allows one writer at a time.</summary>
-internal sealed class ResponseStream(ClientSocket socket, SocketBufferPool buffers)
+internal sealed class ResponseStream(ClientSocket socket, SocketBufferPool buffers, ClientMemory memory)
 {
     /// <summary>With this buffer, sending is at most 10 % slower than <c>sendfile</c>. A larger buffer is not faster.</summary>
     private const int ChunkBytes = 256 << 10;
@@ -60,5 +61,14 @@ internal sealed class ResponseStream(ClientSocket socket, SocketBufferPool buffe
         _length = 0;
     }
 
-    private Memory<byte> Room => (_buffer ??= buffers.Rent(ChunkBytes)).Bytes.AsMemory(_length);
+    private Memory<byte> Room => (_buffer ??= RentChunk()).Bytes.AsMemory(_length);
+
+    private SocketBuffer RentChunk()
+    {
+        var account = memory.Responses;
+        if (!account.TryReserveSpare(ChunkBytes)) return buffers.Rent(SocketBufferPool.Smallest);
+        var chunk = buffers.Rent(ChunkBytes);
+        chunk.Reservation = (account, ChunkBytes);
+        return chunk;
+    }
 }

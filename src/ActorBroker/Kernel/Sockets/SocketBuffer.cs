@@ -1,3 +1,5 @@
+using ActorBroker.Core.Quotas;
+
 namespace ActorBroker.Sockets;
 
 /// <summary>
@@ -25,8 +27,8 @@ internal sealed class SocketBuffer
 
     internal int SizeClass { get; }
 
-    /// <summary>The bytes to return to <see cref="RequestMemory"/> with the buffer.</summary>
-    internal int Admitted { get; set; }
+    /// <summary>The memory that is released when the buffer returns to its pool.</summary>
+    internal (MemoryAccount? Account, int Bytes) Reservation { get; set; }
 
     public void Hold() => Interlocked.Increment(ref _holders);
 

@@ -8,7 +8,7 @@ namespace ActorBroker.Sockets;
 /// request and then left to the garbage collector.
 /// </summary>
 /// <param name="maxIdleBytes">The total size of unused buffers that the pool keeps.</param>
-internal sealed class SocketBufferPool(long maxIdleBytes, RequestMemory requests)
+internal sealed class SocketBufferPool(long maxIdleBytes)
 {
     public const int Smallest = 8 << 10;
     public const int Largest = 8 << 20;
@@ -18,9 +18,6 @@ internal sealed class SocketBufferPool(long maxIdleBytes, RequestMemory requests
     private readonly ConcurrentQueue<SocketBuffer>[] _idle = MakeQueues();
     private long _idleBytes;
     private long _usedBytes;
-
-    /// <summary>Admits large requests before they are received.</summary>
-    public RequestMemory Requests { get; } = requests;
 
     /// <summary>The total size of the buffers that are in use.</summary>
     public long UsedBytes => Volatile.Read(ref _usedBytes);
@@ -40,8 +37,8 @@ internal sealed class SocketBufferPool(long maxIdleBytes, RequestMemory requests
     internal void Return(SocketBuffer buffer)
     {
         Interlocked.Add(ref _usedBytes, -buffer.Capacity);
-        Requests.Return(buffer.Admitted);
-        buffer.Admitted = 0;
+        buffer.Reservation.Account?.Release(buffer.Reservation.Bytes);
+        buffer.Reservation = default;
         if (buffer.SizeClass >= _idle.Length) return;
         if (Interlocked.Add(ref _idleBytes, buffer.Capacity) > maxIdleBytes) Interlocked.Add(ref _idleBytes, -buffer.Capacity);
         else _idle[buffer.SizeClass].Enqueue(buffer);

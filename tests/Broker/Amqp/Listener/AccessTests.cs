@@ -1,7 +1,9 @@
 using System.Security.Cryptography.X509Certificates;
 using ActorBroker.Amqp;
+using ActorBroker.Amqp.Connections;
 using ActorBroker.Amqp.Wire;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Security;
 using ActorBroker.Tests.Broker.Hosting;
 using RabbitMQ.Client;
 using static ActorBroker.Amqp.Wire.Method;
@@ -22,6 +24,46 @@ public sealed class AccessTests
         await using var broker = await StartAsync(configs);
         Assert.Equal(code, await LogInAsync(broker, Login()));
         Assert.Equal(403, await LogInAsync(broker, Login("admin", "guest")));
+    }
+
+    [Theory]
+    [InlineData("guest", false)]
+    [InlineData("none", true)]
+    public async Task A_loopback_user_connects_only_from_the_same_machine(string users, bool isRemoteAllowed)
+    {
+        await using var broker = await (users == "guest" ? StartAsync() : StartAsync($"amqp.loopback.users={users}"));
+        var logins = new AmqpLogins(broker.Host.Modules.Queues.Parts, "AMQP");
+        foreach (var (host, isAllowed) in new[] { ("/127.0.0.1", true), ("/0:0:0:0:0:0:0:1", true), ("/192.0.2.1", isRemoteAllowed) })
+        {
+            var error = await Record.ExceptionAsync(() => logins.CheckAsync(Login(), null, new(1, "", host, "AMQP", "")));
+            Assert.Equal((host, isAllowed ? null : typeof(LoginException)), (host, error?.GetType()));
+        }
+    }
+
+    [Fact]
+    public async Task A_virtual_host_needs_some_permission_in_it()
+    {
+        await using var broker = await StartAsync("sasl.users.alice=secret", "authorizer.class.name=acls", "super.users=User:ANONYMOUS");
+        using var admin = await BrokerClient.ConnectAsync(broker);
+        var write = AclOf("Write:q");
+        var shop = write with { ResourceName = "shop--", PatternType = AclPatternType.Prefixed };
+        var all = write with { ResourceName = "*" };
+        (string Hosts, Acl[] Acls)[] cases =
+        [
+            ("", [write with { Principal = "User:bob" }]), ("shop", [write]), ("shop", [shop]), ("/", [write with { ResourceName = "q" }]),
+            ("/ shop other", [all]), ("/ shop", [shop with { ResourceName = "sh" }]),
+            ("/ other", [all, shop with { Operation = AclOperation.All, PermissionType = AclPermission.Deny }]),
+        ];
+        foreach (var (index, (hosts, acls)) in cases.Index())
+        {
+            await admin.AskAsync(new DeleteAclsRequest([AclFilter.All]));
+            await admin.AskAsync(new CreateAclsRequest(acls));
+            foreach (var host in new[] { "/", "shop", "other" })
+            {
+                using var client = await ConnectAsync(broker, Opening(Login("alice", "secret"), host));
+                Assert.Equal((index, host, hosts.Split(' ').Contains(host) ? 200 : 530), (index, host, await client.OutcomeAsync()));
+            }
+        }
     }
 
     [Fact]
@@ -64,6 +106,7 @@ public sealed class AccessTests
         using var admin = await BrokerClient.ConnectAsync(broker);
         await admin.AskAsync(
             new CreateExchangeRequest(new() { Name = "shop--t" }, ActorBroker.Protocol.Exchanges.ExchangeType.Fanout, null, []));
+        await admin.AskAsync(new CreateAclsRequest([AclOf("Describe:other")]));
         using var client = await OpenAsync(broker, Opening(Login("alice", "secret"), host: "shop"));
         (string Rights, byte[] Bytes)[] all =
         [

@@ -1,9 +1,12 @@
 using System.Diagnostics;
 using ActorBroker.Amqp;
 using ActorBroker.Amqp.Wire;
+using ActorBroker.Core.Quotas;
 using ActorBroker.Hosting;
+using ActorBroker.Protocol.Exchanges;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Tests.Broker.Hosting;
+using Confluent.Kafka;
 using static ActorBroker.Amqp.Wire.Method;
 using static ActorBroker.Tests.Broker.Amqp.Listener.RawAmqp;
 
@@ -66,11 +69,45 @@ public sealed class PressureTests
         Assert.True(watch.Elapsed.TotalSeconds > 2.5, $"{watch.Elapsed}");
     }
 
+    [Theory]
+    [InlineData("fan-out")]
+    [InlineData("dead letters")]
+    [InlineData("delay")]
+    [InlineData("topic")]
+    public async Task Each_stored_copy_counts_for_the_produce_quota(string path)
+    {
+        await using var broker = await StartAsync();
+        using var admin = await BrokerClient.ConnectAsync(broker);
+        await admin.AskAsync(new AlterClientQuotasRequest([new([new("user", "ANONYMOUS")], [new(QuotaConfigs.Producer, 100, false)])]));
+        using var client = await OpenAsync(broker);
+        var delayed = new ExchangeDeclare("e", "x-delayed-message", Arguments: FieldTable.Of(("x-delayed-type", "fanout")));
+        if (path == "topic") await admin.AskAsync(new CreateExchangeRequest(new() { Name = "e" }, ExchangeType.Fanout, null, []));
+        else await client.CallAsync<ExchangeDeclareOk>(path == "delay" ? delayed : new ExchangeDeclare("e", "fanout"));
+        for (var i = 0; i < 10; i++) await client.SendAsync(new QueueDeclare($"q{i}"), new QueueBind($"q{i}", "e", ""));
+        var expiring = FieldTable.Of(("x-message-ttl", 0), ("x-dead-letter-exchange", "e"));
+        await client.SendAsync(new QueueDeclare("source", Arguments: expiring));
+        Assert.Equal(200, await client.OutcomeAsync());
+
+        // One copy is within the burst of 1,000 bytes. Ten copies exceed it by about a minute.
+        var body = new string('m', 700);
+        if (path == "topic") await ProduceAsync(broker, "e", body);
+        else if (path == "dead letters") await client.SendAsync(Message(new("", "source"), body));
+        else await client.SendAsync(Message(new("e", ""), body, path == "delay" ? Headers(("x-delay", 1)) : null));
+        var quotas = broker.Host.Handlers.Quotas!;
+        await UntilAsync(() => quotas.Find(QuotaConfigs.Producer, "ANONYMOUS", "")!.WaitAt(quotas.Now) > TimeSpan.FromSeconds(30));
+    }
+
     [Fact]
     public async Task Connections_have_the_limit_of_other_listeners()
     {
         await using var broker = await StartAsync("max.connections.per.ip=1");
         using var first = await OpenAsync(broker);
         await Assert.ThrowsAnyAsync<IOException>(() => OpenAsync(broker));
+    }
+
+    private static async Task ProduceAsync(EmbeddedBroker broker, string topic, string value)
+    {
+        using var producer = new ProducerBuilder<Null, string>(new ProducerConfig { BootstrapServers = broker.BootstrapServers }).Build();
+        await producer.ProduceAsync(topic, new() { Value = value });
     }
 }

@@ -25,7 +25,7 @@ internal sealed class SimulatedListeners(
     private const long IdleBufferBytes = 1 << 20;
 
     private readonly KernelEnvironment _environment = parts.Environment;
-    private readonly SocketBufferPool _buffers = new(IdleBufferBytes, new RequestMemory(long.MaxValue));
+    private readonly SocketBufferPool _buffers = new(IdleBufferBytes);
     private readonly Dictionary<long, (KafkaConnection Connection, Task Served)> _connections = [];
     private readonly RepeatedEvent _malformed = new(parts.Environment.Time);
     private IDisposable? _port, _amqpPort;

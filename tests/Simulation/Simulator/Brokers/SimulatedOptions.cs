@@ -37,6 +37,7 @@ internal static class SimulatedOptions
         {
             ["broker.id"] = id.ToString(CultureInfo.InvariantCulture),
             ["listeners"] = $"PLAINTEXT://{host}:9092",
+            ["amqp.loopback.users"] = "none",
             ["log.dirs"] = string.Join(',', SimulatedBroker.FoldersOf(features.Disks)),
             ["controller.quorum.voters"] = voters,
             ["min.insync.replicas"] = "2",

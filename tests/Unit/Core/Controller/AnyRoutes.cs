@@ -45,7 +45,10 @@ internal static class AnyRoutes
     /// <param name="bindings">The bindings as text.</param>
     public static CreateInbox Inbox(
         string name, ExchangeType type = ExchangeType.Fanout, string? alternate = null, params string[] bindings) =>
-        new(NewTopic.Named(name, NewId()), type, alternate, [.. bindings.Select(text => BindingOf(text, type))], MayAdopt: true);
+        new(NewTopic.Named(name, NewId()), type, alternate, [.. bindings.Select(text => BindingOf(text, type))], MayAdopt: true)
+        {
+            User = "alice",
+        };
 
     public static CreateTopics AutoCreate(string name, int partitions = -1) =>
         new([NewTopic.Named(name, NewId(), partitions)]) { Roles = [new(name, TopicRole.AutoCreated)] };

@@ -31,8 +31,8 @@ public sealed class MemoryPoolTests
         Assert.False(_pool.Open("alice").TryAdmit(1));
         Assert.False(_pool.Open("bob").TryAdmit(100_000));
         Assert.True(_pool.Open("bob").TryAdmit(1000));
-        Assert.True(_pool.Open("alice").IsOverdrawn);
-        Assert.False(_pool.Open("bob").IsOverdrawn);
+        Assert.False(_pool.Open("alice").TryOverdraw(1));
+        Assert.True(_pool.Open("bob").TryOverdraw(1));
     }
 
     [Fact]

@@ -37,13 +37,14 @@ internal sealed class AclSet
 
     /// <summary>True if there is a resource of this type, existing or not, for which an ACL allows the operation and no ACL denies
     /// it.</summary>
-    public bool AllowsAny(string principal, string host, AclOperation operation, AclResourceType type)
+    /// <param name="includes">Selects the allowing ACLs by their name or prefix. Null selects all.</param>
+    public bool AllowsAny(string principal, string host, AclOperation operation, AclResourceType type, Func<string, bool>? includes = null)
     {
         for (var i = First(type, AclPatternType.Literal, ""); i < All.Count && All[i].ResourceType == type; i++)
         {
             var acl = All[i];
             if (acl.PermissionType == AclPermission.Allow && acl.MatchesClient(principal, host) && acl.MatchesOperation(operation)
-                && !DeniesPattern(acl)) return true;
+                && includes?.Invoke(acl.ResourceName) != false && !DeniesPattern(acl)) return true;
         }
         return false;
 

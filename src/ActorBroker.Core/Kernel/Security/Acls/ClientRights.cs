@@ -88,6 +88,12 @@ internal sealed class ClientRights(
     public bool HasForAny(Right right) => _hasAll || acls().AllowsAny(_principal, host, right.Operation, right.Type)
         || (policy.AllowsWithoutAcl && acls().Allows(_principal, host, right.Operation, right.Type, AclSet.OtherName) is not false);
 
+    /// <summary>True if the client has the right for any resource of a namespace, existing or not.</summary>
+    /// <param name="prefix">The start of all names in the namespace.</param>
+    /// <param name="includes">Returns whether the name or prefix of an ACL lies within the namespace.</param>
+    public bool HasWithin(Right right, string prefix, Func<string, bool> includes) =>
+        Has(right, prefix + AclSet.OtherName) || acls().AllowsAny(_principal, host, right.Operation, right.Type, includes);
+
     /// <summary>Returns the allowed operations among these operations, as bits (KIP-430).</summary>
     public int Among(int operations, AclResourceType type, string name)
     {

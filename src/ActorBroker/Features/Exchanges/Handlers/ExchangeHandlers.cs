@@ -61,7 +61,10 @@ internal sealed class CreateExchangeHandler(IController controller, TopicIds ids
         if (verdict.IsOk) verdict = context.CountMutations(NewTopics.PartitionsOf(request.Inbox, settings), strictFrom: 0);
         if (!verdict.IsOk) return new(verdict.Error, verdict.Message);
         var mayAdopt = context.Rights?.MayAdopt(request.Inbox.Name) ?? true;
-        var command = new ControllerCommand.CreateInbox(topic!, request.Type, request.Alternate, [.. bindings], mayAdopt);
+        var command = new ControllerCommand.CreateInbox(topic!, request.Type, request.Alternate, [.. bindings], mayAdopt)
+        {
+            User = context.Principal.Name,
+        };
         var answer = await controller.AskAsync(context, command, timeoutMs: 0, failure => new RoutesAnswer(failure)).ConfigureAwait(false);
         return new(answer.Verdict.Error, answer.Verdict.Message);
     }

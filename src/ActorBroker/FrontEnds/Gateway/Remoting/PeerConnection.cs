@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using ActorBroker.Client;
+using ActorBroker.Core.Quotas;
 using ActorBroker.Messages.Wire;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Security;
@@ -14,8 +15,12 @@ namespace ActorBroker.Gateway.Remoting;
 /// does not read the answers.</remarks>
 internal sealed class PeerConnection : AssociationHandle, IPeerLink, IDisposable
 {
-    /// <summary>The limit for the cost of unanswered requests, which is also the limit for the bytes of unread answers.</summary>
-    private const int WindowBytes = 4 << 20, WindowBytesBeforeLogin = 8 << 10;
+    /// <summary>The memory of an idle connection: its actors, its buffers, and a small window.</summary>
+    public const int ConnectionBytes = 96 << 10;
+
+    /// <summary>The limit for the cost of unanswered requests, which is also the limit for the bytes of unread answers. The small window
+    /// applies before the login, and while the user's share of the memory is exhausted.</summary>
+    private const int WindowBytes = 4 << 20, SmallWindowBytes = 8 << 10;
 
     /// <summary>The limit for messages that Akka.Remote has not serialized yet.</summary>
     private const int MaxUnwritten = 4096, MaxUnwrittenBeforeLogin = 8;
@@ -35,6 +40,7 @@ internal sealed class PeerConnection : AssociationHandle, IPeerLink, IDisposable
     private readonly Stream _stream;
     private readonly AkkaAllowList _allowList;
     private readonly PeerOutput _output;
+    private readonly ClientMemory _memory;
     private readonly TimeProvider _time;
     private readonly Signal _changed = new();
     // This source has no timer. It is never disposed, because Close may be called late.
@@ -47,10 +53,11 @@ internal sealed class PeerConnection : AssociationHandle, IPeerLink, IDisposable
     private volatile bool _isLoggedIn;
     private Exception? _refusal;
 
-    public PeerConnection(Stream stream, PeerPaths paths, ulong uid, TimeSpan loginTimeout, TimeProvider time)
+    public PeerConnection(Stream stream, PeerPaths paths, ulong uid, TimeSpan loginTimeout, TimeProvider time, ClientMemory memory)
         : base(GatewayTransport.OwnAddress, new Address("tcp", PeerPaths.PeerSystem, paths.PeerHost, PeerPaths.Port))
     {
-        (_stream, _allowList, _output, _time) = (stream, new(paths, uid), new(stream, _changed.Set), time);
+        (_stream, _allowList, _output, _time) = (stream, new(paths, uid), new(stream, memory, _changed.Set), time);
+        _memory = memory;
         _loginLimit = time.CreateTimer(
             _ => Close(new LoginException($"no handshake of Akka.Remote, or no Login, within {loginTimeout.TotalSeconds:0.#} s")), null,
             loginTimeout, Timeout.InfiniteTimeSpan);
@@ -92,8 +99,16 @@ internal sealed class PeerConnection : AssociationHandle, IPeerLink, IDisposable
         return _refusal;
     }
 
-    public void ConfirmLogin()
+    public static LoginException NoMemory() => new("its user or address has reached its share of memory.budget.bytes");
+
+    public void ConfirmLogin(string user)
     {
+        if (!_memory.TryAssign(user))
+        {
+            Close(NoMemory());
+            return;
+        }
+
         _isLoggedIn = true;
         _loginLimit.Dispose();
         _changed.Set();
@@ -105,7 +120,10 @@ internal sealed class PeerConnection : AssociationHandle, IPeerLink, IDisposable
     {
         // The reader is woken when half of the window is free, so that it reads many requests at a time.
         var left = Interlocked.Add(ref _cost, -cost);
-        if (!_isLoggedIn || (left < WindowBytes / 2 && left + cost >= WindowBytes / 2)) _changed.Set();
+        _memory.Requests.Release(cost);
+        if (!_isLoggedIn || FellBelow(WindowBytes / 2) || FellBelow(SmallWindowBytes)) _changed.Set();
+
+        bool FellBelow(int bytes) => left < bytes && left + cost >= bytes;
     }
 
     public void Close(Exception? refusal)
@@ -145,13 +163,13 @@ internal sealed class PeerConnection : AssociationHandle, IPeerLink, IDisposable
         return frame;
     }
 
-    /// <summary>Before its login, a peer gets little memory.</summary>
-    private int Window => _isLoggedIn ? WindowBytes : WindowBytesBeforeLogin;
+    private bool IsOutputFull => IsFull(_output.WaitingBytes, _memory.Responses);
 
-    private bool IsOutputFull => _output.WaitingBytes >= Window;
-
-    private bool HasRoom => Volatile.Read(ref _cost) < Window && !IsOutputFull
+    private bool HasRoom => !IsFull(Volatile.Read(ref _cost), _memory.Requests) && !IsOutputFull
         && Volatile.Read(ref _unwritten) < (_isLoggedIn ? MaxUnwritten : MaxUnwrittenBeforeLogin);
+
+    private bool IsFull(long bytes, MemoryAccount account) =>
+        bytes >= WindowBytes || (bytes >= SmallWindowBytes && (!_isLoggedIn || account.IsExhausted));
 
     private async ValueTask<Admission> ReadAsync(Stream input, byte[] size)
     {
@@ -164,7 +182,37 @@ internal sealed class PeerConnection : AssociationHandle, IPeerLink, IDisposable
             throw new WireException("it is no Akka.Remote with the listener's setting for TLS. Kafka clients need another listener");
         }
         if (length > Frames.DefaultBytes) await RequireLoginAsync(length).ConfigureAwait(false);
-        return _allowList.Admit(await ReadFrameAsync(input, length, _closed.Token).ConfigureAwait(false));
+        var account = length > ReadBytes ? await ReserveFrameAsync(length).ConfigureAwait(false) : null;
+        var admission = _allowList.Admit(await ReadFrameAsync(input, length, _closed.Token).ConfigureAwait(false));
+        _memory.Requests.Reserve(admission.Cost);
+        account?.Release(length);
+        return admission;
+    }
+
+    /// <returns>The account that holds the frame's bytes.</returns>
+    private async ValueTask<MemoryAccount> ReserveFrameAsync(int length)
+    {
+        // A login replaces the account, which would leave a waiter behind. So the connection waits only after the login.
+        var mayWait = _isLoggedIn;
+        var account = _memory.Requests;
+        if (!mayWait) return account.TryReserve(length) ? account : throw NoMemory();
+        if (!account.TryAdmit(length)) await WaitForMemoryAsync(account, length).ConfigureAwait(false);
+        return account;
+    }
+
+    private async Task WaitForMemoryAsync(MemoryAccount account, int length)
+    {
+        var admitted = new TaskCompletionSource();
+        account.AdmitLater(length, () =>
+        {
+            admitted.SetResult();
+            _changed.Set();
+        });
+        while (!admitted.Task.IsCompleted)
+        {
+            await _changed.WaitAsync(Second, _time, _closed.Token).ConfigureAwait(false);
+            ShowAlive();
+        }
     }
 
     /// <summary>Waits for the answers to the requests before a large frame, because one of them may be the login.</summary>
@@ -239,7 +287,8 @@ internal interface IPeerLink
     bool IsClosed { get; }
 
     /// <summary>Records that the peer has logged in, or needs no login.</summary>
-    void ConfirmLogin();
+    /// <param name="user">The user that pays for the connection's memory, or the address of an anonymous peer.</param>
+    void ConfirmLogin(string user);
 
     /// <summary>Counts a message for the peer that is about to enter the mailboxes of Akka.Remote.</summary>
     void CountSent();

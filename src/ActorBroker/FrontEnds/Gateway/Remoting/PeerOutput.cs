@@ -1,15 +1,12 @@
 using System.Threading.Channels;
+using ActorBroker.Core.Quotas;
 
 namespace ActorBroker.Gateway.Remoting;
 
 /// <summary>Sends frames to a peer, several in one write. Any thread may add a frame.</summary>
 /// <param name="sent">Is called after each write.</param>
-internal sealed class PeerOutput(Stream stream, Action sent)
+internal sealed class PeerOutput(Stream stream, ClientMemory memory, Action sent)
 {
-    /// <summary>The connection ends above this many waiting bytes. It exceeds the window, because requests that were already read still add
-    /// answers.</summary>
-    private const int MaxBytes = 64 << 20;
-
     private const int WriteBytes = 32 << 10;
 
     private readonly Channel<byte[]> _frames = Channel.CreateUnbounded<byte[]>(new() { SingleReader = true });
@@ -23,7 +20,10 @@ internal sealed class PeerOutput(Stream stream, Action sent)
     /// <returns>False if the peer is too slow. The caller must then end the connection.</returns>
     public bool Add(byte[] frame)
     {
-        if (Interlocked.Add(ref _waitingBytes, frame.Length) > MaxBytes) return false;
+        // The window is not a hard limit, because requests that were already read still add answers.
+        if (WaitingBytes + frame.Length <= WriteBytes) memory.Responses.Reserve(frame.Length);
+        else if (!memory.Responses.TryOverdraw(frame.Length)) return false;
+        Interlocked.Add(ref _waitingBytes, frame.Length);
         _frames.Writer.TryWrite(frame);
         return true;
     }
@@ -46,6 +46,7 @@ internal sealed class PeerOutput(Stream stream, Action sent)
             var bytes = count == 0 && _frames.Reader.TryRead(out var large) ? large : buffer.AsMemory(0, count);
             await stream.WriteAsync(bytes, cancellation).ConfigureAwait(false);
             Interlocked.Add(ref _waitingBytes, -bytes.Length);
+            memory.Responses.Release(bytes.Length);
             Interlocked.Add(ref _sentBytes, bytes.Length);
             sent();
         }
