@@ -28,7 +28,7 @@ internal sealed class ChannelState
 
     public ClientContext Client { get; }
 
-    /// <summary>The memory of the channel's consumers, deliveries and transaction. It is released when the channel stops.</summary>
+    /// <summary>The memory of the channel's unacknowledged deliveries and transaction. It is released when the channel stops.</summary>
     public MemoryAccount Memory { get; }
 
     public VirtualHost Host { get; }

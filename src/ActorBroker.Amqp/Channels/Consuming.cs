@@ -136,24 +136,29 @@ internal sealed class Consuming : IQueueEvents, IDisposable
 
     public void Dispose()
     {
-        _channel.Session.AddConsumers(-_links.Count);
+        UncountConsumers(_links.Count);
         Deliveries.Dispose();
         Queues.Dispose();
     }
 
     private int CountConsumer()
     {
-        if (!_channel.Memory.TryReserve(ConnectionLimits.ConsumerBytes)) throw ConnectionLimits.NoMemory("another consumer");
+        if (!_channel.Session.Memory.Connection.TryReserve(ConnectionLimits.ConsumerBytes))
+            throw ConnectionLimits.NoMemory("another consumer");
         if (_channel.Session.AddConsumers(1) is <= ConnectionLimits.Consumers and var count) return count;
-        _channel.Session.AddConsumers(-1);
+        UncountConsumers(1);
         throw ReplyCode.NotAllowed.Because($"reached maximum ({ConnectionLimits.Consumers}) of consumers per connection");
+    }
+
+    private void UncountConsumers(int count)
+    {
+        _channel.Session.AddConsumers(-count);
+        _channel.Session.Memory.Connection.Release((long)count * ConnectionLimits.ConsumerBytes);
     }
 
     private QueueLink? Remove(string tag)
     {
-        if (!_links.Remove(tag, out var link)) return null;
-        _channel.Session.AddConsumers(-1);
-        _channel.Memory.Release(ConnectionLimits.ConsumerBytes);
+        if (_links.Remove(tag, out var link)) UncountConsumers(1);
         return link;
     }
 

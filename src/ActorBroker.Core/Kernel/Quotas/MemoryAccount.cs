@@ -17,6 +17,9 @@ internal sealed class MemoryAccount(MemoryPool pool, MemoryPool.Share share) : I
     /// <summary>True if the holder should stop growing, because it has its part of the share, or other holders of its user wait.</summary>
     public bool IsExhausted => share.HasWaiters || !pool.Fits(share.Bytes, HeldBytes, 0);
 
+    /// <summary>True if <see cref="Reserve"/> has filled the pool several times over, and this user exceeds its share.</summary>
+    public bool IsOverdrawn => pool.IsOverdrawn(share);
+
     /// <returns>False if the user's share has no room now. The broker logs and counts that.</returns>
     public bool TryReserve(long bytes)
     {
@@ -38,10 +41,10 @@ internal sealed class MemoryAccount(MemoryPool pool, MemoryPool.Share share) : I
     }
 
     /// <summary>Like <see cref="Reserve"/>, for memory that back-pressure can't bound, such as the output of many consumers.</summary>
-    /// <returns>False if the pool is filled several times over, and this user exceeds its share. The holder must then fail.</returns>
+    /// <returns>False if the account <see cref="IsOverdrawn"/>. The holder must then fail.</returns>
     public bool TryOverdraw(long bytes)
     {
-        if (pool.IsOverdrawn(share))
+        if (IsOverdrawn)
         {
             pool.ReportLimit(share);
             return false;
