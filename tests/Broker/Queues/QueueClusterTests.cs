@@ -56,7 +56,7 @@ public sealed class QueueClusterTests
     public async Task A_consumer_holds_a_million_scattered_messages_and_the_next_leader_delivers_exactly_those()
     {
         const int Held = 1_000_000;
-        await using var cluster = await StartAsync(budgetBytes: 4L << 30);
+        await using var cluster = await StartAsync(budgetBytes: 6L << 30); // After the failover, the channel holds two million.
         await using (var admin = await ConnectAsync(cluster[1])) await admin.DeclareAsync("q");
         var leader = cluster[1].Host.Metadata.Current.Partition(new("q", 0))!.Leader.Value;
         var other = cluster[(leader % 3) + 1];
