@@ -1,5 +1,7 @@
 # docker build -f ops/Dockerfile -t actorbroker:0.1.0 .        (from the root of the repository)
 # docker run -p 9092:9092 -p 9192:9192 -p 127.0.0.1:8080:8080 -v actorbroker:/var/lib/actorbroker actorbroker:0.1.0
+# AMQP is off by default. To serve RabbitMQ's clients, publish port 5672, and give this command. It lets guest connect from outside the container.
+#   serve --config /etc/actorbroker/standalone.conf --http 0.0.0.0:8080 --amqp 0.0.0.0:5672 --set amqp.loopback.users=none
 FROM --platform=$BUILDPLATFORM mcr.microsoft.com/dotnet/sdk:10.0 AS build
 ARG TARGETARCH
 WORKDIR /source
@@ -25,8 +27,8 @@ ENV PATH=$PATH:/opt/actorbroker:/opt/actorbroker/bin \
     ACTORBROKER_LOG_DIRS=/var/lib/actorbroker/data \
     ACTORBROKER_LISTENERS=PLAINTEXT://0.0.0.0:9092,AKKA://0.0.0.0:9192 \
     ACTORBROKER_ADVERTISED_LISTENERS=PLAINTEXT://localhost:9092,AKKA://localhost:9192
-# Ports for clients, for HTTP, and for other brokers.
-EXPOSE 9092 9192 8080 4053
+# Ports for clients (Kafka, Akka.Remote, AMQP), for HTTP, and for other brokers.
+EXPOSE 9092 9192 5672 8080 4053
 # By HTTP, because the ports and logins of clients depend on the configuration. The image has no curl.
 HEALTHCHECK --interval=30s --timeout=20s --start-period=1m CMD ["bash", "-c", \
     "(exec 3<>/dev/tcp/127.0.0.1/8080 && printf 'GET /healthz/ready HTTP/1.0\\r\\n\\r\\n' >&3 && grep -q '^HTTP/1.. 200' <&3) || actorbroker topics list"]

@@ -1,7 +1,8 @@
 # Three brokers, all of them voters: docker compose -f ops/compose.yaml up
 # Clients on this machine connect to 127.0.0.1:19092,127.0.0.1:29092,127.0.0.1:39092, other containers of the network to broker1:9092
 # (programs with Akka.Remote: broker1:9192).
-# The dashboard is at http://127.0.0.1:18080.
+# AMQP clients connect as guest to 127.0.0.1:15673, 25673 and 35673, other containers to broker1:5672.
+# The dashboard and RabbitMQ's management API are at http://127.0.0.1:18080.
 name: actorbroker
 
 x-broker: &broker
@@ -13,6 +14,11 @@ x-broker: &broker
     - /etc/actorbroker/cluster.conf
     - --http
     - 0.0.0.0:8080
+    - --amqp
+    - 0.0.0.0:5672
+    # No client is on the loopback interface of a container. As for Kafka clients, only the network limits who connects.
+    - --set
+    - amqp.loopback.users=none
     - --set
     - default.replication.factor=3
     - --set
@@ -43,7 +49,7 @@ services:
       ACTORBROKER_HOSTNAME: node1
       ACTORBROKER_ADVERTISED_LISTENERS: PLAINTEXT://broker1:9092,AKKA://broker1:9192,HOST://127.0.0.1:19092
     networks: { default: {}, cluster: { aliases: [node1] } }
-    ports: ["127.0.0.1:19092:19092", "127.0.0.1:18080:8080"]
+    ports: ["127.0.0.1:19092:19092", "127.0.0.1:15673:5672", "127.0.0.1:18080:8080"]
     volumes: ["broker1:/var/lib/actorbroker"]
   broker2:
     <<: *broker
@@ -53,7 +59,7 @@ services:
       ACTORBROKER_HOSTNAME: node2
       ACTORBROKER_ADVERTISED_LISTENERS: PLAINTEXT://broker2:9092,AKKA://broker2:9192,HOST://127.0.0.1:29092
     networks: { default: {}, cluster: { aliases: [node2] } }
-    ports: ["127.0.0.1:29092:19092", "127.0.0.1:28080:8080"]
+    ports: ["127.0.0.1:29092:19092", "127.0.0.1:25673:5672", "127.0.0.1:28080:8080"]
     volumes: ["broker2:/var/lib/actorbroker"]
   broker3:
     <<: *broker
@@ -63,7 +69,7 @@ services:
       ACTORBROKER_HOSTNAME: node3
       ACTORBROKER_ADVERTISED_LISTENERS: PLAINTEXT://broker3:9092,AKKA://broker3:9192,HOST://127.0.0.1:39092
     networks: { default: {}, cluster: { aliases: [node3] } }
-    ports: ["127.0.0.1:39092:19092", "127.0.0.1:38080:8080"]
+    ports: ["127.0.0.1:39092:19092", "127.0.0.1:35673:5672", "127.0.0.1:38080:8080"]
     volumes: ["broker3:/var/lib/actorbroker"]
 
 networks:

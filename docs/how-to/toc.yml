@@ -14,6 +14,8 @@
     - href: store-and-forward.md
     - href: amqp.md
     - href: priorities-and-limits.md
+    - href: queues.md
+    - href: from-rabbitmq.md
     - href: gateway.md
     - href: embed.md
     - href: testing.md

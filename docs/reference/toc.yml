@@ -23,6 +23,7 @@
     - href: limits.md
     - href: amqp.md
     - href: amqp-arguments.md
+    - href: management-api.md
 - name: .NET
   expanded: true
   items:

@@ -1,6 +1,7 @@
 # Three brokers: kubectl apply -f ops/kubernetes/actorbroker.yaml. Build the image with ops/Dockerfile and push it to your registry.
-# Clients in the cluster connect to actorbroker.NAMESPACE.svc:9092, programs with Akka.Remote to port 9192. They need no login,
-# so the NetworkPolicy below decides which pods may connect. For logins and TLS, see docs/how-to/security.md.
+# Clients in the cluster connect to actorbroker.NAMESPACE.svc:9092, programs with Akka.Remote to port 9192, and AMQP clients
+# (as guest) to port 5672. They need no login, so the NetworkPolicy below decides which pods may connect.
+# For logins and TLS, see docs/how-to/security.md.
 # Dashboard: kubectl port-forward actorbroker-0 8080, then http://127.0.0.1:8080. Prometheus scrapes /metrics of each pod on port 8080.
 # For more brokers, increase replicas. The voters are the first three (docs/how-to/voters.md).
 apiVersion: v1
@@ -15,6 +16,7 @@ spec:
   ports:
     - { name: kafka, port: 9092 }
     - { name: akka, port: 9192 }
+    - { name: amqp, port: 5672 }
     - { name: http, port: 8080 }
     - { name: remote, port: 4053 }
 ---
@@ -36,7 +38,7 @@ spec:
     - from:
         - podSelector: {}
         - namespaceSelector: { matchLabels: { actorbroker-clients: "true" } }
-      ports: [{ port: 9092 }, { port: 9192 }, { port: 8080 }]
+      ports: [{ port: 9092 }, { port: 9192 }, { port: 5672 }, { port: 8080 }]
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -90,6 +92,10 @@ spec:
             - /etc/actorbroker/kubernetes.conf
             - --http
             - 0.0.0.0:8080
+            - --amqp
+            - 0.0.0.0:5672
+            - --set
+            - amqp.loopback.users=none
             - --set
             - default.replication.factor=3
             - --set
@@ -110,6 +116,7 @@ spec:
           ports:
             - { name: kafka, containerPort: 9092 }
             - { name: akka, containerPort: 9192 }
+            - { name: amqp, containerPort: 5672 }
             - { name: http, containerPort: 8080 }
             - { name: remote, containerPort: 4053 }
           # There is no liveness probe: a broker that can't continue exits, and one that recovers its logs after a crash must not be killed.

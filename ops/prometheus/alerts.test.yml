@@ -199,3 +199,36 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, broker: b1, source: share group, name: workers }
             exp_annotations: { summary: The dead letters of share group workers can't be stored. The log of broker b1 says why. }
+
+  - name: One queue has no consumer, one has stuck consumers, and one is only busy
+    interval: 1m
+    input_series:
+      - { series: 'actorbroker_queue_messages_ready{vhost="shop", queue="idle"}', values: "7x30" }
+      - { series: 'actorbroker_queue_consumers{vhost="shop", queue="idle"}', values: "0x30" }
+      - { series: 'actorbroker_queue_messages_unacked{vhost="shop", queue="idle"}', values: "0x30" }
+      - { series: 'actorbroker_queue_messages_acked_total{vhost="shop", queue="idle"}', values: "0x30" }
+      - { series: 'actorbroker_queue_messages_ready{vhost="shop", queue="stuck"}', values: "7x30" }
+      - { series: 'actorbroker_queue_consumers{vhost="shop", queue="stuck"}', values: "1x30" }
+      - { series: 'actorbroker_queue_messages_unacked{vhost="shop", queue="stuck"}', values: "9x30" }
+      - { series: 'actorbroker_queue_messages_acked_total{vhost="shop", queue="stuck"}', values: "50x30" }
+      - { series: 'actorbroker_queue_messages_ready{vhost="shop", queue="busy"}', values: "7x30" }
+      - { series: 'actorbroker_queue_consumers{vhost="shop", queue="busy"}', values: "1x30" }
+      - { series: 'actorbroker_queue_messages_unacked{vhost="shop", queue="busy"}', values: "9x30" }
+      - { series: 'actorbroker_queue_messages_acked_total{vhost="shop", queue="busy"}', values: "0+60x30" }
+      - { series: 'actorbroker_queue_dropped_letters_total{vhost="shop", queue="busy"}', values: "0+1x30" }
+    alert_rule_test:
+      - eval_time: 25m
+        alertname: QueueWithoutConsumers
+        exp_alerts:
+          - exp_labels: { severity: warning, vhost: shop, queue: idle }
+            exp_annotations: { summary: Queue idle in virtual host shop has 7 ready messages and no consumer. }
+      - eval_time: 25m
+        alertname: QueueConsumersStuck
+        exp_alerts:
+          - exp_labels: { severity: warning, vhost: shop, queue: stuck }
+            exp_annotations: { summary: The consumers of queue stuck in virtual host shop hold messages but acknowledge none. }
+      - eval_time: 25m
+        alertname: QueueDeadLettersDropped
+        exp_alerts:
+          - exp_labels: { severity: warning, vhost: shop, queue: busy }
+            exp_annotations: { summary: Queue busy in virtual host shop has dropped dead letters. Check its dead-letter exchange. }

@@ -179,3 +179,26 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: Records were deleted before their dead letters were stored. The log of broker {{ $labels.broker }} names them.
+
+      # Exclude the queues for delays and dead letters here, which have no consumers by design: queue!~"PATTERN".
+      - alert: QueueWithoutConsumers
+        expr: actorbroker_queue_messages_ready > 0 and actorbroker_queue_consumers == 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: Queue {{ $labels.queue }} in virtual host {{ $labels.vhost }} has {{ $value }} ready messages and no consumer.
+
+      - alert: QueueConsumersStuck
+        expr: |
+          actorbroker_queue_messages_ready > 0 and actorbroker_queue_messages_unacked > 0
+          and increase(actorbroker_queue_messages_acked_total[10m]) == 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: The consumers of queue {{ $labels.queue }} in virtual host {{ $labels.vhost }} hold messages but acknowledge none.
+
+      - alert: QueueDeadLettersDropped
+        expr: increase(actorbroker_queue_dropped_letters_total[1h]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: Queue {{ $labels.queue }} in virtual host {{ $labels.vhost }} has dropped dead letters. Check its dead-letter exchange.

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using ActorBroker.Amqp.Management;
 using ActorBroker.Hosting;
 using ActorBroker.Kafka;
 using ActorBroker.Protocol;
@@ -36,6 +37,8 @@ internal sealed class AmqpListener : IClientListener
     public void Start()
     {
         _server.Start();
+        var management = new AmqpManagement(_server, new(_server, Address.Port, isEncrypted: _parts.Tls is not null));
+        _server.Queues.FrontEnds = [.. _server.Queues.FrontEnds, management];
         _port.Start(Accept);
     }
 

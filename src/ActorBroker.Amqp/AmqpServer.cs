@@ -21,6 +21,9 @@ internal sealed class AmqpServer(BrokerParts parts, ApiHandlers handlers, LocalQ
 
     public LocalQueues Queues => queues;
 
+    /// <summary>The <see cref="ListenerActor"/>, or null unless the listener runs.</summary>
+    public IActorRef? Listener => _actor;
+
     /// <summary>The clock of heartbeats and timeouts. A test that advances the broker's clock must not disconnect its clients.</summary>
     public TimeProvider Time => parts.Environment.ClientTime;
 

@@ -58,6 +58,15 @@ public static class ActorBrokerBuilderExtensions
             ? throw new ArgumentException($"{key} is set by AddActorBroker and WithDataDirectory.", nameof(key))
             : broker.WithArgs("--set", $"{key}={value}");
 
+    /// <summary>Also serves RabbitMQ's clients (AMQP 0-9-1), at <see cref="ActorBrokerResource.AmqpUri"/>.</summary>
+    /// <param name="port">The port for AMQP clients, or null for any free port.</param>
+    public static IResourceBuilder<ActorBrokerResource> WithAmqp(this IResourceBuilder<ActorBrokerResource> broker, int? port = null) =>
+        broker.WithEndpoint(port, name: ActorBrokerResource.AmqpName, scheme: "tcp", env: "ASPIRE_AMQP_PORT").WithArgs(context =>
+        {
+            context.Args.Add("--amqp");
+            context.Args.Add(ReferenceExpression.Create($"127.0.0.1:{broker.Resource.AmqpEndpoint.Property(EndpointProperty.TargetPort)}"));
+        });
+
     /// <summary>Keeps the records between runs of the app host. Without this call, they are in a temporary folder.</summary>
     /// <param name="path">The data directory. A relative path starts at the app host's project.</param>
     public static IResourceBuilder<ActorBrokerResource> WithDataDirectory(this IResourceBuilder<ActorBrokerResource> broker, string path)

@@ -6,7 +6,7 @@ namespace Aspire.Hosting;
 /// ActorBroker.Client take as <c>bootstrap.servers</c>.</summary>
 public sealed class ActorBrokerResource : ExecutableResource, IResourceWithConnectionString
 {
-    internal const string KafkaName = "kafka", AkkaName = "akka", HttpName = "http";
+    internal const string KafkaName = "kafka", AkkaName = "akka", HttpName = "http", AmqpName = "amqp";
 
     internal ActorBrokerResource(string name, string command, string workingDirectory) : base(name, command, workingDirectory)
     {
@@ -23,6 +23,12 @@ public sealed class ActorBrokerResource : ExecutableResource, IResourceWithConne
     /// <summary>The path of the gateway for a program with Akka.Remote, for example as the value of <c>WithEnvironment</c>.</summary>
     public ReferenceExpression GatewayPath =>
         ReferenceExpression.Create($"akka.tcp://actorbroker@{AkkaEndpoint.Property(EndpointProperty.HostAndPort)}/user/gateway");
+
+    /// <summary>The connection string for RabbitMQ's clients. It needs <see cref="ActorBrokerBuilderExtensions.WithAmqp"/>.</summary>
+    public ReferenceExpression AmqpUri =>
+        ReferenceExpression.Create($"amqp://guest:guest@{AmqpEndpoint.Property(EndpointProperty.HostAndPort)}/");
+
+    internal EndpointReference AmqpEndpoint => new(this, AmqpName);
 
     internal EndpointReference AkkaEndpoint => new(this, AkkaName);
 

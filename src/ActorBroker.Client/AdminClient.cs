@@ -6,7 +6,7 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Client;
 
-/// <summary>Creates, describes and changes topics, configs, groups, exchanges and ACLs. Any number of threads may use it.</summary>
+/// <summary>Creates, describes and changes topics, configs, groups, queues, exchanges and ACLs. Any number of threads may use it.</summary>
 /// <remarks>Each method retries its requests for up to <c>default.api.timeout.ms</c>. It throws an <see cref="IOException"/> if no broker
 /// answers, and a <see cref="KafkaException"/> if the broker refuses the request, for example because the user lacks a right.</remarks>
 public sealed partial class AdminClient

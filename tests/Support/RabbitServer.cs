@@ -12,7 +12,7 @@ internal sealed class RabbitServer : IDisposable
         Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".cache", "actorbroker", "rabbitmq", "bin");
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("actorbroker-rabbitmq-");
-    private readonly int _port = Ports.Free(3);
+    private readonly int _port = Ports.Free(4);
     private readonly Stack<Process> _processes = [];
 
     private RabbitServer()
@@ -23,12 +23,38 @@ internal sealed class RabbitServer : IDisposable
 
     public Uri Uri => new($"amqp://guest:guest@127.0.0.1:{_port}/");
 
-    public static async Task<RabbitServer> StartAsync()
+    /// <summary>The address of the management plugin, if it was enabled.</summary>
+    public Uri ManagementUri => new($"http://127.0.0.1:{_port + 3}/");
+
+    /// <summary>The path of <c>rabbitmqadmin</c>, which is a part of the management plugin.</summary>
+    public static string AdminScript => Path.Combine(
+        Directory.GetDirectories(Path.Combine(_programs, "..", "lib", "rabbitmq", "plugins"), "rabbitmq_management-*").Single(),
+        "priv", "www", "cli", "rabbitmqadmin");
+
+    /// <summary>A copy of the environment variables of the server, with which its command line tools find it.</summary>
+    public Dictionary<string, string> Variables => new()
+    {
+        ["PATH"] = _programs + Path.PathSeparator + Environment.GetEnvironmentVariable("PATH"),
+        ["HOME"] = _folder.FullName,
+        ["RABBITMQ_CONFIG_FILE"] = Path.Combine(_folder.FullName, "rabbitmq"),
+        ["RABBITMQ_MNESIA_BASE"] = Path.Combine(_folder.FullName, "data"),
+        ["RABBITMQ_LOG_BASE"] = Path.Combine(_folder.FullName, "log"),
+        ["RABBITMQ_ENABLED_PLUGINS_FILE"] = Path.Combine(_folder.FullName, "plugins"),
+        ["RABBITMQ_NODENAME"] = "rabbit@localhost",
+        ["RABBITMQ_NODE_IP_ADDRESS"] = "127.0.0.1",
+        ["RABBITMQ_NODE_PORT"] = $"{_port}",
+        ["RABBITMQ_DIST_PORT"] = $"{_port + 1}",
+        ["ERL_EPMD_ADDRESS"] = "127.0.0.1",
+        ["ERL_EPMD_PORT"] = $"{_port + 2}",
+    };
+
+    public static async Task<RabbitServer> StartAsync(bool withManagement = false)
     {
         if (!IsInstalled) throw new InvalidOperationException(Missing);
         var server = new RabbitServer();
         try
         {
+            if (withManagement) server.EnableManagement();
             server.Start("epmd");
             await UntilReadyAsync(server.Start("rabbitmq-server").StandardOutput).WaitAsync(TimeSpan.FromMinutes(3));
             return server;
@@ -66,26 +92,18 @@ internal sealed class RabbitServer : IDisposable
         throw new IOException($"RabbitMQ did not start: {printed}");
     }
 
+    private void EnableManagement()
+    {
+        File.WriteAllText(Path.Combine(_folder.FullName, "plugins"), "[rabbitmq_management].");
+        File.WriteAllText(
+            Path.Combine(_folder.FullName, "rabbitmq.conf"), $"management.tcp.ip = 127.0.0.1\nmanagement.tcp.port = {_port + 3}\n");
+    }
+
     private Process Start(string program, params string[] arguments)
     {
-        _processes.Push(Process.Start(new ProcessStartInfo(Path.Combine(_programs, program), arguments)
-        {
-            RedirectStandardOutput = true,
-            Environment =
-            {
-                ["PATH"] = _programs + Path.PathSeparator + Environment.GetEnvironmentVariable("PATH"),
-                ["HOME"] = _folder.FullName,
-                ["RABBITMQ_MNESIA_BASE"] = Path.Combine(_folder.FullName, "data"),
-                ["RABBITMQ_LOG_BASE"] = Path.Combine(_folder.FullName, "log"),
-                ["RABBITMQ_ENABLED_PLUGINS_FILE"] = Path.Combine(_folder.FullName, "plugins"),
-                ["RABBITMQ_NODENAME"] = "rabbit@localhost",
-                ["RABBITMQ_NODE_IP_ADDRESS"] = "127.0.0.1",
-                ["RABBITMQ_NODE_PORT"] = $"{_port}",
-                ["RABBITMQ_DIST_PORT"] = $"{_port + 1}",
-                ["ERL_EPMD_ADDRESS"] = "127.0.0.1",
-                ["ERL_EPMD_PORT"] = $"{_port + 2}",
-            },
-        })!);
+        var start = new ProcessStartInfo(Path.Combine(_programs, program), arguments) { RedirectStandardOutput = true };
+        foreach (var (name, value) in Variables) start.Environment[name] = value;
+        _processes.Push(Process.Start(start)!);
         return _processes.Peek();
     }
 }

@@ -211,6 +211,11 @@ internal sealed class ConnectionActor : UntypedActor, IConnectionEffects
             case Refused(var cause):
                 Refuse(cause);
                 break;
+            case OpenConnections.Describe:
+                Sender.Tell(new OpenConnections.State(
+                    _client, _machine.Phase == Phase.Running ? _user : null, _machine.Agreed, _channels.Count, _isBlocked,
+                    Now - _liveness.StartedAt));
+                break;
             case Force(var why):
                 _machine.Fail(ReplyCode.ConnectionForced.Because(why));
                 break;

@@ -50,6 +50,10 @@ internal static class HeaderNames
         return name.Length < stored.Length || !IsReserved(stored);
     }
 
+    /// <summary>Returns the client's name for a header that a binding names.</summary>
+    public static string Unescape(string stored) =>
+        TryUnescape(Encoding.UTF8.GetBytes(stored), out var name) ? Encoding.UTF8.GetString(name) : stored;
+
     private static bool IsReserved(ReadOnlySpan<byte> name) =>
         name.StartsWith("ab-"u8) || name.StartsWith("amqp-"u8) || name.StartsWith(DeadLetterPrefix);
 }

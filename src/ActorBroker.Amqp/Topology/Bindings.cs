@@ -25,7 +25,10 @@ internal sealed class Bindings(VirtualHost host, string user)
         return Decide(binds, source, Resource.Queue(label), queue.Length + key.Length == 0 ? label : key, arguments, answer);
     }
 
-    public Step Decide(bool binds, string sourceLabel, Resource target, string key, FieldTable arguments, Method answer)
+    /// <param name="fingerprint">Selects an existing binding by its <see cref="BindingImage.Declaration"/> instead of by the arguments,
+    /// which the metadata does not keep.</param>
+    public Step Decide(
+        bool binds, string sourceLabel, Resource target, string key, FieldTable arguments, Method answer, string? fingerprint = null)
     {
         var (from, done) = (NotDefault(sourceLabel), new Step.Answer(answer));
         host.Check(Right.WriteTopic, target);
@@ -33,6 +36,9 @@ internal sealed class Bindings(VirtualHost host, string user)
         if (host.FindExchange(sourceLabel) is not { } source) return binds ? throw host.NotFound(from) : done;
         if (source.HasOwnTopic) host.Check(Right.AlterTopicConfigs, from);
         var binding = BindingOf(source.Type, new(target.Kind, host.NameOf(target.Label)), key, arguments);
+        if (fingerprint is not null)
+            binding = source.Bindings.FirstOrDefault(b => (b.Target, b.Key, b.Declaration) == (binding.Target, key, fingerprint))
+                ?? binding with { Declaration = fingerprint };
         var exists = source.Bindings.Contains(binding);
         if (!binds && !exists) return done; // As in RabbitMQ, even if the queue is exclusive to another connection.
         var next = target.Kind == TargetKind.Exchange ? host.FindExchange(target.Label) : null;

@@ -16,7 +16,9 @@ namespace ActorBroker.Amqp.Topology;
 /// <param name="user">The user for whose limits new queues and exchanges count.</param>
 internal sealed class Declarations(VirtualHost host, BrokerId self, string user, Func<UInt128> newId)
 {
-    private const string Delayed = "x-delayed-message", DelayedType = "x-delayed-type", Alternate = "alternate-exchange";
+    public const string Delayed = "x-delayed-message";
+
+    private const string DelayedType = "x-delayed-type", Alternate = "alternate-exchange";
 
     /// <summary>A declaration starts again if it meets the deletion of its queue, which is usual with auto-delete.</summary>
     private const int MaxAttempts = 5;

@@ -20,6 +20,16 @@ internal readonly record struct Resource(TargetKind Kind, string Label)
 /// <param name="rights">The client's rights, or null if clients may do everything.</param>
 internal sealed class VirtualHost(string name, string owner, string user, ClientRights? rights, Func<MetadataImage> image)
 {
+    /// <summary>The exchanges that every virtual host has, apart from the default exchange.</summary>
+    public static readonly IReadOnlyDictionary<string, ExchangeType> StandardExchanges = new Dictionary<string, ExchangeType>
+    {
+        ["amq.direct"] = ExchangeType.Direct,
+        ["amq.fanout"] = ExchangeType.Fanout,
+        ["amq.topic"] = ExchangeType.Topic,
+        ["amq.headers"] = ExchangeType.Headers,
+        ["amq.match"] = ExchangeType.Headers,
+    };
+
     public string Name => name;
 
     public string Owner => owner;
@@ -51,7 +61,7 @@ internal sealed class VirtualHost(string name, string owner, string user, Client
         : throw Locked(label);
 
     /// <summary>Finds also the standard exchanges, which are in the metadata only from their first binding on.</summary>
-    public ExchangeImage? FindExchange(string label) => Image.Exchange(NameOf(label)) ?? (StandardTypeOf(label) is { } type
+    public ExchangeImage? FindExchange(string label) => Image.Exchange(NameOf(label)) ?? (StandardExchanges.TryGetValue(label, out var type)
         ? new(NameOf(label), name, label, type, null, IsDurable: true, AutoDelete: false, IsInternal: false, Delays: false, "", "")
         : null);
 
@@ -103,15 +113,6 @@ internal sealed class VirtualHost(string name, string owner, string user, Client
         (QueueError.InUse, var resource) => ReplyCode.PreconditionFailed.Because($"{Describe(resource)} in use"),
         (QueueError.NotEmpty, var resource) => ReplyCode.PreconditionFailed.Because($"{Describe(resource)} not empty"),
         var (_, resource) => ReplyCode.InternalError.Because($"{Describe(resource)} is not available"),
-    };
-
-    private static ExchangeType? StandardTypeOf(string label) => label switch
-    {
-        "amq.direct" => ExchangeType.Direct,
-        "amq.fanout" => ExchangeType.Fanout,
-        "amq.topic" => ExchangeType.Topic,
-        "amq.headers" or "amq.match" => ExchangeType.Headers,
-        _ => null,
     };
 
     private AmqpException? Refusal(Right right, Resource resource, string aclName) => rights?.Check(right, aclName) is false

@@ -12,6 +12,9 @@ internal enum Purpose
     Fetch,
     Coordinator,
     Produce,
+
+    /// <summary>Requests that wait for queues, for up to 25 seconds.</summary>
+    Management,
 }
 
 /// <summary>The metadata of a cluster, and the connections to its brokers.</summary>

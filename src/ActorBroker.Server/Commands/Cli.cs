@@ -95,7 +95,16 @@ internal static class Cli
             ExchangesCommands.Create(io), ExchangesCommands.List(io), ExchangesCommands.Bind(io), ExchangesCommands.Unbind(io),
             ExchangesCommands.ResetOffsets(io), ExchangesCommands.Delete(io),
         },
-        new("queues", "List the queues that AMQP clients have declared") { ExchangesCommands.ListQueues(io) },
+        new("queues", "Declare, list, describe, purge and delete AMQP queues, and publish, peek at and move their messages")
+        {
+            QueuesCommands.Declare(io), QueuesCommands.List(io), QueuesCommands.Describe(io), MessageCommands.Publish(io),
+            MessageCommands.Peek(io), MessageCommands.Move(io), QueuesCommands.Purge(io), QueuesCommands.Delete(io),
+        },
+        new("connections", "List and close AMQP connections") { ConnectionsCommands.List(io), ConnectionsCommands.Close(io) },
+        new("definitions", "Export and import queues, exchanges and bindings in RabbitMQ's format")
+        {
+            DefinitionsCommands.Export(io), DefinitionsCommands.Import(io),
+        },
         new("sinks", "Create, list, describe, alter and delete sinks, which send records to HTTP servers or into files")
         {
             SinksCommands.Create(io), SinksCommands.List(io), SinksCommands.Describe(io), SinksCommands.Alter(io),

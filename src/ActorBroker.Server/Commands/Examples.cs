@@ -58,7 +58,20 @@ internal static class Examples
         ["exchanges unbind"] = ["exchanges unbind orders invoices --key '*.paid'"],
         ["exchanges reset-offsets"] = ["exchanges reset-offsets sales --to-latest --execute"],
         ["exchanges delete"] = ["exchanges delete orders"],
-        ["queues list"] = ["queues list"],
+        ["queues declare"] =
+            ["queues declare orders", "queues declare Shop:Shipping --vhost shop --argument x-message-ttl=60000"],
+        ["queues list"] = ["queues list", "queues list --vhost shop --json"],
+        ["queues describe"] = ["queues describe Shop:Shipping --vhost shop"],
+        ["queues publish"] =
+            ["queues publish orders --payload hello", "queues publish eu.paid --exchange sales --header tenant=7 --payload hello"],
+        ["queues peek"] = ["queues peek orders --max-messages 3"],
+        ["queues move"] = ["queues move orders_error orders", "queues move orders_error orders --max-messages 100"],
+        ["queues purge"] = ["queues purge orders"],
+        ["queues delete"] = ["queues delete orders --if-empty"],
+        ["connections list"] = ["connections list"],
+        ["connections close"] = ["connections close \"$name\" --reason maintenance"],
+        ["definitions export"] = ["definitions export", "definitions export --vhost shop"],
+        ["definitions import"] = ["definitions import definitions.json"],
         ["sinks create"] =
         [
             "sinks create archive --topic orders --format parquet",

@@ -19,15 +19,9 @@ internal static class HealthEndpoints
         var health = app.MapGroup("/healthz");
         health.MapMethods("/live", _methods, () => Results.Text("The process runs."));
         health.MapMethods("/ready", _methods, async (IServiceProvider services, CancellationToken cancellation) =>
-        {
-            if (broker.Host.HasFullDisk) return NotNow("A disk of the broker is full.");
-            if (broker.Host.HasStalledDisk) return NotNow("A disk of the broker has stalled: writes or flushes do not complete in time.");
-            var (controller, ready) = broker.Host.Options.IsOnlyController
-                ? (broker.Host.Metadata.Controller, "The node has a controller.")
-                : ((await new ClusterAdmin(services.GetRequiredService<KafkaClient>()).DescribeAsync(cancellation)).ControllerId,
-                    "The broker serves clients.");
-            return controller.IsNone ? NotNow("There is no controller.") : Results.Text(ready);
-        });
+            await WhyNotReadyAsync(broker, services, cancellation) is { } why
+                ? NotNow(why)
+                : Results.Text(broker.Host.Options.IsOnlyController ? "The node has a controller." : "The broker serves clients."));
         // The requests share one check, because they need no login, and a check reads the metadata of all topics.
         var checks = new SharedResult<StopCheck>(app.ServiceProvider.GetRequiredService<TimeProvider>());
         health.MapMethods("/can-stop", _methods, async (IServiceProvider services, CancellationToken cancellation) =>
@@ -52,6 +46,21 @@ internal static class HealthEndpoints
                 .WaitAsync(cancellation);
             return check with { HidesNames = true };
         }
+    }
+
+    /// <returns>Null if all disks work.</returns>
+    public static string? DiskProblemOf(EmbeddedBroker broker) => broker.Host.HasFullDisk ? "A disk of the broker is full."
+        : broker.Host.HasStalledDisk ? "A disk of the broker has stalled: writes or flushes do not complete in time."
+        : null;
+
+    /// <returns>Null if the broker is ready.</returns>
+    public static async Task<string?> WhyNotReadyAsync(EmbeddedBroker broker, IServiceProvider services, CancellationToken cancellation)
+    {
+        if (DiskProblemOf(broker) is { } problem) return problem;
+        var controller = broker.Host.Options.IsOnlyController
+            ? broker.Host.Metadata.Controller
+            : (await new ClusterAdmin(services.GetRequiredService<KafkaClient>()).DescribeAsync(cancellation)).ControllerId;
+        return controller.IsNone ? "There is no controller." : null;
     }
 
     private static IResult NotNow(string why) => Results.Text(why, statusCode: StatusCodes.Status503ServiceUnavailable);

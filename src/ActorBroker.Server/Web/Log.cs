@@ -16,6 +16,10 @@ internal static partial class Log
     [LoggerMessage(9003, LogLevel.Warning, "The dashboard shows an old state, because reading failed: {Reason}")]
     public static partial void NotRead(ILogger log, string reason);
 
+    [LoggerMessage(19302, LogLevel.Warning,
+        "Imported definitions with {Errors} errors and {Warnings} warnings; the HTTP response lists the objects that were skipped")]
+    public static partial void PartlyImported(ILogger log, int errors, int warnings);
+
     [LoggerMessage(9101, LogLevel.Warning, "Metrics of groups lack values: {Reason} ({Count} such errors since the last line)")]
     public static partial void MetricsLackValues(ILogger log, string reason, int count);
 }

@@ -7,6 +7,7 @@ using ActorBroker.Diagnostics;
 using ActorBroker.Protocol;
 using ActorBroker.Security;
 using ActorBroker.Server.Web.Dashboard;
+using ActorBroker.Server.Web.Management;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.Extensions.Logging;
@@ -51,6 +52,8 @@ internal sealed class WebLogin(SaslOptions options, UserDirectory users, AclPoli
             else if (acls?.SuperUsers.Contains($"User:{user}") == false) context.Features.Set(new WebUser(user, password, address));
             else if (context.Request.Path.StartsWithSegments(DashboardEndpoints.Commands))
                 AuditLog.UsesDashboard(audit, user, address);
+            else if (ManagementApi.IsChange(context))
+                AuditLog.UsesManagementApi(audit, user, address, $"{context.Request.Method} {context.Request.Path}");
         }
         if (isKnown)
         {

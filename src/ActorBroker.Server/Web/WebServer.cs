@@ -6,6 +6,7 @@ using ActorBroker.Core.Configs;
 using ActorBroker.Gateway;
 using ActorBroker.Protocol.Tls;
 using ActorBroker.Server.Web.Dashboard;
+using ActorBroker.Server.Web.Management;
 using ActorBroker.Server.Web.Metrics;
 using ActorBroker.Server.Web.Rest;
 using Microsoft.AspNetCore.Builder;
@@ -105,6 +106,7 @@ internal sealed class WebServer : IAsyncDisposable
             .AddScoped(provider => WebClients.Connect(broker, provider.GetRequiredService<WebUsers.Identity>().User));
         builder.WebHost.UseKestrelHttpsConfiguration();
         builder.Services.AddRest();
+        builder.Services.AddManagement();
         builder.Services.AddDashboard();
 
         var app = builder.Build();
@@ -129,6 +131,7 @@ internal sealed class WebServer : IAsyncDisposable
         app.MapMetrics();
         if (broker.Host.Options.IsOnlyController) return app; // The other pages need a client of this node.
         app.MapRest();
+        app.MapManagement();
         app.MapDashboard();
         return app;
     }

@@ -77,6 +77,12 @@ public sealed class ApiVersionsTests : AcceptanceTest
         await EachVersionAsync(new DescribePositionsRequest(Topic: null));
         await EachVersionAsync(new ResetPositionRequest(OwnerKind.Sink, "s", "t", 0, Offset.Zero));
         await EachVersionAsync(new RedriveQueueRequest("q", new(), [], MaxExamined: 0, MaxReturned: 0, TimeoutMs: 1000));
+        await EachVersionAsync(new DescribeQueuesRequest(VirtualHost: null, Label: null, OnlyLocal: false));
+        await EachVersionAsync(new AlterTopologyRequest([]));
+        await EachVersionAsync(new PublishMessageRequest("/", "", "q", Properties: null, []));
+        await EachVersionAsync(new TakeMessagesRequest("/", "q", TakeMode.Peek, 1));
+        await EachVersionAsync(new ListConnectionsRequest(VirtualHost: null));
+        await EachVersionAsync(new CloseConnectionRequest("c", "r"));
         await EachVersionAsync(new ReadKeyRequest("t", 0, [1]));
         await EachVersionAsync(new AddPartitionsToTxnRequest([new("x", 1, 0, [new("t", [0])])]));
         await EachVersionAsync(new AddOffsetsToTxnRequest("x", 1, 0, Group));

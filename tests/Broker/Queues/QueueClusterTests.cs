@@ -1,4 +1,5 @@
 using ActorBroker.Amqp;
+using ActorBroker.Client;
 using ActorBroker.Core.Controller;
 using ActorBroker.Tests.Broker.Acceptance;
 using ActorBroker.Tests.Broker.Hosting;
@@ -77,6 +78,39 @@ public sealed class QueueClusterTests
             var expected = Enumerable.Range(received, 10_000).Select(number => $"{2 * number}");
             Assert.Equal(expected, (await user.ReceiveAsync(10_000)).Select(each => each.Body));
         }
+    }
+
+    [Fact]
+    public async Task A_move_and_a_purge_during_a_failover_lose_no_confirmed_message()
+    {
+        await using var cluster = await StartAsync();
+        string[] queues = ["a", "b", "c", "d", "to"];
+        await using (var first = await ConnectAsync(cluster[1]))
+            foreach (var queue in queues) await first.DeclareAsync(queue);
+        // Two of four queues share one of the three brokers.
+        var shared = queues[..4].GroupBy(queue => cluster[1].Host.Metadata.Current.Partition(new(queue, 0))!.Leader)
+            .First(each => each.Count() > 1);
+        var leader = shared.Key;
+        var source = shared.First();
+        var purged = shared.Last();
+        var other = cluster[(leader.Value % 3) + 1];
+        await using var user = await ConnectAsync(other);
+        await using var client = await ActorBrokerClient.ConnectAsync(other.BootstrapServers);
+        await Task.WhenAll(Numbers(2000).Select(body => user.PublishAsync(source, body)));
+        await user.PublishAsync(purged, "before");
+        await UntilAsync(async () => (await client.Admin.ListQueuesAsync()).Sum(queue => queue.Statistics?.Ready) == 2001);
+
+        var move = client.Admin.MoveMessagesAsync(source, "to");
+        await UntilAsync(async () => await user.Channel.MessageCountAsync("to") > 0);
+        var crash = cluster.CrashAsync(leader.Value);
+        await client.Admin.PurgeQueueAsync(purged);
+        await user.PublishAsync(purged, "after");
+        await Task.WhenAll(crash, move);
+
+        Assert.Equal(["after"], (await user.DrainAsync(purged)).Distinct());
+        await user.ConsumeAsync("to", autoAck: true);
+        var missing = Numbers(2000).ToHashSet();
+        while (missing.Count > 0) missing.Remove((await user.ReceiveAsync(1))[0].Body);
     }
 
     /// <summary>A message between brokers has at most 4 MiB.</summary>

@@ -122,6 +122,8 @@ internal static class SampleRequests
         ApiKey.AlterTopicKind => FirstError(client, new AlterTopicKindRequest("t", TopicKind.Plain, Owner: "")),
         ApiKey.ResetPosition => FirstError(client, new ResetPositionRequest(OwnerKind.Sink, "s", "t", 0, Offset.Zero)),
         ApiKey.RedriveQueue => FirstError(client, new RedriveQueueRequest("q", new(), ["t"], 1, MaxReturned: 0, 10_000)),
+        ApiKey.ListConnections => FirstError(client, new ListConnectionsRequest(VirtualHost: null)),
+        ApiKey.CloseConnection => FirstError(client, new CloseConnectionRequest("c", "r")),
         ApiKey.ReadKey => FirstError(client, new ReadKeyRequest("t", 0, [1])),
         ApiKey.ActForUser => FirstError(client, new ActForUserRequest(User: null, "127.0.0.1")),
         ApiKey.DescribeGroupHistory => FirstError(client, new DescribeGroupHistoryRequest("g")),

@@ -21,6 +21,7 @@ public sealed class AppHostTests : IDisposable
         await using var builder = DistributedApplicationTestingBuilder.Create();
         var kafka = builder.AddActorBroker("kafka", executable: Executable)
             .WithConfig("auto.create.topics.enable", "false")
+            .WithAmqp()
             .WithTopic("orders", partitions: 3)
             .WithTopic("prices", configs: new Dictionary<string, string> { ["cleanup.policy"] = "compact" });
         builder.AddActorBroker("wrong", executable: Executable).WithTopic("no topic!");
@@ -43,6 +44,14 @@ public sealed class AppHostTests : IDisposable
         var gateway = new Uri((await kafka.Resource.GatewayPath.GetValueAsync(_patience.Token))!);
         var stray = await Assert.ThrowsAnyAsync<IOException>(() => ActorBrokerClient.ConnectAsync($"{gateway.Host}:{gateway.Port}"));
         Assert.Contains("Akka.Remote", stray.Message, StringComparison.Ordinal);
+
+        var amqp = new Uri((await kafka.Resource.AmqpUri.GetValueAsync(_patience.Token))!);
+        using var socket = new System.Net.Sockets.TcpClient();
+        await socket.ConnectAsync(amqp.Host, amqp.Port, _patience.Token);
+        await socket.GetStream().WriteAsync("AMQP\0\0\x09\x01"u8.ToArray(), _patience.Token);
+        var frameType = new byte[1];
+        await socket.GetStream().ReadExactlyAsync(frameType, _patience.Token);
+        Assert.Equal(1, frameType[0]); // The frame has the method connection.start.
 
         var failure = await Assert.ThrowsAsync<DistributedApplicationException>(
             () => app.ResourceNotifications.WaitForResourceHealthyAsync("wrong", _patience.Token));

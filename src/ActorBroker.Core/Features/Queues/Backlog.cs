@@ -92,6 +92,7 @@ internal sealed class Backlog(QueueSettings settings, bool isDurable)
         {
             BodyBytes = view.Value.Length,
             Level = QueuePriorities.LevelOf(view, settings),
+            TimestampMs = view.TimestampMs,
         };
         Last = Offset.Max(Last, offset);
         if (history.Cause is not DeadLetterCause.None) GiveUp(entry with { Record = null }, ReasonOf(history.Cause));

@@ -15,6 +15,9 @@ internal readonly record struct QueueEntry(
     /// <summary>The size of the body, which counts for <see cref="Metadata.QueueSettings.MaxBytes"/>.</summary>
     public int BodyBytes { get; init; }
 
+    /// <summary>When the message entered the queue, in milliseconds since 1970, or -1 if its record has no timestamp.</summary>
+    public long TimestampMs { get; init; }
+
     /// <summary>The index of the message's <see cref="BacklogLevel"/>.</summary>
     public byte Level { get; init; }
 

@@ -6,12 +6,11 @@ using static ActorBroker.Protocol.Kafka.RedriveQueueResponse;
 
 namespace ActorBroker.Core.Queues;
 
-/// <summary>Decides what one <see cref="RedriveQueueRequest"/> does with each message of a queue. The caller takes the messages one by one
-/// and holds them. It acknowledges a message only when its origin has the copy, and returns all others at the end.</summary>
+/// <summary>Decides what one <see cref="RedriveQueueRequest"/> does with each message of a queue.</summary>
 /// <remarks>The scan ends after the messages that were ready at its start, so a letter that fails again at once is not moved
 /// twice.</remarks>
 /// <param name="obstacleOf">Returns why an origin does not allow a redrive, or null if it does.</param>
-internal sealed class QueueRedrive(RedriveQueueRequest request, Func<string, string?> obstacleOf)
+internal sealed class QueueRedrive(RedriveQueueRequest request, Func<string, string?> obstacleOf) : IQueueScan
 {
     /// <summary>Consumers don't get the held messages, and a queue has a limited number of messages in flight.</summary>
     public const int MaxHeld = 10_000;
@@ -38,7 +37,6 @@ internal sealed class QueueRedrive(RedriveQueueRequest request, Func<string, str
     public static RecordHeader[] HeadersOf(RecordHeader[] letter, DeadLetterInfo info, byte[]? key) =>
         Death.RestoreRoute(Array.FindAll(letter, DeadLetterInfo.IsCopied), info, key);
 
-    /// <summary>Notes the number of ready messages. Only the first call counts.</summary>
     public void Counted(long messages) => _messages ??= messages;
 
     /// <returns>The record that the caller must publish before it calls <see cref="Published"/>, or null if the message stays.</returns>
@@ -70,12 +68,14 @@ internal sealed class QueueRedrive(RedriveQueueRequest request, Func<string, str
         return (origin, RecordCopy.Of(offset, nowMs, Optional(key), Optional(value), HeadersOf(headers, info, key)));
     }
 
-    /// <param name="failure">Why the origin does not have the message, or null if it has.</param>
-    public void Published(string origin, string? failure)
+    (string Target, RecordCopy Record)? IQueueScan.Examine(Delivered message, RecordCopy record, long nowMs) =>
+        Examine(message.Offset, record, nowMs);
+
+    public void Published(string target, string? failure)
     {
         if (failure is null) _moved++;
-        else _failed.TryAdd(origin, $"was not accepted by {origin} ({failure})");
-        Count(origin, failure is null ? null : _failed[origin], isMoved: failure is null);
+        else _failed.TryAdd(target, $"was not accepted by {target} ({failure})");
+        Count(target, failure is null ? null : _failed[target], isMoved: failure is null);
     }
 
     public RedriveQueueResponse ToResponse() => new(

@@ -25,6 +25,8 @@ internal sealed class QueueSessions(Backlog backlog, bool hasOneActive, Action<Q
 
     public int Consumers => _consumers.Count;
 
+    public DeliveryCounts Counts { get; } = new();
+
     public IEnumerable<Session> All => _sessions.Values;
 
     public Session? Find(QueueAddress client, long id) => _sessions.GetValueOrDefault((client, id));
@@ -48,7 +50,12 @@ internal sealed class QueueSessions(Backlog backlog, bool hasOneActive, Action<Q
         if (flow.Number != session.Flows++) return false;
         (session.MaxCount, session.MaxBytes, session.Silence) = (flow.MaxCount, flow.MaxBytes, 0);
         foreach (var (offset, settlement) in flow.Settled)
-            if (session.Held.Remove(offset, out var entry)) backlog.Settle(entry, settlement);
+        {
+            if (!session.Held.Remove(offset, out var entry)) continue;
+            Counts.AddSettled(settlement);
+            backlog.Settle(entry, settlement);
+        }
+
         Line(session);
         return true;
     }
@@ -67,6 +74,7 @@ internal sealed class QueueSessions(Backlog backlog, bool hasOneActive, Action<Q
     {
         Cancel(session);
         _sessions.Remove((session.Client, session.Id));
+        Counts.AddSettled(Settlement.Requeue, session.Held.Count);
         foreach (var entry in session.Held.Values.OrderBy(static entry => entry.Offset.Value)) backlog.Settle(entry, Settlement.Requeue);
     }
 
@@ -87,6 +95,7 @@ internal sealed class QueueSessions(Backlog backlog, bool hasOneActive, Action<Q
     {
         var entry = backlog.RemoveFirst();
         session.Held.Add(entry.Offset, entry);
+        Counts.AddDelivered();
         if (session.Items.Count == 0) _unsent.Add(session);
         session.Items.Add(new(entry.Offset, entry.IsRedelivered, entry.Returns));
         session.Records.Add(record);

@@ -46,6 +46,8 @@ internal sealed class QueueState(QueueSettings settings, Backlog backlog, IQueue
 
     public int Consumers => _sessions.Consumers;
 
+    public DeliveryCounts Counts => _sessions.Counts;
+
     private long Messages => backlog.Count + storage.Uncounted;
 
     /// <summary>As in RabbitMQ, these dead letters count for the length that rejects publishers, so that they can't pile up.</summary>

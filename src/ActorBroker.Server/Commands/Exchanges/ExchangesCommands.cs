@@ -1,16 +1,18 @@
 using System.CommandLine;
 using ActorBroker.Client;
 using ActorBroker.Client.Admin;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Queues;
 using ActorBroker.Protocol.Exchanges;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Server.Management;
 
 namespace ActorBroker.Server.Commands;
 
-/// <summary><c>exchanges</c> and <c>queues</c>, for those of all protocols.</summary>
+/// <summary><c>exchanges</c>, for those of all protocols.</summary>
 internal static class ExchangesCommands
 {
     private static readonly string[] Columns = ["EXCHANGE", "TYPE", "TOPIC", "RECORDS"];
-    private static readonly string[] QueueColumns = ["QUEUE", "VHOST", "LABEL", "KIND", "BROKER"];
 
     public static Command Create(CommandIo io)
     {
@@ -49,18 +51,17 @@ internal static class ExchangesCommands
         return command.Runs(async (client, output, cancellation) =>
         {
             var routes = await new ExchangeAdmin(client).RoutesAsync(null, cancellation);
-            output.Rows(Columns, routes.Exchanges.SelectMany(
-                BindingsOf, object?[] (each, binding) => [each.Name, Exchange.TypeNames[(int)each.Type], binding.Target, binding.Records]));
+            var view = new RouteView(routes);
+            output.Rows(Columns, routes.Exchanges.SelectMany(BindingsOf, object?[] (each, binding) =>
+            [
+                QueueNames.Display(each.VirtualHost, each.Label), Exchange.TypeNames[(int)each.Type],
+                binding.Target is null ? null : Display(Target.Parse(binding.Target)), binding.Records,
+            ]));
+
+            string Display(Target target) =>
+                $"{(view.LabelOf(target) is var (host, label) ? target with { Name = QueueNames.Display(host, label) } : target)}";
         });
     }
-
-    public static Command ListQueues(CommandIo io) =>
-        new ClusterVerb(io, "list", "List all queues, and the brokers that have them").Runs(async (client, output, cancellation) =>
-        {
-            var routes = await new ExchangeAdmin(client).RoutesAsync(null, cancellation);
-            output.Rows(QueueColumns, routes.Queues.Select(object?[] (q) =>
-                [q.Name, q.VirtualHost, q.Label, q.IsDurable ? "durable" : "temporary", q.Broker.IsNone ? null : q.Broker.Value]));
-        });
 
     public static Command Bind(CommandIo io) => Change(
         io, "bind", "Send the records of an exchange that match to a topic, a queue, or another exchange", isBound: true);
@@ -80,13 +81,20 @@ internal static class ExchangesCommands
     {
         var command = new ClusterVerb(io, "delete", "Delete an exchange, but not the topics that are bound to it");
         var exchange = Names.One(command, "EXCHANGE", "Its name");
+        var host = QueuesCommands.HostFlag(command);
         return command.Runs(async (client, output, cancellation) =>
         {
             var name = exchange.Required;
-            await new ExchangeAdmin(client).DeleteAsync(name, cancellation);
+            await new ExchangeAdmin(client).DeleteAsync(InCluster(host.Value, name), cancellation);
             output.Result(new { exchange = name, deleted = true }, $"Deleted exchange {name}.");
         });
     }
+
+    /// <summary>Returns the name in the cluster for an AMQP name. A legal topic name in the default host already is such a name.</summary>
+    private static string InCluster(string host, string name) =>
+        host == QueueNames.DefaultHost && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-')
+            ? name
+            : QueueNames.Of(host, name);
 
     private static Command Change(CommandIo io, string verb, string description, bool isBound)
     {
@@ -96,11 +104,12 @@ internal static class ExchangesCommands
         var key = command.Flag<string?>("--key", "The routing key, or for the type topic a pattern such as orders.*.paid or eu.#");
         var header = command.Flag<string[]>("--header", "A header of the records; may be repeated", "NAME[=VALUE]");
         var any = command.Switch("--any", "One of the headers is enough");
+        var host = QueuesCommands.HostFlag(command);
         return command.Runs(async (client, output, cancellation) =>
         {
             var (name, target) = (exchange.Value, topic.Value);
             var exchanges = new ExchangeAdmin(client);
-            var found = await exchanges.DescribeAsync(name, cancellation);
+            var found = await exchanges.DescribeAsync(InCluster(host.Value, name), cancellation);
             var headers = header.Value;
             var (hasKey, hasHeaders) = (key.Value is not null, headers.Length > 0);
             if (found.Type switch { ExchangeType.Headers => hasKey, ExchangeType.Fanout => hasHeaders, _ => hasHeaders || !hasKey })
@@ -111,11 +120,13 @@ internal static class ExchangesCommands
                         ExchangeType.Fanout => "it needs no headers",
                         _ => $"give {key.Name}",
                     }));
+            var bound = Target.Parse(target);
+            if (bound.Kind is not TargetKind.Topic) bound = bound with { Name = InCluster(host.Value, bound.Name) };
             var binding = new Binding(
-                target, key.Value ?? "",
+                $"{bound}", key.Value ?? "",
                 [.. headers.Select(h => h.Split('=', 2)).Select(h => new HeaderCondition(h[0], h.ElementAtOrDefault(1)))],
                 any.Value);
-            if (!await exchanges.ChangeAsync(name, found, binding, isBound, cancellation))
+            if (!await exchanges.ChangeAsync(InCluster(host.Value, name), found, binding, isBound, cancellation))
             {
                 io.Fail($"{name} has no such binding. See: actorbroker exchanges list");
                 return ExitCode.Failed;

@@ -97,7 +97,9 @@ internal sealed class LivePages(KafkaClient client, ClusterObserver observer)
         PageRows.Page<PageRows.Routes> page;
         try
         {
-            page = new(RowBuilder.Routes(await new ExchangeAdmin(client).RoutesAsync(null, CancellationToken.None), query), null);
+            var routes = await new ExchangeAdmin(client).RoutesAsync(null, CancellationToken.None);
+            var queues = await new QueueAdmin(client).ListAsync(host: null, name: null, CancellationToken.None);
+            page = new(RowBuilder.Routes(routes, queues, query), null);
         }
         catch (Exception e) when (e is KafkaException or IOException or TimeoutException)
         {

@@ -74,7 +74,9 @@ internal static class PageRows
     public sealed record Binding(
         string Name, string Host, string Label, string Type, bool HasTopic, bool Delays, string? Target, string? Records);
 
-    public sealed record Queue(string Name, string Host, string Label, bool IsDurable, int? Broker);
+    public sealed record Queue(
+        string Name, string Host, string Label, bool IsDurable, int? Broker, long? Ready, long? Unacknowledged,
+        int? Consumers, double? PublishRate, double? AckRate, double? OldestSeconds);
 
     public sealed record CommandLine(string[] Arguments);
 

@@ -44,14 +44,16 @@ internal sealed class RowBuilder(ClusterHistory history, long nowMs)
         return Page(sorted, query, Topic);
     }
 
-    public static PageRows.Routes Routes(DescribeExchangesResponse routes, Query query)
+    public static PageRows.Routes Routes(DescribeExchangesResponse routes, List<QueueInfo> queues, Query query)
     {
         var bindings = routes.Exchanges.SelectMany(ExchangesCommands.BindingsOf, (e, binding) => new PageRows.Binding(
             e.Name, e.VirtualHost, e.Label, Exchange.TypeNames[(int)e.Type], e.HasTopic, e.Delays, binding.Target, binding.Records));
         return new(
             Page(bindings.Where(b => Has(b.Name) || Has(b.Label) || Has(b.Target ?? "")).ToList(), query, row => row),
-            Page(routes.Queues.Where(q => Has(q.Name) || Has(q.Label)), query,
-                q => new PageRows.Queue(q.Name, q.VirtualHost, q.Label, q.IsDurable, q.Broker.IsNone ? null : q.Broker.Value)));
+            Page(queues.Where(q => Has(q.ResourceName) || Has(q.Name)), query, q => new PageRows.Queue(
+                q.ResourceName, q.VirtualHost, q.Name, q.IsDurable, q.Broker, q.Statistics?.Ready, q.Statistics?.Unacknowledged,
+                q.Statistics?.Consumers, q.Statistics?.Published.Rate, q.Statistics?.Acknowledged.Rate,
+                q.Statistics?.HeadAge?.TotalSeconds)));
 
         bool Has(string name) => Matches(name, query.Filter);
     }

@@ -3,6 +3,7 @@ using ActorBroker.Client;
 using ActorBroker.Client.Admin;
 using ActorBroker.Client.Connections;
 using ActorBroker.Core.Groups;
+using ActorBroker.Core.Queues;
 using ActorBroker.Hosting;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
@@ -171,7 +172,7 @@ internal sealed class GroupMetrics : IAsyncDisposable
             return
             [
                 .. positions.GroupBy(p => (p.Kind, p.Owner), p => new Committed(new(p.Topic, p.Partition), p.Offset, Offset.None, null))
-                    .Select(own => new Owner(own.Key.Kind, own.Key.Owner, [.. own])),
+                    .Select(own => new Owner(own.Key.Kind, NameOf(own.Key.Kind, own.Key.Owner), [.. own])),
             ];
         }
         catch (OperationCanceledException)
@@ -180,6 +181,15 @@ internal sealed class GroupMetrics : IAsyncDisposable
             return [];
         }
     }
+
+    /// <summary>Queues and exchanges appear by the names that AMQP clients use.</summary>
+    private string NameOf(OwnerKind kind, string owner) => kind switch
+    {
+        OwnerKind.Queue when _broker.Host.Metadata.Current.Queue(owner) is { } queue => QueueNames.Display(queue.VirtualHost, queue.Label),
+        OwnerKind.Exchange when _broker.Host.Metadata.Current.Exchange(owner) is { } exchange =>
+            QueueNames.Display(exchange.VirtualHost, exchange.Label),
+        _ => owner,
+    };
 
     /// <summary>A share group commits no offsets. Instead, it has the offset of the first record that it has not finished.</summary>
     private async Task<Committed[]> StartsAsync(string group, CancellationToken cancellation)

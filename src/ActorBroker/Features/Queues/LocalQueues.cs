@@ -8,6 +8,7 @@ using ActorBroker.DeadLetters;
 using ActorBroker.Diagnostics;
 using ActorBroker.Modules;
 using ActorBroker.Protocol;
+using ActorBroker.Threads;
 using Akka.Actor;
 using Microsoft.Extensions.Logging;
 
@@ -40,7 +41,10 @@ internal sealed class LocalQueues(
 
     public MemoryPool Memory => parts.Memory[MemoryUse.Queues];
 
-    public QueueGauges Gauges { get; } = new();
+    public QueueGauges Gauges { get; } = new(parts);
+
+    /// <summary>The listeners that serve the admin APIs. They add themselves one after the other while the broker starts.</summary>
+    public IQueueFrontEnd[] FrontEnds { get; set; } = [];
 
     public ILogger Log { get; } = parts.LogOf<LocalQueues>();
 
@@ -83,6 +87,15 @@ internal sealed class LocalQueues(
         {
             if (temporary is not null && QueuePlace.Of(temporary, Image) is null) _wanted.TryRemove(temporary.Id, out _);
         }
+    }
+
+    /// <summary>Runs a scan, which the caller may read when the task has ended.</summary>
+    /// <inheritdoc cref="ScanActor.Props"/>
+    public Task<ScanActor.Result> ScanAsync(QueueImage queue, IQueueScan scan, TimeSpan timeout)
+    {
+        var result = new Promise<ScanActor.Result>(parts.Environment.Pool);
+        parts.System.ActorSystem.ActorOf(ScanActor.Props(queue, scan, timeout, this, result));
+        return result.Task;
     }
 
     /// <summary>A temporary queue of this broker has left the metadata.</summary>

@@ -111,7 +111,7 @@ internal abstract class Outlet(QueuePublisher publisher, (TopicId, int) key)
 
     private static Verdict RejectionBy(QueueImage queue, QueueAnswer answer) => answer.IsTooLarge
         ? new(ErrorCode.MessageTooLarge, $"The message exceeds the memory that queue '{queue.Label}' may use. Use a durable queue.")
-        : new(ErrorCode.PolicyViolation, $"The queue {queue.Name} is full.");
+        : new(ErrorCode.PolicyViolation, $"Queue '{queue.Label}' is full.");
 }
 
 /// <summary>Sends messages to a temporary queue. If the queue has no memory for them, it offers them again after a pause.</summary>

@@ -36,10 +36,11 @@ internal sealed class QueueActor : UntypedActor, IDisposable
 
     public QueueActor(QueueImage queue, LocalQueues queues, Func<Backlog, IActorRef, IQueueStorage> storage)
     {
-        (_queue, _queues, _address, _gauges) = (queue, queues, queues.Register(queue.Id, Self), queues.Gauges.Add(queue.Name));
+        (_queue, _queues, _address) = (queue, queues, queues.Register(queue.Id, Self));
         _backlog = new(queue.Settings, queue.IsDurable);
         _storage = storage(_backlog, Self);
         _state = new(queue.Settings, _backlog, _storage, Send);
+        _gauges = queues.Gauges.Add(queue, _state.Counts);
         (_wake, _heartbeat) = (new(Time, Self), new(queues.Parts.Environment.ClientTime, Self));
         if (queue.Settings.DeadLetterExchange is not null) _deadLetters = new(queue, _backlog, queues, _gauges, Self);
         if (_storage is LogStorage log) _gauges.Uncounted = log.OffsetsAfterCount;
@@ -62,7 +63,7 @@ internal sealed class QueueActor : UntypedActor, IDisposable
     protected override void PostStop()
     {
         _queues.Unregister(_queue.Id, Self);
-        _queues.Gauges.Remove(_queue.Name, _gauges);
+        _queues.Gauges.Remove(_gauges);
         _state.Stop();
         Dispose();
     }
@@ -102,7 +103,7 @@ internal sealed class QueueActor : UntypedActor, IDisposable
         _deadLetters?.Continue();
         if (hadLetters && !_backlog.HasDeadLetters) _wake.RingWithin(TimeSpan.Zero); // The queue may end now.
         _storage.Continue(_state.Consumers > 0);
-        (_gauges.Ready, _gauges.Consumers) = (_backlog.Count, _state.Consumers);
+        _gauges.Update(_backlog, _state.Consumers, _storage.IsOpen);
         if (_isDeleting || _state.Deletion is not { } deletion) return;
         if (_backlog.HasDeadLetters && (_deleteBy ??= now.Elapsed + LettersTimeout) > now.Elapsed)
         {

@@ -26,7 +26,12 @@ internal sealed class QueuesModule(
             actors.Start(RemoteQueues.Props(Queues, others), RemoteName), others));
     }
 
-    public IEnumerable<IApiHandler> CreateHandlers() => [new RedriveQueueHandler(Queues)];
+    public IEnumerable<IApiHandler> CreateHandlers() =>
+    [
+        new RedriveQueueHandler(Queues), new DescribeQueuesHandler(Queues), new AlterTopologyHandler(Queues),
+        new PublishMessageHandler(Queues), new TakeMessagesHandler(Queues), new ListConnectionsHandler(Queues),
+        new CloseConnectionHandler(Queues),
+    ];
 
     public void AddMetrics(Meter meter) => Queues.Gauges.AddTo(meter, Queues.Memory);
 }

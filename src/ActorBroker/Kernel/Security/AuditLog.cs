@@ -40,6 +40,10 @@ internal static partial class AuditLog
     public static void UsesDashboard(ILogger log, string user, string address) =>
         UsesDashboard(log, new KafkaPrincipal(KafkaPrincipal.User, Printable(user)), address);
 
+    /// <inheritdoc cref="UsesDashboard(ILogger, string, string)"/>
+    public static void UsesManagementApi(ILogger log, string user, string address, string request) =>
+        UsesManagementApi(log, new KafkaPrincipal(KafkaPrincipal.User, Printable(user)), address, Printable(request));
+
     /// <param name="user">The name that the client has given.</param>
     /// <param name="count">The number of failed logins since the last line.</param>
     public static void LoginFailed(ILogger log, string user, string address, int count) =>
@@ -65,6 +69,9 @@ internal static partial class AuditLog
 
     [LoggerMessage(9703, LogLevel.Information, "{Principal} at {Address} sends a command by the dashboard")]
     private static partial void UsesDashboard(ILogger log, KafkaPrincipal principal, string address);
+
+    [LoggerMessage(19301, LogLevel.Information, "{Principal} at {Address} sends {Request} to the management API")]
+    private static partial void UsesManagementApi(ILogger log, KafkaPrincipal principal, string address, string request);
 
     [LoggerMessage(
         9704, LogLevel.Information, "{Principal} at {Address} fails to log in over HTTP. Wrong logins since the last such line: {Count}")]

@@ -24,7 +24,7 @@ public sealed class DeclaredExchangesTests(WebFixture web) : IClassFixture<WebFi
         await RunAsync("exchanges bind later queue:brief --key note");
         Assert.Contains("There is no queue", await RunAsync("exchanges bind later queue:none --key a", exit: 1), StringComparison.Ordinal);
         Assert.Matches("events +topic +exchange:later +#", await RunAsync("exchanges list"));
-        Assert.Matches(@"brief +/ +brief +temporary +\d+\s+jobs +/ +jobs +durable", await RunAsync("queues list"));
+        Assert.Matches(@"brief +/ +temporary +\d+ .*\njobs +/ +durable", await RunAsync("queues list"));
         using (var page = new StreamReader(await web.Http.GetStreamAsync("/api/dashboard/live/exchanges?filter=jobs")))
             Assert.Matches("\"target\":\"queue:jobs\".*\"isDurable\":true", await page.ReadLineAsync());
 

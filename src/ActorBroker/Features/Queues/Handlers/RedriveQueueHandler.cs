@@ -1,8 +1,10 @@
 using ActorBroker.Apis;
+using ActorBroker.Core.Controller;
+using ActorBroker.Core.Kinds;
+using ActorBroker.Core.Queues;
 using ActorBroker.Core.Security.Acls;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
-using ActorBroker.Threads;
 
 namespace ActorBroker.Queues.Handlers;
 
@@ -22,10 +24,18 @@ internal sealed class RedriveQueueHandler(LocalQueues queues) : ApiHandler<Redri
         if (queue.Owner.Length > 0 && request.MaxExamined > 0)
             return RedriveQueueResponse.Failed(
                 ErrorCode.InvalidRequest, $"Queue '{queue.Name}' is exclusive, so only its connection can read its messages.");
-        var result = new Promise<RedriveActor.Result>(queues.Parts.Environment.Pool);
-        queues.Parts.System.ActorSystem.ActorOf(RedriveActor.Props(queue, request, queues, result));
-        var (response, publishedBytes) = await result.Task.ConfigureAwait(false);
+        var redrive = new QueueRedrive(request, ObstacleOf);
+        var timeout = TimeSpan.FromMilliseconds(request.TimeoutMs);
+        var (verdict, publishedBytes) = await queues.ScanAsync(queue, redrive, timeout).ConfigureAwait(false);
         if (publishedBytes > 0 && context.Quotas is { } quotas) context.ThrottleFor(quotas.Produced(publishedBytes));
-        return response;
+        return verdict.IsOk ? redrive.ToResponse() : RedriveQueueResponse.Failed(verdict.Error, verdict.Message);
+    }
+
+    private string? ObstacleOf(string origin)
+    {
+        var image = queues.Image;
+        if (image.Topic(origin) is null) return image.Queue(origin) is null ? $"came from {origin}, which does not exist," : null;
+        var verdict = TopicKindRules.Check(image, origin, TopicOperation.RedriveTo, ErrorCode.PolicyViolation);
+        return verdict.IsOk ? null : $"can't be sent back ({verdict.Message})";
     }
 }

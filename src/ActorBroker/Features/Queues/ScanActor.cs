@@ -1,40 +1,38 @@
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.DeadLetters;
-using ActorBroker.Core.Kinds;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Queues;
 using ActorBroker.Protocol;
-using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Threads;
 using Akka.Actor;
 
 namespace ActorBroker.Queues;
 
-/// <summary>Runs the <see cref="QueueRedrive"/> of one request, as an ordinary client of the queue. It takes single messages instead of
+/// <summary>Runs the <see cref="IQueueScan"/> of one request, as an ordinary client of the queue. It takes single messages instead of
 /// consuming, because a consumer would conflict with an exclusive one, and would delete an auto-delete queue when it left.</summary>
-internal sealed class RedriveActor : UntypedActor, IQueueEvents, IDisposable
+internal sealed class ScanActor : UntypedActor, IQueueEvents, IDisposable
 {
     private static readonly TimeSpan LongestTimeout = TimeSpan.FromMinutes(1);
 
     private readonly QueueImage _queue;
     private readonly LocalQueues _queues;
     private readonly Promise<Result> _response;
-    private readonly QueueRedrive _redrive;
+    private readonly IQueueScan _scan;
     private readonly QueueClient _client;
     private readonly QueuePublisher _publisher;
     private readonly TimeSpan _timeout;
 
     private readonly Alarm _scanDeadline;
 
-    /// <summary>Ends the wait for the origins. It starts when the scan ends.</summary>
+    /// <summary>Ends the wait for the targets. It starts when the scan ends.</summary>
     private readonly Alarm _publishDeadline;
 
-    /// <summary>The messages that stay in the queue.</summary>
-    private readonly List<QueueDelivery> _held = [];
+    /// <summary>The messages without a copy, and how each is settled at the end.</summary>
+    private readonly List<(QueueDelivery Delivery, Settlement Settlement)> _held = [];
 
     /// <summary>The messages whose copies are being published, by ticket.</summary>
-    private readonly Dictionary<long, (QueueDelivery Delivery, string Origin)> _moving = [];
+    private readonly Dictionary<long, (QueueDelivery Delivery, string Target)> _moving = [];
     private long _lastTicket;
     private long _publishedBytes;
     private Phase _phase;
@@ -45,21 +43,22 @@ internal sealed class RedriveActor : UntypedActor, IQueueEvents, IDisposable
     /// <summary>False until the queue has answered.</summary>
     private bool _isAvailable;
 
-    /// <param name="PublishedBytes">The size of the messages that were sent to their origins.</param>
-    public sealed record Result(RedriveQueueResponse Response, long PublishedBytes);
+    /// <param name="PublishedBytes">The size of the messages that were sent to their targets.</param>
+    public sealed record Result(Verdict Verdict, long PublishedBytes);
 
-    public static Props Props(QueueImage queue, RedriveQueueRequest request, LocalQueues queues, Promise<Result> response) =>
-        Akka.Actor.Props.Create(() => new RedriveActor(queue, request, queues, response));
+    /// <param name="timeout">The scan takes no further message after this time, and waits as long again for the targets.</param>
+    public static Props Props(QueueImage queue, IQueueScan scan, TimeSpan timeout, LocalQueues queues, Promise<Result> response) =>
+        Akka.Actor.Props.Create(() => new ScanActor(queue, scan, timeout, queues, response));
 
-    public RedriveActor(QueueImage queue, RedriveQueueRequest request, LocalQueues queues, Promise<Result> response)
+    public ScanActor(QueueImage queue, IQueueScan scan, TimeSpan timeout, LocalQueues queues, Promise<Result> response)
     {
         _queue = queue;
         _queues = queues;
         _response = response;
-        _redrive = new(request, ObstacleOf);
+        _scan = scan;
         _client = new(queues, Self, this);
         _publisher = new(queues, Self, Published) { FailsForDeletedTargets = true };
-        _timeout = TimeSpan.FromMilliseconds(Math.Clamp(request.TimeoutMs, 0, LongestTimeout.TotalMilliseconds));
+        _timeout = TimeSpan.FromTicks(Math.Clamp(timeout.Ticks, 0, LongestTimeout.Ticks));
         _scanDeadline = new(queues.Parts.Environment.ClientTime, Self);
         _publishDeadline = new(queues.Parts.Environment.ClientTime, Self);
     }
@@ -68,7 +67,7 @@ internal sealed class RedriveActor : UntypedActor, IQueueEvents, IDisposable
     {
         Scanning,
 
-        /// <summary>The actor takes no more messages, and waits for the origins.</summary>
+        /// <summary>The actor takes no more messages, and waits for the targets.</summary>
         Publishing,
 
         /// <summary>The actor waits until the queue has stored the acknowledgements.</summary>
@@ -92,7 +91,7 @@ internal sealed class RedriveActor : UntypedActor, IQueueEvents, IDisposable
     protected override void PreStart()
     {
         _scanDeadline.RingWithin(_timeout);
-        if (!_redrive.WantsMore)
+        if (!_scan.WantsMore)
         {
             _isAsking = true;
             _client.Consumers.Ask(_queue, QueueOperation.CountDeadLetters, answer => Got(answer, null, null));
@@ -108,7 +107,7 @@ internal sealed class RedriveActor : UntypedActor, IQueueEvents, IDisposable
 
     protected override void PostStop()
     {
-        Respond(RedriveQueueResponse.Failed(ErrorCode.UnknownServerError, "The redrive was interrupted. Run it again."));
+        Respond(new(ErrorCode.UnknownServerError, "The request was interrupted. Run it again."));
         Dispose();
     }
 
@@ -122,13 +121,13 @@ internal sealed class RedriveActor : UntypedActor, IQueueEvents, IDisposable
         Continue();
     }
 
-    private static InvalidOperationException NoConsumer() => new("A redrive has no consumer and no reply address.");
+    private static InvalidOperationException NoConsumer() => new("A scan has no consumer and no reply address.");
 
     private void Continue()
     {
         if (_phase is Phase.Scanning && !_isAsking)
         {
-            if (!_redrive.WantsMore) EndScan();
+            if (!_scan.WantsMore) EndScan();
             else if (_publisher.PendingBytes < DeadLetterFlow.MaxSentBytes)
             {
                 _isAsking = true;
@@ -145,7 +144,7 @@ internal sealed class RedriveActor : UntypedActor, IQueueEvents, IDisposable
     {
         _isAsking = false;
         _isAvailable |= answer.Error is QueueError.None;
-        _redrive.Counted(answer.Messages + (taken is null ? 0 : 1));
+        _scan.Counted(answer.Messages + (taken is null ? 0 : 1));
         if (taken is not { } delivery)
         {
             EndScan();
@@ -155,29 +154,21 @@ internal sealed class RedriveActor : UntypedActor, IQueueEvents, IDisposable
         _client.Consumers.Sent(delivery);
         var nowMs = _queues.Parts.Clock.CorrectedMs(_queues.Parts.Environment.Time.GetUtcNow().ToUnixTimeMilliseconds());
         if (_phase is Phase.Closing) _client.Consumers.Settle(delivery, Settlement.Unsent);
-        else if (_redrive.Examine(delivery.Offset, record!, nowMs) is var (origin, copy))
+        else if (_scan.Examine(new(delivery.Offset, delivery.IsRedelivered, delivery.Returns), record!, nowMs) is var (target, copy))
         {
-            _moving.Add(++_lastTicket, (delivery, origin));
+            _moving.Add(++_lastTicket, (delivery, target));
             _publishedBytes += copy.MaxBytes;
-            _publisher.Publish([new(_queues.Image.Queue(origin) is null ? TargetKind.Topic : TargetKind.Queue, origin)], copy, _lastTicket);
+            _publisher.Publish([new(_queues.Image.Queue(target) is null ? TargetKind.Topic : TargetKind.Queue, target)], copy, _lastTicket);
         }
-        else _held.Add(delivery);
-    }
-
-    private string? ObstacleOf(string origin)
-    {
-        var image = _queues.Image;
-        if (image.Topic(origin) is null) return image.Queue(origin) is null ? $"came from {origin}, which does not exist," : null;
-        var verdict = TopicKindRules.Check(image, origin, TopicOperation.RedriveTo, ErrorCode.PolicyViolation);
-        return verdict.IsOk ? null : $"can't be sent back ({verdict.Message})";
+        else _held.Add((delivery, _scan.Settlement));
     }
 
     private void Published(long ticket, Verdict verdict)
     {
         if (!_moving.Remove(ticket, out var move)) return; // The request has timed out.
-        _redrive.Published(move.Origin, verdict.IsOk ? null : verdict.Message ?? $"{verdict.Error}");
+        _scan.Published(move.Target, verdict.IsOk ? null : verdict.Message ?? $"{verdict.Error}");
         if (verdict.IsOk) _client.Consumers.Settle(move.Delivery, Settlement.Accept);
-        else _held.Add(move.Delivery);
+        else _held.Add((move.Delivery, Settlement.Unsent));
     }
 
     private void EndScan()
@@ -194,17 +185,15 @@ internal sealed class RedriveActor : UntypedActor, IQueueEvents, IDisposable
         Close();
     }
 
-    private void Respond(RedriveQueueResponse response) => _response.Set(new(response, _publishedBytes));
+    private void Respond(Verdict verdict) => _response.Set(new(verdict, _publishedBytes));
 
     private void Close()
     {
         _phase = Phase.Closing;
-        foreach (var delivery in _held) _client.Consumers.Settle(delivery, Settlement.Unsent);
+        foreach (var (delivery, settlement) in _held) _client.Consumers.Settle(delivery, settlement);
         _client.Close(() =>
         {
-            Respond(_isAvailable
-                ? _redrive.ToResponse()
-                : RedriveQueueResponse.Failed(ErrorCode.LeaderNotAvailable, $"Queue '{_queue.Name}' is not available at the moment."));
+            Respond(_isAvailable ? Verdict.Ok : new(ErrorCode.LeaderNotAvailable, $"Queue '{_queue.Label}' is not available."));
             Context.Stop(Self);
         });
     }

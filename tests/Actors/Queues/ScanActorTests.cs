@@ -13,7 +13,7 @@ using static ActorBroker.Core.Queues.QueueMessage;
 namespace ActorBroker.Tests.Actors.Queues;
 
 /// <summary>The test actor stands in for the dead-letter queue and for the origin. The broker only provides their metadata.</summary>
-public sealed class RedriveActorTests() : TestKit("akka.test.single-expect-default = 60s")
+public sealed class ScanActorTests() : TestKit("akka.test.single-expect-default = 60s")
 {
     [Fact]
     public async Task The_origins_get_the_whole_timeout_however_long_the_scan_took()
@@ -30,8 +30,9 @@ public sealed class RedriveActorTests() : TestKit("akka.test.single-expect-defau
             queues.Register(queue.Id, TestActor);
         }
 
-        var result = new Promise<RedriveActor.Result>(parts.Environment.Pool);
-        var actor = Sys.ActorOf(RedriveActor.Props(parked, new("parked", new(), ["jobs"], 1, 0, TimeoutMs: 500), queues, result));
+        var result = new Promise<ScanActor.Result>(parts.Environment.Pool);
+        var redrive = new QueueRedrive(new("parked", new(), ["jobs"], 1, 0, TimeoutMs: 500), obstacleOf: _ => null);
+        var actor = Sys.ActorOf(ScanActor.Props(parked, redrive, TimeSpan.FromMilliseconds(500), queues, result));
         var (asked, get) = Expect<Request>();
         time.Advance(TimeSpan.FromMilliseconds(400));
         var record = RecordCopy.Of(Offset.Zero, 0, OptionalBytes.Null, "job"u8.ToArray(), [new(DeadLetterNames.Topic, "jobs"u8.ToArray())]);
@@ -43,8 +44,8 @@ public sealed class RedriveActorTests() : TestKit("akka.test.single-expect-defau
         var (closed, detach) = Expect<Request>();
         Reply(closed, new Answer(detach.Id, new(QueueError.None)));
 
-        var (response, _) = await result.Task.WaitAsync(TimeSpan.FromSeconds(60));
-        Assert.Equal([new("jobs", Obstacle: null, IsMoved: true, Count: 1)], response.Outcomes);
+        Assert.True((await result.Task.WaitAsync(TimeSpan.FromSeconds(60))).Verdict.IsOk);
+        Assert.Equal([new("jobs", Obstacle: null, IsMoved: true, Count: 1)], redrive.ToResponse().Outcomes);
 
         void Reply(Letter to, QueueMessage message) => actor.Tell(new Letter(to.To, to.From, message));
     }

@@ -1,0 +1,91 @@
+using System.CommandLine;
+using System.Text;
+using System.Text.Json.Nodes;
+using System.Text.Unicode;
+using ActorBroker.Client;
+using ActorBroker.Client.Admin;
+
+namespace ActorBroker.Server.Commands;
+
+/// <summary><c>queues publish</c>, <c>peek</c> and <c>move</c>.</summary>
+internal static class MessageCommands
+{
+    private static readonly string[] Columns = ["TIME", "EXCHANGE", "ROUTING-KEY", "REDELIVERED", "PROPERTIES", "PAYLOAD"];
+
+    public static Command Publish(CommandIo io)
+    {
+        var command = new ClusterVerb(io, "publish", "Publish one message to an exchange, and wait until its queues have stored it");
+        var key = command.Argument<string>("ROUTING_KEY", "The routing key, which for the default exchange is the name of a queue");
+        var exchange = command.Flag<string?>("--exchange", "The exchange; default: the default exchange", "EXCHANGE");
+        var host = QueuesCommands.HostFlag(command);
+        var payload = command.Flag<string?>("--payload", "The body; default: all of standard input", "TEXT");
+        var property = command.Flag<string[]>("--property", "A property such as content_type=text/plain; may be repeated", "KEY=VALUE");
+        var header = command.Flag<string[]>("--header", "A header with a string value; may be repeated", "KEY=VALUE");
+        return command.Runs(async (client, output, cancellation) =>
+        {
+            using var body = new MemoryStream();
+            if (payload.Value is { } text) body.Write(Encoding.UTF8.GetBytes(text));
+            else await io.In.CopyToAsync(body, cancellation);
+            var routed = await new AdminClient(client).PublishAsync(
+                exchange.Value ?? "", key.Value, body.ToArray(), PropertiesOf(property, header), host.Value, cancellation);
+            if (!routed) throw new InvalidDataException($"No queue is bound for routing key '{key.Value}'; the message was discarded.");
+            output.Result(new { routed }, "Published 1 message.");
+        });
+    }
+
+    public static Command Peek(CommandIo io)
+    {
+        var command = new ClusterVerb(io, "peek", "Show the first ready messages of a queue without removing them");
+        var queue = Names.One(command, "QUEUE", "Its name");
+        var host = QueuesCommands.HostFlag(command);
+        var count = command.Flag<int>("--max-messages", "The most messages to show", otherwise: () => 10);
+        return command.Runs(async (client, output, cancellation) =>
+        {
+            var messages = await new QueueAdmin(client).PeekAsync(host.Value, queue.Required, count.Value, cancellation);
+            if (output.IsJson)
+                output.Json(messages.Select(each => new
+                {
+                    each.Timestamp,
+                    each.Exchange,
+                    each.RoutingKey,
+                    Redelivered = each.IsRedelivered,
+                    each.Properties,
+                    Payload = TextOf(each.Body),
+                    PayloadEncoding = Utf8.IsValid(each.Body) ? "string" : "base64",
+                }));
+            else
+                output.Table(Columns, messages.Select(object?[] (each) =>
+                [
+                    each.Timestamp.UtcDateTime.ToString("s") + "Z", each.Exchange, each.RoutingKey, each.IsRedelivered,
+                    each.Properties.ToJsonString(), (Utf8.IsValid(each.Body) ? "" : "base64:") + TextOf(each.Body),
+                ]));
+        });
+
+        static string TextOf(byte[] body) => Utf8.IsValid(body) ? Encoding.UTF8.GetString(body) : Convert.ToBase64String(body);
+    }
+
+    public static Command Move(CommandIo io)
+    {
+        var command = new ClusterVerb(io, "move", "Move the ready messages of a queue to another queue; a failover can duplicate some");
+        var source = command.Argument<string>("FROM", "The queue that has the messages");
+        var target = command.Argument<string>("TO", "An existing queue in the same virtual host");
+        var host = QueuesCommands.HostFlag(command);
+        var count = command.Flag<long?>("--max-messages", "The most messages to move; default: all that are ready now");
+        return command.Runs(async (client, output, cancellation) =>
+        {
+            var moved = await new QueueAdmin(client).MoveAsync(host.Value, source.Value, target.Value, count.Value, cancellation);
+            output.Result(new { moved }, $"Moved {moved} messages from queue '{source.Value}' to queue '{target.Value}'.");
+        });
+    }
+
+    private static JsonObject PropertiesOf(Flag<string[]> property, Flag<string[]> header)
+    {
+        JsonObject properties = [];
+        foreach (var (key, value) in KeyValues.Of(property))
+            properties[key] = key is "delivery_mode" or "priority" or "timestamp" ? DeclaredArguments.ValueOf(key, value) : value;
+        JsonObject headers = [];
+        foreach (var (key, value) in KeyValues.Of(header)) headers[key] = value;
+        if (headers.Count > 0) properties["headers"] = headers;
+        return properties;
+    }
+}

@@ -1,0 +1,106 @@
+using System.Text.Json.Nodes;
+using ActorBroker.Client.Admin;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+
+namespace ActorBroker.Server.Management;
+
+/// <summary>Imports RabbitMQ's <c>definitions.json</c>. It only adds objects, so it can be repeated.</summary>
+/// <param name="host">The virtual host for all objects, or null if each object names its own.</param>
+internal sealed class DefinitionsImport(JsonInput definitions, string? host)
+{
+    private const string QueueType = "x-queue-type";
+
+    /// <summary>The sections that become declarations. Bindings come last, because they need both ends.</summary>
+    private static readonly string[] Declared = ["exchanges", "queues", "bindings"];
+
+    private readonly ImportReport _report = new();
+
+    /// <exception cref="FormatException">The definitions are malformed. Nothing has been imported then.</exception>
+    public async Task<ImportReport> RunAsync(QueueAdmin admin, CancellationToken cancellation)
+    {
+        // This pass only validates. Keeping its results would multiply the memory of a large file.
+        foreach (var section in Declared) _ = ChangesOf(section).Count();
+        foreach (var section in definitions.ListNames().Except(Declared).Order(StringComparer.Ordinal))
+            foreach (var item in definitions.List(section)) Skip(section, item);
+
+        foreach (var section in Declared)
+            foreach (var changes in ChangesOf(section).Chunk(AlterTopologyRequest.MaxChanges))
+                foreach (var (change, result) in changes.Zip(await admin.AlterAsync(changes, cancellation))) Count(section, change, result);
+        return _report;
+    }
+
+    /// <summary>RabbitMQ may export the type of a queue only as a field, while clients give it as an argument.</summary>
+    private static TopologyChange WithType(TopologyChange queue, JsonInput item)
+    {
+        if (item.Text("type") is null or "classic" || item.Object("arguments")?.Text(QueueType) is not null) return queue;
+        try
+        {
+            var arguments = queue.Arguments is null ? [] : JsonNode.Parse(queue.Arguments)!.AsObject();
+            arguments[QueueType] = item.Name("type");
+            return queue with { Arguments = DeclaredArguments.ToBytes(arguments) };
+        }
+        catch (Exception e) when (e is ArgumentException or InvalidOperationException) // A name is repeated, or is not valid Unicode.
+        {
+            throw new FormatException($"'arguments' is invalid: {e.Message}", e);
+        }
+    }
+
+    private IEnumerable<TopologyChange> ChangesOf(string section)
+    {
+        foreach (var (index, item) in definitions.List(section).Index())
+        {
+            TopologyChange change;
+            try
+            {
+                change = ChangeOf(section, item);
+            }
+            catch (FormatException e)
+            {
+                throw new FormatException($"{section}[{index}]: {e.Message}", e);
+            }
+
+            // RabbitMQ creates its log and trace exchanges itself. Only a binding to one of them is worth a report.
+            if (section != "exchanges" || !change.Label.StartsWith("amq.rabbitmq.", StringComparison.Ordinal)) yield return change;
+        }
+    }
+
+    private TopologyChange ChangeOf(string section, JsonInput item)
+    {
+        var vhost = host ?? item.Name("vhost");
+        if (section == "exchanges") return item.ToExchange(vhost, item.Name("name"), isDurable: true);
+        if (section == "queues") return WithType(item.ToQueue(vhost, item.Name("name"), isDurable: true), item);
+        var type = item.Required("destination_type");
+        return type is "queue" or "exchange"
+            ? item.ToBinding(vhost, item.Name("source"), item.Name("destination"), isToQueue: type == "queue")
+            : throw new FormatException("'destination_type' must be queue or exchange.");
+    }
+
+    private void Count(string section, TopologyChange change, AlterTopologyResponse.Result result)
+    {
+        var name = section == "bindings" ? $"{change.Source} -> {change.Label} ({change.RoutingKey})" : change.Label;
+        if (result.ErrorCode is not ErrorCode.None) _report.Add(isError: true, section, change.VirtualHost, name, result.ErrorMessage!);
+        else if (result.IsChanged) _report.Created++;
+        else _report.Unchanged++;
+    }
+
+    /// <summary>Reports an item that has no counterpart here.</summary>
+    private void Skip(string section, JsonInput item)
+    {
+        var name = item.Text("name") ?? item.Text("user") ?? "";
+        var defaultType = section == "vhosts" ? item.Object("metadata")?.Text("default_queue_type") : null;
+        (bool IsError, string Reason)? problem = section switch
+        {
+            "vhosts" when defaultType is "quorum" or "stream" =>
+                (true, "A virtual host has no default queue type. Clients must declare its queues with x-queue-type."),
+            "vhosts" => null, // A virtual host exists as soon as it is used.
+            "global_parameters" when name is "internal_cluster_id" or "cluster_name" or "cluster_tags" => null,
+            "users" => (false, "RabbitMQ's password hashes can't be converted. Create the user with 'actorbroker users set'."),
+            "permissions" or "topic_permissions" => (false, "ACLs have no regular expressions. Grant access with 'actorbroker acls add'."),
+            "policies" => (true, "Policies are not supported. Give the queues and exchanges the corresponding arguments."),
+            "parameters" => (true, "Runtime parameters are not supported, such as shovels, federation, limits and operator policies."),
+            _ => (false, "This section is not supported."),
+        };
+        if (problem is var (isError, reason)) _report.Add(isError, section, item.Text("vhost") ?? host, name, reason);
+    }
+}
