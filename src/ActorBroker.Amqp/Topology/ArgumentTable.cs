@@ -123,7 +123,8 @@ internal static class ArgumentTable
     private static readonly ILookup<ArgumentScope, KnownArgument> RejectedByScope =
         All.Where(each => each.Support is ArgumentSupport.Rejected).ToLookup(each => each.Scope);
 
-    private static readonly HashSet<string> HonoredNames = [.. All.Where(each => each.Support is ArgumentSupport.Honored).Select(each => each.Name)];
+    private static readonly HashSet<string> HonoredNames =
+        [.. All.Where(each => each.Support is ArgumentSupport.Honored).Select(each => each.Name)];
 
     public static IEnumerable<KnownArgument> RejectedIn(ArgumentScope scope) => RejectedByScope[scope];
 

@@ -35,7 +35,8 @@ public sealed class QueueClusterTests
     public async Task Deliveries_that_a_consumer_holds_when_the_leader_dies_count_for_the_delivery_limit()
     {
         await using var cluster = await StartAsync();
-        await using (var admin = await ConnectAsync(cluster[1])) await admin.DeclareAsync("q", ("x-delivery-limit", 1), ("x-max-priority", 2));
+        await using (var admin = await ConnectAsync(cluster[1]))
+            await admin.DeclareAsync("q", ("x-delivery-limit", 1), ("x-max-priority", 2));
         var leader = cluster[1].Host.Metadata.Current.Partition(new("q", 0))!.Leader.Value;
         await using var user = await ConnectAsync(cluster[(leader % 3) + 1]);
         await user.PublishAsync("q", "first time");

@@ -36,7 +36,8 @@ public sealed class AmqpBroker : IAsyncLifetime
         using var response = _http.Send(new(HttpMethod.Get, "/metrics")).EnsureSuccessStatusCode();
         using var metrics = new StreamReader(response.Content.ReadAsStream());
         while (metrics.ReadLine() is { } line)
-            if (line.StartsWith("actorbroker_dead_letters_waiting{", StringComparison.Ordinal) && line.Split("} ")[1][0] != '0') return true;
+            if (line.StartsWith("actorbroker_dead_letters_waiting{", StringComparison.Ordinal) && line.Split("} ")[1][0] != '0')
+                return true;
         return false;
     }
 

@@ -162,7 +162,8 @@ internal sealed class Backlog(QueueSettings settings, bool isDurable)
         else
         {
             Use(entry.Level, messages: 1, entry.BodyBytes).Returned.Enqueue(entry, entry.Offset.Value);
-            if (_recordsDeliveries || (isDurable && entry.Returns > 0)) Changes.Add(new(entry.Offset, new(entry.Returns), StartsWrite: true));
+            if (_recordsDeliveries || (isDurable && entry.Returns > 0))
+                Changes.Add(new(entry.Offset, new(entry.Returns), StartsWrite: true));
         }
     }
 

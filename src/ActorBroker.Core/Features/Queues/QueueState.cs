@@ -259,7 +259,8 @@ internal sealed class QueueState(QueueSettings settings, Backlog backlog, IQueue
 
         bool IsRejected(RecordCopy record) => settings.RejectsPublish && WouldOverflow(record);
 
-        bool WouldOverflow(RecordCopy record) => settings.HasLengthLimit() && Length.Plus(new(1, record.View.Value.Length)).Exceeds(settings);
+        bool WouldOverflow(RecordCopy record) =>
+            settings.HasLengthLimit() && Length.Plus(new(1, record.View.Value.Length)).Exceeds(settings);
     }
 
     private void DeadLetter(QueueAddress client, Enqueue rejected)

@@ -52,7 +52,7 @@ internal sealed record QueueSettings(
     /// <summary>True if the messages that <see cref="RejectsPublish"/> rejects go to the dead-letter exchange.</summary>
     [NotSent] public bool DeadLettersRejected { get; init; }
 
-    /// <summary>The highest priority, from 1 to 255, or 0 if the queue has no such priorities. Higher priorities count as this one.</summary>
+    /// <summary>The highest priority, from 1 to 255, or 0 for none. Higher priorities count as this one.</summary>
     [NotSent] public int MaxPriority { get; init; }
 
     /// <summary>True if the queue distinguishes only normal and high priorities, as RabbitMQ's quorum queues do.</summary>

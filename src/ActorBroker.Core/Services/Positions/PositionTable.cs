@@ -69,7 +69,8 @@ internal sealed class PositionTable
         if (PendingOf(key) is not null) return new(ErrorCode.UnstableOffsetCommit);
         if (position is null && start.IsNone) return new(ErrorCode.None);
         var maxRanges = key.Kind is OwnerKind.Queue && allowsDeltas ? PageRanges : int.MaxValue;
-        found = position?.PageAt(key, nowMs, position.Start, maxRanges) ?? new(key, new(0, Epoch.None, new(start, [])), new(0, leaderEpoch, ""));
+        found = position?.PageAt(key, nowMs, position.Start, maxRanges)
+            ?? new(key, new(0, Epoch.None, new(start, [])), new(0, leaderEpoch, ""));
         if (position is null || !allowsDeltas) return new(found with { Stored = found.Stored with { LeaderEpoch = leaderEpoch } });
         var fence = new PositionUpdate(position.Epoch, leaderEpoch, position.Last.Sequence, new(position.Start, []));
         return new(RecordOf(key, position, fence, nowMs, asSnapshot: false));

@@ -169,6 +169,7 @@ internal sealed class LogStorage : IQueueStorage, IPositionOwner
         var bytes = cursor.LoadedBytes;
         _reads.Pulled(lane, _lanes[(int)lane]);
         _lanes[(int)lane].Dispose();
-        if (cursor.LoadedBytes > bytes) _leadership.Log.Traffic.Consumed(cursor.LoadedMessages - messages, (int)(cursor.LoadedBytes - bytes));
+        if (cursor.LoadedBytes > bytes)
+            _leadership.Log.Traffic.Consumed(cursor.LoadedMessages - messages, (int)(cursor.LoadedBytes - bytes));
     }
 }

@@ -142,7 +142,8 @@ internal sealed class PositionClient(PositionKey key, Leadership leadership, Pos
             RetryAfter(RetryDelay); // The replica is still opening its log.
             return;
         }
-        Send(new ReadPosition(key.Owner, key.Topic, key.Partition, leadership.Epoch) { Kind = key.Kind, InitialStart = start, Page = page });
+        var read = new ReadPosition(key.Owner, key.Topic, key.Partition, leadership.Epoch);
+        Send(read with { Kind = key.Kind, InitialStart = start, Page = page });
     }
 
     private void Open(LoadedPosition position)

@@ -46,7 +46,8 @@ public sealed class AdmissionsTests
                 Assert.True(asking.Remove(client, out var sizes));
                 Assert.InRange(answer.Deferred, 0, sizes.Length - 1);
                 if (answer.Messages > 0) admitted.Add(client, sizes[..(int)answer.Messages]);
-                Assert.All(sizes[(int)answer.Messages..^answer.Deferred], size => Assert.True(Length().Plus(new(1, size)).Exceeds(settings)));
+                var rejected = sizes[(int)answer.Messages..^answer.Deferred];
+                Assert.All(rejected, size => Assert.True(Length().Plus(new(1, size)).Exceeds(settings)));
             }
         }).Check(Runs.Of(200));
 

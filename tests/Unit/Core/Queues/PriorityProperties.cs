@@ -78,7 +78,8 @@ public sealed class PriorityProperties
             _sequence = stored.Last.Sequence;
             _backlog = new(_settings, isDurable: true);
             _position = new(new(stored.Stored.State, "", Epoch.None), _backlog.Levels.Length);
-            _reads = new(_settings, QueueCursor.For(_settings, _position, _backlog, Offset.Zero), _backlog, pull => _pulls[pull.Lane] = pull);
+            var cursor = QueueCursor.For(_settings, _position, _backlog, Offset.Zero);
+            _reads = new(_settings, cursor, _backlog, pull => _pulls[pull.Lane] = pull);
         }
 
         private void FailOver()
