@@ -1,6 +1,5 @@
 using ActorBroker.Amqp.Connections;
 using ActorBroker.Core.Configs;
-using ActorBroker.Core.Controller;
 using ActorBroker.Core.Security;
 using ActorBroker.Kafka;
 using ActorBroker.Modules;
@@ -57,11 +56,6 @@ internal sealed class AmqpServer(BrokerParts parts, ApiHandlers handlers, LocalQ
         Refusals = handlers.Refusals,
         Quotas = handlers.Quotas is { } quotas ? new(quotas) : null,
     };
-
-    /// <summary>Deletes exclusive queues. <see cref="ListenerActor"/> retries the deletions that fail.</summary>
-    public Task DeleteQueuesAsync(Func<string, bool> isOwner) => Task.WhenAll(parts.Metadata.Current.Queues.Values
-        .Where(queue => isOwner(queue.Owner)).OrderBy(queue => queue.Name, StringComparer.Ordinal)
-        .Select(queue => queues.ChangeAsync(new ControllerCommand.DeleteQueue(queue.Name, queue.Id))));
 
     /// <summary>Closes all connections, and returns when they have ended.</summary>
     public async ValueTask DisposeAsync()

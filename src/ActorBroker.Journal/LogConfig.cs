@@ -36,6 +36,10 @@ internal sealed record LogConfig
     /// <summary><c>cleanup.policy</c> contains <c>delete</c>: segments are deleted by age and size.</summary>
     public bool CleanupDelete { get; init; } = true;
 
+    /// <summary><c>retention.consumed</c>: the log start follows the consumers, so the active segment is deleted too when they have
+    /// drained it.</summary>
+    public bool DeletesConsumed { get; init; }
+
     /// <summary><c>cleanup.policy</c> contains <c>compact</c>: of the records with the same key, only the last one stays.</summary>
     public bool CleanupCompact { get; init; }
 

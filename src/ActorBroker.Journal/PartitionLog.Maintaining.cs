@@ -88,6 +88,16 @@ internal sealed partial class PartitionLog
         return true;
     }
 
+    /// <summary>Returns the lowest log start that frees as much disk space as deleting all consumed records does. Such a start is the base
+    /// offset of a segment, so it needs no checkpoint. Any thread may call this method.</summary>
+    /// <param name="consumed">The offset below which no record is needed.</param>
+    public Offset ReclaimableEnd(Offset consumed)
+    {
+        var segments = Segments;
+        var isDrained = consumed >= LogEndOffset && segments.Active.SizeBytes >= RetentionPolicy.MinDrainedBytes;
+        return isDrained ? consumed : Offset.Min(consumed, segments.All[segments.IndexOf(consumed)].BaseOffset);
+    }
+
     /// <summary>Does the periodic maintenance: it deletes segments by retention, closes a segment that is overdue for compaction, removes
     /// the files of deleted segments after their delay, rebuilds damaged indexes, closes idle files, and expires idle producers.</summary>
     /// <param name="expiryMs">The time by which segments and producers expire, or null for <paramref name="nowMs"/>.</param>

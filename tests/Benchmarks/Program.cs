@@ -20,6 +20,7 @@ using ActorBroker.Tests.Benchmarks.Web;
 //   persistence [EVENTS]
 //   streams [RECORDS KEYS]       0 skips the count or the takeover
 //   amqp [ROUNDS MESSAGES]
+//   amqp-declare [DURABLE_QUEUES]
 //   neighbours
 //   cold-read [PAIRS]
 //   scrub [PAIRS]
@@ -60,6 +61,12 @@ if (args is ["streams", .. var amounts])
 {
     var (records, keys) = amounts is [var first, var second] ? (int.Parse(first), int.Parse(second)) : (2_000_000, 1_000_000);
     await AgainstStreamiz.RunAsync(Console.Out, records, keys);
+    return 0;
+}
+
+if (args is ["amqp-declare", .. var declared])
+{
+    await DeclarationsAgainstRabbit.RunAsync(Console.Out, durableQueues: declared is [var queues] ? int.Parse(queues) : 5000);
     return 0;
 }
 

@@ -56,7 +56,7 @@ internal sealed class RabbitServer : IDisposable
         {
             if (withManagement) server.EnableManagement();
             server.Start("epmd");
-            await UntilReadyAsync(server.Start("rabbitmq-server").StandardOutput).WaitAsync(TimeSpan.FromMinutes(3));
+            await server.StartNodeAsync();
             return server;
         }
         catch
@@ -69,6 +69,17 @@ internal sealed class RabbitServer : IDisposable
     /// <summary>Runs an Erlang expression in the server, and returns the printed result.</summary>
     public Task<string> EvaluateAsync(string expression) =>
         Start("rabbitmqctl", "eval", expression).StandardOutput.ReadToEndAsync().WaitAsync(TimeSpan.FromMinutes(2));
+
+    /// <summary>Starts the node, with the data that it had at <see cref="StopNodeAsync"/>.</summary>
+    public Task StartNodeAsync() => UntilReadyAsync(Start("rabbitmq-server").StandardOutput).WaitAsync(TimeSpan.FromMinutes(3));
+
+    /// <summary>Stops the node cleanly. No expression may have been evaluated since its start.</summary>
+    public async Task StopNodeAsync()
+    {
+        using var node = _processes.Pop();
+        using var signal = Process.Start("kill", ["-TERM", $"{node.Id}"]);
+        await node.StandardOutput.ReadToEndAsync(); // The output ends when the children have exited too.
+    }
 
     public void Dispose()
     {

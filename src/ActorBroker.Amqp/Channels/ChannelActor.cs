@@ -1,6 +1,7 @@
 using ActorBroker.Amqp.Connections;
 using ActorBroker.Amqp.Topology;
 using ActorBroker.Amqp.Wire;
+using ActorBroker.Controller;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Queues;
 using ActorBroker.Kafka;
@@ -248,7 +249,8 @@ internal sealed class ChannelActor : UntypedActor
                 break;
             case Step.Change change:
                 if (change.Command is ControllerCommand.DeclareQueue { Queue.Owner.Length: > 0 }) _channel.Session.OwnsQueues = true;
-                _channel.Server.Queues.ChangeAsync(change.Command).PipeTo(self, success: verdict => new Continue(() =>
+                var source = _channel.Client.AsCommandSource();
+                _channel.Server.Queues.ChangeAsync(change.Command, source: source).PipeTo(self, success: verdict => new Continue(() =>
                 {
                     Changed(change.What, verdict.Error);
                     return change.After(verdict);

@@ -66,7 +66,7 @@ internal sealed class ListenerActor(AmqpServer server) : UntypedActor
                 CloseAfterLoss();
                 TellAll(message);
                 if (_count > 0 && _sweep.IsCompleted && now - _sweptAt >= SweepPeriod)
-                    (_sweptAt, _sweep) = (now, server.DeleteQueuesAsync(HasEnded));
+                    (_sweptAt, _sweep) = (now, DeleteAbandonedQueuesAsync());
                 break;
         }
 
@@ -79,6 +79,9 @@ internal sealed class ListenerActor(AmqpServer server) : UntypedActor
         if (lost != _lostQueues) TellAll(new ConnectionActor.Force("the broker was fenced, and has lost its temporary queues"));
         _lostQueues = lost;
     }
+
+    private Task DeleteAbandonedQueuesAsync() =>
+        Task.WhenAll(server.Queues.Image.Routes.ExclusiveQueues.Keys.Where(HasEnded).Select(server.Queues.DeleteExclusiveAsync));
 
     private bool HasEnded(string owner) => owner.StartsWith(_prefix, StringComparison.Ordinal) && !_connections.ContainsKey(owner);
 

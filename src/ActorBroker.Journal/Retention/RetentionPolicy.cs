@@ -38,6 +38,9 @@ internal enum RetentionReason
 /// <summary>Decides how many of a log's oldest segments are deleted.</summary>
 internal static class RetentionPolicy
 {
+    /// <summary>A drained active segment stays if it is smaller, because replacing it costs several flushes.</summary>
+    public const int MinDrainedBytes = 64 << 10;
+
     /// <param name="segments">All segments, with the oldest first and the active one last.</param>
     /// <param name="highWatermark">Records at or above it are kept.</param>
     /// <returns>The number of segments, from the first on. The active segment is included only if it has records.</returns>
@@ -51,6 +54,7 @@ internal static class RetentionPolicy
         var belowStart = 0;
         while (belowStart < Math.Min(deletable, segments.Count - 1) && End(segments, belowStart, logEnd) <= logStart)
             belowStart++;
+        if (config.DeletesConsumed && logEnd <= logStart && segments[^1].SizeBytes >= MinDrainedBytes) belowStart = deletable;
         var (count, reason) = (belowStart, belowStart > 0 ? RetentionReason.BelowLogStart : RetentionReason.None);
         if (!config.CleanupDelete) return (count, reason);
 

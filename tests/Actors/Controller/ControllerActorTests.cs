@@ -111,6 +111,47 @@ public class ControllerActorTests : ControllerKit
     }
 
     [Fact]
+    public void Waiting_commands_are_committed_together_with_brokers_first_and_clients_in_turn()
+    {
+        var controller = StartWithSlowCommit();
+        for (var i = 0; i < 3; i++) controller.Tell(Ask(10 + i, Create($"flood{i}", (UInt128)(10 + i))) with { User = "a" }, TestActor);
+        controller.Tell(Ask(20, Create("other", 20)) with { User = "b" }, TestActor);
+        controller.Tell(Ask(30, new ControllerCommand.AllocateProducerIds(Self, 1)), TestActor);
+        ResumeCommits(controller);
+
+        Assert.Equal(5, ExpectMsg<MetadataDelta>().Events.Length);
+        var responses = ReceiveN(5).Cast<Response>().ToList();
+        Assert.Equal([30, 10, 20, 11, 12], responses.Select(response => response.Number));
+        Assert.Equal([4, 5, 6, 7, 8], responses.Select(response => response.Version));
+    }
+
+    [Fact]
+    public void A_rejection_waits_for_the_commit_of_its_cause_and_a_retry_in_the_same_batch_is_not_executed()
+    {
+        var controller = StartWithSlowCommit();
+        var allocate = Ask(10, new ControllerCommand.AllocateProducerIds(Self, 1));
+        foreach (var request in (Request[])[allocate, allocate, Ask(11, Create("t", 11)), Ask(12, Create("t", 12))])
+            controller.Tell(request, TestActor);
+        ResumeCommits(controller);
+
+        Assert.Equal(2, ExpectMsg<MetadataDelta>().Events.Length);
+        var responses = ReceiveN(4).Cast<Response>().ToList();
+        Assert.Equal([10, 11, 12, 10], responses.Select(response => response.Number));
+        Assert.Equal(responses[0], responses[3]);
+        Assert.Equal(ErrorCode.TopicAlreadyExists, ((ControllerCommand.CreateTopics.Answer)responses[2].Answer).Topics[0].Verdict.Error);
+    }
+
+    [Fact]
+    public void More_commands_without_changes_than_fit_into_a_batch_are_all_answered()
+    {
+        const int Count = 3 * CommandBatch.MaxCommands;
+        var controller = StartWithSlowCommit();
+        for (var i = 0; i < Count; i++) controller.Tell(Ask(10 + i, new ControllerCommand.DeleteQueue("q", new(1))), TestActor);
+        ResumeCommits(controller);
+        Assert.All(ReceiveN(Count), response => Assert.IsType<Response>(response));
+    }
+
+    [Fact]
     public void A_repeated_request_changes_the_metadata_once()
     {
         var controller = Start(out _);
@@ -388,6 +429,26 @@ public class ControllerActorTests : ControllerKit
         var controller = StartController(policy, log, Here);
         recovered = ImageOf(controller);
         return controller;
+    }
+
+    /// <summary>Returns a controller whose commit of version 3 waits for the voter. The test actor receives its changes.</summary>
+    private IActorRef StartWithSlowCommit()
+    {
+        var controller = Start(out _);
+        controller.Tell(Ask(1, _register), TestActor);
+        ExpectMsg<Response>();
+        Heartbeat(controller);
+        IsVoterCutOff = true;
+        controller.Tell(Ask(2, Create("first", 2)), ActorRefs.NoSender);
+        return controller;
+    }
+
+    private void ResumeCommits(IActorRef controller)
+    {
+        Assert.Equal(2, ImageOf(controller).Version); // All requests have arrived.
+        IsVoterCutOff = false;
+        Time.Advance(Retry / 2);
+        Assert.Equal(2, ExpectMsg<MetadataDelta>().From);
     }
 
     private static BrokerHeartbeat VoterHeartbeat => new(Voter, 0, 0, 0, HasGap: false) { Versions = MetadataVersions.Supported };

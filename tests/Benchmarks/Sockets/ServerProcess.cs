@@ -73,6 +73,26 @@ internal sealed class ServerProcess : IDisposable
         Start();
     }
 
+    /// <summary>Stops the process cleanly. <see cref="Start"/> starts it again with the same data.</summary>
+    public async Task StopAsync()
+    {
+        using var signal = Process.Start("kill", ["-TERM", $"{_process.Id}"]);
+        await _process.WaitForExitAsync();
+    }
+
+    public void Start()
+    {
+        var started = Stopwatch.GetTimestamp();
+        _process = Process.Start(_command)!;
+        while (_process.StandardOutput.ReadLine() is { } line)
+        {
+            if (_portIn(line) is not { } port) continue;
+            (Port, Started) = (port, Stopwatch.GetElapsedTime(started));
+            return;
+        }
+        throw new InvalidOperationException($"{_command.FileName} ended before it served");
+    }
+
     public void Dispose()
     {
         Kill();
@@ -88,19 +108,6 @@ internal sealed class ServerProcess : IDisposable
                 .. settings.SelectMany(setting => new[] { "--set", setting })],
             folder,
             line => line.StartsWith("ActorBroker ready", StringComparison.Ordinal) ? int.Parse(line[(line.LastIndexOf(':') + 1)..]) : null);
-    }
-
-    private void Start()
-    {
-        var started = Stopwatch.GetTimestamp();
-        _process = Process.Start(_command)!;
-        while (_process.StandardOutput.ReadLine() is { } line)
-        {
-            if (_portIn(line) is not { } port) continue;
-            (Port, Started) = (port, Stopwatch.GetElapsedTime(started));
-            return;
-        }
-        throw new InvalidOperationException($"{_command.FileName} ended before it served");
     }
 
     private void Kill()

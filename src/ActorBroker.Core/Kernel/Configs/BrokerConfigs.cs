@@ -210,6 +210,7 @@ internal static class BrokerConfigs
     public static readonly BrokerKey<long> QueueMemoryBytes = new(Long("queue.memory.bytes", AutomaticOrAtLeast(1)));
     public static readonly BrokerKey<int> QueueReplicationFactor = new(Int("queue.replication.factor", AtLeast(1)));
     public static readonly BrokerKey<bool> QueueFlushEnable = new(Flag("queue.flush.enable"));
+    public static readonly BrokerKey<TimeSpan> QueueRetentionCheckInterval = new(Time("queue.retention.check.interval.ms", AtLeast(1)));
     public static readonly BrokerKey<int> MaxQueuesPerUser = new(Int("max.queues.per.user", AtLeast(0)));
     public static readonly BrokerKey<int> MaxExchangesPerUser = new(Int("max.exchanges.per.user", AtLeast(0)));
     public static readonly BrokerKey<int> MaxBindingsPerUser = new(Int("max.bindings.per.user", AtLeast(0)));

@@ -30,7 +30,7 @@ internal static class InternalTopicRules
     /// <summary>Adds the reassignments to the decision that makes a broker usable or creates the topic.</summary>
     public static Decision After(MetadataImage image, Decision decision, ControllerPolicy policy)
     {
-        if (!decision.Events.Any(MayAllowGrowth)) return decision;
+        if (!decision.Events.Any(change => MayAllowGrowth(image, change))) return decision;
         var after = decision.Events.Aggregate(image, (i, e) => i.Apply(e));
         var brokers = Placement.UsableBrokers(after);
         var growing = policy.InternalTopics.Concat(policy.Features.SelectMany(feature => feature.GrowingTopics(after, policy.Settings)))
@@ -48,12 +48,13 @@ internal static class InternalTopicRules
         return decision with { Events = [.. decision.Events, .. configs, .. started] };
     }
 
-    private static bool MayAllowGrowth(MetadataEvent change) => change switch
+    private static bool MayAllowGrowth(MetadataImage before, MetadataEvent change) => change switch
     {
         MetadataEvent.BrokerRegistered e => Placement.IsUsable(e.Broker),
         MetadataEvent.BrokerChanged e => e is { IsFenced: false, IsStopping: false, IsDraining: false },
         MetadataEvent.TopicCreated e => e.Topic.IsInternal, // The broker that requested the topic may have known fewer brokers.
-        MetadataEvent.TopicRoleChanged e => e.Role.Kind == TopicKind.Queue, // An adopted topic has the default replication factor.
+        // An adopted topic has the default replication factor. A new queue has its replicas, and must not cost a visit of all queues.
+        MetadataEvent.TopicRoleChanged e => e.Role.Kind == TopicKind.Queue && before.Topic(e.Topic) is not null,
         _ => false,
     };
 

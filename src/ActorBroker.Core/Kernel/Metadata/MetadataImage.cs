@@ -65,7 +65,7 @@ internal sealed record MetadataImage
     /// <summary>The roles that events have set. <see cref="RoleOf"/> also knows those that a name or a config implies.</summary>
     public ImmutableDictionary<TopicId, TopicRole> StoredRoles { get; private init; } = ImmutableDictionary<TopicId, TopicRole>.Empty;
 
-    private TopicTrail Trail { get; init; } = TopicTrail.Begin();
+    private ChangeTrail<TopicId> Trail { get; init; } = new();
 
     /// <summary>The names with a dot, by their <see cref="TopicNames.CollisionKey"/>. Each other name is its own key.</summary>
     private ImmutableDictionary<string, string> DottedNames { get; init; } =

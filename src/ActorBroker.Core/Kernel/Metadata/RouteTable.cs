@@ -16,6 +16,8 @@ internal sealed record RouteTable
     /// <summary>A binding counts once more for each this many characters, so that the limit of bindings also limits their memory.</summary>
     private const int LengthPerBinding = 256;
 
+    private static readonly ImmutableSortedSet<string> NoNames = ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
+
     public ImmutableDictionary<string, QueueImage> Queues { get; private init; } =
         ImmutableDictionary.Create<string, QueueImage>(NameComparer.Instance);
 
@@ -26,6 +28,18 @@ internal sealed record RouteTable
     private ImmutableSortedSet<Route> ByTarget { get; init; } = ImmutableSortedSet.Create<Route>(Route.Order);
 
     private ImmutableDictionary<string, RouteUsage> Usage { get; init; } = ImmutableDictionary<string, RouteUsage>.Empty;
+
+    /// <summary>The names of the exclusive queues, by their <see cref="QueueImage.Owner"/>. No set is empty.</summary>
+    public ImmutableSortedDictionary<string, ImmutableSortedSet<string>> ExclusiveQueues { get; private init; } =
+        ImmutableSortedDictionary.Create<string, ImmutableSortedSet<string>>(StringComparer.Ordinal);
+
+    private ChangeTrail<string> QueueTrail { get; init; } = new();
+
+    /// <summary>Returns the names of the queues that differ from those of another table. If both come from the same recent table, the cost
+    /// does not depend on the number of other queues.</summary>
+    public IEnumerable<string> QueuesChangedSince(RouteTable before) =>
+        (QueueTrail.Difference(before.QueueTrail) ?? Queues.Keys.Union(before.Queues.Keys))
+        .Where(name => !ReferenceEquals(Queues.GetValueOrDefault(name), before.Queues.GetValueOrDefault(name)));
 
     public static int WeightOf(BindingImage binding) => 1 + (binding.Length / LengthPerBinding);
 
@@ -55,8 +69,8 @@ internal sealed record RouteTable
 
     public RouteTable Apply(MetadataEvent.RoutesChanged change) => change switch
     {
-        MetadataEvent.QueueDeclared(var queue) => Count(queue.User, queues: 1) with { Queues = Queues.Add(queue.Name, queue) },
-        MetadataEvent.QueueDeleted(var name) => Count(Queues[name].User, queues: -1) with { Queues = Queues.Remove(name) },
+        MetadataEvent.QueueDeclared(var queue) => Count(queue.User, queues: 1).With(queue),
+        MetadataEvent.QueueDeleted(var name) => Count(Queues[name].User, queues: -1).Without(Queues[name]),
         MetadataEvent.ExchangeDeclared(var exchange) => Count(exchange.User, exchanges: 1).With(exchange),
         MetadataEvent.ExchangeDeleted(var name) => Count(Exchanges[name].User, exchanges: -1).Without(name),
         MetadataEvent.InboxChanged e => WithInbox(e),
@@ -90,6 +104,26 @@ internal sealed record RouteTable
         .. ByTarget.Where(route => route.Binding is not null)
             .Select(route => new MetadataEvent.BindingChanged(route.Exchange, route.Binding!, IsBound: true)),
     ];
+
+    private RouteTable With(QueueImage queue) => this with
+    {
+        Queues = Queues.Add(queue.Name, queue),
+        QueueTrail = QueueTrail.Add(queue.Name),
+        ExclusiveQueues = queue.Owner.Length == 0
+            ? ExclusiveQueues
+            : ExclusiveQueues.SetItem(queue.Owner, ExclusiveQueues.GetValueOrDefault(queue.Owner, NoNames).Add(queue.Name)),
+    };
+
+    private RouteTable Without(QueueImage queue)
+    {
+        var owned = ExclusiveQueues.GetValueOrDefault(queue.Owner, NoNames).Remove(queue.Name);
+        return this with
+        {
+            Queues = Queues.Remove(queue.Name),
+            QueueTrail = QueueTrail.Add(queue.Name),
+            ExclusiveQueues = owned.IsEmpty ? ExclusiveQueues.Remove(queue.Owner) : ExclusiveQueues.SetItem(queue.Owner, owned),
+        };
+    }
 
     private RouteTable WithInbox(MetadataEvent.InboxChanged inbox)
     {

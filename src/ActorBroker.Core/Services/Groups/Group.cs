@@ -101,6 +101,9 @@ internal sealed class Group
         .Where(each => each.Key.Topic == topic)
         .Select(each => (each.Key.Partition, _offsets.Unstable.Contains(each.Key) ? Offset.Zero : each.Value.Offset));
 
+    /// <summary>The topics for which <see cref="CommittedIn"/> has offsets.</summary>
+    public IEnumerable<string> TopicsWithOffsets => _offsets.Committed.Select(each => each.Key.Topic).Distinct(StringComparer.Ordinal);
+
     /// <summary>Checks that the caller may read offsets as a member. KIP-848 members send their epoch.</summary>
     /// <param name="memberId">The member id. It is null, or the epoch is below 0, if the caller is not a KIP-848 member.</param>
     public ErrorCode CheckFetch(string? memberId, int epoch) =>

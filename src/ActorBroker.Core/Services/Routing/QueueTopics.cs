@@ -76,6 +76,8 @@ internal static class QueueTopics
             // Dead letters and delayed messages are already confirmed, so the clock of another broker must not make the topic refuse them.
             .Add(TopicConfigs.MessageTimestampAfterMaxMs, Text(long.MaxValue))
             .Add(TopicConfigs.MessageTimestampBeforeMaxMs, Text(long.MaxValue))
+            // A file is not removed while a reader uses it, so a delay would only keep the disk space of consumed messages.
+            .Add(TopicConfigs.FileDeleteDelayMs, "0")
             .Add(TopicConfigs.MinInSyncReplicas, Text(Majority(replicas)))
             .Add(TopicConfigs.RetentionConsumed, "true")
             .Add(TopicConfigs.SegmentBytes, Text(Math.Max(SegmentBytes, BrokerConfigs.QueueMaxMessageBytes.Of(settings) + HeaderBytes)));

@@ -4,6 +4,7 @@ using ActorBroker.Core.Exchanges;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Positions;
 using ActorBroker.Core.Security;
+using ActorBroker.Diagnostics;
 using ActorBroker.Leading;
 using ActorBroker.Positions;
 using ActorBroker.Protocol;
@@ -28,6 +29,7 @@ internal sealed class ExchangeForwarder : UntypedActor, IWithTimers, IPositionOw
     private const int MaxRefusing = 10_000;
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan CheckQueuesInterval = TimeSpan.FromSeconds(1);
 
     private readonly Forwarding _forwarding = new();
     private readonly TopicPartition _source;
@@ -47,6 +49,11 @@ internal sealed class ExchangeForwarder : UntypedActor, IWithTimers, IPositionOw
     /// <summary>The targets whose first rejection was logged. Their further rejections are only counted.</summary>
     private readonly HashSet<string> _refusing = new(StringComparer.Ordinal);
 
+    private readonly RepeatedEvent _deferrals;
+
+    /// <summary>The records that the publisher has not reported yet, by their tickets.</summary>
+    private readonly SortedDictionary<long, ExchangeRound.Outgoing> _publishing = [];
+
     /// <summary>Null until a round has a target outside of the transaction.</summary>
     private QueuePublisher? _publisher;
 
@@ -55,6 +62,9 @@ internal sealed class ExchangeForwarder : UntypedActor, IWithTimers, IPositionOw
 
     /// <summary>The number of the round's records that their targets have rejected.</summary>
     private long _refused;
+
+    /// <summary>The number of the round's records that wait again for an unavailable queue.</summary>
+    private long _deferred;
 
     /// <summary>Grows with each round, and selects the partition for its records without a key.</summary>
     private uint _turn;
@@ -66,6 +76,7 @@ internal sealed class ExchangeForwarder : UntypedActor, IWithTimers, IPositionOw
     {
         Retry,
         Deadline,
+        CheckQueues,
     }
 
     /// <summary>Checks whether the broker that has not responded yet is still the coordinator.</summary>
@@ -89,6 +100,7 @@ internal sealed class ExchangeForwarder : UntypedActor, IWithTimers, IPositionOw
             environment.Appender, Self, environment.Time, Forwarding.StepTimeout,
             (topic, record, why) => Refused(topic, record.Offset, why));
         _routes = new(_source.Topic);
+        _deferrals = new(environment.Time, TimeSpan.FromMinutes(1));
         _rules = new(environment.Self, environment.Replicas.Metadata, environment.Settings);
         _quotas = new(environment.Queues.Parts.ClientQuotas);
         _throttle = new(environment.Queues.Parts.Environment.ClientTime, Self);
@@ -137,6 +149,7 @@ internal sealed class ExchangeForwarder : UntypedActor, IWithTimers, IPositionOw
                 break;
             case Tick.Retry: _forwarding.Retry(); break;
             case Tick.Deadline: _forwarding.DeadlinePassed(); break;
+            case Tick.CheckQueues when _publishing.Count > 0: DeferForUnavailableQueues(); break;
             case RecordWriter.Append append: Written(append); break;
             case var _ when _position.Receive(message): break;
             case var _ when _pull.Receive(message) is PullResult.Ready: Route(); break;
@@ -168,7 +181,7 @@ internal sealed class ExchangeForwarder : UntypedActor, IWithTimers, IPositionOw
             case ForwardingEffect.LoadPosition: _position.Load(); break;
             case ForwardingEffect.Pull: Pull(); break;
             case ForwardingEffect.CheckTargets: _forwarding.TargetsChecked(ProblemOfTargets()); break;
-            case ForwardingEffect.Publish: Publish(); break;
+            case ForwardingEffect.Publish: Publish(_round!.ForPublisher); break;
             case ForwardingEffect.Write:
                 _writer.Send();
                 if (_writer.IsDone) _forwarding.Written(isDone: true);
@@ -176,10 +189,11 @@ internal sealed class ExchangeForwarder : UntypedActor, IWithTimers, IPositionOw
             case ForwardingEffect.RetryWrites: _writer.Retry(); break;
             case ForwardingEffect.Commit: Call(new EndTransaction(_transactionalId, _forwarding.Producer, Commits: true)); break;
             case ForwardingEffect.CountRound:
-                _environment.Counts.Of(_source.Topic).Add(_round!.Routed - _refused, _round.Unrouted, _refused);
+                _environment.Counts.Of(_source.Topic).Add(_round!.Routed - _refused - _deferred, _round.Unrouted, _refused);
                 ChargeQuota(_round);
                 _round = null;
                 _refused = 0;
+                _deferred = 0;
                 break;
             case ForwardingEffect.RetryLater when !Timers.IsTimerActive(Tick.Retry):
                 Timers.StartSingleTimer(Tick.Retry, Tick.Retry, RetryDelay);
@@ -236,18 +250,56 @@ internal sealed class ExchangeForwarder : UntypedActor, IWithTimers, IPositionOw
         return null;
     }
 
-    private void Publish()
+    private void Publish(List<ExchangeRound.Outgoing> records)
     {
         _publisher ??= new(_environment.Queues, Self, Published);
-        foreach (var (ticket, (target, record)) in _round!.ForPublisher.Index()) _publisher.Publish([target], record, ticket);
+        foreach (var (ticket, outgoing) in records.Index())
+        {
+            _publishing.Add(ticket, outgoing);
+            _publisher.Publish([outgoing.Target], outgoing.Record, ticket);
+        }
+
         _publisher.Flush();
+        Timers.StartPeriodicTimer(Tick.CheckQueues, Tick.CheckQueues, CheckQueuesInterval);
+    }
+
+    /// <summary>The publisher retries without a limit, so it would wait forever for a queue that has no memory, or became unavailable
+    /// during the round. It is replaced only when no other target can be about to store a record, which would then arrive twice.</summary>
+    private void DeferForUnavailableQueues()
+    {
+        var image = Image;
+        var targets = _publishing.Values.Select(static each => each.Target).Distinct();
+        var available = targets.Count(each => !Deferral.IsUnavailable(image, each));
+        if (available > 0 && (available > _publisher!.BlockedTargets || _publisher.Requests.Count > 0)) return;
+        List<ExchangeRound.Outgoing> deferred = [];
+        foreach (var outgoing in _publishing.Values)
+        {
+            if (_round!.TryDefer(outgoing) is not { } copy) return;
+            deferred.Add(copy);
+        }
+
+        _publishing.Clear();
+        _publisher!.Dispose();
+        _publisher = null;
+        Publish(deferred);
     }
 
     private void Published(long ticket, Verdict verdict)
     {
-        var (target, record) = _round!.ForPublisher[(int)ticket];
-        if (!verdict.IsOk) Refused(target.Name, record.Offset, verdict.Message ?? $"{verdict.Error}");
-        if (_publisher!.IsIdle) _forwarding.Published();
+        _publishing.Remove(ticket, out var outgoing);
+        var problem = verdict.IsOk ? null : verdict.Message ?? $"{verdict.Error}";
+        if (outgoing!.DeferredFor is { } queue) Deferred(queue, problem);
+        else if (problem is not null) Refused(outgoing.Target.Name, outgoing.Record.Offset, problem);
+        if (_publisher!.IsIdle && _forwarding.State is Forwarding.States.Publishing) _forwarding.Published();
+    }
+
+    /// <param name="problem">Why the delay topic has rejected the copy, or null if it has stored the copy.</param>
+    private void Deferred(string queue, string? problem)
+    {
+        _deferred++;
+        // The queue has not rejected the message, so it must not be dropped. The next forwarder repeats the round.
+        if (problem is not null) _forwarding.Failed($"a message for queue '{queue}' can't be delayed again: {problem}", isTemporary: false);
+        else if (_deferrals.Occurred(out _)) Log.Defers(_environment.Log, queue, _source.Topic);
     }
 
     private void Written(RecordWriter.Append append)

@@ -1,5 +1,6 @@
 using System.Text;
 using ActorBroker.Appending;
+using ActorBroker.Core.Exchanges;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Positions;
 using ActorBroker.Core.Queues;
@@ -25,17 +26,21 @@ internal sealed class ExchangeRound(
     private const int CodecChangeBytes = 64 << 10;
 
     private readonly ExchangeImage _exchange = image.Routes.OfInbox(source.Topic)!;
+
+    /// <summary>True for a delay topic, whose messages have no order to keep. An older release would ignore the mark of a deferred copy,
+    /// and route it to all queues again.</summary>
+    private readonly bool _defers = image.Routes.OfDelayTopic(source.Topic) is not null && image.Allows(MetadataVersion.V7);
     private long _bytes;
     private CompressionCodec _codec;
 
     /// <summary>The records for targets that take no part in a transaction: queues in memory, queues that refuse records when they are
     /// full, and topics that delay records.</summary>
-    public List<(Target Target, RecordCopy Record)> ForPublisher { get; } = [];
+    public List<Outgoing> ForPublisher { get; } = [];
 
     /// <summary>The number of records that were read. It is zero if the log had only markers and aborted transactions.</summary>
     public long Records { get; private set; }
 
-    /// <summary>The number of routed records. A record counts once for each of its targets.</summary>
+    /// <summary>The number of routed records. A record counts once for each of its targets, also if it is deferred.</summary>
     public long Routed { get; private set; }
 
     public long Unrouted { get; private set; }
@@ -54,10 +59,22 @@ internal sealed class ExchangeRound(
         return true;
     }
 
+    /// <summary>Makes the copy that waits in the exchange's delay topic for an unavailable queue.</summary>
+    /// <returns>Null if the record can't be deferred.</returns>
+    public Outgoing? TryDefer(Outgoing outgoing)
+    {
+        if (!_defers || outgoing.Target.Kind is not TargetKind.Queue) return null;
+        return Deferral.Defer(outgoing.Record, outgoing.Target.Name, outgoing.Earlier, rules.Of(source.Topic)) is { } copy
+            ? new(new(TargetKind.Topic, source.Topic), copy) { DeferredFor = outgoing.Target.Name }
+            : null;
+    }
+
     private void Route(in RecordView record, CompressionCodec codec)
     {
         Records++;
         var targets = routes.Find(image, _exchange, record);
+        var earlier = _defers ? Deferral.Of(record) : null;
+        if (earlier is not null) KeepOnly(targets, new(TargetKind.Queue, earlier.Queue));
         _bytes += routes.Router.Steps; // Costly patterns end the round too, because other exchanges need its thread.
         if (routes.Router.WasTooCostly)
         {
@@ -71,14 +88,23 @@ internal sealed class ExchangeRound(
             Routed++;
             RoutedBytes += record.Length;
             _bytes += record.Length + RecordBatchHeader.SizeBytes;
+            if (_defers && Deferral.IsUnavailable(image, target)
+                && TryDefer(new(target, forQueues ??= Labelled(record, keepsDelay: false), earlier)) is { } deferred)
+            {
+                ForPublisher.Add(deferred);
+                continue;
+            }
+
             switch (target)
             {
                 case (TargetKind.Queue, var name) when image.Queue(name) is { IsDurable: true, Settings.RejectsPublish: false }:
                     writer.Add(new(name, 0), rules.Of(name), forQueues ??= Labelled(record, keepsDelay: false), codec);
                     break;
-                case (TargetKind.Queue, _): ForPublisher.Add((target, forQueues ??= Labelled(record, keepsDelay: false))); break;
+                case (TargetKind.Queue, _):
+                    ForPublisher.Add(new(target, forQueues ??= Labelled(record, keepsDelay: false), earlier));
+                    break;
                 case var (_, name) when image.Routes.OfDelayTopic(name) is not null:
-                    ForPublisher.Add((target, Labelled(record, keepsDelay: true)));
+                    ForPublisher.Add(new(target, Labelled(record, keepsDelay: true)));
                     break;
                 case var (_, name):
                     writer.Add(PartitionOf(record, image.Topic(name)!), rules.Of(name), copy ??= record.Copy(), codec);
@@ -88,11 +114,13 @@ internal sealed class ExchangeRound(
         if (codec != _codec) (_bytes, _codec) = (_bytes + CodecChangeBytes, codec);
     }
 
+    private static void KeepOnly(List<Target> targets, Target wanted) => targets.RemoveAll(target => target != wanted);
+
     /// <summary>Names the exchange for a queue's consumers, unless the record names the exchange to which it was published.</summary>
     /// <param name="keepsDelay">False for a queue, whose dead letters would otherwise wait again.</param>
     private RecordCopy Labelled(in RecordView record, bool keepsDelay)
     {
-        var headers = RecordRoutes.HeadersOf(record);
+        var headers = Array.FindAll(RecordRoutes.HeadersOf(record), static header => header.Key != Deferral.Header);
         if (!keepsDelay) headers = Array.FindAll(headers, static header => header.Key != DeliveryHeaders.After);
         if (!Array.Exists(headers, static header => header.Key == QueueHeaders.Exchange))
             headers = [.. headers, new(QueueHeaders.Exchange, Encoding.UTF8.GetBytes(_exchange.Label))];
@@ -110,5 +138,13 @@ internal sealed class ExchangeRound(
         var index = (int)(turn % count);
         for (var tried = 1; tried < count && topic.Partitions[index].Leader.IsNone; tried++) index = (index + 1) % count;
         return new(topic.Name, index);
+    }
+
+    /// <summary>A record for a target outside of the transaction.</summary>
+    /// <param name="Earlier">The mark with which the record became due, or null.</param>
+    internal sealed record Outgoing(Target Target, RecordCopy Record, Deferral? Earlier = null)
+    {
+        /// <summary>The unavailable queue for which the record is delayed again, or null.</summary>
+        public string? DeferredFor { get; init; }
     }
 }

@@ -13,4 +13,8 @@ internal static partial class Log
 
     [LoggerMessage(13003, LogLevel.Warning, "{Target} refuses the record at offset {Offset} of exchange {Partition}: {Reason}")]
     public static partial void Refused(ILogger log, string target, Offset offset, TopicPartition partition, string reason);
+
+    [LoggerMessage(19201, LogLevel.Warning,
+        "Queue '{Queue}' has no leader, too few in-sync replicas or no memory; its delayed messages keep waiting in '{Topic}'")]
+    public static partial void Defers(ILogger log, string queue, string topic);
 }

@@ -19,6 +19,9 @@ namespace ActorBroker.Queues;
 internal sealed class LocalQueues(
     BrokerParts parts, IController controller, InternalTopicCreation internalTopics, DeadLetterEnvironment deadLetters)
 {
+    /// <summary>Limits the deletions in flight for one connection, because they would time out while they wait for their turn.</summary>
+    private const int ConcurrentDeletions = 128;
+
     private static readonly TimeSpan ControllerTimeout = TimeSpan.FromSeconds(15);
 
     /// <summary>A broker that does not apply a change within this time is probably dead, and must not stop all declarations.</summary>
@@ -60,8 +63,9 @@ internal sealed class LocalQueues(
 
     /// <summary>Changes a queue, an exchange or a binding. The task ends when the other brokers have the change too, because a client may
     /// publish there at once: the answer to a request often goes to a queue that is a moment old.</summary>
+    /// <param name="source">The client that asks for the change. By default, a deletion counts for the queue's user and owner.</param>
     /// <returns><see cref="ErrorCode.RequestTimedOut"/> if the outcome is unknown.</returns>
-    public async Task<Verdict> ChangeAsync(ControllerCommand.ChangeRoutes command, TimeSpan? timeout = null)
+    public async Task<Verdict> ChangeAsync(ControllerCommand.ChangeRoutes command, TimeSpan? timeout = null, CommandSource? source = null)
     {
         var temporary = command is ControllerCommand.DeclareQueue { Queue: { IsDurable: false } queue } ? queue : null;
         if (temporary is not null) _wanted[temporary.Id] = true;
@@ -75,7 +79,8 @@ internal sealed class LocalQueues(
                     return new(ErrorCode.RequestTimedOut, $"The topic {TopicImage.ShareGroupState} can't be created now.");
             }
 
-            var answer = await controller.AskAsync<RoutesAnswer>(command, timeout ?? ControllerTimeout).ConfigureAwait(false);
+            source ??= DefaultSourceOf(command);
+            var answer = (RoutesAnswer)await controller.AskAsync(command, timeout ?? ControllerTimeout, source).ConfigureAwait(false);
             if (answer.Verdict.IsOk) await SpreadAsync(Image).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return answer.Verdict;
         }
@@ -96,6 +101,20 @@ internal sealed class LocalQueues(
         var result = new Promise<ScanActor.Result>(parts.Environment.Pool);
         parts.System.ActorSystem.ActorOf(ScanActor.Props(queue, scan, timeout, this, result));
         return result.Task;
+    }
+
+    /// <summary>Deletes the exclusive queues of a connection. It stops after a failure, so the caller must retry while queues are
+    /// left.</summary>
+    public async Task DeleteExclusiveAsync(string owner)
+    {
+        var routes = Image.Routes;
+        if (!routes.ExclusiveQueues.TryGetValue(owner, out var names)) return;
+        foreach (var some in names.Chunk(ConcurrentDeletions))
+        {
+            var deletions = some.Select(name => ChangeAsync(new ControllerCommand.DeleteQueue(name, routes.Queues[name].Id)));
+            var verdicts = await Task.WhenAll(deletions).ConfigureAwait(false);
+            if (!Array.TrueForAll(verdicts, static verdict => verdict.IsOk)) return;
+        }
     }
 
     /// <summary>A temporary queue of this broker has left the metadata.</summary>
@@ -128,6 +147,11 @@ internal sealed class LocalQueues(
     {
         if (letter.Message.Refusal() is { } refusal) Send(new(letter.To, letter.From, refusal));
     }
+
+    private CommandSource DefaultSourceOf(ControllerCommand command) =>
+        command is ControllerCommand.DeleteQueue deletion && Image.Queue(deletion.Name) is { } queue
+            ? new(queue.User, queue.Owner)
+            : CommandSource.None;
 
     private Task SpreadAsync(MetadataImage image) => Task.WhenAll(
         image.ServingBrokers.Where(broker => broker.Id != Self).Select(broker => _actors?.RemoteAt(broker.Id)).OfType<ICanTell>()

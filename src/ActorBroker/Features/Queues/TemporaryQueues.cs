@@ -11,8 +11,10 @@ internal sealed class TemporaryQueues : ReceiveActor
 {
     private readonly LocalQueues _queues;
     private readonly RepeatedEvent _refusals;
-    private readonly Dictionary<TopicId, (QueueImage Queue, IActorRef Actor)> _running = [];
-    private object? _known;
+    private readonly Dictionary<TopicId, IActorRef> _running = [];
+
+    /// <summary>The routes whose local temporary queues are in <see cref="_running"/>.</summary>
+    private RouteTable _known = RouteTable.Empty;
 
     public static Props Props(LocalQueues queues) => Akka.Actor.Props.Create(() => new TemporaryQueues(queues));
 
@@ -23,7 +25,7 @@ internal sealed class TemporaryQueues : ReceiveActor
         Receive<Letter>(letter =>
         {
             Update();
-            if (_running.TryGetValue(letter.To.Id, out var run)) run.Actor.Tell(letter);
+            if (_running.TryGetValue(letter.To.Id, out var actor)) actor.Tell(letter);
             else queues.Refuse(letter);
         });
     }
@@ -31,24 +33,20 @@ internal sealed class TemporaryQueues : ReceiveActor
     /// <summary>Uses the newest image, so one pass serves all changes that have arrived during the last pass.</summary>
     private void Update()
     {
-        var image = _queues.Image;
-        if (ReferenceEquals(image.Queues, _known)) return;
-        _known = image.Queues;
-        var own = 0;
-        foreach (var (_, queue) in image.Queues)
+        var routes = _queues.Image.Routes;
+        var before = _known;
+        if (ReferenceEquals(routes, before)) return;
+        _known = routes;
+        foreach (var name in routes.QueuesChangedSince(before))
         {
-            if (queue.Home != _queues.Self) continue;
-            own++;
-            if (!_running.ContainsKey(queue.Id)) _running.Add(queue.Id, (queue, Start(queue)));
-        }
+            var queue = routes.Queues.GetValueOrDefault(name);
+            if (before.Queues.GetValueOrDefault(name) is { } old && old.Id != queue?.Id && _running.Remove(old.Id, out var actor))
+            {
+                _queues.Removed(old.Id);
+                Context.Stop(actor);
+            }
 
-        foreach (var (id, (queue, actor)) in _running)
-        {
-            if (_running.Count == own) break;
-            if (image.Queue(queue.Name)?.Id == id) continue;
-            _running.Remove(id);
-            _queues.Removed(id);
-            Context.Stop(actor);
+            if (queue is not null && queue.Home == _queues.Self && !_running.ContainsKey(queue.Id)) _running.Add(queue.Id, Start(queue));
         }
     }
 

@@ -3,9 +3,12 @@ using ActorBroker.Core.Configs;
 using ActorBroker.Core.Kinds;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Positions;
-using ActorBroker.Metadata;
+using ActorBroker.Journal;
+using ActorBroker.Journal.Retention;
+using ActorBroker.Modules;
 using ActorBroker.Protocol;
 using ActorBroker.Replicas;
+using ActorBroker.Threads;
 using Akka.Actor;
 using static ActorBroker.Coordinators.ConsumedMessages;
 
@@ -14,38 +17,52 @@ namespace ActorBroker.Retention;
 /// <summary><c>/user/broker/consumed-records</c>: deletes the records of topics with <c>retention.consumed=true</c> that all groups have
 /// consumed, in the partitions that this broker leads. For each check it asks the coordinators of all groups. It deletes nothing until all
 /// have answered, and keeps nothing from one check to the next, so any leader can continue.</summary>
+/// <remarks>Between two full checks, more frequent checks give the disk space of queues back. They skip small logs and delete only whole
+/// segments, because any other log start rewrites the checkpoints of the whole data directory.</remarks>
 internal sealed class ConsumedRecords : ReceiveActor, IWithTimers
 {
-    private readonly BrokerId _self;
-    private readonly MetadataCache _metadata;
-    private readonly LocalReplicas _replicas;
+    private readonly BrokerParts _parts;
+
+    /// <summary>The time between two checks of any kind.</summary>
     private readonly TimeSpan _interval;
+
+    /// <summary>The time between two full checks.</summary>
+    private readonly TimeSpan _fullInterval;
+
+    /// <summary>From this time on all checks are full checks, until one has completed.</summary>
+    private TimeSpan _fullCheckAt;
+
+    /// <summary>The topics of the current check.</summary>
     private ImmutableArray<TopicId> _topics = [];
+
+    /// <summary>The logs of <see cref="_topics"/>, or null in a full check.</summary>
+    private Dictionary<TopicId, PartitionLog>? _queueLogs;
     private ConsumedOffsets _offsets = new();
+
+    /// <summary>The number of the current check.</summary>
     private long _check;
+
+    /// <summary>The number of coordinators that have not responded in the current check.</summary>
     private int _missing;
 
     private sealed record Check;
 
     /// <param name="groupsAt">Returns the coordinators of consumer groups on a broker, or null if its node is not known.</param>
     /// <param name="positionsAt">Does the same for the coordinators of positions.</param>
-    /// <param name="interval">The value of <c>log.retention.check.interval.ms</c>.</param>
-    public static Props Props(
-        BrokerId self, MetadataCache metadata, LocalReplicas replicas, Func<BrokerId, ICanTell?> groupsAt,
-        Func<BrokerId, ICanTell?> positionsAt, TimeSpan interval) =>
-            Akka.Actor.Props.Create(() => new ConsumedRecords(self, metadata, replicas, groupsAt, positionsAt, interval));
+    public static Props Props(BrokerParts parts, Func<BrokerId, ICanTell?> groupsAt, Func<BrokerId, ICanTell?> positionsAt) =>
+        Akka.Actor.Props.Create(() => new ConsumedRecords(parts, groupsAt, positionsAt));
 
-    public ConsumedRecords(
-        BrokerId self, MetadataCache metadata, LocalReplicas replicas, Func<BrokerId, ICanTell?> groupsAt,
-        Func<BrokerId, ICanTell?> positionsAt, TimeSpan interval)
+    public ConsumedRecords(BrokerParts parts, Func<BrokerId, ICanTell?> groupsAt, Func<BrokerId, ICanTell?> positionsAt)
     {
-        (_self, _metadata, _replicas, _interval) = (self, metadata, replicas, interval);
+        _parts = parts;
+        _fullInterval = BrokerConfigs.LogRetentionCheckInterval.Of(parts.Options.Settings);
+        var ofQueues = BrokerConfigs.QueueRetentionCheckInterval.Of(parts.Options.Settings);
+        _interval = ofQueues < _fullInterval ? ofQueues : _fullInterval;
+        ScheduleFullCheck();
         Receive<Check>(_ =>
         {
-            var image = metadata.Current;
-            _topics = [.. image.Topics.Values.Where(topic => DeletesConsumed(topic, image) && topic.Partitions.Any(IsLed))
-                .Select(topic => topic.Id)];
-            (_check, _missing, _offsets) = (_check + 1, 0, new());
+            var image = parts.Metadata.Current;
+            BeginCheck(image);
             if (_topics.IsEmpty) return;
             Ask(image.Topic(TopicImage.ConsumerOffsets), groupsAt);
             Ask(image.Topic(TopicImage.ShareGroupState), positionsAt);
@@ -62,6 +79,8 @@ internal sealed class ConsumedRecords : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!; // Akka sets it after the constructor.
 
+    private TimeSpan Now => _parts.Environment.Time.MonotonicNow();
+
     protected override void PreStart() => Timers.StartPeriodicTimer(new Check(), new Check(), _interval);
 
     /// <summary>Until the position store exists, no coordinator can speak for a queue, an exchange or a sink.</summary>
@@ -71,7 +90,30 @@ internal sealed class ConsumedRecords : ReceiveActor, IWithTimers
         && TopicKinds.Of(image.RoleOf(topic.Name).Kind).AllowsInitially(TopicConfigs.RetentionConsumed, "true")
         && (image.Topic(TopicImage.ShareGroupState) is not null || !PositionOwners.Of(image, topic).Any());
 
-    private bool IsLed(PartitionImage partition) => partition.Leader == _self;
+    private bool IsLed(PartitionImage partition) => partition.Leader == _parts.Options.Id;
+
+    private void BeginCheck(MetadataImage image)
+    {
+        _check++;
+        _missing = 0;
+        _offsets = new();
+        _queueLogs = Now >= _fullCheckAt ? null : LargeQueueLogs(image);
+        var candidates = _queueLogs is null ? image.Topics.Values : _queueLogs.Keys.Select(id => image.TopicsById[id]);
+        _topics = [.. candidates.Where(topic => DeletesConsumed(topic, image) && topic.Partitions.Any(IsLed)).Select(topic => topic.Id)];
+        if (_topics.IsEmpty && _queueLogs is null) ScheduleFullCheck();
+    }
+
+    /// <summary>Chooses the last tick within the interval.</summary>
+    private void ScheduleFullCheck() => _fullCheckAt = Now + (_fullInterval - _interval);
+
+    /// <summary>The order is always the same, so that a simulation can be replayed.</summary>
+    private Dictionary<TopicId, PartitionLog> LargeQueueLogs(MetadataImage image) => _parts.Directories.Logs()
+        .Select(static each => each.Log)
+        .Where(log => log.SizeBytes >= RetentionPolicy.MinDrainedBytes && image.Topic(log.TopicId) is { } topic
+            && image.RoleOf(topic.Name).Kind == TopicKind.Queue)
+        .OrderBy(static log => log.Partition.Topic, StringComparer.Ordinal)
+        .DistinctBy(static log => log.TopicId) // A log that moves to another disk may be in both directories for a moment.
+        .ToDictionary(static log => log.TopicId);
 
     /// <param name="coordinators">The coordinators' topic, or null if there are no such groups yet.</param>
     private void Ask(TopicImage? coordinators, Func<BrokerId, ICanTell?> brokerAt)
@@ -85,12 +127,14 @@ internal sealed class ConsumedRecords : ReceiveActor, IWithTimers
 
     private void Delete()
     {
+        if (_queueLogs is null) ScheduleFullCheck();
         foreach (var id in _topics)
         {
-            foreach (var partition in _metadata.Current.Topic(id)?.Partitions ?? [])
+            foreach (var partition in _parts.Metadata.Current.Topic(id)?.Partitions ?? [])
             {
-                if (!IsLed(partition) || !_replicas.TryFind(id, partition.Index, out var replica)) continue;
+                if (!IsLed(partition) || !_parts.Replicas.TryFind(id, partition.Index, out var replica)) continue;
                 var end = _offsets.Of(id, partition.Index, replica.HighWatermark);
+                if (_queueLogs is not null) end = _queueLogs[id].ReclaimableEnd(end);
                 if (end > replica.LogStart) replica.Actor.Tell(new Replica.DeleteRecords(end), Self);
             }
         }

@@ -1,4 +1,3 @@
-using ActorBroker.Core.Configs;
 using ActorBroker.Groups;
 using ActorBroker.Modules;
 using ActorBroker.Positions;
@@ -9,8 +8,6 @@ namespace ActorBroker.Retention;
 internal sealed class RetentionModule(BrokerParts parts) : IBrokerModule
 {
     public void Start(IBrokerActors actors) => actors.Start(
-        ConsumedRecords.Props(
-            parts.Options.Id, parts.Metadata, parts.Replicas, actors.PeersOf(GroupsModule.ActorName),
-            actors.PeersOf(PositionsModule.ActorName), BrokerConfigs.LogRetentionCheckInterval.Of(parts.Options.Settings)),
+        ConsumedRecords.Props(parts, actors.PeersOf(GroupsModule.ActorName), actors.PeersOf(PositionsModule.ActorName)),
         "consumed-records");
 }

@@ -20,6 +20,10 @@ internal sealed class ScheduledRecords(SchedulingEnvironment environment)
     /// <summary>The controller creates the target before its internal topic, so the answer does not become true later.</summary>
     protected override bool Selects(TopicImage topic) => TargetOf(topic.Name) is not null;
 
+    /// <summary>A log of delayed records may be deleted later than its topic, but must stop delivering at once.</summary>
+    protected override TopicId TopicAffectedBy(TopicChange change) =>
+        change.Now is null && Image.Topic(ScheduledTopic.NameOf(change.Id)) is { } log ? log.Id : change.Id;
+
     protected override IActorRef Begin(RunKey key, Leadership leadership) => Context.ActorOf(
         PartitionScheduler.Props(leadership, new(TargetOf(leadership.Log.Partition.Topic)!.Name, key.Partition), environment));
 

@@ -34,8 +34,8 @@ internal sealed partial class ControllerActor
     /// <summary>The sessions and rules of the cluster's nodes, or null if the broker runs without a cluster.</summary>
     private readonly (BrokerSessions Sessions, NodeRules Nodes)? _cluster;
 
-    /// <summary>The decision that was being committed at the last check, and when a check first saw it.</summary>
-    private (Decided? Decided, TimeSpan Since) _watched;
+    /// <summary>The batch that was being committed at the last check, and when a check first saw it.</summary>
+    private (CommandBatch? Batch, TimeSpan Since) _watched;
 
     /// <summary>The parent reports that the controller need not wait for the first heartbeats of these brokers.</summary>
     /// <param name="Ended">An address at which no process listens, or null.</param>
@@ -73,21 +73,22 @@ internal sealed partial class ControllerActor
     /// <returns>The number of messages.</returns>
     private int SendChangesSince(long version, IActorRef follower)
     {
-        IControllerMessage[] messages = _history.Since(version) is { } delta ? [.. Split(delta)] : [.. ClusterSnapshot.Of(_state).Parts()];
+        IControllerMessage[] messages = _history.Since(version) is { } delta
+            ? [.. DeltasOf(delta.From, MetadataEvents.Split(delta.Events))]
+            : [.. ClusterSnapshot.Of(_state).Parts()];
         foreach (var message in messages) follower.Tell(message);
         return messages.Length;
     }
 
-    private void Publish(MetadataDelta delta)
+    private void Publish(long from, IEnumerable<ImmutableArray<MetadataEvent>> parts)
     {
-        foreach (var part in Split(delta))
+        foreach (var part in DeltasOf(from, parts))
             foreach (var (follower, _, _) in _followers.Values) follower.Tell(part);
     }
 
-    private static IEnumerable<MetadataDelta> Split(MetadataDelta delta)
+    private static IEnumerable<MetadataDelta> DeltasOf(long from, IEnumerable<ImmutableArray<MetadataEvent>> parts)
     {
-        var from = delta.From;
-        foreach (var events in MetadataEvents.Split(delta.Events))
+        foreach (var events in parts)
         {
             yield return new MetadataDelta(from, events);
             from += events.Length;
@@ -112,7 +113,7 @@ internal sealed partial class ControllerActor
         foreach (var node in _followers.Keys)
             if (!sessions.Has(node)) _followers.Remove(node);
         _clocks.Retain(broker => _state.Image.Brokers.ContainsKey(broker) || sessions.All.Any(session => session.Broker == broker));
-        if (!ReferenceEquals(_committing, _watched.Decided)) _watched = (_committing, sessions.Now);
+        if (!ReferenceEquals(_committing, _watched.Batch)) _watched = (_committing, sessions.Now);
         var isStalled = _committing is not null && sessions.Now - _watched.Since > StallTimeouts * sessions.Timeout;
         if (sessions.HasQuorum(_policy.Voters) && !isStalled)
         {
@@ -144,8 +145,8 @@ internal sealed partial class ControllerActor
     }
 
     /// <summary>True if another live process has this broker id.</summary>
-    private bool RivalIsAlive(ControllerCommand.RegisterBroker registration, Address sender) =>
-        _state.Image.Brokers.TryGetValue(registration.Broker, out var registered)
+    private bool RivalIsAlive(MetadataImage image, ControllerCommand.RegisterBroker registration, Address sender) =>
+        image.Brokers.TryGetValue(registration.Broker, out var registered)
         && _cluster?.Sessions.Of(registered) is { } session && session.Node != sender.ToString();
 
     /// <summary>True if this process was refused the id before, so that the refusal is logged only once.</summary>

@@ -33,7 +33,7 @@ internal sealed partial class ControllerActor
     protected override void PostStop()
     {
         const string reason = "The controller has stopped; another one starts.";
-        if (_committing is not null) Fail(_committing.Work, reason);
+        foreach (var decided in _committing?.Decisions ?? []) Fail(decided.Work, reason);
         while (_requests.TryTake(out var request, out var sender)) Fail(new Work(request.Command, request, sender), reason);
     }
 

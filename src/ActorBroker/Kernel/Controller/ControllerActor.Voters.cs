@@ -17,7 +17,7 @@ internal sealed partial class ControllerActor
     private bool IsClustered => _quorum.Voters.Any(voter => voter.IsKnown);
 
     /// <returns>False if the command is not about the voters.</returns>
-    private bool DecideVoters(Work work)
+    private bool DecideVoters(Work work, CommandBatch batch)
     {
         if (work.Command is not (DescribeQuorum or AddVoter or RemoveVoter)) return false;
         var end = _quorum.End;
@@ -29,8 +29,16 @@ internal sealed partial class ControllerActor
             _ => new Decision([], new DescribeQuorum.Answer(Verdict.Ok, _quorum.Status(Now))),
         };
         if (!decision.Events.IsEmpty) _quorum.Append([Encode(decision.Events)], Now);
-        if (_quorum.End > end) _committing = new Decided(work, decision, _quorum.End);
-        else Respond(work, decision.Answer);
+        if (_quorum.End == end)
+        {
+            Respond(work, decision.Answer);
+            return true;
+        }
+
+        Invariant.Holds(batch.IsEmpty);
+        batch.Add(work, decision, []);
+        batch.End = _quorum.End;
+        _committing = batch;
         return true;
     }
 

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Diagnostics.CodeAnalysis;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Controller.Quorum;
 using ActorBroker.Core.Membership;
@@ -35,7 +34,8 @@ internal sealed record ControllerParts(
 
 /// <summary>The controller, or a candidate for it. It runs <see cref="QuorumCandidate"/> until it wins the election, restores
 /// <see cref="ClusterState"/> from the voters' journal, and then decides commands. The voters commit each change before the brokers receive
-/// it, and then the sender of the command is answered.</summary>
+/// it, and then the sender of the command is answered. The commands that arrive meanwhile form the next
+/// <see cref="CommandBatch"/>.</summary>
 /// <remarks>
 /// <list type="table">
 /// <listheader><term>state</term><description>transitions</description></listheader>
@@ -49,11 +49,8 @@ internal sealed record ControllerParts(
 /// </remarks>
 internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
 {
-    /// <summary>A snapshot is written after this many events, which limits the replay at a start.</summary>
+    /// <summary>Snapshots are at least this many events apart. They limit the replay at a start.</summary>
     private const int EventsPerSnapshot = 1000;
-
-    /// <summary>Brokers retry a command within seconds, so only the most recent responses are needed to detect a retry.</summary>
-    private const int RememberedResponses = 1024;
 
     /// <summary>The most refusals that are logged for one command, which may name thousands of partitions.</summary>
     private const int LoggedRefusals = 10;
@@ -68,7 +65,7 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
 
     private readonly ControllerParts _parts;
     private readonly ILogger _log;
-    private readonly RecentResponses _responses = new(RememberedResponses);
+    private readonly RecentResponses _responses = new();
 
     /// <summary>The controller's own commands, without duplicates. They are handled before the requests.</summary>
     private readonly Queue<ControllerCommand> _ownCommands = new();
@@ -77,17 +74,17 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
     private ControllerPolicy _policy;
     private ClusterState _state = ClusterState.Empty;
 
-    /// <summary>The decision that the voters have not committed yet. Other commands wait for it.</summary>
-    private Decided? _committing;
+    /// <summary>The batch that the voters have not committed yet. Other commands wait for it.</summary>
+    private CommandBatch? _committing;
+
+    /// <summary>The next snapshot waits for this version: for as many events as the last snapshot had. So the cost of snapshots for each
+    /// event does not grow with the size of the metadata.</summary>
+    private long _snapshotNotBefore;
 
     /// <summary>Reports to the parent that this actor is the controller.</summary>
     public sealed record Elected(Epoch Epoch, string ClusterId = "");
 
-    /// <param name="Request">The broker's request, or null for a command of the controller itself.</param>
-    private sealed record Work(ControllerCommand Command, Request? Request, IActorRef Sender);
-
-    /// <param name="End">The offset in the journal after the decision's events.</param>
-    private sealed record Decided(Work Work, Decision Decision, Offset End);
+    private sealed record DecideMore;
 
     private sealed record CheckLeaders;
 
@@ -113,6 +110,7 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
             _requests.Add(request, Sender);
             HandleWaiting();
         });
+        Receive<DecideMore>(_ => HandleWaiting());
         Receive<BrokerHeartbeat>(Heartbeat);
         Receive<SessionsAge>(age => ChangeSessions(sessions => sessions.Advance(age.Time)));
         Receive<Absent>(absent => ChangeSessions(sessions => sessions.Absent(absent.Brokers, absent.Ended?.ToString())));
@@ -142,14 +140,20 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
             if (won.Snapshot is { } snapshot)
             {
                 var wire = new WireReader(snapshot.State.Span);
-                _state = ClusterSnapshot.Read(ref wire).Restore();
+                var stored = ClusterSnapshot.Read(ref wire);
+                _state = stored.Restore();
+                _snapshotNotBefore = stored.Version + stored.Events.Length;
                 _history.Begin(_state.Image.Version);
                 foreach (var broker in _state.Image.Brokers.Keys) _changedAt[broker] = _state.Image.Version;
             }
             foreach (var entry in won.Entries.Where(entry => entry.Voters is null))
             {
                 var wire = new WireReader(entry.Events.Span);
-                foreach (var change in MetadataEvent.Codec.ReadAll(ref wire)) Apply(change);
+                foreach (var change in MetadataEvent.Codec.ReadAll(ref wire))
+                {
+                    _state = _state.Apply(change);
+                    Remember(change);
+                }
             }
         }
         // After any error, the waiting broker must receive the reason why it has no controller. The parent stops this actor.
@@ -172,7 +176,7 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
     /// <returns>False if the same command already waits, or is being committed.</returns>
     private bool Handle(ControllerCommand command)
     {
-        if (_ownCommands.Contains(command) || _committing?.Work.Command == command) return false;
+        if (_ownCommands.Contains(command) || _committing?.Contains(command) == true) return false;
         _ownCommands.Enqueue(command);
         HandleWaiting();
         return true;
@@ -180,31 +184,57 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
 
     private void HandleWaiting()
     {
-        while (_committing is null)
+        if (_committing is not null) return;
+        var batch = new CommandBatch(_state);
+        var count = 0;
+        while (count < CommandBatch.MaxCommands && !batch.IsFull && _committing is null && NextWork(batch) is { } work)
         {
-            if (_ownCommands.TryDequeue(out var command)) Decide(new Work(command, null, ActorRefs.Nobody));
-            else if (_requests.TryTake(out var request, out var sender)) Decide(new Work(request.Command, request, sender));
-            else return;
+            Decide(work, batch);
+            count++;
         }
+
+        if (_committing is not null) return; // The voters are changing.
+        if (!batch.IsEmpty)
+        {
+            var entries = batch.Entries;
+            batch.End = _quorum.Append(entries, Now) + entries.Length;
+            _committing = batch;
+        }
+        else if (count == CommandBatch.MaxCommands) Self.Tell(new DecideMore()); // Heartbeats in the mailbox come first.
     }
 
-    private void Decide(Work work)
+    /// <returns>Null if no command waits, or the next one needs a batch of its own.</returns>
+    private Work? NextWork(CommandBatch batch)
+    {
+        if (_ownCommands.TryPeek(out var own)) return Fits(own) ? new(_ownCommands.Dequeue(), null, ActorRefs.Nobody) : null;
+        return _requests.TryTake(out var request, out var sender, Fits) ? new(request.Command, request, sender) : null;
+
+        // The quorum appends a change of the voters itself, and that must not overtake decisions that are not appended yet.
+        bool Fits(ControllerCommand command) =>
+            batch.IsEmpty || command is not (ControllerCommand.AddVoter or ControllerCommand.RemoveVoter);
+    }
+
+    private void Decide(Work work, CommandBatch batch)
     {
         var (command, request, sender) = work;
-        if (request is not null && _responses.TryGet(request, out var response))
+        if (request is not null && RespondAgain(request, sender)) return;
+        if (request is not null && batch.Contains(request))
         {
-            sender.Tell(response);
+            batch.Retries.Add((request, sender));
             return;
         }
-        if (DecideVoters(work)) return;
+
+        if (DecideVoters(work, batch)) return;
         if (command is ControllerCommand.RegisterBroker registration)
-            command = registration with { RivalIsAlive = RivalIsAlive(registration, NodeOf(sender)) };
-        var decision = _state.Handle(command, _policy);
+            command = registration with { RivalIsAlive = RivalIsAlive(batch.State.Image, registration, NodeOf(sender)) };
+        var decision = batch.State.Handle(command, _policy);
         if (decision.Events.IsEmpty)
         {
-            Respond(work, decision.Answer);
+            if (batch.IsEmpty) Respond(work, decision.Answer);
+            else batch.Add(work, decision, []);
             return;
         }
+
         // The events form one entry of the journal, unless that entry would not fit into a message to the voters.
         ImmutableArray<ReadOnlyMemory<byte>> entries = [.. MetadataEvents.Split(decision.Events).Select(Encode)];
         if (entries.Max(entry => entry.Length) is var bytes && bytes > _parts.Limits.LargestEntryBytes)
@@ -214,7 +244,16 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
                 + "akka.remote.dot-netty.tcp.maximum-frame-size on all brokers.");
             return;
         }
-        _committing = new Decided(work, decision, _quorum.Append(entries, Now) + entries.Length);
+
+        batch.Add(work, decision, entries);
+    }
+
+    /// <returns>False if the request has had no response yet.</returns>
+    private bool RespondAgain(Request request, IActorRef sender)
+    {
+        if (!_responses.TryGet(request, out var response)) return false;
+        sender.Tell(response);
+        return true;
     }
 
     private static ReadOnlyMemory<byte> Encode(ImmutableArray<MetadataEvent> events)
@@ -226,30 +265,49 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
 
     private void Committed(Offset end)
     {
-        if (_committing is not { } decided || decided.End > end) return;
+        if (_committing is not { } batch || batch.End > end) return;
         _committing = null;
-        var (events, answer) = decided.Decision;
         var from = _state.Image.Version;
-        // A registration does not count as a loss of leaders, because the broker leads again in a moment.
-        var loss = decided.Work.Command is ControllerCommand.RegisterBroker ? null : LeaderLoss.In(_state.Image, events);
-        foreach (var change in events)
+        Publish(from, batch.EventsByMessage());
+        foreach (var decided in batch.Decisions)
         {
-            Apply(change);
-            Log.Changed(_log, _state.Image.Version, change);
+            Apply(decided);
+            Respond(decided.Work, decided.Decision.Answer);
         }
-        if (loss is not null) Log.LeadersLost(_log, loss.Count, loss.First, string.Join(" or ", loss.Complete));
-        if (events.Any(MayStartLogComparison)) AwaitLogPositions();
-        Publish(new MetadataDelta(from, events));
-        Respond(decided.Work, answer);
-        if (_state.Image.Version / EventsPerSnapshot > from / EventsPerSnapshot)
-        {
-            using var wire = new WireWriter();
-            ClusterSnapshot.Of(_state).Write(wire);
-            _quorum.Compact(decided.End, wire.WrittenSpan.ToArray(), Now);
-        }
+
+        foreach (var (request, sender) in batch.Retries) RespondAgain(request, sender);
+        var version = _state.Image.Version;
+        if (version / EventsPerSnapshot > from / EventsPerSnapshot && version >= _snapshotNotBefore) WriteSnapshot(batch.End);
         FollowVoters();
         FenceMissing(); // A broker may have become unreachable while its unfencing was committed, or have lost its last replica.
         HandleWaiting();
+    }
+
+    private void Apply(CommandBatch.Decided decided)
+    {
+        var events = decided.Decision.Events;
+        // A registration does not count as a loss of leaders, because the broker leads again in a moment.
+        var loss = decided.Work.Command is ControllerCommand.RegisterBroker ? null : LeaderLoss.In(_state.Image, events);
+        _state = decided.State;
+        foreach (var change in events)
+        {
+            Remember(change);
+            Log.Changed(_log, _history.End, change);
+        }
+
+        Invariant.Holds(_history.End == _state.Image.Version);
+        if (loss is not null) Log.LeadersLost(_log, loss.Count, loss.First, string.Join(" or ", loss.Complete));
+        if (events.Any(MayStartLogComparison)) AwaitLogPositions();
+    }
+
+    /// <param name="end">The journal's offset after the committed state.</param>
+    private void WriteSnapshot(Offset end)
+    {
+        var snapshot = ClusterSnapshot.Of(_state);
+        using var wire = new WireWriter();
+        snapshot.Write(wire);
+        _quorum.Compact(end, wire.WrittenSpan.ToArray(), Now);
+        _snapshotNotBefore = snapshot.Version + snapshot.Events.Length;
     }
 
     private void AwaitLogPositions()
@@ -265,12 +323,11 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
         _ => change is MetadataEvent.BrokerChanged,
     };
 
-    private void Apply(MetadataEvent change)
+    private void Remember(MetadataEvent change)
     {
-        _state = _state.Apply(change);
         _history.Add(change);
-        if (change is MetadataEvent.BrokerRegistered(var broker)) _changedAt[broker.Id] = _state.Image.Version;
-        if (change is MetadataEvent.BrokerChanged { IsFenced: true } fenced) _changedAt[fenced.Broker] = _state.Image.Version;
+        if (change is MetadataEvent.BrokerRegistered(var broker)) _changedAt[broker.Id] = _history.End;
+        if (change is MetadataEvent.BrokerChanged { IsFenced: true } fenced) _changedAt[fenced.Broker] = _history.End;
     }
 
     private void Respond(Work work, ControllerAnswer answer)
@@ -294,22 +351,5 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
         foreach (var (what, verdict) in Refusals.Of(answer))
             if (++count <= LoggedRefusals) Log.Refuses(_log, sender, what, verdict.Error, verdict.Message);
         if (count > LoggedRefusals) Log.RefusesMore(_log, count - LoggedRefusals);
-    }
-}
-
-/// <summary>The last responses. If a response was lost, the retried request gets it again and is not executed twice.</summary>
-internal sealed class RecentResponses(int max)
-{
-    private readonly Dictionary<(UInt128 Incarnation, long Number), Response> _responses = [];
-    private readonly Queue<(UInt128, long)> _order = new();
-
-    public bool TryGet(Request request, [NotNullWhen(true)] out Response? response) =>
-        _responses.TryGetValue((request.Incarnation, request.Number), out response);
-
-    public void Add(Request request, Response response)
-    {
-        if (!_responses.TryAdd((request.Incarnation, request.Number), response)) return;
-        _order.Enqueue((request.Incarnation, request.Number));
-        if (_order.Count > max) _responses.Remove(_order.Dequeue());
     }
 }

@@ -13,6 +13,10 @@ internal interface IController
     /// <exception cref="TimeoutException">No answer arrived in time. The command may have taken effect.</exception>
     Task<ControllerAnswer> AskAsync(ControllerCommand command, TimeSpan timeout);
 
+    /// <summary>Sends a command on behalf of a client, whose other commands then can't delay those of other clients.</summary>
+    /// <inheritdoc cref="AskAsync(ControllerCommand, TimeSpan)"/>
+    Task<ControllerAnswer> AskAsync(ControllerCommand command, TimeSpan timeout, CommandSource source) => AskAsync(command, timeout);
+
     /// <inheritdoc cref="AskAsync(ControllerCommand, TimeSpan)"/>
     /// <typeparam name="TAnswer">The command's own answer.</typeparam>
     async Task<TAnswer> AskAsync<TAnswer>(ControllerCommand command, TimeSpan timeout)
@@ -28,10 +32,12 @@ internal sealed class ControllerClient(
 {
     private long _numbers;
 
-    public async Task<ControllerAnswer> AskAsync(ControllerCommand command, TimeSpan timeout)
+    public Task<ControllerAnswer> AskAsync(ControllerCommand command, TimeSpan timeout) => AskAsync(command, timeout, CommandSource.None);
+
+    public async Task<ControllerAnswer> AskAsync(ControllerCommand command, TimeSpan timeout, CommandSource source)
     {
         var started = time.GetTimestamp();
-        var response = await SendAsync(command, timeout).ConfigureAwait(false);
+        var response = await SendAsync(command, timeout, source: source).ConfigureAwait(false);
         // A replica on a stalled disk delays this broker's next image, and must not delay the next report about that disk.
         if (command is ControllerCommand.ReportReplicas) return response.Answer;
         var left = timeout - time.GetElapsedTime(started);
@@ -40,16 +46,17 @@ internal sealed class ControllerClient(
         return response.Answer;
     }
 
-    /// <summary>Works like <see cref="AskAsync"/>, but does not wait until this broker has published the changes.</summary>
+    /// <summary>Sends a command, but does not wait until this broker has published the changes.</summary>
     /// <param name="stopped">Ends the attempts before the timeout.</param>
     /// <inheritdoc cref="IController.AskAsync(ControllerCommand, TimeSpan)"/>
-    public async Task<Response> SendAsync(ControllerCommand command, TimeSpan timeout, Task? stopped = null)
+    public async Task<Response> SendAsync(ControllerCommand command, TimeSpan timeout, Task? stopped = null, CommandSource? source = null)
     {
         var started = time.GetTimestamp();
         // Before the first image, the cluster's level is not known, and only the controller checks it.
         if (metadata.Current is { ClusterId.Length: > 0 } image && VersionGate.Refusal(image, command) is { } refusal)
             return new Response(0, refusal, image.Version);
-        var request = new Request(incarnation, Interlocked.Increment(ref _numbers), command);
+        var (user, connection) = source ?? CommandSource.None;
+        var request = new Request(incarnation, Interlocked.Increment(ref _numbers), command) { User = user, Connection = connection };
         var reason = "";
         while (true)
         {

@@ -15,7 +15,14 @@ internal static partial class ControllerMessages
     /// it once.</summary>
     /// <param name="Incarnation">Identifies the process of the broker.</param>
     [Message("request")]
-    public sealed record Request(UInt128 Incarnation, long Number, ControllerCommand Command) : IControllerMessage;
+    public sealed record Request(UInt128 Incarnation, long Number, ControllerCommand Command) : IControllerMessage
+    {
+        /// <summary>The <see cref="CommandSource.User"/>. It is empty if the sender runs an older release.</summary>
+        [Tag(0)] public string User { get; init; } = "";
+
+        /// <summary>The <see cref="CommandSource.Connection"/>. It is empty if the sender runs an older release.</summary>
+        [Tag(1)] public string Connection { get; init; } = "";
+    }
 
     /// <param name="Number">The number of the request.</param>
     /// <param name="Version">The version of the first image with the changes.</param>

@@ -19,6 +19,8 @@ internal static class ControllerRequests
     public static TimeSpan TimeoutOf(int timeoutMs) =>
         timeoutMs <= 0 ? DefaultTimeout : TimeSpan.FromMilliseconds(Math.Min(timeoutMs, MaxTimeout.TotalMilliseconds));
 
+    public static CommandSource AsCommandSource(this ClientContext context) => new(context.Tenant, context.Client.Address);
+
     /// <param name="context">The request, for the audit log.</param>
     /// <param name="timeoutMs">See <see cref="TimeoutOf"/>.</param>
     /// <param name="failed">Makes the answer if the controller does not answer in time.</param>
@@ -29,7 +31,7 @@ internal static class ControllerRequests
         TAnswer answer;
         try
         {
-            answer = await controller.AskAsync<TAnswer>(command, TimeoutOf(timeoutMs)).ConfigureAwait(false);
+            answer = (TAnswer)await controller.AskAsync(command, TimeoutOf(timeoutMs), context.AsCommandSource()).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {

@@ -22,6 +22,9 @@ internal abstract class PartitionRunner : ReceiveActor, IWithTimers
     private readonly ILogger _log;
     private readonly Dictionary<RunKey, (Leadership Leadership, IActorRef Actor, bool IsSelected)> _runs = [];
 
+    /// <summary>The keys of <see cref="_runs"/> by their topic, so that a new image costs only what it changes. No set is empty.</summary>
+    private readonly Dictionary<TopicId, HashSet<RunKey>> _byTopic = [];
+
     /// <summary>The runs that end when an actor stops. That actor is either the run's own actor or its replica's.</summary>
     private readonly Dictionary<IActorRef, List<RunKey>> _dependent = [];
 
@@ -57,6 +60,9 @@ internal abstract class PartitionRunner : ReceiveActor, IWithTimers
     /// <summary>Returns whether the topic's partitions have runs at all times. The answer may become true only with a change of
     /// that topic or its configs. Runs that begin only by <see cref="TryRun"/> need no such topic.</summary>
     protected abstract bool Selects(TopicImage topic);
+
+    /// <summary>Returns the topic whose runs the change may end. No other runs are checked.</summary>
+    protected virtual TopicId TopicAffectedBy(TopicChange change) => change.Id;
 
     /// <summary>Returns the groups for which each partition of a selected topic has a run.</summary>
     protected virtual string[] GroupsOf(TopicImage topic) => OneRun;
@@ -108,14 +114,23 @@ internal abstract class PartitionRunner : ReceiveActor, IWithTimers
         var before = Image;
         if (ReferenceEquals(image, before) || image.Version < before.Version) return;
         Image = image;
-        foreach (var (key, run) in _runs.ToList())
-            if (LedPartition(key)?.LeaderEpoch != run.Leadership.Epoch || (run.IsSelected && !IsWanted(key))) End(key);
         var changes = image.TopicsChangedSince(before);
+        foreach (var change in changes) EndOutdated(TopicAffectedBy(change));
         foreach (var topic in changes.Select(change => change.Now).OfType<TopicImage>().Where(Selects))
             foreach (var partition in topic.Partitions)
                 if (partition.Leader == _self)
                     foreach (var group in GroupsOf(topic)) BeginIfWanted(new(topic.Id, partition.Index, group));
         Updated(before, changes);
+    }
+
+    private void EndOutdated(TopicId topic)
+    {
+        if (!_byTopic.TryGetValue(topic, out var keys)) return;
+        foreach (var key in keys.ToList())
+        {
+            var run = _runs[key];
+            if (LedPartition(key)?.LeaderEpoch != run.Leadership.Epoch || (run.IsSelected && !IsWanted(key))) End(key);
+        }
     }
 
     private bool IsWanted(RunKey key) =>
@@ -142,6 +157,8 @@ internal abstract class PartitionRunner : ReceiveActor, IWithTimers
         var leadership = new Leadership(partition.LeaderEpoch, replica);
         var actor = Begin(key, leadership);
         _runs.Add(key, (leadership, actor, IsSelected: key.Group.Length == 0 || IsWanted(key)));
+        if (!_byTopic.TryGetValue(key.Topic, out var ofTopic)) _byTopic.Add(key.Topic, ofTopic = []);
+        ofTopic.Add(key);
         foreach (var watched in (IActorRef[])[actor, replica.Actor])
         {
             if (!_dependent.TryGetValue(watched, out var keys)) _dependent.Add(Context.Watch(watched), keys = []);
@@ -153,6 +170,9 @@ internal abstract class PartitionRunner : ReceiveActor, IWithTimers
     private void End(RunKey key)
     {
         if (!_runs.Remove(key, out var run)) return;
+        var ofTopic = _byTopic[key.Topic];
+        ofTopic.Remove(key);
+        if (ofTopic.Count == 0) _byTopic.Remove(key.Topic);
         foreach (var watched in (IActorRef[])[run.Actor, run.Leadership.Log.Actor])
         {
             var keys = _dependent[watched];

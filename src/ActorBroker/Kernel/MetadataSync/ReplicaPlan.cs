@@ -46,6 +46,7 @@ internal sealed class ReplicaPlan(BrokerId broker, BrokerSettings settings)
         var (rules, minInSync) = (values.RecordRules, TopicConfigs.MinInSyncReplicas.Of(values));
         var log = LogOf(values, rules.TimestampType, BrokerConfigs.ProducerIdExpirationMs.Of(image, broker, settings)) with
         {
+            DeletesConsumed = TopicConfigs.RetentionConsumed.Of(image, topic.Name),
             QuarantineMs = BrokerConfigs.LogQuarantineRetentionMs.Of(settings),
         };
         var replicated = log with { IsReplicated = true };

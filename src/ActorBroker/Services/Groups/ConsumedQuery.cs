@@ -18,6 +18,9 @@ internal sealed class ConsumedQuery
     private readonly MetadataImage _image;
     private int _missing;
 
+    /// <summary>The topics of the query, or null until the first group responds.</summary>
+    private HashSet<TopicId>? _wanted;
+
     private ConsumedQuery(FindConsumed find, IActorRef asker, MetadataImage image, int groups) =>
         (_find, _asker, _image, _missing) = (find, asker, image, groups);
 
@@ -33,8 +36,11 @@ internal sealed class ConsumedQuery
     {
         lock (_gate)
         {
-            foreach (var id in _find.Topics)
-                if (_image.Topic(id) is { } topic) _offsets.Add(id, topic.Partitions.Length, group.CommittedIn(topic.Name));
+            // There may be thousands of queues and thousands of groups, but a group has offsets in only a few topics.
+            _wanted ??= [.. _find.Topics];
+            foreach (var name in group.TopicsWithOffsets)
+                if (_image.Topic(name) is { } topic && _wanted.Contains(topic.Id))
+                    _offsets.Add(topic.Id, topic.Partitions.Length, group.CommittedIn(name));
             if (--_missing > 0) return;
         }
         _asker.Tell(new ConsumedFound(_find.Check, _offsets.All));

@@ -32,7 +32,8 @@ internal static class AnyRoutes
             new ChangeConfigs([new(ConfigResource.Topic(name), [], Replace: true)]))
         select command;
 
-    public static DeclareQueue Queue(string name, int home = -1) => new(new(name, NewId(), "/", name, new(home), "u", "", new(), ""));
+    public static DeclareQueue Queue(string name, int home = -1) =>
+        new(new(name, NewId(), "/", name, new(home), "u", Owner: home > 0 ? $"connection-{home}" : "", new(), ""));
 
     public static DeclareExchange Fanout(string name, bool autoDelete = false, bool delays = false, string? alternate = null) => new(
         new(

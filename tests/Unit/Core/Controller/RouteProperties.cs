@@ -16,13 +16,24 @@ public sealed class RouteProperties
             var cluster = Clusters.Of(2);
             foreach (var command in commands)
             {
+                var before = cluster.Image.Routes;
                 cluster.Do(AnyCommands.Now(command, cluster.Image));
                 Check(cluster.Image);
+                CheckQueueIndexes(before, cluster.Image.Routes);
             }
             var restored = ClusterSnapshot.Of(cluster.State).Restore();
             Assert.Equal(Clusters.Show(cluster.State), Clusters.Show(restored));
             Assert.All(["u", ""], user => Assert.Equal(cluster.Image.Routes.UsageOf(user), restored.Image.Routes.UsageOf(user)));
         }).Check(Runs.Of(1000));
+
+    private static void CheckQueueIndexes(RouteTable before, RouteTable routes)
+    {
+        var changed = routes.Queues.Except(before.Queues).Concat(before.Queues.Except(routes.Queues)).Select(queue => queue.Key);
+        Assert.True(changed.ToHashSet().SetEquals(routes.QueuesChangedSince(before)));
+        var exclusive = routes.Queues.Values.Where(queue => queue.Owner.Length > 0).Select(queue => (queue.Owner, queue.Name));
+        Assert.True(exclusive.ToHashSet().SetEquals(routes.ExclusiveQueues.SelectMany(owner => owner.Value, (o, name) => (o.Key, name))));
+        Assert.DoesNotContain(routes.ExclusiveQueues.Values, names => names.IsEmpty);
+    }
 
     private static void Check(MetadataImage image)
     {

@@ -44,7 +44,7 @@ public sealed class MetadataImageTests
     public void Changed_topics_counts_and_collisions_are_those_that_a_visit_of_all_topics_finds()
     {
         var (random, images) = (new Random(27), new List<MetadataImage> { MetadataImage.Empty });
-        for (var step = 1; step <= 3 * TopicTrail.MaxLength; step++)
+        for (var step = 1; step <= 3 * ChangeTrail<TopicId>.MaxLength; step++)
         {
             // Shown images branch off from published ones, so some events continue an older image.
             var image = images[^random.Next(1, Math.Min(images.Count, 2) + 1)];
@@ -67,10 +67,10 @@ public sealed class MetadataImageTests
     [Fact]
     public void A_change_of_one_topic_visits_no_other_topic()
     {
-        var common = Enumerable.Range(1, 10_000).Aggregate(TopicTrail.Begin(), (trail, id) => trail.Add(new((UInt128)id)));
+        var common = Enumerable.Range(1, 10_000).Aggregate(new ChangeTrail<TopicId>(), (trail, id) => trail.Add(new((UInt128)id)));
         var (one, two) = (common.Add(new(1)), common.Add(new(2)).Add(new(3)));
         Assert.Equal([new(1), new(2), new(3)], one.Difference(two));
-        Assert.Null(one.Difference(TopicTrail.Begin()));
+        Assert.Null(one.Difference(new ChangeTrail<TopicId>()));
     }
 
     private static string AnyName(Random random) => $"t{"._-"[random.Next(3)]}{random.Next(4)}";

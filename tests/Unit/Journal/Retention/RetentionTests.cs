@@ -46,6 +46,25 @@ public sealed class RetentionTests
         Assert.Equal(40 * Batch, log.SizeBytes);
     }
 
+    [Theory]
+    [InlineData(true, 2000, 2000)]
+    [InlineData(true, 10, 0)]
+    [InlineData(false, 2000, 0)]
+    public void With_retention_consumed_a_drained_active_segment_is_deleted_unless_it_is_small(bool consumed, int records, long first)
+    {
+        using var log = _disk.Open(new LogConfig { DeletesConsumed = consumed, RetentionMs = -1, FileDeleteDelayMs = 0 });
+        for (var i = 0; i < records; i++) log.Append(TestBatch.Of(1));
+        var end = log.HighWatermark = log.LogEndOffset;
+        Assert.Equal(Offset.Zero, log.ReclaimableEnd(end + -1));
+        Assert.Equal(records > 10 ? end : Offset.Zero, log.ReclaimableEnd(end));
+        log.AdvanceLogStart(end + -1, TestBatch.Time);
+        Assert.Equal(Offset.Zero, log.FirstSegmentOffset);
+
+        log.AdvanceLogStart(end, TestBatch.Time);
+        Assert.Equal([$"{first:D20}.log"], _disk.Names());
+        Assert.Equal(end, log.Append(TestBatch.Of(1)).BaseOffset);
+    }
+
     [Fact]
     public void Records_above_the_high_watermark_are_kept()
     {

@@ -96,7 +96,7 @@ internal sealed class MetadataHandler(MetadataCache metadata, IController contro
         _ = context.CountMutations(command.Topics.Length * BrokerConfigs.NumPartitions.Of(options.Settings), strictFrom: short.MaxValue);
         try
         {
-            var answer = await controller.AskAsync<ControllerCommand.CreateTopics.Answer>(command, CreateTimeout)
+            var answer = (ControllerCommand.CreateTopics.Answer)await controller.AskAsync(command, CreateTimeout, context.AsCommandSource())
                 .ConfigureAwait(false);
             AuditLog.Changed(context, command, answer);
             // Another client may have created the topic at the same time.
