@@ -14,6 +14,7 @@
     - href: store-and-forward.md
     - href: amqp.md
     - href: priorities-and-limits.md
+    - href: policies.md
     - href: queues.md
     - href: from-rabbitmq.md
     - href: gateway.md

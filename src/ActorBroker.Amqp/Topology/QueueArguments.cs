@@ -67,8 +67,13 @@ internal static class QueueArguments
         return (priority, timeoutMs is { } ms ? TimeSpan.FromMilliseconds(ms) : null);
     }
 
-    public static TimeSpan? ConsumerTimeoutOf(QueueImage queue) =>
-        long.TryParse(Arguments.Find(queue.Declaration, ConsumerTimeout), out var ms) ? TimeSpan.FromMilliseconds(ms) : null;
+    /// <summary>Returns the lower one of the queue's argument and its policy's value, or null if it has neither.</summary>
+    public static TimeSpan? ConsumerTimeoutOf(QueueImage queue)
+    {
+        var ms = queue.Settings.PolicyConsumerTimeoutMs;
+        if (long.TryParse(Arguments.Find(queue.Declaration, ConsumerTimeout), out var declared)) ms = Math.Min(declared, ms ?? declared);
+        return ms is null ? null : TimeSpan.FromMilliseconds(ms.Value);
+    }
 
     public static bool CountsReturns(QueueImage queue) => queue.Settings.DeliveryLimit >= 0 || TypeOf(queue.Declaration) == Quorum;
 

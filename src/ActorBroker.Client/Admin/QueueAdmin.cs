@@ -120,7 +120,8 @@ internal sealed class QueueAdmin(KafkaClient client)
             CountOf(found.Published), CountOf(found.Delivered), CountOf(found.Acknowledged));
         return new(
             queue.VirtualHost, queue.Label, queue.Name, queue.IsDurable, queue.IsExclusive, queue.AutoDelete,
-            DeclaredArguments.Parse(queue.Declaration), queue.Broker.IsNone ? null : queue.Broker.Value, statistics);
+            DeclaredArguments.Parse(queue.Declaration), queue.Broker.IsNone ? null : queue.Broker.Value, statistics,
+            queue.Policy);
 
         static MessageCount CountOf(DescribeQueuesResponse.Counter counter) => new(counter.Total, counter.Rate < 0 ? null : counter.Rate);
     }

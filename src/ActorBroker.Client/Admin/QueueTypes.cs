@@ -20,9 +20,10 @@ public sealed record QueueOptions
 /// <param name="Arguments">The declared arguments that have an effect.</param>
 /// <param name="Broker">The id of the broker that runs the queue, or null if it has no leader.</param>
 /// <param name="Statistics">Null if they are unknown, because the queue has no leader, is loading, or its broker is unreachable.</param>
+/// <param name="Policy">The name of the policy that applies to the queue, or null.</param>
 public sealed record QueueInfo(
     string VirtualHost, string Name, string ResourceName, bool IsDurable, bool IsExclusive, bool AutoDelete, JsonObject Arguments,
-    int? Broker, QueueStatistics? Statistics);
+    int? Broker, QueueStatistics? Statistics, string? Policy = null);
 
 /// <summary>The state of a queue at one time.</summary>
 /// <param name="Ready">The messages that wait for a consumer.</param>

@@ -100,6 +100,10 @@ internal static class Cli
             QueuesCommands.Declare(io), QueuesCommands.List(io), QueuesCommands.Describe(io), MessageCommands.Publish(io),
             MessageCommands.Peek(io), MessageCommands.Move(io), QueuesCommands.Purge(io), QueuesCommands.Delete(io),
         },
+        new("policies", "Set limits and dead-lettering for all queues that match a pattern")
+        {
+            PoliciesCommands.List(io), PoliciesCommands.Set(io), PoliciesCommands.Delete(io),
+        },
         new("connections", "List and close AMQP connections") { ConnectionsCommands.List(io), ConnectionsCommands.Close(io) },
         new("definitions", "Export and import queues, exchanges and bindings in RabbitMQ's format")
         {

@@ -4,10 +4,12 @@ using ActorBroker.Client;
 using ActorBroker.Client.Admin;
 using ActorBroker.Client.Connections;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Server.Management;
 
-/// <summary>Writes queues, exchanges and bindings in the format of RabbitMQ's <c>definitions.json</c>.</summary>
+/// <summary>Writes queues, exchanges, bindings and policies in the format of RabbitMQ's <c>definitions.json</c>.</summary>
 internal static class DefinitionsExport
 {
     /// <summary>The release of RabbitMQ whose formats the management API has. Tools choose their requests by it.</summary>
@@ -33,10 +35,11 @@ internal static class DefinitionsExport
             ["product_version"] = ProductVersion,
         };
         string[] empty = host is null
-            ? ["users", "permissions", "topic_permissions", "global_parameters", "parameters", "policies"]
-            : ["parameters", "policies"];
+            ? ["users", "permissions", "topic_permissions", "global_parameters", "parameters"]
+            : ["parameters"];
         foreach (var section in empty) definitions[section] = new JsonArray();
         if (host is null) definitions["vhosts"] = ListOf(routes.Hosts.Select(name => new JsonObject { ["name"] = name }));
+        definitions["policies"] = ListOf((await PoliciesAsync(client, host, cancellation)).Select(ToJson));
         definitions["queues"] = ListOf(queues.Select(ToJson));
         definitions["exchanges"] = ListOf(exchanges.Select(exchange => exchange.ToJson()));
         definitions["bindings"] = ListOf(bindings.Select(binding => binding.ToJson()));
@@ -50,6 +53,16 @@ internal static class DefinitionsExport
         }
     }
 
+    public static JsonObject ToJson(DescribePoliciesResponse.Policy policy) => new()
+    {
+        ["vhost"] = policy.VirtualHost,
+        ["name"] = policy.Name,
+        ["pattern"] = policy.Pattern,
+        ["apply-to"] = policy.ApplyTo,
+        ["definition"] = JsonNode.Parse(policy.Definition),
+        ["priority"] = policy.Priority,
+    };
+
     /// <summary>Returns the fields that define a queue.</summary>
     public static JsonObject ToJson(QueueInfo queue) => new()
     {
@@ -60,4 +73,18 @@ internal static class DefinitionsExport
         ["auto_delete"] = queue.AutoDelete,
         ["arguments"] = queue.Arguments.DeepClone(),
     };
+
+    /// <summary>Like all other sections, this one has only what the user may see.</summary>
+    private static async Task<DescribePoliciesResponse.Policy[]> PoliciesAsync(
+        KafkaClient client, string? host, CancellationToken cancellation)
+    {
+        try
+        {
+            return await new PolicyAdmin(client).ListAsync(host, cancellation);
+        }
+        catch (KafkaException e) when (e.Code is ErrorCode.ClusterAuthorizationFailed)
+        {
+            return [];
+        }
+    }
 }

@@ -1,11 +1,13 @@
 using System.Text.Json.Nodes;
+using ActorBroker.Client;
 using ActorBroker.Client.Admin;
+using ActorBroker.Client.Connections;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Server.Management;
 
-/// <summary>Imports RabbitMQ's <c>definitions.json</c>. It only adds objects, so it can be repeated.</summary>
+/// <summary>Imports RabbitMQ's <c>definitions.json</c>. It only adds objects and replaces policies, so it can be repeated.</summary>
 /// <param name="host">The virtual host for all objects, or null if each object names its own.</param>
 internal sealed class DefinitionsImport(JsonInput definitions, string? host)
 {
@@ -17,13 +19,16 @@ internal sealed class DefinitionsImport(JsonInput definitions, string? host)
     private readonly ImportReport _report = new();
 
     /// <exception cref="FormatException">The definitions are malformed. Nothing has been imported then.</exception>
-    public async Task<ImportReport> RunAsync(QueueAdmin admin, CancellationToken cancellation)
+    public async Task<ImportReport> RunAsync(KafkaClient client, CancellationToken cancellation)
     {
+        var admin = new QueueAdmin(client);
         // This pass only validates. Keeping its results would multiply the memory of a large file.
         foreach (var section in Declared) _ = ChangesOf(section).Count();
-        foreach (var section in definitions.ListNames().Except(Declared).Order(StringComparer.Ordinal))
+        _ = Policies().Count();
+        foreach (var section in definitions.ListNames().Except([.. Declared, "policies"]).Order(StringComparer.Ordinal))
             foreach (var item in definitions.List(section)) Skip(section, item);
 
+        foreach (var policy in Policies()) await SetAsync(new(client), policy, cancellation);
         foreach (var section in Declared)
             foreach (var changes in ChangesOf(section).Chunk(AlterTopologyRequest.MaxChanges))
                 foreach (var (change, result) in changes.Zip(await admin.AlterAsync(changes, cancellation))) Count(section, change, result);
@@ -43,6 +48,22 @@ internal sealed class DefinitionsImport(JsonInput definitions, string? host)
         catch (Exception e) when (e is ArgumentException or InvalidOperationException) // A name is repeated, or is not valid Unicode.
         {
             throw new FormatException($"'arguments' is invalid: {e.Message}", e);
+        }
+    }
+
+    private IEnumerable<AlterPolicyRequest> Policies() =>
+        definitions.List("policies").Select(item => item.ToPolicy(host ?? item.Name("vhost"), item.Name("name")));
+
+    private async Task SetAsync(PolicyAdmin admin, AlterPolicyRequest policy, CancellationToken cancellation)
+    {
+        try
+        {
+            if ((await admin.AlterAsync(policy, cancellation)).IsChanged) _report.Created++;
+            else _report.Unchanged++;
+        }
+        catch (KafkaException e) when (!e.IsRetriable)
+        {
+            _report.Add(isError: true, "policies", policy.VirtualHost, policy.Name, e.Message);
         }
     }
 
@@ -97,7 +118,6 @@ internal sealed class DefinitionsImport(JsonInput definitions, string? host)
             "global_parameters" when name is "internal_cluster_id" or "cluster_name" or "cluster_tags" => null,
             "users" => (false, "RabbitMQ's password hashes can't be converted. Create the user with 'actorbroker users set'."),
             "permissions" or "topic_permissions" => (false, "ACLs have no regular expressions. Grant access with 'actorbroker acls add'."),
-            "policies" => (true, "Policies are not supported. Give the queues and exchanges the corresponding arguments."),
             "parameters" => (true, "Runtime parameters are not supported, such as shovels, federation, limits and operator policies."),
             _ => (false, "This section is not supported."),
         };

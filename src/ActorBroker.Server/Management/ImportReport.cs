@@ -20,10 +20,10 @@ internal sealed class ImportReport
         public string Severity => IsError ? "error" : "warning";
     }
 
-    /// <summary>The queues, exchanges and bindings that the import has created.</summary>
+    /// <summary>The queues, exchanges, bindings and policies that the import has created.</summary>
     public int Created { get; set; }
 
-    /// <summary>The queues, exchanges and bindings that already existed.</summary>
+    /// <summary>The queues, exchanges, bindings and policies that already existed.</summary>
     public int Unchanged { get; set; }
 
     public int Errors { get; private set; }

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using System.Text;
 using System.Text.Json;
 using ActorBroker.Amqp.Management;
 using ActorBroker.Protocol.Kafka;
@@ -88,6 +89,12 @@ internal readonly struct JsonInput
     public TopologyChange ToBinding(string host, string source, string destination, bool isToQueue) => new(
         isToQueue ? TopologyOperation.BindQueue : TopologyOperation.BindExchange, host, destination, Source: source,
         RoutingKey: Name("routing_key", ""), Arguments: Table("arguments"));
+
+    public AlterPolicyRequest ToPolicy(string host, string name) => new(
+        host, name,
+        Required("pattern") is { Length: <= short.MaxValue } pattern ? pattern : throw new FormatException("'pattern' is too long."),
+        Name("apply-to", "all"), int.CreateSaturating(Number("priority") ?? 0),
+        Encoding.UTF8.GetString(Table("definition") ?? throw new FormatException("'definition' is missing.")));
 
     private static string NameOf(JsonProperty field)
     {

@@ -83,6 +83,8 @@ public sealed class ApiVersionsTests : AcceptanceTest
         await EachVersionAsync(new TakeMessagesRequest("/", "q", TakeMode.Peek, 1));
         await EachVersionAsync(new ListConnectionsRequest(VirtualHost: null));
         await EachVersionAsync(new CloseConnectionRequest("c", "r"));
+        await EachVersionAsync(new AlterPolicyRequest("/", "p", "", "all", 0, Definition: null));
+        await EachVersionAsync(new DescribePoliciesRequest(null));
         await EachVersionAsync(new ReadKeyRequest("t", 0, [1]));
         await EachVersionAsync(new AddPartitionsToTxnRequest([new("x", 1, 0, [new("t", [0])])]));
         await EachVersionAsync(new AddOffsetsToTxnRequest("x", 1, 0, Group));

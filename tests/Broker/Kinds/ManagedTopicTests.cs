@@ -45,7 +45,7 @@ public sealed class ManagedTopicTests
         // These concern brokers and users.
         ApiKey.CreateAcls, ApiKey.DeleteAcls, ApiKey.AlterClientQuotas, ApiKey.AlterUserScramCredentials, ApiKey.UpdateFeatures,
         ApiKey.UnregisterBroker, ApiKey.DecommissionBroker, ApiKey.AddRaftVoter, ApiKey.RemoveRaftVoter, ApiKey.ActForUser,
-        ApiKey.CloseConnection,
+        ApiKey.CloseConnection, ApiKey.AlterPolicy, ApiKey.DescribePolicies,
     ];
 
     public static IEnumerable<object[]> Owners =>

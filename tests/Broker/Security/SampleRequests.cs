@@ -123,6 +123,8 @@ internal static class SampleRequests
         ApiKey.ResetPosition => FirstError(client, new ResetPositionRequest(OwnerKind.Sink, "s", "t", 0, Offset.Zero)),
         ApiKey.RedriveQueue => FirstError(client, new RedriveQueueRequest("q", new(), ["t"], 1, MaxReturned: 0, 10_000)),
         ApiKey.ListConnections => FirstError(client, new ListConnectionsRequest(VirtualHost: null)),
+        ApiKey.AlterPolicy => FirstError(client, new AlterPolicyRequest("/", "p", "^none$", "all", 0, """{"max-length":1}""")),
+        ApiKey.DescribePolicies => FirstError(client, new DescribePoliciesRequest(null)),
         ApiKey.CloseConnection => FirstError(client, new CloseConnectionRequest("c", "r")),
         ApiKey.ReadKey => FirstError(client, new ReadKeyRequest("t", 0, [1])),
         ApiKey.ActForUser => FirstError(client, new ActForUserRequest(User: null, "127.0.0.1")),

@@ -18,6 +18,8 @@ internal sealed class RouteRules(MetadataImage image, ControllerPolicy policy, E
         {
             case ControllerCommand.DeclareExchange c when image.Exchange(c.Exchange.Name) is null:
                 verdict = Declare(c.Exchange.AsDeclared(), c.InboxId);
+                if (verdict.IsOk)
+                    verdict = PolicyMatcher.ApplyToNew(_edit, c.Exchange.VirtualHost, new(TargetKind.Exchange, c.Exchange.Name));
                 break;
             case ControllerCommand.CreateInbox c: verdict = CreateInbox(c); break;
             case ControllerCommand.DeleteExchange c when image.Exchange(c.Name) is { } found: verdict = Delete(found, c.IfUnused); break;

@@ -31,6 +31,8 @@ internal sealed class Admissions(QueueSettings settings, Action<QueueAddress, Qu
     /// <summary>When <see cref="TakeOverdue"/> may find the next reservation, or null if there is none.</summary>
     public TimeSpan? NextDeadline { get; private set; }
 
+    public void Configure(QueueSettings changed) => settings = changed;
+
     public void Add(QueueAddress client, Request request)
     {
         Release(client);

@@ -24,7 +24,7 @@ internal sealed class Backlog(QueueSettings settings, bool isDurable)
     private readonly PendingDeadLetters _dead = new();
 
     /// <summary>True if the position must know each message that leaves the backlog, and not only those that return.</summary>
-    private readonly bool _recordsDeliveries = isDurable && (ScanningCursor.IsNeeded(settings) || settings.DeliveryLimit >= 0);
+    private bool _recordsDeliveries = isDurable && NeedsDeliveries(settings);
 
     /// <summary>All levels above this one are empty.</summary>
     private int _top;
@@ -84,11 +84,10 @@ internal sealed class Backlog(QueueSettings settings, bool isDurable)
         Offset offset, RecordCopy record, bool isRedelivered = false, long maxKeptBytes = long.MaxValue, DeliveryHistory history = default)
     {
         var view = record.View;
-        var ttlMs = Math.Min(TimeToLive.Of(view), settings.MessageTtlMs < 0 ? long.MaxValue : settings.MessageTtlMs);
-        var expiresAtMs = view.TimestampMs < 0 ? long.MaxValue : view.TimestampMs + Math.Min(ttlMs, long.MaxValue - view.TimestampMs);
-        var kept = record.MaxBytes <= maxKeptBytes || ttlMs == 0 ? record : null;
+        var ttlMs = TimeToLive.Of(view);
+        var kept = record.MaxBytes <= maxKeptBytes || ttlMs == 0 || settings.MessageTtlMs == 0 ? record : null;
         var entry = new QueueEntry(
-            offset, kept, record.MaxBytes, ttlMs == 0 ? 0 : expiresAtMs, IsImmediate: ttlMs == 0, isRedelivered, history.Deliveries)
+            offset, kept, record.MaxBytes, ExpiryOf(view.TimestampMs, ttlMs), IsImmediate: ttlMs == 0, isRedelivered, history.Deliveries)
         {
             BodyBytes = view.Value.Length,
             Level = QueuePriorities.LevelOf(view, settings),
@@ -126,7 +125,13 @@ internal sealed class Backlog(QueueSettings settings, bool isDurable)
     public bool TryPeek(out QueueEntry first)
     {
         first = default;
-        return !IsSearching && _levels[TopLevel] is { } level && (level.Returned.TryPeek(out first, out _) || level.New.TryPeek(out first));
+        if (IsSearching || _levels[TopLevel] is not { } level) return false;
+        if (!level.Returned.TryPeek(out first, out _) && !level.New.TryPeek(out first)) return false;
+        // The queue's own time to live is not part of the entries, because a policy can change it.
+        if (settings.MessageTtlMs < 0) return true;
+        var expiresAtMs = Math.Min(first.ExpiresAtMs, ExpiryOf(first.TimestampMs, settings.MessageTtlMs));
+        first = first with { ExpiresAtMs = expiresAtMs, IsImmediate = first.IsImmediate || settings.MessageTtlMs == 0 };
+        return true;
     }
 
     public QueueEntry RemoveFirst()
@@ -207,6 +212,30 @@ internal sealed class Backlog(QueueSettings settings, bool isDurable)
 
     /// <inheritdoc cref="PendingDeadLetters.Retry"/>
     public void RetryDead() => _dead.Retry();
+
+    /// <summary>Applies the settings of another policy, which never change the priority levels.</summary>
+    public void Configure(QueueSettings changed)
+    {
+        settings = changed;
+        _recordsDeliveries |= isDurable && NeedsDeliveries(changed);
+    }
+
+    /// <summary>Makes all dead-lettered messages due again, because their writer has stopped. Without a dead-letter exchange, they are
+    /// dropped.</summary>
+    public void RestartDead()
+    {
+        _dead.Restart();
+        while (settings.DeadLetterExchange is null && _dead.TryPeek(out var next))
+        {
+            _dead.BeginAttempt();
+            DeadLettered(next.Entry.Offset);
+        }
+    }
+
+    private static bool NeedsDeliveries(QueueSettings settings) => ScanningCursor.IsNeeded(settings) || settings.DeliveryLimit >= 0;
+
+    private static long ExpiryOf(long timestampMs, long ttlMs) =>
+        ttlMs == 0 ? 0 : timestampMs < 0 ? long.MaxValue : timestampMs + Math.Min(ttlMs, long.MaxValue - timestampMs);
 
     private static DeadLetterCause CauseOf(DeadLetterReason reason) => reason switch
     {

@@ -53,6 +53,16 @@ internal sealed class PendingDeadLetters
         _kept.Clear();
     }
 
+    /// <summary>Abandons all attempts, and makes all messages due.</summary>
+    public void Restart()
+    {
+        _kept.AddRange(_writing.Values.OrderBy(static dead => dead.Entry.Offset.Value));
+        _kept.AddRange(_due);
+        _writing.Clear();
+        _due.Clear();
+        Retry();
+    }
+
     private (QueueEntry Entry, DeadLetterReason Reason) EndAttempt(Offset offset)
     {
         var wasWriting = _writing.Remove(offset, out var dead);

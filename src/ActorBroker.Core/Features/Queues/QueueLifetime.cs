@@ -19,6 +19,13 @@ internal sealed class QueueLifetime(QueueSettings settings)
         : settings.ExpiresMs < 0 ? null
         : _usedAt + TimeSpan.FromMilliseconds(Math.Min(settings.ExpiresMs, LongestMs)) is var end && end > _keptUntil ? end : _keptUntil;
 
+    /// <summary>A new expiry counts from now, so that a policy does not delete a queue at once.</summary>
+    public void Configure(QueueSettings changed, TimeSpan now)
+    {
+        if (changed.ExpiresMs != settings.ExpiresMs) Used(now);
+        settings = changed;
+    }
+
     public void Used(TimeSpan now) => _usedAt = now;
 
     public void ConsumerLeft(TimeSpan now) => (_usedAt, _hadConsumer) = (now, true);

@@ -48,12 +48,6 @@ internal sealed class QueueReads(QueueSettings settings, QueueCursor cursor, Bac
 
     private readonly LaneState[] _lanes = new LaneState[3];
 
-    /// <summary>True if the lane Count reads each new record, and not only when a request needs the count.</summary>
-    private readonly bool _followsLog = ScanningCursor.IsNeeded(settings) || settings is { MaxLength: >= 0, RejectsPublish: false };
-
-    /// <summary>True if an estimate would break the order of priorities or the byte limit.</summary>
-    private readonly bool _countsAll = settings.MaxPriority > 0 || settings.MaxBytes >= 0;
-
     /// <summary>The size of the next read of the lane Load.</summary>
     private int _loadBytes = ReadBytes;
 
@@ -85,13 +79,27 @@ internal sealed class QueueReads(QueueSettings settings, QueueCursor cursor, Bac
     /// <inheritdoc cref="IQueueStorage.Undecided"/>
     public long Undecided { get; private set; }
 
+    /// <summary>True if the lane Count reads each new record, and not only when a request needs the count.</summary>
+    private bool FollowsLog => cursor is ScanningCursor || settings is { MaxLength: >= 0, RejectsPublish: false };
+
+    /// <summary>True if an estimate would break the order of priorities or the byte limit.</summary>
+    private bool CountsAll => settings.MaxPriority > 0 || settings.MaxBytes >= 0;
+
     /// <summary>A compressed batch is decompressed again for each part, so its parts are larger.</summary>
     public static int PartOf(CompressionCodec codec, int bytes) => codec is CompressionCodec.None ? bytes : 2 * ReadBytes;
+
+    /// <returns>False if the settings need another kind of cursor.</returns>
+    public bool TryConfigure(QueueSettings changed)
+    {
+        if (ScanningCursor.IsNeeded(changed) && cursor is not ScanningCursor) return false;
+        settings = changed;
+        return true;
+    }
 
     public void BeginCount()
     {
         CountState = CountStates.Counting;
-        _readsLeft = _countsAll ? int.MaxValue : ReadsPerCount;
+        _readsLeft = CountsAll ? int.MaxValue : ReadsPerCount;
         _countEnd = Offset.None;
         _lanes[(int)QueueLane.Count] = LaneState.Idle;
         backlog.IsSearching = backlog.Levels.Length > 1;
@@ -104,7 +112,7 @@ internal sealed class QueueReads(QueueSettings settings, QueueCursor cursor, Bac
         if (!backlog.Missing.IsNone) Begin(new(QueueLane.Reload, backlog.Missing, IdleBytes, Waits: false));
         if (_lanes[(int)QueueLane.Load] is LaneState.Idle && cursor.BeginLoad(_loadBytes) is { IsNone: false } from)
             Begin(new(QueueLane.Load, from, cursor is FifoCursor ? _loadBytes : ReadBytes, Waits: true));
-        if (CountState is CountStates.Counting || _followsLog)
+        if (CountState is CountStates.Counting || FollowsLog)
             Begin(new(QueueLane.Count, cursor.Counted, ReadBytes, Waits: CountState is CountStates.Counted));
     }
 

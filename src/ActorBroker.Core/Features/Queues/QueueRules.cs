@@ -11,6 +11,7 @@ internal sealed class QueueRules : IControllerRules
 {
     public Decision? Decide(ClusterState state, ControllerCommand command, ControllerPolicy policy)
     {
+        if (command is ControllerCommand.ChangePolicy change) return PolicyRules.Decide(state.Image, change);
         if (command is not (ControllerCommand.DeclareQueue or ControllerCommand.DeleteQueue)) return null;
         var edit = new RouteEdit(state.Image);
         var verdict = Verdict.Ok;
@@ -18,6 +19,7 @@ internal sealed class QueueRules : IControllerRules
         {
             case ControllerCommand.DeclareQueue c when state.Image.Queue(c.Queue.Name) is null:
                 verdict = Declare(edit, c, policy, state.FirstEpoch);
+                if (verdict.IsOk) verdict = PolicyMatcher.ApplyToNew(edit, c.Queue.VirtualHost, new(TargetKind.Queue, c.Queue.Name));
                 break;
             case ControllerCommand.DeleteQueue c when state.Image.Queue(c.Name) is { } queue && queue.Id == c.Id:
                 edit.Delete(queue);

@@ -81,6 +81,15 @@ internal sealed class QueueState(QueueSettings settings, Backlog backlog, IQueue
         }
     }
 
+    /// <summary>Applies the settings of another policy.</summary>
+    public void Configure(QueueSettings changed, QueueTime now)
+    {
+        settings = changed;
+        backlog.Configure(changed);
+        _admissions.Configure(changed);
+        Lifetime.Configure(changed, now.Elapsed);
+    }
+
     /// <summary>Delivers and expires messages, answers the requests that have their count, and ends an unused queue.</summary>
     /// <returns>The time after which the caller must call again, or null if only an input can change something.</returns>
     public TimeSpan? Continue(QueueTime now)

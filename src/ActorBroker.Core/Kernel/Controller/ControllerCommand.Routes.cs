@@ -22,6 +22,7 @@ internal abstract partial record ControllerCommand
             DeleteExchange c => $"deletion of exchange {c.Name}",
             Bind c => $"binding of exchange {c.Exchange} to {c.Binding.Target}",
             Unbind c => $"removal of a binding of exchange {c.Exchange} to {c.Binding.Target}",
+            ChangePolicy c => $"{(c.Policy is null ? "deletion" : "change")} of policy '{c.Name}' in vhost '{c.VirtualHost}'",
             _ => GetType().Name,
         };
     }
@@ -74,6 +75,10 @@ internal abstract partial record ControllerCommand
     /// <param name="IfUnused">True if the controller must refuse to delete an exchange that has bindings.</param>
     [Message("delete-exchange")]
     public sealed record DeleteExchange(string Name, bool IfUnused) : ChangeRoutes;
+
+    /// <param name="Policy">The policy with this host and name, or null to delete it. That also succeeds if it does not exist.</param>
+    [Message("change-policy")]
+    public sealed record ChangePolicy(string VirtualHost, string Name, PolicyImage? Policy) : ChangeRoutes;
 
     [Message("bind")]
     public sealed record Bind(string Exchange, BindingImage Binding) : ChangeRoutes;

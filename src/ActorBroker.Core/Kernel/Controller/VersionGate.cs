@@ -21,6 +21,7 @@ internal static class VersionGate
         VotersRecorded => MetadataVersion.V2,
         TopicRoleChanged or SinkChanged or SinkDeleted or InboxChanged => MetadataVersion.V6,
         QueueDeclared { Queue.Settings: { } settings } when ExtendedQueueSettings.Of(settings) is not null => MetadataVersion.V7,
+        PolicyChanged or PolicyApplied => MetadataVersion.V7,
         RoutesChanged => MetadataVersion.V4,
         _ => throw new ArgumentOutOfRangeException(nameof(change), change, "An event without a metadata.version."),
     };
@@ -56,6 +57,7 @@ internal static class VersionGate
             Needs(image, MetadataVersion.V6, "An exchange with a topic") is { IsOk: false } no ? new RoutesAnswer(no) : null,
         DeclareQueue { Queue.Settings.KeepsDeadLetters: true } =>
             Needs(image, MetadataVersion.V6, "At-least-once dead-lettering") is { IsOk: false } no ? new RoutesAnswer(no) : null,
+        ChangePolicy => Needs(image, MetadataVersion.V7, "A policy") is { IsOk: false } no ? new RoutesAnswer(no) : null,
         ChangeRoutes =>
             Needs(image, MetadataVersion.V4, "A change of queues or their exchanges") is { IsOk: false } no ? new RoutesAnswer(no) : null,
         AddVoter => Needs(image, MetadataVersion.V2, "A new voter") is { IsOk: false } no ? new AddVoter.Answer(new(no, false)) : null,

@@ -26,6 +26,7 @@ internal sealed record ExchangeImage(
     private ImmutableSortedSet<BindingImage> _bindings = NoBindings;
     private ExchangeOrigins _origins = ExchangeOrigins.Declaration;
     private string _topicUser = "";
+    private PolicyImage? _policy;
 
     public ImmutableSortedSet<BindingImage> Bindings => _bindings;
 
@@ -35,6 +36,9 @@ internal sealed record ExchangeImage(
     /// <see cref="MetadataVersion.V7"/>.</summary>
     public string TopicUser => _topicUser;
 
+    /// <summary>The policy that applies to the exchange, or null.</summary>
+    public PolicyImage? Policy => _policy;
+
     public bool IsDeclared => _origins.HasFlag(ExchangeOrigins.Declaration);
 
     public bool HasOwnTopic => _origins.HasFlag(ExchangeOrigins.Topic);
@@ -43,7 +47,13 @@ internal sealed record ExchangeImage(
     public string? DelayTopic => Delays ? DelayPrefix + Name : null;
 
     /// <summary>The exchange as its declaration has created it.</summary>
-    public ExchangeImage AsDeclared() => this with { _bindings = NoBindings, _origins = ExchangeOrigins.Declaration, _topicUser = "" };
+    public ExchangeImage AsDeclared() =>
+        this with { _bindings = NoBindings, _origins = ExchangeOrigins.Declaration, _topicUser = "", _policy = null };
+
+    public ExchangeImage WithPolicy(PolicyImage? policy) => this with { _policy = policy };
+
+    /// <summary>The target for records that no binding matches, by the declaration or else by the policy.</summary>
+    public Target? EffectiveAlternate() => Alternate ?? (_policy?.Alternate is { } name ? new(TargetKind.Exchange, name) : null);
 
     public ExchangeImage With(ImmutableSortedSet<BindingImage> bindings) => this with { _bindings = bindings };
 

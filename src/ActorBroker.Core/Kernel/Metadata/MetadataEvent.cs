@@ -175,6 +175,15 @@ internal abstract partial record MetadataEvent
     [Message("queue-deleted")]
     public sealed record QueueDeleted(string Name) : RoutesChanged;
 
+    /// <summary>The queues and exchanges to which the policy applies get its new definition.</summary>
+    /// <param name="Policy">Null if the policy is deleted. It then applies to nothing.</param>
+    [Message("policy-changed")]
+    public sealed record PolicyChanged(string VirtualHost, string Name, PolicyImage? Policy) : RoutesChanged;
+
+    /// <param name="Policy">The name of the policy that applies to the queue or exchange from now on, or null for none.</param>
+    [Message("policy-applied")]
+    public sealed record PolicyApplied(Target Target, string? Policy) : RoutesChanged;
+
     [Message("exchange-declared")]
     public sealed record ExchangeDeclared(ExchangeImage Exchange) : RoutesChanged;
 

@@ -12,7 +12,8 @@ namespace ActorBroker.Core.Metadata;
 /// <param name="Home">The broker that has a temporary queue, or none for a durable queue.</param>
 /// <param name="User">The user that has declared the queue. The queue counts for this user's limits.</param>
 /// <param name="Owner">Identifies the only connection that may use an exclusive queue. It is empty for other queues.</param>
-/// <param name="Declaration">What the client's protocol needs to compare a later declaration. The broker does not read it.</param>
+/// <param name="Declaration">What the client's protocol needs to compare a later declaration: the arguments, as in the
+/// query of a URL.</param>
 internal sealed record QueueImage(
     string Name, TopicId Id, string VirtualHost, string Label, BrokerId Home, string User, string Owner, QueueSettings Settings,
     string Declaration)
@@ -22,6 +23,12 @@ internal sealed record QueueImage(
     public const string GroupPrefix = "queue-";
 
     public bool IsDurable => Home.IsNone;
+
+    /// <summary>The policy that <see cref="Settings"/> include, or null.</summary>
+    [NotSent] public AppliedPolicy? Policy { get; init; }
+
+    /// <summary>The queue as its declaration has created it.</summary>
+    public QueueImage AsDeclared() => Policy is null ? this : this with { Settings = Policy.Declared, Policy = null };
 
     public QueueImage KeepingDeadLetters(bool keeps) => this with { Settings = Settings with { KeepsDeadLetters = keeps } };
 }
@@ -57,6 +64,9 @@ internal sealed record QueueSettings(
 
     /// <summary>True if the queue distinguishes only normal and high priorities, as RabbitMQ's quorum queues do.</summary>
     [NotSent] public bool HasHighPriority { get; init; }
+
+    /// <summary>The time in which a consumer must acknowledge a delivery, if a policy sets it.</summary>
+    [NotSent] public long? PolicyConsumerTimeoutMs { get; init; }
 
     public bool HasLengthLimit() => MaxLength >= 0 || MaxBytes >= 0;
 }

@@ -6,7 +6,7 @@ namespace ActorBroker.Core.Metadata;
 /// <summary>The queues, exchanges and bindings of all protocols, as a part of the <see cref="MetadataImage"/>.</summary>
 /// <remarks>Invariants: the target of each binding exists, because the controller removes bindings first. An exchange
 /// has its own topic exactly if that topic has the kind <see cref="TopicKind.ExchangeInbox"/>.</remarks>
-internal sealed record RouteTable
+internal sealed partial record RouteTable
 {
     /// <summary>The virtual host of exchanges that no AMQP client has declared.</summary>
     public const string DefaultHost = "/";
@@ -74,6 +74,8 @@ internal sealed record RouteTable
         MetadataEvent.ExchangeDeclared(var exchange) => Count(exchange.User, exchanges: 1).With(exchange),
         MetadataEvent.ExchangeDeleted(var name) => Count(Exchanges[name].User, exchanges: -1).Without(name),
         MetadataEvent.InboxChanged e => WithInbox(e),
+        MetadataEvent.PolicyChanged e => With(e),
+        MetadataEvent.PolicyApplied(var target, var policy) => WithPolicy(target, policy),
         // The journal of an earlier release can have bindings of exchanges that existed only as topic configs: see ObsoleteState.
         MetadataEvent.BindingChanged e => Exchanges.ContainsKey(e.Exchange) ? WithBinding(e.Exchange, e.Binding, e.IsBound) : this,
         _ => throw new ArgumentOutOfRangeException(nameof(change), change, "An event that this version does not know."),
@@ -91,9 +93,10 @@ internal sealed record RouteTable
     /// <summary>The events of a snapshot that come before the topics.</summary>
     public IEnumerable<MetadataEvent> Declarations() =>
     [
-        .. Queues.Values.OrderBy(q => q.Name, StringComparer.Ordinal).Select(q => new MetadataEvent.QueueDeclared(q)),
+        .. Queues.Values.OrderBy(q => q.Name, StringComparer.Ordinal).Select(q => new MetadataEvent.QueueDeclared(q.AsDeclared())),
         .. Exchanges.Values.Where(e => e.IsDeclared).OrderBy(e => e.Name, StringComparer.Ordinal)
             .Select(e => new MetadataEvent.ExchangeDeclared(e.AsDeclared())),
+        .. PolicyEvents(),
     ];
 
     /// <summary>The events of a snapshot that come after the topics.</summary>

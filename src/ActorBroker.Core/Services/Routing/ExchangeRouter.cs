@@ -104,7 +104,7 @@ internal sealed class ExchangeRouter
                 found.RemoveRange(count, found.Count - count);
             }
         }
-        if (found.Count == 0 && exchange.Alternate is { } alternate) found.Add(alternate);
+        if (found.Count == 0 && exchange.EffectiveAlternate() is { } alternate) found.Add(alternate);
         return found;
     }
 

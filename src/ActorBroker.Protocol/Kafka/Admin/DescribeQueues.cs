@@ -15,7 +15,7 @@ internal sealed partial record DescribeQueuesResponse(DescribeQueuesResponse.Que
     /// <param name="Statistics">Null if the queue runs on another broker, or is still loading.</param>
     public sealed record Queue(
         string Name, string VirtualHost, string Label, bool IsDurable, bool IsExclusive, bool AutoDelete, string Declaration,
-        BrokerId Broker, Statistics? Statistics);
+        BrokerId Broker, Statistics? Statistics, [Tag(0)] string? Policy = null);
 
     /// <param name="HeadAgeMs">The age of the next message to deliver: 0 if the queue is empty, and -1 if it is unknown.</param>
     public sealed record Statistics(

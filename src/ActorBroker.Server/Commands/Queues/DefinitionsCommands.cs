@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Text.Json;
-using ActorBroker.Client.Admin;
 using ActorBroker.Server.Management;
 
 namespace ActorBroker.Server.Commands;
@@ -28,7 +27,7 @@ internal static class DefinitionsCommands
             {
                 await using var stream = file.Value == "-" ? io.In : File.OpenRead(file.Value);
                 using var json = await JsonDocument.ParseAsync(stream, cancellationToken: cancellation);
-                report = await new DefinitionsImport(new(json.RootElement), host.Value).RunAsync(new QueueAdmin(client), cancellation);
+                report = await new DefinitionsImport(new(json.RootElement), host.Value).RunAsync(client, cancellation);
             }
             catch (Exception e) when (e is JsonException or FormatException)
             {

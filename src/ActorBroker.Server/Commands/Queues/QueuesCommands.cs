@@ -64,13 +64,14 @@ internal static class QueuesCommands
                 .Select(binding => new { Exchange = binding.Source, RoutingKey = binding.Key, binding.Arguments }).ToList();
             if (output.IsJson)
             {
-                output.Json(new { summary = RowOf(queue), queue.ResourceName, queue.AutoDelete, queue.Arguments, bindings });
+                output.Json(new { summary = RowOf(queue), queue.ResourceName, queue.AutoDelete, queue.Arguments, queue.Policy, bindings });
                 return;
             }
             output.Objects(Columns, [RowOf(queue)]);
             output.Line("");
             output.Fields(
-                "", ("AutoDelete", queue.AutoDelete), ("Arguments", queue.Arguments.ToJsonString()), ("NameInAcls", queue.ResourceName));
+                "", ("AutoDelete", queue.AutoDelete), ("Arguments", queue.Arguments.ToJsonString()), ("Policy", queue.Policy),
+                ("NameInAcls", queue.ResourceName));
             if (bindings.Count == 0) return;
             output.Line("");
             output.Table(

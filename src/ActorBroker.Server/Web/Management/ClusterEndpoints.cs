@@ -137,7 +137,7 @@ internal static class ClusterEndpoints
     /// <summary>Tools show the body only if the status is an error, so whatever changes the fate of messages must cause one.</summary>
     private static async Task<Reply> ImportAsync(ManagementRequest request, string? host)
     {
-        var report = await new DefinitionsImport(await request.ReadAsync(), host).RunAsync(request.Queues, request.Aborted);
+        var report = await new DefinitionsImport(await request.ReadAsync(), host).RunAsync(request.Client, request.Aborted);
         if (report.Problems.FirstOrDefault() is not { } first) return Reply.NoContent;
         Log.PartlyImported(request.Context.RequestServices.GetRequiredService<ILogger<WebServer>>(), report.Errors, report.Warnings);
         var body = report.ToJson();

@@ -56,6 +56,7 @@ internal static class ManagementApi
     {
         ["queues", ..] => QueueEndpoints.RouteAsync(request),
         ["exchanges" or "bindings", ..] => ExchangeEndpoints.RouteAsync(request),
+        ["policies", ..] => PolicyEndpoints.RouteAsync(request),
         _ => ClusterEndpoints.RouteAsync(request),
     };
 
@@ -66,13 +67,13 @@ internal static class ManagementApi
             "users" or "whoami" or "users-without-permissions" => " Use 'actorbroker users'.",
             "permissions" or "topic-permissions" => " Use 'actorbroker acls'.",
             "nodes" or "feature-flags" or "cluster-name" => " Use 'actorbroker cluster'.",
-            "policies" or "operator-policies" => " Declare queues and exchanges with the corresponding arguments.",
+            "operator-policies" => " Use an ordinary policy.",
             "user-limits" or "vhost-limits" => " Use 'actorbroker quotas'.",
             _ => "",
         };
         return Reply.NotFound(
             "ActorBroker does not support this request of RabbitMQ's management API. It supports overview, health, vhosts, queues, "
-            + $"exchanges, bindings, connections and definitions.{instead}");
+            + $"exchanges, bindings, policies, connections and definitions.{instead}");
     }
 
     /// <summary>As in RabbitMQ, a missing permission is 401, and a failed precondition is 400.</summary>

@@ -17,6 +17,7 @@ internal static class ManagementJson
     {
         var json = DefinitionsExport.ToJson(queue);
         json["exclusive"] = queue.IsExclusive;
+        if (queue.Policy is { } policy) json["policy"] = policy;
         json["state"] = queue.Statistics is null ? "down" : "running";
         if (queue.Broker is { } broker) json["node"] = NodeOf(broker);
         if (queue.Statistics is not { } statistics) return json;

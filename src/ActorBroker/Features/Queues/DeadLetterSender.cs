@@ -53,6 +53,16 @@ internal sealed class DeadLetterSender : IDisposable
         _writer.Flush();
     }
 
+    /// <summary>Stops this sender, because a policy has changed where or how the queue dead-letters.</summary>
+    public void Retire(QueueSettings next)
+    {
+        if (next.DeadLetterExchange is null && _backlog.HasDeadLetters)
+            _writer.Lost(_backlog.DeadLetters, "a policy has removed the dead-letter exchange");
+        _isDisposed = true;
+        _writer.Dispose();
+        _backlog.RestartDead();
+    }
+
     /// <summary>The next leader of a durable queue finds the waiting messages in the log, unless the queue was deleted. A deletion
     /// stops this actor before the broker publishes it, so only the newest image shows it.</summary>
     public void Dispose()

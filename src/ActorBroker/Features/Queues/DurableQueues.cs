@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Leading;
 using ActorBroker.Positions;
@@ -28,6 +29,13 @@ internal sealed class DurableQueues : PartitionRunner
     }
 
     protected override bool Selects(TopicImage topic) => Image.Queue(topic.Name)?.Id == topic.Id;
+
+    protected override void Updated(MetadataImage before, ImmutableArray<TopicChange> changes)
+    {
+        foreach (var name in Image.Routes.QueuesChangedSince(before.Routes))
+            if (Image.Queue(name) is { } queue && before.Queue(name) is not null)
+                ActorOf(new(queue.Id, 0))?.Tell(new QueueActor.PolicyChanged());
+    }
 
     protected override IActorRef Begin(RunKey key, Leadership leadership)
     {

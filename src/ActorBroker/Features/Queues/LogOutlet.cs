@@ -35,6 +35,8 @@ internal sealed class LogOutlet(QueuePublisher publisher, TopicId topic, TopicPa
 
     public override void Send()
     {
+        // A policy may have changed the queue's limits.
+        if (queue is not null && Queues.Image.Queue(queue.Name) is { } current && current.Id == topic) queue = current;
         if (queue is null || !queue.Settings.RejectsPublish || !queue.Settings.HasLengthLimit()) Write(Batch.Length);
         else if (Queues.Image.Allows(MetadataVersion.V7)) Ask(AdmitRequest, Admitted);
         else Ask(id => new QueueMessage.Request(id, QueueOperation.Inspect), Inspected);

@@ -21,7 +21,6 @@ internal sealed class LogStorage : IQueueStorage, IPositionOwner
 
     private static readonly TimeSpan LogInterval = TimeSpan.FromMinutes(1);
 
-    private readonly QueueSettings _settings;
     private readonly Backlog _backlog;
     private readonly Leadership _leadership;
     private readonly IActorRef _owner;
@@ -36,6 +35,8 @@ internal sealed class LogStorage : IQueueStorage, IPositionOwner
 
     /// <summary>Each action is called when its version of the position is stored.</summary>
     private readonly Queue<(long Version, Action Stored)> _awaiting = new();
+
+    private QueueSettings _settings;
 
     /// <summary>Null until the position is loaded, as is <see cref="_reads"/>.</summary>
     private QueuePosition? _progress;
@@ -86,6 +87,13 @@ internal sealed class LogStorage : IQueueStorage, IPositionOwner
 
     /// <summary>Any thread may call this method.</summary>
     public long OffsetsAfterCount() => _reads is { } reads ? Math.Max(_leadership.Log.HighWatermark - reads.Cursor.Counted, 0) : 0;
+
+    /// <summary>Applies the settings of another policy. If the queue must measure its backlog for them, it starts again.</summary>
+    public void Configure(QueueSettings changed)
+    {
+        _settings = changed;
+        if (_reads?.TryConfigure(changed) is false) WhenStored(((IPositionOwner)this).Resign);
+    }
 
     public void BeginCount() => _reads!.BeginCount();
 

@@ -16,17 +16,23 @@ internal sealed class QueueActor : UntypedActor, IDisposable
     /// <summary>A client's deletion waits this long for the dead letters of messages that were rejected just before.</summary>
     private static readonly TimeSpan LettersTimeout = TimeSpan.FromSeconds(2);
 
-    private readonly QueueImage _queue;
     private readonly LocalQueues _queues;
     private readonly QueueAddress _address;
     private readonly Backlog _backlog;
     private readonly IQueueStorage _storage;
     private readonly QueueState _state;
     private readonly QueueGauges.OfQueue _gauges;
-    private readonly DeadLetterSender? _deadLetters;
     private readonly Alarm _wake, _heartbeat;
+    private QueueImage _queue;
+    private DeadLetterSender? _deadLetters;
+
+    /// <summary>The routes in which the actor has last looked for a change of its policy.</summary>
+    private RouteTable? _routes;
     private TimeSpan? _deleteBy;
     private bool _isDeleting;
+
+    /// <summary>Wakes an idle queue whose policy has changed.</summary>
+    public sealed record PolicyChanged : Akka.Event.IDeadLetterSuppression;
 
     private sealed record NotDeleted;
 
@@ -58,7 +64,11 @@ internal sealed class QueueActor : UntypedActor, IDisposable
         _heartbeat.Dispose();
     }
 
-    protected override void PreStart() => Continue(Now);
+    protected override void PreStart()
+    {
+        FollowPolicy(Now);
+        Continue(Now);
+    }
 
     protected override void PostStop()
     {
@@ -73,6 +83,7 @@ internal sealed class QueueActor : UntypedActor, IDisposable
         var now = Now;
         // Without the lease, another broker may lead the queue, and have its consumers.
         if (!_queues.Parts.Metadata.Lease.IsHeld) _state.Lifetime.Keep(now.Elapsed);
+        FollowPolicy(now);
         switch (message)
         {
             case Letter letter when letter.To == _address:
@@ -86,6 +97,7 @@ internal sealed class QueueActor : UntypedActor, IDisposable
             case Alarm when _heartbeat.Rings(message):
                 if (_state.Beat(_queues.Self, _queues.Image.IsServing, now)) _heartbeat.RingWithin(QueueSessions.HeartbeatInterval);
                 break;
+            case PolicyChanged:
             case Alarm when _wake.Rings(message): break;
             default:
                 (_storage as LogStorage)?.Receive(message);
@@ -94,6 +106,26 @@ internal sealed class QueueActor : UntypedActor, IDisposable
         }
 
         Continue(now);
+    }
+
+    /// <summary>Runs before each message, because a publisher may act on a new policy before <see cref="PolicyChanged"/>
+    /// arrives.</summary>
+    private void FollowPolicy(QueueTime now)
+    {
+        var routes = _queues.Image.Routes;
+        if (ReferenceEquals(routes, _routes)) return;
+        _routes = routes;
+        var before = _queue.Settings;
+        if (routes.Queues.GetValueOrDefault(_queue.Name) is not { } queue || queue.Id != _queue.Id || queue.Settings == before) return;
+        _queue = queue;
+        _state.Configure(queue.Settings, now);
+        (_storage as LogStorage)?.Configure(queue.Settings);
+        if (DeadLetteringOf(queue.Settings) == DeadLetteringOf(before)) return;
+        _deadLetters?.Retire(queue.Settings);
+        _deadLetters = queue.Settings.DeadLetterExchange is null ? null : new(queue, _backlog, _queues, _gauges, Self);
+
+        static (string?, string?, bool) DeadLetteringOf(QueueSettings settings) =>
+            (settings.DeadLetterExchange, settings.DeadLetterKey, settings.KeepsDeadLetters);
     }
 
     private void Continue(QueueTime now)

@@ -46,7 +46,9 @@ internal sealed class TemporaryQueues : ReceiveActor
                 Context.Stop(actor);
             }
 
-            if (queue is not null && queue.Home == _queues.Self && !_running.ContainsKey(queue.Id)) _running.Add(queue.Id, Start(queue));
+            if (queue is null || queue.Home != _queues.Self) continue;
+            if (_running.TryGetValue(queue.Id, out var running)) running.Tell(new QueueActor.PolicyChanged());
+            else _running.Add(queue.Id, Start(queue));
         }
     }
 

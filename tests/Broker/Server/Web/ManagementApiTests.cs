@@ -20,6 +20,7 @@ public sealed class ManagementApiTests : IAsyncLifetime
         {
           "users": [{ "name": "alice", "password_hash": "x" }],
           "vhosts": [{ "name": "a/b" }],
+          "policies": [{ "name": "limit", "vhost": "a/b", "pattern": "Shipping", "definition": {"max-length":1000} }],
           "queues": [
             { "name": "Shop:Shipping", "vhost": "a/b", "type": "quorum", "durable": true, "arguments": { "x-message-ttl": 60000 } }
           ],
@@ -52,9 +53,10 @@ public sealed class ManagementApiTests : IAsyncLifetime
     {
         await StartAsync();
         var first = await SendAsync("POST definitions", 200, Definitions);
-        Assert.Equal((4, "alice"), ((int)first["created"]!, (string?)first["not_imported"]![0]!["name"]));
+        Assert.Equal((5, "alice"), ((int)first["created"]!, (string?)first["not_imported"]![0]!["name"]));
         var exported = await SendAsync("GET definitions", 200);
         Assert.Equal("quorum", (string?)exported["queues"]![0]!["arguments"]!["x-queue-type"]);
+        Assert.Equal("limit", (string?)(await SendAsync("GET queues/a%2Fb/Shop:Shipping", 200))["policy"]);
         await SendAsync("POST definitions", 204, exported.ToJsonString());
         Assert.Equal(exported.ToJsonString(), (await SendAsync("GET definitions", 200)).ToJsonString());
 
@@ -68,10 +70,28 @@ public sealed class ManagementApiTests : IAsyncLifetime
         Assert.Empty((await SendAsync("GET definitions/copy", 200))["bindings"]!.AsArray());
 
         var partial = await SendAsync("POST definitions/%2F", 400, """
-            { "policies": [{ "name": "ttl" }], "queues": [{ "name": "log", "type": "stream" }, { "name": "fine" }] }
+            {
+              "policies": [{ "name": "ttl", "pattern": "", "definition": { "max-age": "1D" } }],
+              "queues": [{ "name": "log", "type": "stream" }, { "name": "fine" }]
+            }
             """);
         Assert.Equal(["ttl", "log"], partial["not_imported"]!.AsArray().Select(each => $"{each!["name"]}"));
         Assert.Equal(1, (int)partial["created"]!);
+    }
+
+    [Fact]
+    public async Task A_policy_is_created_replaced_and_deleted()
+    {
+        await StartAsync();
+        await SendAsync("PUT policies/%2F/p", 201, """{"pattern":"a","definition":{"expires":1}}""");
+        await SendAsync("PUT policies/%2F/p", 204, """{"pattern":"b","definition":{"expires":2},"priority":3,"apply-to":"queues"}""");
+        await SendAsync("PUT policies/%2F/p", 400, """{"pattern":"(","definition":{"expires":2}}""");
+        Assert.Equal(
+            """[{"vhost":"/","name":"p","pattern":"b","apply-to":"queues","definition":{"expires":2},"priority":3}]""",
+            (await SendAsync("GET policies", 200)).ToJsonString());
+        await SendAsync("DELETE policies/%2F/p", 204);
+        await SendAsync("DELETE policies/%2F/p", 404);
+        await SendAsync("GET policies/%2F/p", 404);
     }
 
     [Fact]
@@ -155,7 +175,7 @@ public sealed class ManagementApiTests : IAsyncLifetime
     public async Task The_commands_and_the_metrics_use_the_names_of_AMQP()
     {
         await StartAsync();
-        Assert.Matches(@"warning +users +- +alice[\s\S]*Created: 4,", await RunAsync("definitions import -", Definitions));
+        Assert.Matches(@"warning +users +- +alice[\s\S]*Created: 5,", await RunAsync("definitions import -", Definitions));
         await RunAsync("queues declare Shop:Error --vhost a/b --argument x-max-length=10");
         await RunAsync("queues publish Shop:Error --vhost a/b --header tenant=7 --property delivery_mode=2", "hello");
         await RunAsync("queues publish typo --payload lost", exit: 1);

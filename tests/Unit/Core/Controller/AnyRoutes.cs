@@ -29,7 +29,8 @@ internal static class AnyRoutes
             flag ? AutoCreate(name) : new CreateTopics([NewTopic.Named(name, NewId())]), Queue(name) with { MayAdopt = true },
             Inbox(name, flag ? ExchangeType.Fanout : ExchangeType.Topic), Inbox(name, ExchangeType.Fanout, alternate: other),
             Inbox(name, ExchangeType.Fanout, alternate: null, target), new ChangeTopicKind(name, TopicKind.Plain, ""),
-            new ChangeConfigs([new(ConfigResource.Topic(name), [], Replace: true)]))
+            new ChangeConfigs([new(ConfigResource.Topic(name), [], Replace: true)]),
+            new ChangePolicy("/", name, flag ? null : new("/", name, other, "all", home, """{"max-length":1,"alternate-exchange":"e"}""")))
         select command;
 
     public static DeclareQueue Queue(string name, int home = -1) =>

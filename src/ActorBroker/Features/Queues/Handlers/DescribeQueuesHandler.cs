@@ -20,7 +20,7 @@ internal sealed class DescribeQueuesHandler(LocalQueues queues) : ApiHandler<Des
             where broker == queues.Self || !request.OnlyLocal
             select new DescribeQueuesResponse.Queue(
                 queue.Name, queue.VirtualHost, queue.Label, queue.IsDurable, IsExclusive: queue.Owner.Length > 0, queue.Settings.AutoDelete,
-                queue.Declaration, broker, broker == queues.Self ? queues.Gauges.Read(queue) : null);
+                queue.Declaration, broker, broker == queues.Self ? queues.Gauges.Read(queue) : null, queue.Policy?.Name);
         return new(new DescribeQueuesResponse([.. described]));
     }
 
