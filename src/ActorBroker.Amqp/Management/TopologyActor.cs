@@ -1,6 +1,7 @@
 using ActorBroker.Amqp.Topology;
 using ActorBroker.Amqp.Wire;
 using ActorBroker.Apis;
+using ActorBroker.Controller;
 using ActorBroker.Core.Queues;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
@@ -112,7 +113,7 @@ internal sealed class TopologyActor : UntypedActor, IQueueEvents
                     break;
                 case Step.Change step:
                     _unaudited[change] = step.What;
-                    _queues.ChangeAsync(step.Command)
+                    _queues.ChangeAsync(step.Command, source: _context.AsCommandSource())
                         .PipeTo(self, success: verdict => new Continue(change, verdict.Error, () => step.After(verdict)));
                     break;
             }

@@ -46,7 +46,8 @@ public sealed class PolicyTests : IAsyncLifetime
         await RunAsync("delete p");
         await _user.Channel.QueueDeclareAsync("q", isDurable, exclusive: false, autoDelete: false);
         await _user.PublishAsync("q", "a", "b");
-        Assert.Equal([.. Numbers(3)[removed..], "a", "b"], await _user.DrainAsync("q"));
+        var left = await _user.DrainAsync("q");
+        Assert.Equal([.. Numbers(3)[removed..], "a", "b"], left);
     }
 
     [Fact]
