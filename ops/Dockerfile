@@ -18,8 +18,6 @@ COPY hocon/standalone.conf hocon/cluster.conf hocon/kubernetes.conf /etc/actorbr
 RUN install -d -o $APP_UID -g $APP_UID /var/lib/actorbroker /var/lib/kafka /var/lib/kafka/data /bitnami /bitnami/kafka \
     && mkdir -p /opt/kafka /opt/bitnami/kafka && ln -s /opt/actorbroker/bin /opt/kafka/bin && ln -s /opt/actorbroker/bin /opt/bitnami/kafka/bin \
     && for script in /opt/actorbroker/bin/kafka-*.sh; do ln -s "$script" "${script%.sh}"; done
-# As in RabbitMQ's image, the AMQP user guest may connect from outside the container. It is rejected as soon as the broker has users.
-ENV ACTORBROKER_AMQP_LOOPBACK_USERS=none
 USER $APP_UID
 VOLUME /var/lib/actorbroker
 # The broker returns the address localhost to clients, which works with the same ports outside. Only Linux hosts reach the container's own address.

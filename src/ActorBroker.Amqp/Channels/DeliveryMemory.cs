@@ -20,7 +20,8 @@ internal sealed class DeliveryMemory(MemoryAccount account)
     public bool TryMakeRoom()
     {
         if (_deliveries < _capacity) return true;
-        if (!account.TryReserve(BlockLength * DeliveryBytes)) return false;
+        // The headroom lets the user still connect, for example to close the consumers that don't acknowledge.
+        if (!account.TryReserve(BlockLength * DeliveryBytes, headroomBytes: account.MaxBytes / 8)) return false;
         _capacity += BlockLength;
         return true;
     }

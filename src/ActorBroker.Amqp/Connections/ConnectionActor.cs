@@ -296,6 +296,8 @@ internal sealed class ConnectionActor : UntypedActor, IConnectionEffects
                 "credential expired: renew it with connection.update-secret before the token or connections.max.reauth.ms expires"));
         if (_machine is { Pause: Pause.ForMemory, Incoming.HoldsIncomplete: true } && _liveness.IsStarved(now))
             _machine.Fail(ConnectionLimits.NoMemory("interleaved messages of several channels"));
+        if (_liveness.IsMessageOverdue(_machine.Incoming.HoldsIncomplete, _machine.Incoming.Completed, now))
+            _machine.Fail(ReplyCode.ResourceError.Because($"a message is incomplete after {Liveness.MessageLimit.TotalMinutes} minutes"));
     }
 
     private void Refuse(Exception cause)

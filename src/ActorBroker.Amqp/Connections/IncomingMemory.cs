@@ -24,7 +24,18 @@ internal sealed class IncomingMemory(ClientMemory memory, Action admitted)
     private long _backlogBytes;
 
     /// <summary>The announced sizes of the incomplete messages of all channels.</summary>
-    public long IncompleteBytes { get; set; }
+    public long IncompleteBytes
+    {
+        get;
+        set
+        {
+            if (value < field) Completed++;
+            field = value;
+        }
+    }
+
+    /// <summary>The number of incomplete messages that have been completed or discarded.</summary>
+    public long Completed { get; private set; }
 
     /// <summary>True if other connections may be waiting until this one completes its messages.</summary>
     public bool HoldsIncomplete => IncompleteBytes > FreeBytes;

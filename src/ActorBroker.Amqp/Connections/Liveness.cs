@@ -14,6 +14,12 @@ internal sealed class Liveness(TimeSpan start, TimeSpan loginLimit, TimeSpan sta
     /// <summary>A connection with incomplete messages waits this long for more memory, because the wait may be a deadlock.</summary>
     private static readonly TimeSpan StarvedAfter = TimeSpan.FromSeconds(10);
 
+    /// <summary>The default of <c>connections.max.idle.ms</c>, which limits a Kafka request in the same way.</summary>
+    public static readonly TimeSpan MessageLimit = TimeSpan.FromMinutes(10);
+
+    /// <summary>The last time at which the client did not owe the rest of a message, and its completed messages at that time.</summary>
+    private (TimeSpan At, long Completed) _progress = (start, 0);
+
     public TimeSpan StartedAt { get; } = start;
 
     /// <summary>True while a receive is pending. Only then does the client's silence count.</summary>
@@ -32,6 +38,14 @@ internal sealed class Liveness(TimeSpan start, TimeSpan loginLimit, TimeSpan sta
     public bool IsBlocked(TimeSpan now) => !IsReading && now - ReadChangedAt >= BlockedAfter;
 
     public bool IsStarved(TimeSpan now) => !IsReading && now - ReadChangedAt >= StarvedAfter;
+
+    /// <summary>Must be called regularly. Time in which the broker does not read is not the client's fault.</summary>
+    /// <returns>True if the client has held memory for an incomplete message too long, even if it still sends bytes.</returns>
+    public bool IsMessageOverdue(bool holdsIncomplete, long completed, TimeSpan now)
+    {
+        if (!holdsIncomplete || completed != _progress.Completed || IsBlocked(now)) _progress = (now, completed);
+        return now - _progress.At > MessageLimit;
+    }
 
     public bool NeedsHeartbeat(TimeSpan heartbeat, TimeSpan now) =>
         heartbeat > TimeSpan.Zero && !IsWriting && now - WriteChangedAt >= heartbeat * 0.4;

@@ -103,7 +103,13 @@ internal sealed class AmqpManagement(AmqpServer server, OpenConnections connecti
         var keys = records.Keys.ToArray();
         if (exchange is null) host.CheckWrites(keys);
         if (context.Quotas is { } quotas) context.ThrottleFor(quotas.Produced(record.MaxBytes));
-        return publisher => publisher.Publish(host.Name, exchange, keys, record, ticket: 0);
+        return publisher =>
+        {
+            var isRouted = publisher.Publish(host.Name, exchange, keys, record, ticket: 0);
+            // The connection waits for the response, so the actor is the only user of its context.
+            if (context.Quotas is { } copyQuotas) context.ThrottleFor(copyQuotas.Produced(publisher.TakeCopyBytes()));
+            return isRouted;
+        };
     }
 
     private async Task<TakeMessagesResponse> MoveAsync(

@@ -75,7 +75,7 @@ internal static class QueueArguments
         return ms is null ? null : TimeSpan.FromMilliseconds(ms.Value);
     }
 
-    public static bool CountsReturns(QueueImage queue) => queue.Settings.DeliveryLimit >= 0 || TypeOf(queue.Declaration) == Quorum;
+    public static bool CountsReturns(QueueImage queue) => queue.Settings.DeliveryLimit >= 0 || queue.IsQuorum();
 
     private static string TypeOf(string declaration) => Arguments.Find(declaration, Type) ?? Classic;
 }

@@ -86,7 +86,7 @@ public sealed class DurableQueueTests : TestKit, IAsyncLifetime
         Accept(0);
 
         Send(new Request(2, QueueOperation.Detach, Session));
-        var update = ExpectUpdate();
+        var update = ExpectUpdate(StoredRange.Of(new(1), new(5), DeliveryState.Acquired) with { Deliveries = 1 });
         Send(new Request(3, QueueOperation.Count));
         Assert.Equal(new Answer(3, new(QueueError.None, Messages: 4)), Expect<Answer>());
         _queue.Tell(new PositionWritten(ErrorCode.None, update.Sequence));

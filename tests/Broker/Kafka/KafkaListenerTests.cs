@@ -176,6 +176,22 @@ public sealed class KafkaListenerTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_large_request_that_arrives_byte_by_byte_does_not_keep_its_memory()
+    {
+        var time = new FakeTimeProvider();
+        Listen(o => o with { MaxIdle = TimeSpan.FromSeconds(30) }, time: time);
+        var slow = await ConnectAsync();
+        await slow.Socket.SendAsync(RawClient.Produce(1, recordBytes: 900_000).AsMemory(0, 5_000));
+        var closed = slow.IsClosedByBrokerAsync();
+        await UntilLaterAsync(time, () =>
+        {
+            slow.Socket.Send([0], SocketFlags.None, out _);
+            return closed.IsCompleted;
+        });
+        Assert.True(await closed);
+    }
+
+    [Fact]
     public async Task A_connection_is_not_idle_while_the_client_waits_for_a_response()
     {
         var answer = new TaskCompletionSource();

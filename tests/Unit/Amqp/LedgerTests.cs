@@ -78,4 +78,16 @@ public class LedgerTests
         Assert.NotNull(liveness.Problem(Phase.Running, second, 103 * second));
         Assert.Null(liveness.Problem(Phase.Running, heartbeat: default, 103 * second));
     }
+
+    [Fact]
+    public void A_client_that_sends_byte_by_byte_must_still_complete_its_message()
+    {
+        var limit = Liveness.MessageLimit;
+        var liveness = new Liveness(default, limit, limit);
+        liveness.Reads(true, default);
+        Assert.False(liveness.IsMessageOverdue(holdsIncomplete: true, completed: 1, 2 * limit));
+        liveness.Reads(true, 3 * limit);
+        Assert.False(liveness.IsMessageOverdue(holdsIncomplete: true, completed: 1, 3 * limit));
+        Assert.True(liveness.IsMessageOverdue(holdsIncomplete: true, completed: 1, 4 * limit));
+    }
 }

@@ -42,6 +42,10 @@ internal sealed class Backlog(QueueSettings settings, bool isDurable)
     /// <summary>True while the storage may still find a message of a higher level, so that the backlog has no first message.</summary>
     public bool IsSearching { get; set; }
 
+    /// <summary>True while the storage can't add a message. The added ones then go first, even if a higher level has unread messages,
+    /// because only their end makes room.</summary>
+    public bool IsStorageFull { get; set; }
+
     /// <summary>The messages that have left the queue. The storage removes them from this list.</summary>
     public List<QueueEntry> Finished { get; } = [];
 
@@ -75,6 +79,16 @@ internal sealed class Backlog(QueueSettings settings, bool isDurable)
         {
             while (_top > 0 && _levels[_top] is null or { IsEmpty: true }) _top--;
             return _top;
+        }
+    }
+
+    private BacklogLevel? FirstLevel
+    {
+        get
+        {
+            var index = TopLevel;
+            while (IsStorageFull && index > 0 && _levels[index] is null or { Added: 0 }) index--;
+            return _levels[index];
         }
     }
 
@@ -125,7 +139,7 @@ internal sealed class Backlog(QueueSettings settings, bool isDurable)
     public bool TryPeek(out QueueEntry first)
     {
         first = default;
-        if (IsSearching || _levels[TopLevel] is not { } level) return false;
+        if (IsSearching || FirstLevel is not { } level) return false;
         if (!level.Returned.TryPeek(out first, out _) && !level.New.TryPeek(out first)) return false;
         // The queue's own time to live is not part of the entries, because a policy can change it.
         if (settings.MessageTtlMs < 0) return true;
@@ -136,7 +150,7 @@ internal sealed class Backlog(QueueSettings settings, bool isDurable)
 
     public QueueEntry RemoveFirst()
     {
-        var entry = RemoveFirstOf(_levels[TopLevel]!);
+        var entry = RemoveFirstOf(FirstLevel!);
         if (_recordsDeliveries) Changes.Add(new(entry.Offset, new(entry.Returns + 1), StartsWrite: settings.DeliveryLimit >= 0));
         return entry;
     }
@@ -145,7 +159,7 @@ internal sealed class Backlog(QueueSettings settings, bool isDurable)
     public void Purge()
     {
         foreach (var level in _levels)
-            while (level is not null && level.Returned.Count + level.New.Count > 0) Finished.Add(RemoveFirstOf(level));
+            while (level is { Added: > 0 }) Finished.Add(RemoveFirstOf(level));
     }
 
     /// <param name="record">The record, or null if the log has lost it.</param>
@@ -163,7 +177,7 @@ internal sealed class Backlog(QueueSettings settings, bool isDurable)
         if (settlement is Settlement.Requeue) entry = entry with { IsRedelivered = true, Returns = entry.Returns + 1 };
         if (settlement is Settlement.Accept) Finished.Add(entry);
         else if (settlement is Settlement.Reject) GiveUp(entry, DeadLetterReason.Rejected);
-        else if (IsOverDeliveryLimit(entry)) GiveUp(entry, DeadLetterReason.DeliveryLimit);
+        else if (settlement is Settlement.Requeue && IsOverDeliveryLimit(entry)) GiveUp(entry, DeadLetterReason.DeliveryLimit);
         else
         {
             Use(entry.Level, messages: 1, entry.BodyBytes).Returned.Enqueue(entry, entry.Offset.Value);

@@ -43,5 +43,8 @@ internal sealed class BacklogLevel
     /// <summary>The size of the bodies of the <see cref="Unread"/> messages, if the storage counts it.</summary>
     public long UnreadBodyBytes { get; set; }
 
-    public bool IsEmpty => New.Count == 0 && Returned.Count == 0 && Unread == 0;
+    /// <summary>The number of messages that are not <see cref="Unread"/>.</summary>
+    public int Added => New.Count + Returned.Count;
+
+    public bool IsEmpty => Added == 0 && Unread == 0;
 }

@@ -17,7 +17,8 @@ internal abstract class QueueCursor(QueuePosition position, Backlog backlog, Off
     /// <inheritdoc cref="InFlightLimit"/>
     public long MaxInFlight { get; set; } = InFlightLimit.Lowest;
 
-    public bool HasRoom => _inFlight < MaxInFlight;
+    /// <summary>Dead letters have the lowest limit, because no consumer's share of the memory pays for them.</summary>
+    public bool HasRoom => _inFlight < MaxInFlight && backlog.DeadLetters < InFlightLimit.Lowest;
 
     public Offset Counted { get; protected set; } = position.Start;
 
@@ -69,6 +70,7 @@ internal abstract class QueueCursor(QueuePosition position, Backlog backlog, Off
         Finish(CollectionsMarshal.AsSpan(backlog.Finished));
         _inFlight -= backlog.Finished.Count;
         backlog.Finished.Clear();
+        backlog.IsStorageFull = !HasRoom;
         Invariant.Holds(_inFlight >= 0);
     }
 
@@ -82,6 +84,7 @@ internal abstract class QueueCursor(QueuePosition position, Backlog backlog, Off
         var copy = record.Copy();
         backlog.Add(record.Offset, copy, isRedelivered: record.Offset < deliveredBelow || history.Deliveries > 0, maxKeptBytes, history);
         _inFlight++;
+        backlog.IsStorageFull = !HasRoom;
         LoadedMessages++;
         LoadedBytes += copy.MaxBytes;
     }

@@ -1,5 +1,6 @@
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Positions;
+using ActorBroker.Core.Shares;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 
@@ -20,6 +21,10 @@ internal sealed class ScanningCursor(QueueSettings settings, QueuePosition posit
 
     /// <summary>The highest log start offset that a read has reported.</summary>
     private Offset _logStart;
+
+    /// <summary>The scan has added the dead letters before this offset. Unlike <see cref="QueueCursor.Counted"/>, it never goes
+    /// back.</summary>
+    private Offset _deadLettersEnd;
 
     public static bool IsNeeded(QueueSettings settings) => QueuePriorities.LevelsOf(settings) > 1 || settings.MaxBytes >= 0;
 
@@ -106,6 +111,14 @@ internal sealed class ScanningCursor(QueueSettings settings, QueuePosition posit
         if (record.Offset < Counted) return;
         var level = QueuePriorities.LevelOf(record, settings);
         if (record.Offset < _next[level] || Position.IsFinished(record.Offset, level, out var history)) return;
+        if (history.Cause is not DeadLetterCause.None)
+        {
+            // A dead letter is no longer part of the backlog, so it must neither wait for its level nor be purged with it.
+            if (record.Offset >= _deadLettersEnd) Add(record, history, maxBytes);
+            _deadLettersEnd = Offset.Max(_deadLettersEnd, record.Offset + 1);
+            return;
+        }
+
         var isNext = Backlog.UnreadOf(level) == 0;
         if (isNext && Backlog.NewBytes < maxBytes && HasRoom)
         {
@@ -123,6 +136,7 @@ internal sealed class ScanningCursor(QueueSettings settings, QueuePosition posit
         if (record.Offset < _next[level]) return true;
         if (record.Offset >= Counted || Backlog.UnreadOf(level) == 0) return false;
         if (QueuePriorities.LevelOf(record, settings) != level || Position.IsFinished(record.Offset, level, out var history)) return true;
+        if (history.Cause is not DeadLetterCause.None) return true; // The scan has added it.
         if (Backlog.Levels[level]!.NewBytes >= maxBytes || !HasRoom) return false;
         Backlog.AddUnread(level, -1, -Math.Min(record.Value.Length, Backlog.Levels[level]!.UnreadBodyBytes));
         Add(record, history, maxBytes);

@@ -24,6 +24,9 @@ internal sealed record QueueImage(
 
     public bool IsDurable => Home.IsNone;
 
+    /// <summary>True if the queue was declared as one of RabbitMQ's quorum queues.</summary>
+    public bool IsQuorum() => Declaration.Split('&').Contains("x-queue-type=quorum");
+
     /// <summary>The policy that <see cref="Settings"/> include, or null.</summary>
     [NotSent] public AppliedPolicy? Policy { get; init; }
 

@@ -20,10 +20,11 @@ internal sealed class MemoryAccount(MemoryPool pool, MemoryPool.Share share) : I
     /// <summary>True if <see cref="Reserve"/> has filled the pool several times over, and this user exceeds its share.</summary>
     public bool IsOverdrawn => pool.IsOverdrawn(share);
 
+    /// <param name="headroomBytes">This much must remain for the user's other holders.</param>
     /// <returns>False if the user's share has no room now. The broker logs and counts that.</returns>
-    public bool TryReserve(long bytes)
+    public bool TryReserve(long bytes, long headroomBytes = 0)
     {
-        if (TryAdd(HeldBytes, bytes, mayExceed: false)) return true;
+        if (TryAdd(HeldBytes + headroomBytes, bytes, mayExceed: false)) return true;
         pool.ReportLimit(share);
         return false;
     }

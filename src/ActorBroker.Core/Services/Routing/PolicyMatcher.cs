@@ -36,7 +36,7 @@ internal sealed class PolicyMatcher(IEnumerable<PolicyImage> policies)
     {
         var queue = target.Kind is TargetKind.Queue ? routes.Queues[target.Name] : null;
         var label = queue?.Label ?? routes.Exchanges[target.Name].Label;
-        var scope = queue is null ? "exchanges" : queue.Settings.HasHighPriority ? "quorum_queues" : "classic_queues";
+        var scope = queue is null ? "exchanges" : queue.IsQuorum() ? "quorum_queues" : "classic_queues";
         foreach (var (policy, matches) in _policies)
         {
             var applies = policy.ApplyTo == scope || policy.ApplyTo == "all" || (policy.ApplyTo == "queues" && queue is not null);

@@ -253,6 +253,7 @@ internal sealed class ExchangeForwarder : UntypedActor, IWithTimers, IPositionOw
     private void Publish(List<ExchangeRound.Outgoing> records)
     {
         _publisher ??= new(_environment.Queues, Self, Published);
+        _publisher.WaitsForMemory = _round!.Defers;
         foreach (var (ticket, outgoing) in records.Index())
         {
             _publishing.Add(ticket, outgoing);

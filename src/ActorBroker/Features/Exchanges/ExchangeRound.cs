@@ -37,6 +37,9 @@ internal sealed class ExchangeRound(
     /// full, and topics that delay records.</summary>
     public List<Outgoing> ForPublisher { get; } = [];
 
+    /// <summary>True if <see cref="TryDefer"/> can put off the records of an unavailable queue.</summary>
+    public bool Defers => _defers;
+
     /// <summary>The number of records that were read. It is zero if the log had only markers and aborted transactions.</summary>
     public long Records { get; private set; }
 

@@ -84,7 +84,6 @@ internal sealed class LogOutlet(QueuePublisher publisher, TopicId topic, TopicPa
         if (answer.Messages > 0)
         {
             _isAdmitted = true;
-            SetBlocked(false);
             Write((int)answer.Messages);
         }
         else if (queue!.Settings is { DeadLettersRejected: true, DeadLetterExchange: not null })
@@ -112,6 +111,7 @@ internal sealed class LogOutlet(QueuePublisher publisher, TopicId topic, TopicPa
 
     private void Write(int count)
     {
+        SetBlocked(false);
         if (IsDeleted)
         {
             EndDeleted();

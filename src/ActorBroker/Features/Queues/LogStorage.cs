@@ -123,8 +123,8 @@ internal sealed class LogStorage : IQueueStorage, IPositionOwner
     public void Continue(bool hasConsumers)
     {
         if (_reads is null) return;
+        UpdateLimit(_reads.Cursor);
         _reads.Cursor.UpdatePosition();
-        if (!_reads.Cursor.HasRoom) UpdateLimit(_reads.Cursor);
         _reads.Continue(hasConsumers);
         if (!_reads.Cursor.HasRoom) ReportLimit();
         while (_awaiting.TryPeek(out var next) && next.Version <= _position.StoredVersion) _awaiting.Dequeue().Stored();

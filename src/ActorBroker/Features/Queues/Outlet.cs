@@ -123,7 +123,8 @@ internal sealed class MemoryOutlet(QueuePublisher publisher, QueueImage queue) :
         TimeSpan.MaxValue, (answer, _) =>
         {
             if (answer.Error is not QueueError.None) EndDeleted();
-            else End(queue, answer);
+            else if (Publisher.WaitsForMemory || answer.IsTooLarge) End(queue, answer);
+            else End(queue, answer with { Deferred = 0 });
         });
 }
 

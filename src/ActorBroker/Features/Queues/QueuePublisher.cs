@@ -51,6 +51,9 @@ internal sealed class QueuePublisher(LocalQueues queues, IActorRef owner, Action
     /// <inheritdoc cref="QueueMessage.Enqueue.AreDeadLetters"/>
     public bool MovesMessages { get; init; }
 
+    /// <summary>If false, a temporary queue without memory rejects a message, so that it can't hold up the other targets.</summary>
+    public bool WaitsForMemory { get; set; } = true;
+
     /// <summary>The number of targets that have no room for their next message.</summary>
     public int BlockedTargets { get; internal set; }
 

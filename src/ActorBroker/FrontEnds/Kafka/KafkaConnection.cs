@@ -89,7 +89,8 @@ internal sealed class KafkaConnection : IDisposable
     {
         try
         {
-            if (!_memory.TryStart()) throw NoMemory();
+            // A flood of logins on another listener must not keep out the clients and brokers that need none.
+            if ((_socket.HasHandshake || _login is not null) && !_memory.TryStart()) throw NoMemory();
             if (await _socket.OpenAsync().ConfigureAwait(false) is { } principal) _context.Principal = principal;
             if (_login is not null) LimitLogin(_login);
             AssignMemory();
@@ -165,7 +166,7 @@ internal sealed class KafkaConnection : IDisposable
         if (found == Found.Request) await HandleAsync(frame).ConfigureAwait(false);
         else if (found == Found.NoRoom) await _produces.AnsweredAsync().ConfigureAwait(false);
         else if (found == Found.Nothing && !await _reader.ReceiveAsync().ConfigureAwait(false)) return false;
-        else _idle.Restart();
+        else if (!_reader.HoldsReservation) _idle.Restart(); // A client that sends byte by byte must not keep its reservation forever.
         if (_context.Throttle > TimeSpan.Zero) await ThrottleAsync().ConfigureAwait(false);
         return true;
     }

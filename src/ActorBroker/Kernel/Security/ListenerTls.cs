@@ -30,6 +30,8 @@ internal sealed class ListenerTls
 
     private sealed class ServerSocket(Socket socket, ListenerTls tls) : TlsSocket(socket, tls._pool)
     {
+        public override bool HasHandshake => true;
+
         public override async ValueTask<KafkaPrincipal?> OpenAsync()
         {
             using var limit = new CancellationTokenSource(tls._timeout, tls._time);

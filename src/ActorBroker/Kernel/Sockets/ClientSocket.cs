@@ -8,6 +8,9 @@ namespace ActorBroker.Sockets;
 /// at a time. Any thread may call <see cref="Dispose"/>, which ends both their waits.</summary>
 internal abstract class ClientSocket : IDisposable
 {
+    /// <summary>True if <see cref="OpenAsync"/> waits for the client.</summary>
+    public virtual bool HasHandshake => false;
+
     /// <summary>Prepares the connection for its first bytes. It is called once, before any other method.</summary>
     /// <returns>The user that the client's certificate names, or null without a certificate.</returns>
     /// <exception cref="Security.LoginException">The client does not complete its handshake in time.</exception>

@@ -50,6 +50,9 @@ internal sealed class FrameReader(
     /// <summary>True if a part of the next frame has been received.</summary>
     public bool HasBytes => _end > _start;
 
+    /// <summary>True if the next frame has reserved memory, for which other connections may be waiting.</summary>
+    public bool HoldsReservation => _isAdmitted;
+
     /// <summary>Takes the next frame if it is complete. The caller must release it.</summary>
     /// <exception cref="FrameException">The size is negative, or above <c>socket.request.max.bytes</c>.</exception>
     public bool TryTake(out Frame frame)

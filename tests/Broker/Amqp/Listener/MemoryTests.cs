@@ -1,3 +1,4 @@
+using ActorBroker.Amqp.Channels;
 using ActorBroker.Amqp.Wire;
 using ActorBroker.Core.Quotas;
 using static ActorBroker.Amqp.Wire.Method;
@@ -67,6 +68,19 @@ public sealed class MemoryTests
         Assert.Equal(506, await alice.OutcomeAsync());
         using var bob = await OpenAsAsync(broker, "bob");
         Assert.Equal(200, await bob.OutcomeAsync());
+    }
+
+    [Fact]
+    public async Task A_user_can_still_connect_when_its_unacknowledged_deliveries_have_reached_the_limit()
+    {
+        await using var broker = await StartAsync([.. Users, "memory.budget.bytes=33554432"]);
+        var pool = broker.Host.Handlers.Memory[MemoryUse.Connections];
+        var accounts = Enumerable.Range(0, 50).Select(_ => pool.Open("alice")).ToList();
+        foreach (var deliveries in accounts.Select(account => new DeliveryMemory(account)))
+            while (deliveries.TryMakeRoom()) deliveries.Add();
+        using var alice = await OpenAsAsync(broker, "alice");
+        Assert.Equal(200, await alice.OutcomeAsync());
+        accounts.ForEach(account => account.Dispose());
     }
 
     [Fact]

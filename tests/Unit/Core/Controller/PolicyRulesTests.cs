@@ -39,6 +39,15 @@ public sealed class PolicyRulesTests
     }
 
     [Fact]
+    public void A_quorum_queue_of_an_earlier_release_is_no_classic_queue()
+    {
+        _cluster.Do(new DeclareQueue(AnyRoutes.Queue("q").Queue with { Declaration = "x-queue-type=quorum" }));
+        Set("classic", "q", """{"max-length":1}""", priority: 1, applyTo: "classic_queues");
+        Set("quorum", "q", """{"max-length":2}""", applyTo: "quorum_queues");
+        Assert.Equal(2, SettingsOf("q").MaxLength);
+    }
+
+    [Fact]
     public void A_queue_that_leaves_a_policy_never_has_its_new_definition()
     {
         _cluster.Do(AnyRoutes.Queue("a"));
