@@ -13,6 +13,11 @@ internal sealed class SingleQueueSequence(Choices choose, Session known, bool is
     private int _highLeft = 2;
     private int _messages;
 
+    /// <summary>A quorum queue of RabbitMQ serves requeued messages first and in the order of their return, while this broker keeps their
+    /// priority and position. So a sequence for a quorum queue has either high priorities, or one requeued message at a time.</summary>
+    private bool _requeues = true;
+    private bool _hasRequeued;
+
     private string Queue => choose.Queues[0];
 
     private string Dead => Choices.DeadOf(Queue);
@@ -26,7 +31,20 @@ internal sealed class SingleQueueSequence(Choices choose, Session known, bool is
         yield return Steps.DeclareQueue(_other, Queue, new(Durable: isQuorum || choose.Percent(70)) { Arguments = _arguments });
         yield return Steps.Confirm(_plain);
         for (var count = 0; count < 30; count++)
+        {
+            _hasRequeued = false;
             foreach (var step in Next()) yield return step;
+            if (isQuorum && _hasRequeued) yield return Steps.Get(_plain, Queue, noAck: false);
+        }
+
+        if (isQuorum)
+        {
+            yield return Steps.Select(_transactional);
+            foreach (var tag in known[_transactional].Unsettled.Skip(_requeues ? 1 : 0).ToList())
+                yield return Steps.Ack(_transactional, tag, multiple: false);
+            yield return Steps.Commit(_transactional);
+        }
+
         yield return Steps.Close(_transactional);
         for (var count = 0; count < 12; count++) yield return Steps.Get(_other, count % 2 == 0 ? Queue : Dead, noAck: true);
     }
@@ -45,7 +63,8 @@ internal sealed class SingleQueueSequence(Choices choose, Session known, bool is
         // A quorum queue of RabbitMQ rejects publishes only some time after it has exceeded its limit.
         if (!isQuorum) _arguments["x-overflow"] = choose.OneOf("drop-head", "reject-publish", "reject-publish-dlx");
         // It also drops its oldest message, whatever the priority.
-        if (isQuorum && HasLimit) _highLeft = 0;
+        if (isQuorum && (HasLimit || choose.Percent(40))) _highLeft = 0;
+        _requeues = !isQuorum || _highLeft == 0;
     }
 
     private IEnumerable<Step> Next()
@@ -92,6 +111,9 @@ internal sealed class SingleQueueSequence(Choices choose, Session known, bool is
     private Step Settle(Place at)
     {
         var tag = choose.OneOf(known[at].Unsettled);
-        return choose.Percent(40) ? Steps.Ack(at, tag, multiple: choose.Percent(30)) : Steps.Reject(at, tag, requeue: choose.Percent(50));
+        if (choose.Percent(40)) return Steps.Ack(at, tag, multiple: choose.Percent(30));
+        var requeue = choose.Percent(50) && _requeues;
+        _hasRequeued |= requeue;
+        return Steps.Reject(at, tag, requeue);
     }
 }
