@@ -2,7 +2,7 @@
 # Clients on this machine connect to 127.0.0.1:19092,127.0.0.1:29092,127.0.0.1:39092, other containers of the network to broker1:9092
 # (programs with Akka.Remote: broker1:9192).
 # AMQP clients connect as guest to 127.0.0.1:15673, 25673 and 35673, other containers to broker1:5672.
-# The dashboard and RabbitMQ's management API are at http://127.0.0.1:18080.
+# The dashboard and RabbitMQ's management API are at http://127.0.0.1:18080. Without a login, they are read-only.
 name: actorbroker
 
 x-broker: &broker

@@ -5,7 +5,7 @@ namespace ActorBroker.Core.Metadata;
 
 /// <summary>The settings of a policy. Null means that the policy does not have the key.</summary>
 /// <remarks>As in RabbitMQ, the lower value of a limit applies if a queue also has the argument. For other keys the argument
-/// wins.</remarks>
+/// wins, except for the overflow of a quorum queue.</remarks>
 internal sealed record PolicyDefinition
 {
     /// <summary>RabbitMQ's limit for times to live is ten years.</summary>
@@ -50,10 +50,11 @@ internal sealed record PolicyDefinition
     }
 
     /// <summary>Returns the settings of a queue under this policy.</summary>
-    /// <param name="declaration">The <see cref="QueueImage.Declaration"/>, which tells an argument from a default.</param>
-    public QueueSettings ApplyTo(QueueSettings declared, string declaration)
+    /// <param name="queue">The queue as it was declared.</param>
+    public QueueSettings ApplyTo(QueueImage queue)
     {
-        var overflow = Has("x-overflow") ? null : Overflow;
+        var declared = queue.Settings;
+        var overflow = Has("x-overflow") && !queue.IsQuorum() ? null : Overflow;
         var strategy = Has("x-dead-letter-strategy") ? null : DeadLetterStrategy;
         return declared with
         {
@@ -70,7 +71,7 @@ internal sealed record PolicyDefinition
             KeepsDeadLetters = strategy is null ? declared.KeepsDeadLetters : strategy is "at-least-once",
         };
 
-        bool Has(string argument) => $"&{declaration}".Contains($"&{argument}=", StringComparison.Ordinal);
+        bool Has(string argument) => $"&{queue.Declaration}".Contains($"&{argument}=", StringComparison.Ordinal);
 
         static long Lower(long limit, long? other) => other is null or < 0 ? limit : limit < 0 ? other.Value : Math.Min(limit, other.Value);
     }

@@ -52,7 +52,7 @@ internal sealed partial record RouteTable
         if (name is not null)
         {
             var definition = PolicyDefinition.Parse(Policies[(queue.VirtualHost, name)].Definition);
-            queue = queue with { Settings = definition.ApplyTo(queue.Settings, queue.Declaration), Policy = new(name, queue.Settings) };
+            queue = queue with { Settings = definition.ApplyTo(queue), Policy = new(name, queue.Settings) };
         }
 
         return this with { Queues = Queues.SetItem(queue.Name, queue), QueueTrail = QueueTrail.Add(queue.Name) };

@@ -48,6 +48,14 @@ public sealed class PolicyRulesTests
     }
 
     [Fact]
+    public void The_overflow_of_a_policy_overrides_the_argument_of_a_quorum_queue()
+    {
+        _cluster.Do(new DeclareQueue(AnyRoutes.Queue("q").Queue with { Declaration = "x-queue-type=quorum&x-overflow=drop-head" }));
+        Set("p", "q", """{"overflow":"reject-publish"}""");
+        Assert.True(SettingsOf("q").RejectsPublish);
+    }
+
+    [Fact]
     public void A_queue_that_leaves_a_policy_never_has_its_new_definition()
     {
         _cluster.Do(AnyRoutes.Queue("a"));
