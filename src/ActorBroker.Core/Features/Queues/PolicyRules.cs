@@ -38,9 +38,12 @@ internal static class PolicyRules
         var current = before.Policies.GetValueOrDefault((host, name));
         var after = policy is null ? before.Policies.Remove((host, name)) : before.Policies.SetItem((host, name), policy);
         var matcher = new PolicyMatcher(after.Values.Where(each => each.VirtualHost == host));
+        var changed = new PolicyMatcher(policy is null ? [] : [policy]);
         List<MetadataEvent.PolicyApplied> changes = [];
         foreach (var (target, applied) in before.PolicyTargetsIn(host))
         {
+            // Matching all policies against all names would block the controller for seconds.
+            if (applied != name && changed.Select(before, target) is null) continue;
             var selected = matcher.Select(before, target);
             if (selected != applied) changes.Add(new(target, selected));
         }

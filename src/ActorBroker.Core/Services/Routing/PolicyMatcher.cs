@@ -6,7 +6,7 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Core.Routing;
 
 /// <summary>Selects the policy of a queue or an exchange: the one with the highest priority among those that match. It serves one
-/// decision, because its patterns share a budget of steps.</summary>
+/// decision, because each of its patterns has one budget of steps for all names.</summary>
 /// <exception cref="PatternException">A pattern is invalid or too costly. The methods can throw this too.</exception>
 internal sealed class PolicyMatcher(IEnumerable<PolicyImage> policies)
 {

@@ -88,11 +88,14 @@ internal sealed class LogStorage : IQueueStorage, IPositionOwner
     /// <summary>Any thread may call this method.</summary>
     public long OffsetsAfterCount() => _reads is { } reads ? Math.Max(_leadership.Log.HighWatermark - reads.Cursor.Counted, 0) : 0;
 
-    /// <summary>Applies the settings of another policy. If the queue must measure its backlog for them, it starts again.</summary>
-    public void Configure(QueueSettings changed)
+    /// <summary>Applies the settings of another policy.</summary>
+    /// <returns>False if the queue must measure its backlog for them. It then stores its position and starts again.</returns>
+    public bool TryConfigure(QueueSettings changed)
     {
         _settings = changed;
-        if (_reads?.TryConfigure(changed) is false) WhenStored(((IPositionOwner)this).Resign);
+        if (_reads is null || _reads.TryConfigure(changed)) return true;
+        WhenStored(((IPositionOwner)this).Resign);
+        return false;
     }
 
     public void BeginCount() => _reads!.BeginCount();

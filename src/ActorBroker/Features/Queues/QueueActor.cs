@@ -31,6 +31,9 @@ internal sealed class QueueActor : UntypedActor, IDisposable
     private TimeSpan? _deleteBy;
     private bool _isDeleting;
 
+    /// <summary>True while the actor waits for its end, because only its successor can apply a new policy.</summary>
+    private bool _isRestarting;
+
     /// <summary>Wakes an idle queue whose policy has changed.</summary>
     public sealed record PolicyChanged : Akka.Event.IDeadLetterSuppression;
 
@@ -86,6 +89,9 @@ internal sealed class QueueActor : UntypedActor, IDisposable
         FollowPolicy(now);
         switch (message)
         {
+            case Letter letter when _isRestarting:
+                if (letter.Message.Refusal() is { } refusal) Send(letter.From, refusal);
+                break;
             case Letter letter when letter.To == _address:
                 _state.Receive(letter.From, letter.Message, now);
                 if (letter.From.Broker != _queues.Self) _heartbeat.RingWithin(QueueSessions.HeartbeatInterval);
@@ -113,13 +119,15 @@ internal sealed class QueueActor : UntypedActor, IDisposable
     private void FollowPolicy(QueueTime now)
     {
         var routes = _queues.Image.Routes;
-        if (ReferenceEquals(routes, _routes)) return;
+        if (_isRestarting || ReferenceEquals(routes, _routes)) return;
         _routes = routes;
         var before = _queue.Settings;
         if (routes.Queues.GetValueOrDefault(_queue.Name) is not { } queue || queue.Id != _queue.Id || queue.Settings == before) return;
+        // An actor that is about to end must not dead-letter messages, because it would not store that they have left the queue.
+        _isRestarting = _storage is LogStorage log && !log.TryConfigure(queue.Settings);
+        if (_isRestarting) return;
         _queue = queue;
         _state.Configure(queue.Settings, now);
-        (_storage as LogStorage)?.Configure(queue.Settings);
         if (DeadLetteringOf(queue.Settings) == DeadLetteringOf(before)) return;
         _deadLetters?.Retire(queue.Settings);
         _deadLetters = queue.Settings.DeadLetterExchange is null ? null : new(queue, _backlog, _queues, _gauges, Self);

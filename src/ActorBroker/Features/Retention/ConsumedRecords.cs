@@ -64,8 +64,8 @@ internal sealed class ConsumedRecords : ReceiveActor, IWithTimers
             var image = parts.Metadata.Current;
             BeginCheck(image);
             if (_topics.IsEmpty) return;
-            Ask(image.Topic(TopicImage.ConsumerOffsets), groupsAt);
-            Ask(image.Topic(TopicImage.ShareGroupState), positionsAt);
+            Ask(image.Topic(TopicImage.ConsumerOffsets), groupsAt, image.Version);
+            Ask(image.Topic(TopicImage.ShareGroupState), positionsAt, image.Version);
         });
         Receive<ConsumedFound>(
             found =>
@@ -116,12 +116,13 @@ internal sealed class ConsumedRecords : ReceiveActor, IWithTimers
         .ToDictionary(static log => log.TopicId);
 
     /// <param name="coordinators">The coordinators' topic, or null if there are no such groups yet.</param>
-    private void Ask(TopicImage? coordinators, Func<BrokerId, ICanTell?> brokerAt)
+    private void Ask(TopicImage? coordinators, Func<BrokerId, ICanTell?> brokerAt, long imageVersion)
     {
         foreach (var partition in coordinators?.Partitions ?? [])
         {
             _missing++;
-            if (!partition.Leader.IsNone) brokerAt(partition.Leader)?.Tell(new FindConsumed(_check, partition.Index, _topics), Self);
+            var find = new FindConsumed(_check, partition.Index, _topics) { ImageVersion = imageVersion };
+            if (!partition.Leader.IsNone) brokerAt(partition.Leader)?.Tell(find, Self);
         }
     }
 

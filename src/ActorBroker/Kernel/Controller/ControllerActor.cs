@@ -94,7 +94,7 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
     {
         (_parts, _policy, _log) = (parts, parts.Policy, parts.Log);
         _started = parts.Time.GetTimestamp();
-        _requests = new WaitingRequests(parts.Retry, parts.Time);
+        _requests = new WaitingRequests(parts.Retry, parts.Time, WaitingRequests.MaxAtController);
         _quorum = new QuorumCandidate(new CandidateId(parts.Self, parts.NewRun()), parts.RequestTimeout, parts.Limits)
         {
             AwaitsAllVotesUntil = parts.AllVotesTimeout(),

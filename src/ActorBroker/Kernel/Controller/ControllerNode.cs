@@ -68,7 +68,7 @@ internal sealed partial class ControllerNode : ReceiveActor, IWithTimers
     public ControllerNode(ControllerNodeParts parts)
     {
         (_parts, _started) = (parts, parts.Time.GetTimestamp());
-        _waiting = new WaitingRequests(parts.Retry, parts.Time);
+        _waiting = new WaitingRequests(parts.Retry, parts.Time, WaitingRequests.MaxWithoutController);
         Receive<Start>(_ => CampaignIfAllowed());
         Receive<ResetDelay>(_ => _delays = 1);
         Receive<ControllerActor.Elected>(

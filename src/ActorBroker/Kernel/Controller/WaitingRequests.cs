@@ -11,16 +11,20 @@ namespace ActorBroker.Controller;
 /// client has either sent a newer copy or given up. The command must not take effect much later, when it may do harm: a topic that should
 /// have been deleted may have been created again.</remarks>
 /// <param name="retry">The retry interval of the clients.</param>
-internal sealed class WaitingRequests(TimeSpan retry, TimeProvider time)
+/// <param name="maxOfClients">The capacity of the queue for the requests of clients.</param>
+internal sealed class WaitingRequests(TimeSpan retry, TimeProvider time, int maxOfClients)
 {
+    /// <summary>A third of this is enough for one connection to delete all its auto-delete queues at once.</summary>
+    public const int MaxAtController = 30_000;
+
+    /// <summary>Nothing drains the queue while there is no controller, and the senders retry anyway.</summary>
+    public const int MaxWithoutController = 1000;
+
     /// <summary>Above this number, the oldest requests of brokers are dropped, and their senders retry them.</summary>
     private const int MaxOfBrokers = 1000;
 
-    /// <summary>A third of this is enough for one connection to delete all its auto-delete queues at once.</summary>
-    private const int MaxOfClients = 30_000;
-
     private readonly Queue<Waiting> _ofBrokers = new();
-    private readonly FairQueue<Waiting> _ofClients = new(MaxOfClients);
+    private readonly FairQueue<Waiting> _ofClients = new(maxOfClients);
 
     public void Add(Request request, IActorRef sender)
     {

@@ -17,7 +17,12 @@ internal static class ConsumedMessages
     /// moment.</summary>
     /// <param name="Check">The number of the check, which the answer repeats.</param>
     [Message("find")]
-    public sealed record FindConsumed(long Check, int Partition, ImmutableArray<TopicId> Topics) : IConsumedMessage;
+    public sealed record FindConsumed(long Check, int Partition, ImmutableArray<TopicId> Topics) : IConsumedMessage
+    {
+        /// <summary>The version of the asker's metadata, or 0 from an earlier release. A coordinator with older metadata may not know
+        /// that a queue has adopted one of the topics, and would let the asker delete its messages.</summary>
+        [Tag(0)] public long ImageVersion { get; init; }
+    }
 
     /// <param name="Topics">The topics in which the coordinator's groups have offsets.</param>
     [Message("consumed")]

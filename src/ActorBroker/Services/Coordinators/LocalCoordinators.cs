@@ -41,7 +41,8 @@ internal sealed class LocalCoordinators(string topic)
     /// <summary>Forwards the query to the coordinator, unless another broker may have replaced it. Call it only in an actor.</summary>
     public void Forward(FindConsumed find, MetadataCache metadata)
     {
-        var knowsTopics = find.Topics.All(topic => metadata.Current.Topic(topic) is not null);
+        var image = metadata.Current;
+        var knowsTopics = image.Version >= find.ImageVersion && find.Topics.All(topic => image.Topic(topic) is not null);
         if (knowsTopics && metadata.Lease.IsHeld && TryFind(find.Partition, out var coordinator)) coordinator.Forward(find);
     }
 
