@@ -183,7 +183,14 @@ public sealed class ShareGroupTests : AcceptanceTest
         await c.LeaveAsync();
         Assert.Equal(ErrorCode.None, (await Client.AskAsync(new DeleteShareGroupOffsetsRequest("g", [new("t")]))).ErrorCode);
         Assert.Equal(-1, await StartAsync());
-        Assert.Equal(ErrorCode.None, (await Client.AskAsync(new DeleteGroupsRequest(["g"]))).Results[0].ErrorCode);
+        // While the group is still storing an earlier change, it responds with a retriable error.
+        var deleted = ErrorCode.CoordinatorLoadInProgress;
+        await UntilAsync(async () =>
+        {
+            deleted = (await Client.AskAsync(new DeleteGroupsRequest(["g"]))).Results[0].ErrorCode;
+            return deleted != ErrorCode.CoordinatorLoadInProgress;
+        });
+        Assert.Equal(ErrorCode.None, deleted);
         Assert.Equal(
             ErrorCode.GroupIdNotFound, (await Client.AskAsync(new DescribeShareGroupOffsetsRequest([new("g", null)]))).Groups[0].ErrorCode);
     }
