@@ -334,7 +334,10 @@ internal sealed class ConnectionActor : UntypedActor, IConnectionEffects
         // Messages for a queue without a leader keep a channel for long, but the client needs its exclusive queues to reconnect.
         if (_channels.Count > 0 && _session is { OwnsQueues: true } && !_hasFreedQueues
             && _deadline - Now < Liveness.FinishLimit - Liveness.CloseLimit)
-            (_hasFreedQueues, _) = (true, _server.Queues.DeleteExclusiveAsync(_session.Owner));
+        {
+            _hasFreedQueues = true;
+            _ = _server.Queues.DeleteExclusiveAsync(_session.Owner);
+        }
 
         if (_channels.Count == 0 && !_deletesQueues)
         {

@@ -66,7 +66,11 @@ internal sealed class ListenerActor(AmqpServer server) : UntypedActor
                 CloseAfterLoss();
                 TellAll(message);
                 if (_count > 0 && _sweep.IsCompleted && now - _sweptAt >= SweepPeriod)
-                    (_sweptAt, _sweep) = (now, DeleteAbandonedQueuesAsync());
+                {
+                    _sweptAt = now;
+                    _sweep = DeleteAbandonedQueuesAsync();
+                }
+
                 break;
         }
 

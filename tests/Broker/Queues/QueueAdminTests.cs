@@ -11,6 +11,7 @@ namespace ActorBroker.Tests.Broker.Queues;
 /// <summary>The admin client's methods for queues, beside a real AMQP client.</summary>
 public sealed class QueueAdminTests : IAsyncLifetime
 {
+    // xUnit calls InitializeAsync, which sets these fields, before each test.
     private EmbeddedBroker _broker = null!;
     private ActorBrokerClient _client = null!;
     private QueueUser _user = null!;

@@ -22,7 +22,7 @@ internal sealed class LargeBodies
         {
             if (!await _slots.WaitAsync(MaxWait, cancellation)) throw Busy();
         }
-        catch
+        catch // The caller gets no action to free the slots, so a timeout or a cancellation must free the user's slot here.
         {
             own.Release();
             throw;

@@ -45,12 +45,15 @@ internal sealed class QueueActor : UntypedActor, IDisposable
 
     public QueueActor(QueueImage queue, LocalQueues queues, Func<Backlog, IActorRef, IQueueStorage> storage)
     {
-        (_queue, _queues, _address) = (queue, queues, queues.Register(queue.Id, Self));
+        _queue = queue;
+        _queues = queues;
+        _address = queues.Register(queue.Id, Self);
         _backlog = new(queue.Settings, queue.IsDurable);
         _storage = storage(_backlog, Self);
         _state = new(queue.Settings, _backlog, _storage, Send);
         _gauges = queues.Gauges.Add(queue, _state.Counts);
-        (_wake, _heartbeat) = (new(Time, Self), new(queues.Parts.Environment.ClientTime, Self));
+        _wake = new(Time, Self);
+        _heartbeat = new(queues.Parts.Environment.ClientTime, Self);
         if (queue.Settings.DeadLetterExchange is not null) _deadLetters = new(queue, _backlog, queues, _gauges, Self);
         if (_storage is LogStorage log) _gauges.Uncounted = log.OffsetsAfterCount;
     }

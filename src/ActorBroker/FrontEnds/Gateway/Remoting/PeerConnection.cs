@@ -56,7 +56,10 @@ internal sealed class PeerConnection : AssociationHandle, IPeerLink, IDisposable
     public PeerConnection(Stream stream, PeerPaths paths, ulong uid, TimeSpan loginTimeout, TimeProvider time, ClientMemory memory)
         : base(GatewayTransport.OwnAddress, new Address("tcp", PeerPaths.PeerSystem, paths.PeerHost, PeerPaths.Port))
     {
-        (_stream, _allowList, _output, _time) = (stream, new(paths, uid), new(stream, memory, _changed.Set), time);
+        _stream = stream;
+        _allowList = new(paths, uid);
+        _output = new(stream, memory, _changed.Set);
+        _time = time;
         _memory = memory;
         _loginLimit = time.CreateTimer(
             _ => Close(new LoginException($"no handshake of Akka.Remote, or no Login, within {loginTimeout.TotalSeconds:0.#} s")), null,
