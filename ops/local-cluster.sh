@@ -15,6 +15,7 @@ start and restart return when the brokers serve clients. Environment:
 ACTORBROKER_CLUSTER_DIR            data and logs: DIR/broker-ID/data, out.log, err.log (./cluster-data)
 ACTORBROKER_CLUSTER_KAFKA_PORT     port of broker 1 for Kafka clients (9092); the others follow. .NET programs use a port that is higher by 100
 ACTORBROKER_CLUSTER_REMOTE_PORT    port of broker 1 for brokers (4053); the others follow
+ACTORBROKER_CLUSTER_AMQP_PORT      port of broker 1 for AMQP clients (none); the others follow
 ACTORBROKER_CLUSTER_WAIT_SECONDS   time limit for the start and the stop of a broker (120)
 ACTORBROKER_CLUSTER_ARGS           further arguments of each `actorbroker serve`, such as --set default.replication.factor=3
 ACTORBROKER_SERVER                 the executable (by default it is built from these sources)
@@ -33,7 +34,7 @@ fail() { log "$@"; exit 1; }
 # Later commands use the number of brokers and the ports of the start.
 load() {
     [[ -f $dir/cluster ]] || fail "no cluster in $dir; start one with: local-cluster.sh start 3"
-    read -r brokers kafka_port remote_port < "$dir/cluster"
+    read -r brokers kafka_port remote_port amqp_port < "$dir/cluster"
 }
 
 each() { seq 1 "$brokers"; }
@@ -41,6 +42,7 @@ home() { echo "$dir/broker-$1"; }
 client_address() { echo "127.0.0.1:$((kafka_port + $1 - 1))"; }
 akka_address() { echo "127.0.0.1:$((kafka_port + $1 + 99))"; }
 remote_address() { echo "127.0.0.1:$((remote_port + $1 - 1))"; }
+amqp_listener() { [[ -z $amqp_port ]] || echo ",AMQP://127.0.0.1:$((amqp_port + $1 - 1))"; }
 bootstrap() { local id list=; for id in $(each); do list+=${list:+,}$(client_address "$id"); done; echo "$list"; }
 
 check_id() {
@@ -81,7 +83,7 @@ launch() {
     ACTORBROKER_LOG_DIRS="$(home "$id")/data" \
     ACTORBROKER_QUORUM_VOTERS="$voters" \
     ACTORBROKER_REMOTE_PORT=$((remote_port + id - 1)) \
-        nohup "$server" serve --http "127.0.0.1:$((8079 + id))" --config "$root/hocon/cluster.conf" --set "listeners=PLAINTEXT://$(client_address "$id"),AKKA://$(akka_address "$id")" ${ACTORBROKER_CLUSTER_ARGS:-} \
+        nohup "$server" serve --http "127.0.0.1:$((8079 + id))" --config "$root/hocon/cluster.conf" --set "listeners=PLAINTEXT://$(client_address "$id"),AKKA://$(akka_address "$id")$(amqp_listener "$id")" ${ACTORBROKER_CLUSTER_ARGS:-} \
         < /dev/null > "$(home "$id")/out.log" 2>> "$(home "$id")/err.log" &
     echo $! > "$(home "$id")/pid"
     set +m
@@ -138,12 +140,14 @@ start() {
     brokers=$1
     kafka_port=${ACTORBROKER_CLUSTER_KAFKA_PORT:-${kafka_port:-9092}}
     remote_port=${ACTORBROKER_CLUSTER_REMOTE_PORT:-${remote_port:-4053}}
+    amqp_port=${ACTORBROKER_CLUSTER_AMQP_PORT:-${amqp_port:-}}
     for id in $(each); do
         check_port $((kafka_port + id - 1))
         check_port $((kafka_port + id + 99))
         check_port $((remote_port + id - 1))
+        [[ -z $amqp_port ]] || check_port $((amqp_port + id - 1))
     done
-    echo "$brokers $kafka_port $remote_port" > "$dir/cluster"
+    echo "$brokers $kafka_port $remote_port $amqp_port" > "$dir/cluster"
     for id in $(each); do launch "$id"; done
     for id in $(each); do await_serving "$id"; done
     echo "serving: $(bootstrap)"

@@ -15,9 +15,10 @@ internal sealed class RabbitServer : IDisposable
     private readonly int _port = Ports.Free(4);
     private readonly Stack<Process> _processes = [];
 
-    private RabbitServer()
-    {
-    }
+    /// <summary>The first node of the cluster. All nodes share its port mapper and its Erlang cookie.</summary>
+    private readonly RabbitServer _first;
+
+    private RabbitServer(RabbitServer? first = null) => _first = first ?? this;
 
     public static bool IsInstalled => File.Exists(Path.Combine(_programs, "rabbitmq-server"));
 
@@ -35,18 +36,20 @@ internal sealed class RabbitServer : IDisposable
     public Dictionary<string, string> Variables => new()
     {
         ["PATH"] = _programs + Path.PathSeparator + Environment.GetEnvironmentVariable("PATH"),
-        ["HOME"] = _folder.FullName,
+        ["HOME"] = _first._folder.FullName,
         ["RABBITMQ_CONFIG_FILE"] = Path.Combine(_folder.FullName, "rabbitmq"),
         ["RABBITMQ_MNESIA_BASE"] = Path.Combine(_folder.FullName, "data"),
         ["RABBITMQ_LOG_BASE"] = Path.Combine(_folder.FullName, "log"),
         ["RABBITMQ_ENABLED_PLUGINS_FILE"] = Path.Combine(_folder.FullName, "plugins"),
-        ["RABBITMQ_NODENAME"] = "rabbit@localhost",
+        ["RABBITMQ_NODENAME"] = NodeName,
         ["RABBITMQ_NODE_IP_ADDRESS"] = "127.0.0.1",
         ["RABBITMQ_NODE_PORT"] = $"{_port}",
         ["RABBITMQ_DIST_PORT"] = $"{_port + 1}",
         ["ERL_EPMD_ADDRESS"] = "127.0.0.1",
-        ["ERL_EPMD_PORT"] = $"{_port + 2}",
+        ["ERL_EPMD_PORT"] = $"{_first._port + 2}",
     };
+
+    private string NodeName => _first == this ? "rabbit@localhost" : $"rabbit{_port}@localhost";
 
     public static async Task<RabbitServer> StartAsync(bool withManagement = false)
     {
@@ -62,6 +65,25 @@ internal sealed class RabbitServer : IDisposable
         catch
         {
             server.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Starts another node that joins this node's cluster. The caller must dispose it before this node.</summary>
+    public async Task<RabbitServer> AddNodeAsync()
+    {
+        var node = new RabbitServer(_first);
+        try
+        {
+            await node.StartNodeAsync();
+            var join = node.Start("rabbitmqctl", "join_cluster", NodeName);
+            var output = await join.StandardOutput.ReadToEndAsync().WaitAsync(TimeSpan.FromMinutes(3));
+            await join.WaitForExitAsync();
+            return join.ExitCode == 0 ? node : throw new IOException($"RabbitMQ did not join its cluster: {output}");
+        }
+        catch
+        {
+            node.Dispose();
             throw;
         }
     }

@@ -85,7 +85,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
             Damage = _damage,
             Mark = mark,
             HasQuarantine = folder.HasQuarantine,
-            IsAsClosed = checkpoint.IsClean && !_hasScanned && !_needsFlush && snapshots.Latest == _logEnd,
+            IsAsClosed = checkpoint.IsClean && !_hasScanned && !_needsFlush && (snapshots.Latest == _logEnd || _logEnd == Offset.Zero),
         };
     }
 
@@ -323,7 +323,8 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
     private void StartAt(Offset offset)
     {
         _segments.Add(LogSegment.Create(_files, place.Directory, offset, nowMs));
-        (_logEnd, _needsFlush) = (offset, true);
+        _logEnd = offset;
+        _needsFlush |= offset > Offset.Zero; // A new log has only empty files, so flushing their names is enough.
         _files.FlushDirectory(place.Directory);
     }
 }
@@ -347,6 +348,7 @@ internal sealed record RecoveredLog(
     /// <summary>The log may lack tombstones and markers below this offset.</summary>
     public Offset RemovedBelow { get; init; }
 
-    /// <summary>True if the log was closed cleanly, has a producer snapshot at its end, and recovery has found nothing to repair.</summary>
+    /// <summary>True if the log is new or was closed cleanly, needs no further producer snapshot, and recovery has found nothing to
+    /// repair.</summary>
     public bool IsAsClosed { get; init; }
 }

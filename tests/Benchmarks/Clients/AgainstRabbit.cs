@@ -7,8 +7,8 @@ using RabbitMQ.Client.Events;
 
 namespace ActorBroker.Tests.Benchmarks.Clients;
 
-/// <summary>A publisher and a consumer of RabbitMQ.Client at a durable queue, against a quorum queue of RabbitMQ. Each broker is a single
-/// node in its default settings, and flushes a message before it confirms or delivers it.</summary>
+/// <summary>A publisher and a consumer of RabbitMQ.Client at a durable queue, against a quorum queue of RabbitMQ. Each broker runs in its
+/// default settings, on one node and on three, and flushes a message before it confirms it.</summary>
 internal static class AgainstRabbit
 {
     private const int Window = 2000, PerSecond = 1000, WarmUp = 1000, Measured = 5000;
@@ -18,21 +18,44 @@ internal static class AgainstRabbit
 
     public static async Task RunAsync(TextWriter output, int rounds, int messages)
     {
+        await OneNodeAsync(output, rounds, messages);
+        await ThreeNodesAsync(output, rounds, messages);
+    }
+
+    private static async Task OneNodeAsync(TextWriter output, int rounds, int messages)
+    {
         var ours = new Uri($"amqp://127.0.0.1:{LocalCluster.FreePorts(1)}");
         using var rabbit = await RabbitServer.StartAsync();
         using var broker = ServerProcess.Broker($"listeners=PLAINTEXT://127.0.0.1:0,AMQP://{ours.Authority}");
+        output.WriteLine("One node");
+        await CompareAsync(output, rounds, messages, ours, rabbit.Uri, aim: 5);
+    }
+
+    /// <summary>Each queue has three replicas, and the clients connect to the first node.</summary>
+    private static async Task ThreeNodesAsync(TextWriter output, int rounds, int messages)
+    {
+        using var first = await RabbitServer.StartAsync();
+        using var second = await first.AddNodeAsync();
+        using var third = await first.AddNodeAsync();
+        await using var cluster = await LocalCluster.StartAsync(3);
+        output.WriteLine("Three nodes");
+        await CompareAsync(output, rounds, messages, cluster.AmqpUri, first.Uri, aim: null);
+    }
+
+    private static async Task CompareAsync(TextWriter output, int rounds, int messages, Uri ours, Uri rabbit, double? aim)
+    {
         foreach (var bytes in new[] { 100, 1000 })
         {
             await new Pairs(output, rounds, "RabbitMQ").RunAsync(
-                $"messages of {bytes} B, confirmed and consumed", "messages/s", aim: 3,
-                () => RateAsync(ours, bytes, messages), () => RateAsync(rabbit.Uri, bytes, messages));
+                $"messages of {bytes} B, confirmed and consumed", "messages/s", aim,
+                () => RateAsync(ours, bytes, messages), () => RateAsync(rabbit, bytes, messages));
         }
 
         output.WriteLine($"from the planned sending to the consumer, at {PerSecond} messages/s of 1000 B");
         for (var round = 0; round < rounds; round++)
         {
             output.WriteLine($"  ActorBroker {await LatencyAsync(ours)}");
-            output.WriteLine($"  RabbitMQ    {await LatencyAsync(rabbit.Uri)}");
+            output.WriteLine($"  RabbitMQ    {await LatencyAsync(rabbit)}");
         }
     }
 

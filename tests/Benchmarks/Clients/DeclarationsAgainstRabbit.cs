@@ -16,17 +16,33 @@ internal static class DeclarationsAgainstRabbit
 
     public static async Task RunAsync(TextWriter output, int durableQueues)
     {
+        // The durable queues come first, because ext4 creates files slowly for a while after the other part has deleted thousands.
+        await CompareDurableAsync(output, durableQueues);
+        await CompareExclusiveAsync(output);
+    }
+
+    private static async Task CompareDurableAsync(TextWriter output, int queues)
+    {
         var ours = new Uri($"amqp://127.0.0.1:{LocalCluster.FreePorts(1)}");
         using var rabbit = await RabbitServer.StartAsync();
-        using var broker = ServerProcess.Broker($"listeners=PLAINTEXT://127.0.0.1:0,AMQP://{ours.Authority}");
+        using var broker = StartBroker(ours);
+        output.WriteLine($"{queues} durable queues, from one connection");
+        output.WriteLine($"  ActorBroker {await DurableAsync(ours, queues, broker.StopAsync, () => Task.Run(broker.Start))}");
+        output.WriteLine($"  RabbitMQ    {await DurableAsync(rabbit.Uri, queues, rabbit.StopNodeAsync, rabbit.StartNodeAsync)}");
+    }
+
+    private static async Task CompareExclusiveAsync(TextWriter output)
+    {
+        var ours = new Uri($"amqp://127.0.0.1:{LocalCluster.FreePorts(1)}");
+        using var rabbit = await RabbitServer.StartAsync();
+        using var broker = StartBroker(ours);
         await new Pairs(output, Rounds, "RabbitMQ").RunAsync(
             $"exclusive queues, declared and deleted by {Connections} connections", "queues/s", aim: 1,
             () => ExclusiveAsync(ours), () => ExclusiveAsync(rabbit.Uri));
-
-        output.WriteLine($"{durableQueues} durable queues, from one connection");
-        output.WriteLine($"  ActorBroker {await DurableAsync(ours, durableQueues, broker.StopAsync, () => Task.Run(broker.Start))}");
-        output.WriteLine($"  RabbitMQ    {await DurableAsync(rabbit.Uri, durableQueues, rabbit.StopNodeAsync, rabbit.StartNodeAsync)}");
     }
+
+    private static ServerProcess StartBroker(Uri amqp) =>
+        ServerProcess.Broker($"listeners=PLAINTEXT://127.0.0.1:0,AMQP://{amqp.Authority}");
 
     private static async Task<Sample> ExclusiveAsync(Uri broker)
     {

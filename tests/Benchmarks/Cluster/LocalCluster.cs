@@ -20,16 +20,20 @@ internal sealed class LocalCluster : IAsyncDisposable
     private LocalCluster(int count, string[] settings)
     {
         Ids = [.. Enumerable.Range(1, count)];
-        _kafkaPort = FreePorts(2 * count);
+        _kafkaPort = FreePorts(3 * count);
         _environment["ACTORBROKER_CLUSTER_DIR"] = _folder.FullName;
         _environment["ACTORBROKER_CLUSTER_KAFKA_PORT"] = Text(_kafkaPort);
         _environment["ACTORBROKER_CLUSTER_REMOTE_PORT"] = Text(_kafkaPort + count);
+        _environment["ACTORBROKER_CLUSTER_AMQP_PORT"] = Text(AmqpUri.Port);
         _environment["ACTORBROKER_CLUSTER_ARGS"] = string.Join(' ', settings.Select(setting => $"--set {setting}"));
     }
 
     public int[] Ids { get; }
 
     public HostAndPort[] Addresses => [.. Ids.Select(id => new HostAndPort("127.0.0.1", PortOf(id)))];
+
+    /// <summary>The AMQP listener of broker 1.</summary>
+    public Uri AmqpUri => new($"amqp://127.0.0.1:{_kafkaPort + (2 * Ids.Length)}");
 
     public static async Task<LocalCluster> StartAsync(int count, params string[] settings)
     {

@@ -1,4 +1,5 @@
 using ActorBroker.Journal;
+using ActorBroker.Journal.Directories;
 using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Producers;
 using ActorBroker.Protocol;
@@ -70,6 +71,28 @@ public sealed class StorageFailureTests
         log.Close(clean: true);
         Assert.True(log.IsClosedCleanly);
         Assert.Equal(change != "nothing", flushes > 0);
+    }
+
+    [Fact]
+    public void A_log_that_never_had_a_record_is_closed_without_a_flush_and_survives_a_power_cut()
+    {
+        var directory = LogDirectory.Open(_disk.Files, "/idle", new("cluster", new(1), new(7)), NullLogger.Instance);
+        for (var start = 0; start < 2; start++)
+        {
+            var idle = directory.OpenLog(new("idle", 0), new(42), LogConfig.Default, TestBatch.Time);
+            idle.BeginEpoch(new Epoch(start));
+            var flushes = _disk.Files.Flushes;
+            idle.Close(clean: true);
+            Assert.True(idle.IsClosedCleanly);
+            Assert.Equal(flushes, _disk.Files.Flushes);
+
+            directory.Close(clean: true);
+            _disk.Files.CutPower();
+            directory = LogDirectory.Open(_disk.Files, "/idle", new("cluster", new(1), new(7)), NullLogger.Instance);
+            Assert.True(directory.WasClosedCleanly);
+            Assert.Equal(new TopicId(42), Assert.Single(directory.Found).TopicId);
+        }
+        directory.Dispose();
     }
 
     [Fact]
