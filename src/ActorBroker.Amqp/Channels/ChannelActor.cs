@@ -28,6 +28,9 @@ internal sealed class ChannelActor : UntypedActor
     private readonly Declarations _declarations;
     private readonly Throttle _throttle;
     private readonly Queue<Commands> _commands = new();
+
+    /// <summary>The size of the last command that has begun.</summary>
+    private int _commandBytes;
     private bool _isCharged; // The next command has been counted for the quota.
     private bool _isFinishing, _hasClient = true, _isClosing, _isClosed;
 
@@ -129,6 +132,7 @@ internal sealed class ChannelActor : UntypedActor
             var command = commands.Peek();
             if (!MayBegin(command)) break;
             (_channel.Cause, _isCharged, hasWorked) = (command.Id, false, true);
+            _commandBytes = command.Length;
             commands.Skip(command);
             if (command.Id == BasicPublish.Number) _publishing.Publish(command, _consuming.ReplyAddress);
             else Execute(Read(command.Method));
@@ -250,8 +254,11 @@ internal sealed class ChannelActor : UntypedActor
             case Step.Change change:
                 if (change.Command is ControllerCommand.DeclareQueue { Queue.Owner.Length: > 0 }) _channel.Session.OwnsQueues = true;
                 var source = _channel.Client.AsCommandSource();
+                // The arguments stay in memory until the controller responds, so they keep counting for the user's share.
+                _channel.Out.AddBacklog(_commandBytes);
                 _channel.Server.Queues.ChangeAsync(change.Command, source: source).PipeTo(self, success: verdict => new Continue(() =>
                 {
+                    _channel.Out.AddBacklog(-_commandBytes);
                     Changed(change.What, verdict.Error);
                     return change.After(verdict);
                 }));

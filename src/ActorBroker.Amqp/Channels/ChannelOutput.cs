@@ -13,7 +13,7 @@ internal sealed record Output(ushort Channel, WireWriter? Frames, Receipt Receip
 /// <summary>The connection returns this message when the socket has taken the frames.</summary>
 /// <param name="AnswerBytes">The bytes of all frames but deliveries.</param>
 /// <param name="Deliveries">The number of deliveries from queues.</param>
-internal sealed record Receipt(int AnswerBytes, int DeliveryBytes, int Deliveries) : IDeadLetterSuppression;
+internal sealed record Receipt(int AnswerBytes, int Deliveries) : IDeadLetterSuppression;
 
 /// <summary>Collects the frames of a channel, and knows how many of them the client has not read.</summary>
 internal sealed class ChannelOutput(ushort channel, int frameMax)
@@ -24,8 +24,6 @@ internal sealed class ChannelOutput(ushort channel, int frameMax)
 
     public long UnsentAnswerBytes { get; private set; }
 
-    public long UnsentDeliveryBytes { get; private set; }
-
     public void Send(Method method) => UnsentAnswerBytes += Write(method, [], []);
 
     public void Send(Method method, ReadOnlySpan<byte> properties, ReadOnlySpan<byte> body) =>
@@ -33,9 +31,7 @@ internal sealed class ChannelOutput(ushort channel, int frameMax)
 
     public void Deliver(Method method, ReadOnlySpan<byte> properties, ReadOnlySpan<byte> body, bool isFromQueue)
     {
-        var bytes = Write(method, properties, body);
-        _deliveryBytes += bytes;
-        UnsentDeliveryBytes += bytes;
+        _deliveryBytes += Write(method, properties, body);
         if (isFromQueue) _deliveries++;
     }
 
@@ -45,17 +41,13 @@ internal sealed class ChannelOutput(ushort channel, int frameMax)
     public Output? Take()
     {
         if (_frames is null && Math.Abs(_backlogChange) < ConnectionLimits.UnreportedBytes) return null;
-        var receipt = new Receipt((_frames?.Length ?? 0) - _deliveryBytes, _deliveryBytes, _deliveries);
+        var receipt = new Receipt((_frames?.Length ?? 0) - _deliveryBytes, _deliveries);
         var output = new Output(channel, _frames, receipt, _backlogChange);
         (_frames, _deliveryBytes, _deliveries, _backlogChange) = (null, 0, 0, 0);
         return output;
     }
 
-    public void Sent(Receipt receipt)
-    {
-        UnsentAnswerBytes -= receipt.AnswerBytes;
-        UnsentDeliveryBytes -= receipt.DeliveryBytes;
-    }
+    public void Sent(Receipt receipt) => UnsentAnswerBytes -= receipt.AnswerBytes;
 
     private int Write(Method method, ReadOnlySpan<byte> properties, ReadOnlySpan<byte> body)
     {

@@ -25,9 +25,6 @@ internal readonly record struct Outstanding(long Tag, QueueDelivery Delivery, Co
 /// deliveries.</summary>
 internal sealed class Deliveries(ChannelState channel, QueueConsumers queues) : IDisposable
 {
-    /// <summary>Direct replies have no queue that could wait, so they are dropped above this many unsent bytes.</summary>
-    private const int MaxReplyBytes = 16 << 20;
-
     private readonly ContentWriter _content = new(channel.Session.Agreed.FrameMax);
     private readonly Throttle _throttle = new(channel.Server.Time, channel.Self);
     private readonly Unsettled<Outstanding> _unsettled = new();
@@ -75,10 +72,12 @@ internal sealed class Deliveries(ChannelState channel, QueueConsumers queues) : 
         channel.Out.Send(answer, properties, record.View.Value);
     }
 
+    /// <summary>A direct reply has no queue, so it waits in the connection's output. If that overdraws the user's memory, the connection
+    /// is closed.</summary>
     /// <param name="consumer">The tag of the consumer of direct replies, or null if it was cancelled.</param>
     public void AddReply(string? consumer, RecordCopy record)
     {
-        if (consumer is null || channel.Out.UnsentDeliveryBytes > MaxReplyBytes)
+        if (consumer is null)
         {
             channel.Server.Counts.Add(Counted.Dropped);
             return;

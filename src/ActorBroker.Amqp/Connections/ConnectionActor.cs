@@ -250,7 +250,7 @@ internal sealed class ConnectionActor : UntypedActor, IConnectionEffects
     {
         _unsentOwnBytes += bytes.Length;
         _memory.Responses.Reserve(bytes.Length);
-        _outbox.Add(bytes, (Self, new(bytes.Length, 0, 0)));
+        _outbox.Add(bytes, (Self, new(bytes.Length, 0)));
     }
 
     private void ReadIfPossible()
