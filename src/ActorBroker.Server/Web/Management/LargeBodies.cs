@@ -2,10 +2,16 @@ using System.Collections.Concurrent;
 
 namespace ActorBroker.Server.Web.Management;
 
-/// <summary>Limits how many large request bodies are in memory: two in all, and one for each user. Thread-safe.</summary>
+/// <summary>Limits how many large request bodies are in memory: one for each user, and two for all restricted users together.
+/// Thread-safe.</summary>
+/// <remarks>Permissions can be checked only after the body is read, so any authenticated user can occupy a slot. Therefore the users with
+/// all permissions need no shared slot, and the others get one in the order of their arrival.</remarks>
 internal sealed class LargeBodies
 {
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(10);
+
+    /// <summary>A slow client loses its slot after 30 seconds, so the next users in line must wait longer than that.</summary>
+    private static readonly TimeSpan MaxSharedWait = TimeSpan.FromSeconds(45);
 
     private readonly SemaphoreSlim _slots = new(2);
 
@@ -18,9 +24,10 @@ internal sealed class LargeBodies
     {
         var own = _ofUsers.GetOrAdd(user, static _ => new(1));
         if (!await own.WaitAsync(MaxWait, cancellation)) throw Busy();
+        if (user.Length == 0) return () => own.Release();
         try
         {
-            if (!await _slots.WaitAsync(MaxWait, cancellation)) throw Busy();
+            if (!await _slots.WaitAsync(MaxSharedWait, cancellation)) throw Busy();
         }
         catch // The caller gets no action to free the slots, so a timeout or a cancellation must free the user's slot here.
         {
