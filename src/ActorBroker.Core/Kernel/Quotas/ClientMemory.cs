@@ -1,3 +1,6 @@
+using System.Net;
+using System.Net.Sockets;
+
 namespace ActorBroker.Core.Quotas;
 
 /// <summary>The memory accounts of one connection, of any protocol. Until <see cref="TryAssign"/>, they are all one account of the
@@ -19,7 +22,7 @@ internal sealed class ClientMemory : IDisposable
         _budget = budget;
         _connectionBytes = connectionBytes;
         _requests = requests;
-        var account = budget.Open(MemoryUse.Authentication, host);
+        var account = budget.Open(MemoryUse.Authentication, NetworkOf(host));
         _accounts = new(User: null, account, account, account);
     }
 
@@ -63,6 +66,16 @@ internal sealed class ClientMemory : IDisposable
             _isDisposed = true;
             _accounts.Close();
         }
+    }
+
+    /// <summary>An IPv6 client can use any address of its /64 network, so these addresses have one share.</summary>
+    private static string NetworkOf(string host)
+    {
+        if (!IPAddress.TryParse(host.AsSpan().TrimStart('/'), out var address) || address.AddressFamily != AddressFamily.InterNetworkV6)
+            return host;
+        var bytes = address.GetAddressBytes();
+        bytes.AsSpan(8).Clear();
+        return $"/{new IPAddress(bytes)}/64";
     }
 
     private sealed record Accounts(string? User, MemoryAccount Connection, MemoryAccount Requests, MemoryAccount Responses)

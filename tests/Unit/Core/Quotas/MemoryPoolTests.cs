@@ -6,6 +6,19 @@ public sealed class MemoryPoolTests
 {
     private readonly MemoryPool _pool = new(MemoryUse.Requests, 6000, null);
 
+    [Theory]
+    [InlineData("/2001:db8:0:1::1", "/2001:db8:0:1:ffff::2", true)]
+    [InlineData("/2001:db8:0:1::1", "/2001:db8:0:2::1", false)]
+    [InlineData("/10.0.0.1", "/10.0.0.2", false)]
+    public void Unauthenticated_connections_from_one_IPv6_network_have_one_share(string first, string second, bool isShared)
+    {
+        var budget = new MemoryBudget(static _ => 6000);
+        using var earlier = new ClientMemory(budget, first, 2000);
+        using var later = new ClientMemory(budget, second, 1000);
+        Assert.True(earlier.TryStart());
+        Assert.Equal(!isShared, later.TryStart());
+    }
+
     [Fact]
     public void A_holder_gets_a_third_and_a_user_half()
     {
