@@ -4,9 +4,11 @@ using ActorBroker.Controller;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Controller.Quorum;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Positions;
 using ActorBroker.Core.Queues;
 using ActorBroker.Hosting;
 using ActorBroker.Hosting.Options;
+using ActorBroker.Positions;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Queues;
 using Akka.Serialization;
@@ -43,6 +45,18 @@ public class PeerMessageTests() : Akka.TestKit.Xunit2.TestKit(Reference.Document
             .Where(type => type.GetCustomAttribute<MessageAttribute>() is not null && type != typeof(VoterMeta)).Except(known)
             .Select(type => LineOf(InMessage(new Samples(seed: 1).Next(type)))).ToList();
         Assert.True(missing.Count == 0, $"Add these lines to {Golden}:\n{string.Join('\n', missing)}");
+    }
+
+    [Fact]
+    public void The_lagging_targets_of_a_position_reach_its_coordinator_and_return()
+    {
+        LaggingTarget[] lagging = [new(new(1), new(2)), new(new(3), new(4))];
+        var delta = new PositionDelta(new(2), []) { Lagging = lagging };
+        var update = new PositionMessages.UpdatePosition(new(OwnerKind.Exchange, "", new(5), 0), new(0, new(0), 1, delta), null);
+        var read = new PositionMessages.PositionRead(default, null) { Last = new(1, new(0), "") { Lagging = lagging } };
+
+        Assert.Equal(lagging, ((PositionMessages.UpdatePosition)Read(LineOf(update))).Update.Delta.Lagging);
+        Assert.Equal(lagging, ((PositionMessages.PositionRead)Read(LineOf(read))).Last!.Lagging);
     }
 
     /// <summary>After an exception of another type Akka.Remote would end the association.</summary>

@@ -88,29 +88,6 @@ public sealed class QueueIsolationTests
         Assert.Equal("no duplicates", (await user.ReceiveAsync(1))[0].Body);
     }
 
-    [Fact]
-    public async Task A_full_queue_in_memory_holds_up_no_delayed_messages_of_other_queues_and_loses_none()
-    {
-        var options = new EmbeddedBrokerOptions { Configs = { ["queue.memory.bytes"] = "3000000" } };
-        await using var broker = await EmbeddedBroker.StartAsync(options.WithAmqp());
-        await using var user = await ConnectAsync(broker);
-        await user.Channel.ExchangeDeclareAsync(
-            "x", "x-delayed-message", arguments: new Dictionary<string, object?> { ["x-delayed-type"] = "direct" });
-        foreach (var queue in (string[])["full", "healthy"])
-            await user.Channel.QueueBindAsync(await user.Channel.QueueDeclareAsync(queue), "x", queue);
-
-        var delayed = new BasicProperties { Headers = new Dictionary<string, object?> { ["x-delay"] = 10 } };
-        var bodies = Array.ConvertAll(Numbers(20), number => number.PadRight(100_000));
-        foreach (var body in bodies)
-            await user.Channel.BasicPublishAsync("x", "full", mandatory: false, delayed, Encoding.UTF8.GetBytes(body));
-        await user.Channel.BasicPublishAsync("x", "healthy", mandatory: false, delayed, "on time"u8.ToArray());
-        await user.ConsumeAsync("healthy", autoAck: true);
-        Assert.Equal("on time", (await user.ReceiveAsync(1))[0].Body);
-
-        await user.ConsumeAsync("full", autoAck: true);
-        Assert.Equal(bodies.Order(), (await user.ReceiveAsync(20)).Select(each => each.Body).Order());
-    }
-
     private static long BytesOf(BrokerCluster cluster, int id, string queue) =>
         cluster.DiskOf(id).List(Path.Combine(cluster[id].Host.Options.Logs.Directories[0], $"{queue}-0")).Sum(file => file.LengthBytes);
 

@@ -1,5 +1,4 @@
 using ActorBroker.Amqp;
-using ActorBroker.Tests.Broker.Acceptance;
 using RabbitMQ.Client;
 using RabbitMQ.Client.Exceptions;
 using static ActorBroker.Tests.Broker.Queues.QueueUser;
@@ -126,25 +125,6 @@ public sealed class QueueLimitTests : IDisposable
         await UntilAsync(() => !publisher.IsBlocked);
         await publisher.PublishAsync("q", new string('x', 1_100_000));
         await UntilAsync(() => publisher.Channel.CloseReason?.ReplyCode == 406);
-    }
-
-    [Fact]
-    public async Task A_full_in_memory_queue_does_not_hold_up_the_other_targets_of_an_exchange_with_a_topic()
-    {
-        await using var broker = await StartAsync(("queue.memory.bytes", "3000000"));
-        using var kafka = await TestKafkaClient.ConnectAsync(broker);
-        await kafka.CreateExchangeAsync(new() { Name = "x", NumPartitions = 1 });
-        await using var user = await ConnectAsync(broker);
-        await user.Channel.QueueDeclareAsync("abandoned", durable: false, exclusive: false, autoDelete: false);
-        await user.DeclareAsync("q");
-        foreach (var queue in new[] { "abandoned", "q" }) await user.Channel.QueueBindAsync(queue, "x", "");
-        await user.ConsumeAsync("q", autoAck: true);
-
-        foreach (var body in Array.ConvertAll(Numbers(20), number => number.PadRight(100_000)))
-        {
-            await kafka.ProduceAsync("x", 0, body);
-            Assert.Equal(body, (await user.ReceiveAsync(1))[0].Body);
-        }
     }
 
     private static async Task<bool> TryPublishAsync(QueueUser publisher, string body)

@@ -5,7 +5,8 @@ using ActorBroker.Protocol.Records;
 namespace ActorBroker.Core.Exchanges;
 
 /// <summary>Decides the steps by which the records of one partition of an exchange's inbox reach their targets, in one leader epoch. After
-/// each input, the caller calls <see cref="Stored"/>, runs the <see cref="Effects"/>, and stores the position.</summary>
+/// each input, the caller calls <see cref="Stored"/>, runs the <see cref="Effects"/>, calls <see cref="SaveLagging"/>, and stores
+/// the position.</summary>
 /// <remarks>
 /// <code>
 /// state         waits for                                     next state
@@ -69,6 +70,11 @@ internal sealed class Forwarding
 
     /// <summary>The offset at which the next read begins.</summary>
     public Offset Next => _position!.Offset;
+
+    /// <summary>The offset after the records of all rounds so far, including the current one.</summary>
+    public Offset RoutedEnd => Offset.Max(_roundEnd, Next);
+
+    public LaggingQueues Lagging { get; } = new();
 
     /// <summary>Why the state is Stopped.</summary>
     public string Problem => _problem;
@@ -157,7 +163,17 @@ internal sealed class Forwarding
             return;
         }
         _position!.MoveTo(_roundEnd);
+        Lagging.SaveTo(_position);
         Enter(States.Storing);
+    }
+
+    /// <summary>Passes the progress of the lagging queues to the position, unless a round is in progress. A write outside of its
+    /// transaction could store the round's offset before its records are committed.</summary>
+    public void SaveLagging()
+    {
+        if (State is not States.Reading) return;
+        Lagging.Rejoin();
+        Lagging.SaveTo(_position!);
     }
 
     /// <param name="version">The position store has the changes up to this version.</param>

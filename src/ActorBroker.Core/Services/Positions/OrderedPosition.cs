@@ -1,8 +1,11 @@
+using System.Collections.Immutable;
 using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Positions;
 
 /// <summary>The progress of an owner that finishes its records in order: an exchange or a sink.</summary>
+/// <remarks>The stored position starts at the most lagging target, so that <c>retention.consumed</c> keeps its records. The offsets from
+/// there to <see cref="Offset"/> are stored as acknowledged.</remarks>
 internal sealed class OrderedPosition : IPositionSource
 {
     /// <summary>The problem is stored with every write, so it must stay short.</summary>
@@ -13,14 +16,17 @@ internal sealed class OrderedPosition : IPositionSource
     /// <param name="stored">The position as it was loaded.</param>
     public OrderedPosition(LoadedPosition stored)
     {
-        Offset = stored.State.Start;
+        Offset = stored.State.Ranges is [{ State: DeliveryState.Acknowledged } finished, ..] ? finished.Last + 1 : stored.State.Start;
+        Lagging = stored.Lagging ?? [];
         BatchEnd = stored.State.Ranges is [{ State: DeliveryState.Acquired } batch] ? batch.Last + 1 : Offset.None;
         Problem = stored.Problem;
         if (Offset > stored.ValidEnd || BatchEnd > stored.ValidEnd) MoveTo(Offset.Min(Offset, stored.ValidEnd));
     }
 
-    /// <summary>All records before this offset are finished.</summary>
+    /// <summary>All records before this offset are finished, except for the <see cref="Lagging"/> targets.</summary>
     public Offset Offset { get; private set; }
+
+    public LaggingTarget[] Lagging { get; private set; }
 
     /// <summary>The offset after the batch that the owner has begun, or none. Every retry of the batch ends there too.</summary>
     public Offset BatchEnd { get; private set; }
@@ -36,6 +42,12 @@ internal sealed class OrderedPosition : IPositionSource
         if (offset == Offset && BatchEnd.IsNone) return;
         Offset = offset;
         BatchEnd = Offset.None;
+        Version++;
+    }
+
+    public void SetLagging(LaggingTarget[] targets)
+    {
+        Lagging = targets;
         Version++;
     }
 
@@ -55,13 +67,17 @@ internal sealed class OrderedPosition : IPositionSource
         Version++;
     }
 
-    /// <summary>The state is tiny, so each delta replaces all of it.</summary>
-    public PositionDelta BeginWrite(TimeSpan now) => new(
-        Offset,
-        BatchEnd.IsNone
-            ? [StoredRange.Of(Offset, Last, DeliveryState.Available)]
-            : [StoredRange.Of(Offset, BatchEnd, DeliveryState.Acquired), StoredRange.Of(BatchEnd, Last, DeliveryState.Available)],
-        Problem);
+    /// <summary>The state is small, so each delta replaces all of it.</summary>
+    public PositionDelta BeginWrite(TimeSpan now)
+    {
+        var start = Offset;
+        foreach (var target in Lagging) start = Offset.Min(start, target.Next);
+        var ranges = ImmutableArray.CreateBuilder<StoredRange>();
+        if (start < Offset) ranges.Add(StoredRange.Of(start, Offset, DeliveryState.Acknowledged));
+        if (!BatchEnd.IsNone) ranges.Add(StoredRange.Of(Offset, BatchEnd, DeliveryState.Acquired));
+        ranges.Add(StoredRange.Of(BatchEnd.IsNone ? Offset : BatchEnd, Last, DeliveryState.Available));
+        return new(start, ranges.ToImmutable(), Problem) { Lagging = Lagging.Length > 0 ? Lagging : null };
+    }
 
     public void ConfirmWrite()
     {

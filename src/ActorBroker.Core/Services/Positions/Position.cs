@@ -57,7 +57,8 @@ internal sealed class Position
         LeaderEpoch = update.LeaderEpoch;
         Start = update.Delta.Start;
         // The delta of a read repeats the sequence number, because it changes only the leader epoch.
-        if (update.Sequence > Last.Sequence) Last = new(update.Sequence, update.LeaderEpoch, update.Delta.Problem);
+        if (update.Sequence > Last.Sequence)
+            Last = new(update.Sequence, update.LeaderEpoch, update.Delta.Problem) { Lagging = update.Delta.Lagging };
         Deltas++;
         _deltaRanges += update.Delta.Ranges.Length + DeltaOverheadRanges;
         var sinceBase = Since(storedMs);

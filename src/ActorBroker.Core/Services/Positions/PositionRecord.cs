@@ -33,6 +33,9 @@ internal static class PositionRecordCodec
 
     private const short SequencedVersion = 1001;
 
+    /// <summary>Adds the lagging targets. Only a position that has some uses this version.</summary>
+    private const short LaggingVersion = 1002;
+
     /// <returns>The record's key, and its value or null for a tombstone.</returns>
     public static (byte[] Key, byte[]? Value) Write(PositionRecord record) => record switch
     {
@@ -70,26 +73,37 @@ internal static class PositionRecordCodec
     private static byte[] ValueOf(PositionRecord.Snapshot snapshot) => WireWriter.ToBytes(wire =>
     {
         var isPlain = snapshot.Last == LastUpdate.None; // No broker sends updates below that level.
-        wire.Int16(isPlain ? PlainVersion : SequencedVersion);
+        wire.Int16(isPlain ? PlainVersion : VersionOf(snapshot.Last.Lagging));
         snapshot.Stored.Write(wire);
         if (!isPlain) snapshot.Last.Write(wire);
+        WriteLagging(wire, snapshot.Last.Lagging);
         wire.NoTags();
     });
 
     private static byte[] ValueOf(PositionUpdate update) => WireWriter.ToBytes(wire =>
     {
-        wire.Int16(SequencedVersion);
+        wire.Int16(VersionOf(update.Delta.Lagging));
         update.Write(wire);
+        WriteLagging(wire, update.Delta.Lagging);
         wire.NoTags();
     });
+
+    private static short VersionOf(LaggingTarget[]? lagging) => lagging is null ? SequencedVersion : LaggingVersion;
+
+    private static void WriteLagging(WireWriter wire, LaggingTarget[]? lagging)
+    {
+        if (lagging is not null) new LaggingTargets(lagging).Write(wire);
+    }
 
     private static PositionRecord.Snapshot ReadSnapshot(PositionKey key, ReadOnlySpan<byte> bytes)
     {
         var wire = new WireReader(bytes);
         var version = wire.Int16();
-        if (version is not (PlainVersion or SequencedVersion)) throw new WireException($"Unknown version {version} of a position.");
+        if (version is not (PlainVersion or SequencedVersion or LaggingVersion))
+            throw new WireException($"Unknown version {version} of a position.");
         var stored = StoredPosition.Read(ref wire);
         var last = version is PlainVersion ? LastUpdate.None : LastUpdate.Read(ref wire);
+        if (version is LaggingVersion) last = last with { Lagging = LaggingTargets.Read(ref wire).All };
         return wire.SkipTagsAfter(new PositionRecord.Snapshot(key, stored, last));
     }
 
@@ -97,7 +111,14 @@ internal static class PositionRecordCodec
     {
         var wire = new WireReader(bytes);
         var version = wire.Int16();
-        if (version is not SequencedVersion) throw new WireException($"Unknown version {version} of a position's delta.");
-        return wire.SkipTagsAfter(PositionUpdate.Read(ref wire));
+        if (version is not (SequencedVersion or LaggingVersion))
+            throw new WireException($"Unknown version {version} of a position's delta.");
+        var update = PositionUpdate.Read(ref wire);
+        if (version is LaggingVersion) update = update with { Delta = update.Delta with { Lagging = LaggingTargets.Read(ref wire).All } };
+        return wire.SkipTagsAfter(update);
     }
 }
+
+/// <summary>The end of a record whose position has lagging targets.</summary>
+[BrokerStructure]
+internal sealed partial record LaggingTargets(LaggingTarget[] All);

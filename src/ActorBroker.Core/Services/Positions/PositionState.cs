@@ -82,12 +82,20 @@ internal sealed record PositionState(Offset Start, ImmutableArray<StoredRange> R
     }
 }
 
+/// <summary>A target of an owner that still needs records which the owner has finished for its other targets.</summary>
+/// <param name="Next">The target has all its records before this offset.</param>
+internal readonly record struct LaggingTarget(TopicId Id, Offset Next);
+
 /// <summary>A change of a <see cref="PositionState"/>. It has absolute values, so applying it twice is harmless.</summary>
 /// <param name="Start">The new start offset. If it moves back, the offsets that it uncovers were never delivered.</param>
 /// <param name="Ranges">The new states of the offsets that have changed. All other offsets keep their states.</param>
 /// <param name="Problem">Why the owner does not advance, or empty if it does.</param>
 internal sealed record PositionDelta(Offset Start, ImmutableArray<StoredRange> Ranges, string Problem = "")
 {
+    /// <summary>All lagging targets, or null if there are none. They need metadata.version 7. This structure has no room for tagged
+    /// fields, so its message and its record carry them.</summary>
+    [NotSent] public LaggingTarget[]? Lagging { get; init; }
+
     /// <exception cref="WireException">A range is empty.</exception>
     internal PositionDelta AfterRead(short _) => Ranges.IsDefault || Ranges.Any(static range => range.Last < range.First)
         ? throw new WireException("A change of a position has an invalid range.")
@@ -115,4 +123,7 @@ internal sealed partial record PositionUpdate(int Epoch, Epoch LeaderEpoch, long
 internal sealed partial record LastUpdate(long Sequence, Epoch LeaderEpoch, string Problem)
 {
     public static readonly LastUpdate None = new(0, Epoch.None, "");
+
+    /// <inheritdoc cref="PositionDelta.Lagging"/>
+    [NotSent] public LaggingTarget[]? Lagging { get; init; }
 }

@@ -171,7 +171,7 @@ internal sealed class PositionWriter(Epoch leaderEpoch, bool verifiesLog)
             _stateEpoch = stored.Epoch;
             _sequence = last.Sequence;
             _updatedIn = last.LeaderEpoch;
-            _loaded = new(stored.State, last.Problem, stored.LeaderEpoch);
+            _loaded = new(stored.State, last.Problem, stored.LeaderEpoch) { Lagging = last.Lagging };
         }
         else if (stored.Epoch == _stateEpoch && last.Sequence == _sequence)
             _loaded = _loaded with { State = new(_loaded.State.Start, _loaded.State.Ranges.AddRange(stored.State.Ranges)) };
@@ -213,6 +213,9 @@ internal sealed record LoadedPosition(PositionState State, string Problem, Epoch
 
     /// <summary>An earlier leader may have delivered the records before this offset.</summary>
     public Offset DeliveredEnd { get; init; }
+
+    /// <inheritdoc cref="PositionDelta.Lagging"/>
+    public LaggingTarget[]? Lagging { get; init; }
 
     /// <summary>True if no leader has delivered a record yet.</summary>
     public bool IsNew => LeaderEpoch.IsNone;

@@ -25,12 +25,15 @@ internal sealed class ExchangeRouter
         Publisher,
         OwnTopic,
         DelayTopic,
+
+        /// <summary>A delay topic, in which the record has waited again for one of its targets.</summary>
+        Deferred,
     }
 
     /// <summary>The work of the last search.</summary>
     public long Steps => MaxSteps - _search.StepsLeft;
 
-    /// <summary>True if the last search has given up and returned no targets. The caller must refuse the record.</summary>
+    /// <summary>True if the last search has given up and returned no targets. The caller must reject or keep the record.</summary>
     public bool WasTooCostly => _search.StepsLeft < 0;
 
     /// <summary>The routing key: the header <see cref="Exchange.RoutingKeyHeader"/>, or else the record's key.</summary>
@@ -53,6 +56,17 @@ internal sealed class ExchangeRouter
     public List<Target> Forward(MetadataImage image, ExchangeImage exchange, string inbox, ReadOnlySpan<char> key, in RecordView record) =>
         Walk(image, exchange, inbox == exchange.Name ? Source.OwnTopic : Source.DelayTopic, key, [], record);
 
+    /// <summary>Returns the target of a record from a delay topic that was routed to it before, or nothing if it is no longer bound. The
+    /// search follows every alternate, because a binding that was added since then must not take the record away.</summary>
+    public List<Target> ForwardAgain(
+        MetadataImage image, ExchangeImage exchange, Target target, ReadOnlySpan<char> key, in RecordView record)
+    {
+        var isBound = Walk(image, exchange, Source.Deferred, key, [], record).Contains(target);
+        _targets.Clear();
+        if (isBound) _targets.Add(target);
+        return _targets;
+    }
+
     private List<Target> Walk(
         MetadataImage image, ExchangeImage first, Source source, ReadOnlySpan<char> key, ReadOnlySpan<string> moreKeys,
         in RecordView record)
@@ -65,12 +79,13 @@ internal sealed class ExchangeRouter
         for (var i = 0; i < _exchanges.Count && !WasTooCostly; i++)
         {
             var exchange = _exchanges[i];
-            if (exchange.Delays && source != Source.DelayTopic && HasDelay(record))
+            if (exchange.Delays && source is Source.Publisher or Source.OwnTopic && HasDelay(record))
             {
                 Add(image, new(TargetKind.Topic, exchange.DelayTopic!));
                 continue;
             }
             var found = Match(exchange, key, moreKeys, record);
+            if ((found.Count == 0 || source == Source.Deferred) && exchange.EffectiveAlternate() is { } alternate) found.Add(alternate);
             if (source == Source.Publisher && exchange.HasOwnTopic && InboxDelays(image, exchange, record))
             {
                 Add(image, new(TargetKind.Topic, exchange.Name));
@@ -104,7 +119,6 @@ internal sealed class ExchangeRouter
                 found.RemoveRange(count, found.Count - count);
             }
         }
-        if (found.Count == 0 && exchange.EffectiveAlternate() is { } alternate) found.Add(alternate);
         return found;
     }
 

@@ -9,6 +9,7 @@ using ActorBroker.Leading;
 using ActorBroker.Positions;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Protocol.Records;
 using ActorBroker.Queues;
 using ActorBroker.Replicas;
 using ActorBroker.Security.Quotas;
@@ -32,6 +33,7 @@ internal sealed class ExchangeForwarder : UntypedActor, IWithTimers, IPositionOw
     private static readonly TimeSpan CheckQueuesInterval = TimeSpan.FromSeconds(1);
 
     private readonly Forwarding _forwarding = new();
+    private readonly Leadership _leadership;
     private readonly TopicPartition _source;
     private readonly ExchangesEnvironment _environment;
     private readonly string _transactionalId;
@@ -56,6 +58,9 @@ internal sealed class ExchangeForwarder : UntypedActor, IWithTimers, IPositionOw
 
     /// <summary>Null until a round has a target outside of the transaction.</summary>
     private QueuePublisher? _publisher;
+
+    /// <summary>Null until a queue lags.</summary>
+    private QueueCatchUp? _catchUp;
 
     /// <summary>The records of the current round, from their routing until their commit.</summary>
     private ExchangeRound? _round;
@@ -88,6 +93,7 @@ internal sealed class ExchangeForwarder : UntypedActor, IWithTimers, IPositionOw
     public ExchangeForwarder(Leadership partition, ExchangesEnvironment environment)
     {
         var positions = environment.Positions;
+        _leadership = partition;
         _source = partition.Log.Partition;
         _environment = environment;
         _turn = (uint)_source.Partition;
@@ -116,6 +122,7 @@ internal sealed class ExchangeForwarder : UntypedActor, IWithTimers, IPositionOw
     {
         var position = new OrderedPosition(loaded);
         Log.Begins(_environment.Log, _source, position.Offset);
+        _forwarding.Lagging.Restore(position, Image.Queues.Values);
         _forwarding.Loaded(position);
         return position;
     }
@@ -129,6 +136,7 @@ internal sealed class ExchangeForwarder : UntypedActor, IWithTimers, IPositionOw
         _position.Dispose();
         _pull.Dispose();
         _publisher?.Dispose();
+        _catchUp?.Dispose();
         _throttle.Dispose();
         // If the exchange is gone, no other forwarder ends the transaction, and consumers of the bound topics would wait for its timeout.
         if (_forwarding.IsInTransaction)
@@ -137,6 +145,7 @@ internal sealed class ExchangeForwarder : UntypedActor, IWithTimers, IPositionOw
 
     protected override void OnReceive(object message)
     {
+        _catchUp?.Receive(message);
         switch (message)
         {
             case Response response:
@@ -167,7 +176,10 @@ internal sealed class ExchangeForwarder : UntypedActor, IWithTimers, IPositionOw
     {
         _forwarding.Stored(_position.StoredVersion);
         while (_forwarding.Effects.TryDequeue(out var effect)) Run(effect);
-        // Outside of this state the position only skips offsets without records, which needs no transaction.
+        _forwarding.SaveLagging();
+        if (_forwarding.Lagging.Count > 0) _catchUp ??= new(_leadership, _forwarding, _environment, Self, RefusedLate);
+        _catchUp?.Continue();
+        // Outside of this state the position only skips offsets without records or follows lagging queues, which needs no transaction.
         var isInRound = _forwarding.State is Forwarding.States.Storing;
         if (_forwarding.State is not Forwarding.States.Stopped)
             _position.Store(Now, isInRound ? new(_transactionalId, _forwarding.Producer, AddsPartition: true) : null);
@@ -180,7 +192,7 @@ internal sealed class ExchangeForwarder : UntypedActor, IWithTimers, IPositionOw
             case ForwardingEffect.InitProducer: Call(new InitProducer(_transactionalId)); break;
             case ForwardingEffect.LoadPosition: _position.Load(); break;
             case ForwardingEffect.Pull: Pull(); break;
-            case ForwardingEffect.CheckTargets: _forwarding.TargetsChecked(ProblemOfTargets()); break;
+            case ForwardingEffect.CheckTargets: _forwarding.TargetsChecked(_round!.Problem ?? ProblemOfTargets()); break;
             case ForwardingEffect.Publish: Publish(_round!.ForPublisher); break;
             case ForwardingEffect.Write:
                 _writer.Send();
@@ -236,8 +248,9 @@ internal sealed class ExchangeForwarder : UntypedActor, IWithTimers, IPositionOw
         else if (_forwarding.TryBeginRound(Now))
         {
             _writer.Begin((_transactionalId, _forwarding.Producer));
-            _round = new(_source, image, _routes, _rules, _writer, _turn++, Refused);
-            _forwarding.Routed(_pull.VisitRecords(_round), _round.Records > 0, _round.ForPublisher.Count > 0);
+            _round = new(_source, image, _routes, _rules, _writer, _turn++, _forwarding.Lagging);
+            var end = _pull.VisitRecords(_round);
+            _forwarding.Routed(end, hasRecords: _round.Records > 0 || _round.Problem is not null, _round.ForPublisher.Count > 0);
         }
         _pull.Dispose();
     }
@@ -252,8 +265,7 @@ internal sealed class ExchangeForwarder : UntypedActor, IWithTimers, IPositionOw
 
     private void Publish(List<ExchangeRound.Outgoing> records)
     {
-        _publisher ??= new(_environment.Queues, Self, Published);
-        _publisher.WaitsForMemory = _round!.Defers;
+        _publisher ??= new(_environment.Queues, Self, Published) { TakesBack = LeaveBehind };
         foreach (var (ticket, outgoing) in records.Index())
         {
             _publishing.Add(ticket, outgoing);
@@ -264,7 +276,12 @@ internal sealed class ExchangeForwarder : UntypedActor, IWithTimers, IPositionOw
         Timers.StartPeriodicTimer(Tick.CheckQueues, Tick.CheckQueues, CheckQueuesInterval);
     }
 
-    /// <summary>The publisher retries without a limit, so it would wait forever for a queue that has no memory, or became unavailable
+    /// <summary>An older release can't store that a queue lags. Until the upgrade is finalized, the queue therefore rejects the records,
+    /// as it does in that release.</summary>
+    private bool LeaveBehind(QueueImage queue, RecordCopy first) =>
+        !Image.Allows(MetadataVersion.V7) || _forwarding.Lagging.TryAdd(queue, first.Offset, _environment.Positions.Time.MonotonicNow());
+
+    /// <summary>The publisher retries without a limit, so it would wait forever for a queue that is blocked, or became unavailable
     /// during the round. It is replaced only when no other target can be about to store a record, which would then arrive twice.</summary>
     private void DeferForUnavailableQueues()
     {
@@ -290,9 +307,14 @@ internal sealed class ExchangeForwarder : UntypedActor, IWithTimers, IPositionOw
         _publishing.Remove(ticket, out var outgoing);
         var problem = verdict.IsOk ? null : verdict.Message ?? $"{verdict.Error}";
         if (outgoing!.DeferredFor is { } queue) Deferred(queue, problem);
-        else if (problem is not null) Refused(outgoing.Target.Name, outgoing.Record.Offset, problem);
+        else if (problem is not null && !IsLeftBehind(outgoing.Target, verdict))
+            Refused(outgoing.Target.Name, outgoing.Record.Offset, problem);
         if (_publisher!.IsIdle && _forwarding.State is Forwarding.States.Publishing) _forwarding.Published();
     }
+
+    /// <summary>A deleted queue needs none of its records.</summary>
+    private bool IsLeftBehind(Target target, Verdict verdict) =>
+        verdict.Error is QueuePublisher.TakenBack && (Image.Queue(target.Name) is not { } queue || _forwarding.Lagging.Contains(queue.Id));
 
     /// <param name="problem">Why the delay topic has rejected the copy, or null if it has stored the copy.</param>
     private void Deferred(string queue, string? problem)
@@ -313,6 +335,18 @@ internal sealed class ExchangeForwarder : UntypedActor, IWithTimers, IPositionOw
     private void Refused(string target, Offset offset, string why)
     {
         _refused++;
+        LogRefusal(target, offset, why);
+    }
+
+    /// <summary>A lagging queue has rejected a record whose round has ended.</summary>
+    private void RefusedLate(string queue, Offset offset, string why)
+    {
+        _environment.Counts.Of(_source.Topic).Add(routed: 0, unrouted: 0, refused: 1);
+        LogRefusal(queue, offset, why);
+    }
+
+    private void LogRefusal(string target, Offset offset, string why)
+    {
         if (_refusing.Count == MaxRefusing) _refusing.Clear();
         if (_refusing.Add(target)) Log.Refused(_environment.Log, target, offset, _source, why);
     }

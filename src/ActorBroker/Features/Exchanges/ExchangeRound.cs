@@ -1,10 +1,7 @@
-using System.Text;
 using ActorBroker.Appending;
 using ActorBroker.Core.Exchanges;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Positions;
-using ActorBroker.Core.Queues;
-using ActorBroker.Core.Routing;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Partitioning;
 using ActorBroker.Protocol.Records;
@@ -14,10 +11,10 @@ namespace ActorBroker.Exchanges;
 /// <summary>Routes the records of one transaction of an exchange, to a <see cref="RecordWriter"/> or to
 /// <see cref="ForPublisher"/>.</summary>
 /// <param name="turn">Selects the partition for records without a key. It differs from one transaction to the next.</param>
-/// <param name="refused">Receives the exchange, the offset and the reason for a record that can't be routed.</param>
+/// <param name="lagging">The queues that get no records from this round, because they read them later.</param>
 internal sealed class ExchangeRound(
     TopicPartition source, MetadataImage image, RecordRoutes routes, KnownRules rules, RecordWriter writer, uint turn,
-    Action<string, Offset, string> refused) : IRecordVisitor
+    LaggingQueues lagging) : IRecordVisitor
 {
     /// <summary>A transaction with this many bytes gets no further records, because it must end within its timeouts.</summary>
     private const int MaxBytes = 4 << 20;
@@ -37,13 +34,14 @@ internal sealed class ExchangeRound(
     /// full, and topics that delay records.</summary>
     public List<Outgoing> ForPublisher { get; } = [];
 
-    /// <summary>True if <see cref="TryDefer"/> can put off the records of an unavailable queue.</summary>
-    public bool Defers => _defers;
+    /// <summary>Why the first record can't be routed, or null. The record waits until the bindings change.</summary>
+    public string? Problem { get; private set; }
 
     /// <summary>The number of records that were read. It is zero if the log had only markers and aborted transactions.</summary>
     public long Records { get; private set; }
 
-    /// <summary>The number of routed records. A record counts once for each of its targets, also if it is deferred.</summary>
+    /// <summary>The number of routed records. A record counts once for each of its targets, also if it is deferred or its queue
+    /// lags.</summary>
     public long Routed { get; private set; }
 
     public long Unrouted { get; private set; }
@@ -54,11 +52,20 @@ internal sealed class ExchangeRound(
     /// <summary>The user whose quota pays for <see cref="RoutedBytes"/>. It is empty if the inbox's creator is not known.</summary>
     public string User => source.Topic == _exchange.Name && _exchange.TopicUser.Length > 0 ? _exchange.TopicUser : _exchange.User;
 
-    /// <summary>Routes the record, unless the transaction is full.</summary>
+    /// <summary>Routes the record, unless the transaction is full or the search is too costly.</summary>
     public bool TryTake(in RecordView record, CompressionCodec codec)
     {
         if (_bytes >= MaxBytes) return false;
-        Route(record, codec);
+        var earlier = _defers ? Deferral.Of(record) : null;
+        var targets = routes.Find(image, _exchange, record, earlier);
+        if (routes.Router.WasTooCostly)
+        {
+            if (Records == 0) Problem = RecordRoutes.TooCostly(record.Offset);
+            return false;
+        }
+
+        _bytes += routes.Router.Steps; // Costly patterns end the round too, because other exchanges need its thread.
+        Route(record, codec, targets, earlier);
         return true;
     }
 
@@ -72,19 +79,10 @@ internal sealed class ExchangeRound(
             : null;
     }
 
-    private void Route(in RecordView record, CompressionCodec codec)
+    private void Route(in RecordView record, CompressionCodec codec, List<Target> targets, Deferral? earlier)
     {
         Records++;
-        var targets = routes.Find(image, _exchange, record);
-        var earlier = _defers ? Deferral.Of(record) : null;
-        if (earlier is not null) KeepOnly(targets, new(TargetKind.Queue, earlier.Queue));
-        _bytes += routes.Router.Steps; // Costly patterns end the round too, because other exchanges need its thread.
-        if (routes.Router.WasTooCostly)
-        {
-            Routed++;
-            refused(_exchange.Name, record.Offset, ExchangeRouter.TooCostly);
-        }
-        else if (targets.Count == 0) Unrouted++;
+        if (targets.Count == 0) Unrouted++;
         RecordCopy? copy = null, forQueues = null;
         foreach (var target in targets)
         {
@@ -103,6 +101,7 @@ internal sealed class ExchangeRound(
                 case (TargetKind.Queue, var name) when image.Queue(name) is { IsDurable: true, Settings.RejectsPublish: false }:
                     writer.Add(new(name, 0), rules.Of(name), forQueues ??= Labelled(record, keepsDelay: false), codec);
                     break;
+                case (TargetKind.Queue, var name) when IsLagging(name): break;
                 case (TargetKind.Queue, _):
                     ForPublisher.Add(new(target, forQueues ??= Labelled(record, keepsDelay: false), earlier));
                     break;
@@ -117,20 +116,9 @@ internal sealed class ExchangeRound(
         if (codec != _codec) (_bytes, _codec) = (_bytes + CodecChangeBytes, codec);
     }
 
-    private static void KeepOnly(List<Target> targets, Target wanted) => targets.RemoveAll(target => target != wanted);
+    private bool IsLagging(string queue) => lagging.Count > 0 && image.Queue(queue) is { } found && lagging.Contains(found.Id);
 
-    /// <summary>Names the exchange for a queue's consumers, unless the record names the exchange to which it was published.</summary>
-    /// <param name="keepsDelay">False for a queue, whose dead letters would otherwise wait again.</param>
-    private RecordCopy Labelled(in RecordView record, bool keepsDelay)
-    {
-        var headers = Array.FindAll(RecordRoutes.HeadersOf(record), static header => header.Key != Deferral.Header);
-        if (!keepsDelay) headers = Array.FindAll(headers, static header => header.Key != DeliveryHeaders.After);
-        if (!Array.Exists(headers, static header => header.Key == QueueHeaders.Exchange))
-            headers = [.. headers, new(QueueHeaders.Exchange, Encoding.UTF8.GetBytes(_exchange.Label))];
-        return RecordCopy.Of(
-            record.Offset, record.TimestampMs, record.HasKey ? record.Key : default(OptionalBytes),
-            record.HasValue ? record.Value : default(OptionalBytes), headers);
-    }
+    private RecordCopy Labelled(in RecordView record, bool keepsDelay) => RecordRoutes.Labelled(record, _exchange, keepsDelay);
 
     /// <summary>A key selects the same partition as with Kafka's Java producer. Other records prefer a partition that has a
     /// leader.</summary>

@@ -15,6 +15,11 @@ internal static partial class Log
     public static partial void Refused(ILogger log, string target, Offset offset, TopicPartition partition, string reason);
 
     [LoggerMessage(19201, LogLevel.Warning,
-        "Queue '{Queue}' has no leader, too few in-sync replicas or no memory; its delayed messages keep waiting in '{Topic}'")]
+        "Queue '{Queue}' has no leader, too few in-sync replicas or no room; its delayed messages keep waiting in '{Topic}'")]
     public static partial void Defers(ILogger log, string queue, string topic);
+
+    [LoggerMessage(19202, LogLevel.Warning,
+        "In-memory queue '{Queue}' is full; its records wait from offset {Offset} in {Partition}, which keeps all later records on disk. "
+        + "Consume or delete the queue, or raise queue.memory.bytes")]
+    public static partial void QueueLags(ILogger log, string queue, Offset offset, TopicPartition partition);
 }

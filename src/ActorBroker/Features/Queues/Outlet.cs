@@ -75,6 +75,14 @@ internal abstract class Outlet(QueuePublisher publisher, (TopicId, int) key)
         End(_count);
     }
 
+    /// <summary>Ends the batch and all later messages with an error.</summary>
+    protected void RefuseAll(Verdict verdict)
+    {
+        _count = _pending.Count;
+        SetBlocked(false);
+        Refuse(0, verdict);
+    }
+
     /// <summary>Ends the batch as a queue has decided: it has accepted the first messages, deferred the last, and rejected those in
     /// between. If it has deferred all, the publisher is blocked.</summary>
     protected void End(QueueImage queue, QueueAnswer answer)
@@ -123,8 +131,9 @@ internal sealed class MemoryOutlet(QueuePublisher publisher, QueueImage queue) :
         TimeSpan.MaxValue, (answer, _) =>
         {
             if (answer.Error is not QueueError.None) EndDeleted();
-            else if (Publisher.WaitsForMemory || answer.IsTooLarge) End(queue, answer);
-            else End(queue, answer with { Deferred = 0 });
+            else if (answer.Deferred == Batch.Length && Publisher.TakesBack?.Invoke(queue, Batch[0].Record) == true)
+                RefuseAll(new(QueuePublisher.TakenBack, $"Queue '{queue.Label}' reached its memory limit (queue.memory.bytes)."));
+            else End(queue, answer);
         });
 }
 

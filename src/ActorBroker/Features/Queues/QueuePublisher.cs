@@ -25,6 +25,9 @@ internal readonly record struct Route(List<Target> Targets, QueueAddress? ReplyT
 /// queue is full.</param>
 internal sealed class QueuePublisher(LocalQueues queues, IActorRef owner, Action<long, Verdict> published) : IDisposable
 {
+    /// <summary>The error of the messages that <see cref="TakesBack"/> has taken back.</summary>
+    public const ErrorCode TakenBack = ErrorCode.ThrottlingQuotaExceeded;
+
     /// <summary>Each target needs its own copy of a message while it is being sent, so further targets wait above this limit.</summary>
     private const int MaxSendingBytes = 32 << 20;
 
@@ -51,8 +54,9 @@ internal sealed class QueuePublisher(LocalQueues queues, IActorRef owner, Action
     /// <inheritdoc cref="QueueMessage.Enqueue.AreDeadLetters"/>
     public bool MovesMessages { get; init; }
 
-    /// <summary>If false, a temporary queue without memory rejects a message, so that it can't hold up the other targets.</summary>
-    public bool WaitsForMemory { get; set; } = true;
+    /// <summary>Is called with the first message for which a temporary queue has no room. If it returns true, that message and all later
+    /// ones for the queue end with <see cref="TakenBack"/>. Otherwise, and if it is null, they wait for room.</summary>
+    public Func<QueueImage, RecordCopy, bool>? TakesBack { get; init; }
 
     /// <summary>The number of targets that have no room for their next message.</summary>
     public int BlockedTargets { get; internal set; }

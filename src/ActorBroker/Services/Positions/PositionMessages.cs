@@ -67,6 +67,14 @@ internal static class PositionMessages
 
         /// <summary>True if a further page may follow. That happens only from metadata.version 7 on.</summary>
         [Tag(2)] public bool HasMore { get; init; }
+
+        /// <inheritdoc cref="PositionDelta.Lagging"/>
+        [Tag(3)]
+        public LaggingTarget[]? Lagging
+        {
+            get => Last?.Lagging;
+            init => Last = Last is null ? null : Last with { Lagging = value };
+        }
     }
 
     /// <summary>The owner stores its changes. The response is <see cref="PositionWritten"/>.</summary>
@@ -74,6 +82,14 @@ internal static class PositionMessages
     [Message("update")]
     public sealed record UpdatePosition(PositionKey Key, PositionUpdate Update, OffsetTransaction? Transaction) : IKeyedRequest
     {
+        /// <inheritdoc cref="PositionDelta.Lagging"/>
+        [Tag(0)]
+        public LaggingTarget[]? Lagging
+        {
+            get => Update.Delta.Lagging;
+            init => Update = Update with { Delta = Update.Delta with { Lagging = value } };
+        }
+
         public PositionKey KeyOf() => Key;
     }
 

@@ -151,6 +151,18 @@ public sealed class RouteRulesTests
         Assert.Equal([Target.Parse("queue:q")], router.Forward(Image, exchange, "__delay_x", "", Delayed.View));
     }
 
+    [Fact]
+    public void A_deferred_record_still_reaches_its_queue_through_the_alternate_when_a_new_binding_matches()
+    {
+        var rest = Target.Parse("queue:rest");
+        Do(Fanout("x", alternate: "other", delays: true), Fanout("other"), Queue("q"), Queue("rest"), Queue("unbound"));
+        Do(Bound("other", "queue:rest"), Bound("x", "queue:q"));
+        var router = new ExchangeRouter();
+        Assert.DoesNotContain(rest, router.Forward(Image, Image.Exchange("x")!, "__delay_x", "", Delayed.View));
+        Assert.Equal([rest], router.ForwardAgain(Image, Image.Exchange("x")!, rest, "", Delayed.View));
+        Assert.Empty(router.ForwardAgain(Image, Image.Exchange("x")!, Target.Parse("queue:unbound"), "", Delayed.View));
+    }
+
     private IEnumerable<string> Route(string exchange, params string[] keys) => new ExchangeRouter()
         .Route(Image, Image.Exchange(exchange)!, "", RecordCopy.Of(default, 0, default, default, []).View, keys).Select(t => t.ToString());
 
