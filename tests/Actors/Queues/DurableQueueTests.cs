@@ -1,6 +1,7 @@
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Positions;
 using ActorBroker.Core.Queues;
+using ActorBroker.Core.Quotas;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Queues;
@@ -35,6 +36,8 @@ public sealed class DurableQueueTests : TestKit, IAsyncLifetime
     public DurableQueueTests() => _store = CreateTestProbe();
 
     private LocalQueues Queues => _broker.Host.Modules.Queues;
+
+    private MemoryPool Memory => Queues.Parts.Memory[MemoryUse.ReadAhead];
 
     public async Task InitializeAsync()
     {
@@ -135,7 +138,7 @@ public sealed class DurableQueueTests : TestKit, IAsyncLifetime
         var leadership = TestPositions.Lead(Sys, records, logStart);
         var positions = TestPositions.StoreOf(_store, _log);
         _queue = Sys.ActorOf(
-            QueueActor.Props(Queue, Queues, (backlog, self) => new LogStorage(Queue, backlog, leadership, positions, self, _log)));
+            QueueActor.Props(Queue, Queues, (backlog, self) => new LogStorage(Queue, backlog, leadership, positions, Memory, self, _log)));
         var read = _store.ExpectMsg<ReadPosition>(Patience);
         Assert.Equal((new PositionKey(OwnerKind.Queue, "", Queue.Id, 0), new(logStart)), (read.KeyOf(), read.InitialStart));
     }

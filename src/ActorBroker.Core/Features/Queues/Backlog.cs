@@ -16,6 +16,9 @@ internal readonly record struct HistoryChange(Offset Offset, DeliveryHistory His
 /// if it returns. So consumers that never acknowledge cost little memory.</remarks>
 internal sealed class Backlog(QueueSettings settings, bool isDurable)
 {
+    /// <summary>The memory of a record's objects, beside its bytes.</summary>
+    public const int RecordObjectBytes = 64;
+
     /// <summary>Rejected publishes get offsets from here on, which no log reaches.</summary>
     private const long FirstRejectedOffset = 1L << 62;
 
@@ -30,6 +33,9 @@ internal sealed class Backlog(QueueSettings settings, bool isDurable)
     private int _top;
     private long _rejected;
 
+    /// <summary>The memory of the records that the new entries of all levels have kept.</summary>
+    private long _keptBytes;
+
     /// <summary>The messages that wait for a consumer.</summary>
     public long Count { get; private set; }
 
@@ -38,6 +44,17 @@ internal sealed class Backlog(QueueSettings settings, bool isDurable)
 
     /// <summary>The memory of the added messages that were never delivered.</summary>
     public long NewBytes { get; private set; }
+
+    /// <summary>The memory of the waiting messages of a durable queue, without the <see cref="Reloaded"/> records.</summary>
+    public long MemoryBytes
+    {
+        get
+        {
+            var bytes = _keptBytes;
+            foreach (var level in _levels) bytes += level?.MemoryBytes ?? 0;
+            return bytes;
+        }
+    }
 
     /// <summary>True while the storage may still find a message of a higher level, so that the backlog has no first message.</summary>
     public bool IsSearching { get; set; }
@@ -116,7 +133,14 @@ internal sealed class Backlog(QueueSettings settings, bool isDurable)
             level.New.Enqueue(entry);
             level.NewBytes += entry.Bytes;
             NewBytes += entry.Bytes;
+            _keptBytes += MemoryOf(entry);
         }
+    }
+
+    /// <inheritdoc cref="BacklogLevel.Trim"/>
+    public void Trim()
+    {
+        foreach (var level in _levels) level?.Trim();
     }
 
     /// <summary>Changes the number of a level's messages that the storage has counted, but has not added yet.</summary>
@@ -246,6 +270,8 @@ internal sealed class Backlog(QueueSettings settings, bool isDurable)
         }
     }
 
+    private static int MemoryOf(in QueueEntry entry) => entry.Record is null ? 0 : entry.Bytes + RecordObjectBytes;
+
     private static bool NeedsDeliveries(QueueSettings settings) => ScanningCursor.IsNeeded(settings) || settings.DeliveryLimit >= 0;
 
     private static long ExpiryOf(long timestampMs, long ttlMs) =>
@@ -285,6 +311,7 @@ internal sealed class Backlog(QueueSettings settings, bool isDurable)
             entry = level.New.Dequeue();
             level.NewBytes -= entry.Bytes;
             NewBytes -= entry.Bytes;
+            _keptBytes -= MemoryOf(entry);
         }
 
         Count--;

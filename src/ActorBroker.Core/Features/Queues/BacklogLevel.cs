@@ -28,6 +28,15 @@ internal readonly record struct QueueEntry(
 /// <summary>The waiting messages of one priority level, in the order of their offsets. Only its <see cref="Backlog"/> changes it.</summary>
 internal sealed class BacklogLevel
 {
+    /// <summary>The memory of a level without messages.</summary>
+    private const int EmptyBytes = 160;
+
+    /// <summary>The memory of one place in a collection, which keeps its places when it becomes shorter.</summary>
+    private const int EntryBytes = 64;
+
+    /// <summary>A collection with at most this many places is not worth trimming.</summary>
+    private const int SmallCapacity = 8;
+
     /// <summary>The messages that have not left the backlog under this leader.</summary>
     public Queue<QueueEntry> New { get; } = new();
 
@@ -47,4 +56,14 @@ internal sealed class BacklogLevel
     public int Added => New.Count + Returned.Count;
 
     public bool IsEmpty => Added == 0 && Unread == 0;
+
+    /// <summary>The memory of the level, without its records.</summary>
+    public long MemoryBytes => EmptyBytes + (((long)New.Capacity + Returned.Capacity) * EntryBytes);
+
+    /// <summary>Shrinks the collections that are mostly empty, so the cost for each message stays constant.</summary>
+    public void Trim()
+    {
+        if (New.Capacity > SmallCapacity && New.Count < New.Capacity / 4) New.TrimExcess();
+        if (Returned.Capacity > SmallCapacity && Returned.Count < Returned.Capacity / 4) Returned.TrimExcess();
+    }
 }

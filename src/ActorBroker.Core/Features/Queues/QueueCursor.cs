@@ -17,8 +17,15 @@ internal abstract class QueueCursor(QueuePosition position, Backlog backlog, Off
     /// <inheritdoc cref="InFlightLimit"/>
     public long MaxInFlight { get; set; } = InFlightLimit.Lowest;
 
+    /// <summary>True while the queue's user has overdrawn its memory. Each message in flight can return to the backlog, where nothing can
+    /// free its entry, so the queue then loads only a few.</summary>
+    public bool IsOverdrawn { get; set; }
+
+    /// <summary>True if the queue loads no message only because it <see cref="IsOverdrawn"/>.</summary>
+    public bool WaitsForMemory => IsOverdrawn && _inFlight >= InFlightLimit.Overdrawn && _inFlight < MaxInFlight;
+
     /// <summary>Dead letters have the lowest limit, because no consumer's share of the memory pays for them.</summary>
-    public bool HasRoom => _inFlight < MaxInFlight && backlog.DeadLetters < InFlightLimit.Lowest;
+    public bool HasRoom => _inFlight < MaxInFlight && backlog.DeadLetters < InFlightLimit.Lowest && !WaitsForMemory;
 
     public Offset Counted { get; protected set; } = position.Start;
 
@@ -116,6 +123,9 @@ internal static class InFlightLimit
 {
     /// <summary>The limit with Kafka's default batch size, and while some brokers can't read a position in pages.</summary>
     public const int Lowest = 30_000;
+
+    /// <summary>The limit while the queue <see cref="QueueCursor.IsOverdrawn"/>.</summary>
+    public const int Overdrawn = 256;
 
     /// <summary>A larger snapshot could exceed the limit for decompressed batches.</summary>
     private const int Highest = 2_000_000;

@@ -1,5 +1,6 @@
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Positions;
+using ActorBroker.Core.Quotas;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 
@@ -35,21 +36,27 @@ internal readonly record struct QueuePull(QueueLane Lane, Offset From, int MaxBy
 /// Counting     the lane Count reaches the end, or has used its reads     Counted
 /// </code>
 /// </remarks>
+/// <param name="memory">Counts the backlog's memory. The queue loads less when its user's share is full, but never nothing.</param>
 /// <param name="pull">Starts a read.</param>
-internal sealed class QueueReads(QueueSettings settings, QueueCursor cursor, Backlog backlog, Action<QueuePull> pull)
+internal sealed class QueueReads(QueueSettings settings, QueueCursor cursor, Backlog backlog, MemoryAccount memory, Action<QueuePull> pull)
 {
     private const int ReadBytes = 1 << 20;
 
     /// <summary>A queue without consumers loads this much, because it needs only the expiry of its first message.</summary>
     private const int IdleBytes = 64 << 10;
 
+    /// <summary>A queue loads this much if its user's share has no room. Each of 256 priority levels needs a part of it.</summary>
+    private const int MinBytes = 4 << 10;
+
     /// <summary>A request waits for this many reads. The rest of a longer backlog is estimated by its offsets.</summary>
     private const int ReadsPerCount = 16;
 
     private readonly LaneState[] _lanes = new LaneState[3];
 
-    /// <summary>The size of the next read of the lane Load.</summary>
-    private int _loadBytes = ReadBytes;
+    private bool _hasConsumers = true;
+
+    /// <summary>The memory of the last reloaded records, of which the backlog may have taken some.</summary>
+    private long _reloadedBytes;
 
     /// <summary>The reads that the current count may still use.</summary>
     private int _readsLeft;
@@ -85,8 +92,13 @@ internal sealed class QueueReads(QueueSettings settings, QueueCursor cursor, Bac
     /// <summary>True if an estimate would break the order of priorities or the byte limit.</summary>
     private bool CountsAll => settings.MaxPriority > 0 || settings.MaxBytes >= 0;
 
-    /// <summary>A compressed batch is decompressed again for each part, so its parts are larger.</summary>
-    public static int PartOf(CompressionCodec codec, int bytes) => codec is CompressionCodec.None ? bytes : 2 * ReadBytes;
+    /// <summary>About this many bytes of records should wait in memory. Many queues start their reads at the same time, so a read that is
+    /// ready must use the current value. Queues without consumers leave a part of the share to the others.</summary>
+    private int LoadBytes => _hasConsumers ? (memory.IsExhausted ? MinBytes : ReadBytes) : (memory.HasSpare ? IdleBytes : MinBytes);
+
+    /// <summary>A compressed batch is decompressed again for each part, so its parts are larger, unless memory is short.</summary>
+    public static int PartOf(CompressionCodec codec, int bytes) =>
+        codec is CompressionCodec.None || bytes < IdleBytes ? bytes : 2 * ReadBytes;
 
     /// <returns>False if the settings need another kind of cursor.</returns>
     public bool TryConfigure(QueueSettings changed)
@@ -108,10 +120,12 @@ internal sealed class QueueReads(QueueSettings settings, QueueCursor cursor, Bac
     /// <summary>Starts a read in each idle lane that needs one.</summary>
     public void Continue(bool hasConsumers)
     {
-        _loadBytes = hasConsumers ? ReadBytes : IdleBytes;
+        _hasConsumers = hasConsumers;
+        CountMemory();
+        var loadBytes = LoadBytes;
         if (!backlog.Missing.IsNone) Begin(new(QueueLane.Reload, backlog.Missing, IdleBytes, Waits: false));
-        if (_lanes[(int)QueueLane.Load] is LaneState.Idle && cursor.BeginLoad(_loadBytes) is { IsNone: false } from)
-            Begin(new(QueueLane.Load, from, cursor is FifoCursor ? _loadBytes : ReadBytes, Waits: true));
+        if (_lanes[(int)QueueLane.Load] is LaneState.Idle && cursor.BeginLoad(loadBytes) is { IsNone: false } from)
+            Begin(new(QueueLane.Load, from, cursor is FifoCursor ? loadBytes : ReadBytes, Waits: true));
         if (CountState is CountStates.Counting || FollowsLog)
             Begin(new(QueueLane.Count, cursor.Counted, ReadBytes, Waits: CountState is CountStates.Counted));
     }
@@ -120,7 +134,7 @@ internal sealed class QueueReads(QueueSettings settings, QueueCursor cursor, Bac
     {
         _lanes[(int)lane] = LaneState.Idle;
         if (lane is QueueLane.Reload) Reload(read);
-        else if (lane is QueueLane.Load) cursor.Load(read, _loadBytes);
+        else if (lane is QueueLane.Load) cursor.Load(read, LoadBytes);
         else Count(read);
     }
 
@@ -138,6 +152,17 @@ internal sealed class QueueReads(QueueSettings settings, QueueCursor cursor, Bac
     /// <summary>The lane's read was cancelled, because records were deleted.</summary>
     public void Skipped(QueueLane lane) => _lanes[(int)lane] = LaneState.Idle;
 
+    /// <summary>The consumers have had their turn, so the remaining reloaded records only save a later read.</summary>
+    private void CountMemory()
+    {
+        var isShort = LoadBytes == MinBytes;
+        if (isShort || !_hasConsumers) backlog.Trim();
+        if (isShort && _reloadedBytes > 4 * MinBytes) backlog.Reloaded.Clear();
+        if (backlog.Reloaded.Count == 0) _reloadedBytes = 0;
+        memory.Add(backlog.MemoryBytes + _reloadedBytes - memory.HeldBytes);
+        cursor.IsOverdrawn = memory.IsOverdrawn;
+    }
+
     private void Begin(QueuePull read)
     {
         if (_lanes[(int)read.Lane] is LaneState.Reading) return;
@@ -150,7 +175,7 @@ internal sealed class QueueReads(QueueSettings settings, QueueCursor cursor, Bac
         End = read.LastStable;
         Undecided = read.HighWatermark - End;
         if (_countEnd.IsNone) _countEnd = End;
-        cursor.Count(read, _loadBytes);
+        cursor.Count(read, LoadBytes);
         if (CountState is CountStates.Counted || (cursor.Counted < _countEnd && --_readsLeft > 0)) return;
         CountState = CountStates.Counted;
         backlog.IsSearching = false;
@@ -160,19 +185,23 @@ internal sealed class QueueReads(QueueSettings settings, QueueCursor cursor, Bac
     {
         Invariant.Holds(read.From == backlog.Missing);
         backlog.Reloaded.Clear();
-        if (read.VisitRecords(new Reloader(backlog)) > backlog.Missing) backlog.Reloaded.TryAdd(backlog.Missing, null);
+        var reloader = new Reloader(backlog, Math.Min(LoadBytes, IdleBytes));
+        if (read.VisitRecords(reloader) > backlog.Missing) backlog.Reloaded.TryAdd(backlog.Missing, null);
+        _reloadedBytes = reloader.Bytes + ((long)backlog.Reloaded.Count * Backlog.RecordObjectBytes);
         backlog.Missing = Offset.None;
     }
 
     /// <summary>Copies the missing record and its neighbours, which often return together with it.</summary>
-    private sealed class Reloader(Backlog backlog) : IRecordVisitor
+    private sealed class Reloader(Backlog backlog, int maxBytes) : IRecordVisitor
     {
-        private long _bytes;
+        /// <summary>The size of the copies.</summary>
+        public long Bytes { get; private set; }
 
         public bool TryTake(in RecordView record, CompressionCodec codec)
         {
-            _bytes += record.Length + RecordCopy.OverheadBytes;
-            if (_bytes > PartOf(codec, IdleBytes) && record.Offset > backlog.Missing) return false;
+            var bytes = Bytes + record.Length + RecordCopy.OverheadBytes;
+            if (bytes > PartOf(codec, maxBytes) && record.Offset > backlog.Missing) return false;
+            Bytes = bytes;
             backlog.Reloaded[record.Offset] = record.Copy();
             return true;
         }

@@ -17,6 +17,9 @@ internal sealed class MemoryAccount(MemoryPool pool, MemoryPool.Share share) : I
     /// <summary>True if the holder should stop growing, because it has its part of the share, or other holders of its user wait.</summary>
     public bool IsExhausted => share.HasWaiters || !pool.Fits(share.Bytes, HeldBytes, 0);
 
+    /// <summary>True if the holder may grow although that only makes it faster, as with <see cref="TryReserveSpare"/>.</summary>
+    public bool HasSpare => pool.Fits(share.Bytes, HeldBytes + MaxBytes, 0);
+
     /// <summary>True if <see cref="Reserve"/> has filled the pool several times over, and this user exceeds its share.</summary>
     public bool IsOverdrawn => pool.IsOverdrawn(share);
 
@@ -68,6 +71,9 @@ internal sealed class MemoryAccount(MemoryPool pool, MemoryPool.Share share) : I
         pool.ReportLimit(share);
         pool.Enqueue(share, new(this, bytes, admitted));
     }
+
+    /// <summary>Logs and counts that the holder delays its clients because of the user's share.</summary>
+    public void ReportLimit() => pool.ReportLimit(share);
 
     /// <summary>Releases these bytes, or all that the account holds if that is less.</summary>
     public void Release(long bytes)

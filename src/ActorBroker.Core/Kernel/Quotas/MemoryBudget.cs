@@ -24,6 +24,9 @@ internal enum MemoryUse
 
     /// <summary>The messages of in-memory queues.</summary>
     Queues,
+
+    /// <summary>The next messages of durable queues, and their entries for requeued messages.</summary>
+    ReadAhead,
 }
 
 /// <summary>The memory that a broker spends on its clients (<c>memory.budget.bytes</c>), with a share for each user. Thread-safe.</summary>
@@ -65,9 +68,10 @@ internal sealed class MemoryBudget
         MemoryUse.Authentication => 5,
         MemoryUse.Connections => 30,
         MemoryUse.Requests => 20,
-        MemoryUse.Gateway => 10,
+        MemoryUse.Gateway => 5,
         MemoryUse.Responses => 15,
         MemoryUse.Queues => 20,
+        MemoryUse.ReadAhead => 5,
         _ => throw new ArgumentOutOfRangeException(nameof(use)),
     };
 }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Quotas;
 using ActorBroker.Leading;
 using ActorBroker.Positions;
 using Akka.Actor;
@@ -40,7 +41,8 @@ internal sealed class DurableQueues : PartitionRunner
     protected override IActorRef Begin(RunKey key, Leadership leadership)
     {
         var queue = Image.Queue(leadership.Log.Partition.Topic)!;
+        var readAhead = _queues.Parts.Memory[MemoryUse.ReadAhead];
         return Context.ActorOf(QueueActor.Props(
-            queue, _queues, (backlog, self) => new LogStorage(queue, backlog, leadership, _positions, self, _queues.Log)));
+            queue, _queues, (backlog, self) => new LogStorage(queue, backlog, leadership, _positions, readAhead, self, _queues.Log)));
     }
 }

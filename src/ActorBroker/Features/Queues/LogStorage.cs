@@ -1,6 +1,7 @@
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Positions;
 using ActorBroker.Core.Queues;
+using ActorBroker.Core.Quotas;
 using ActorBroker.Leading;
 using ActorBroker.Positions;
 using ActorBroker.Protocol;
@@ -21,12 +22,17 @@ internal sealed class LogStorage : IQueueStorage, IPositionOwner
 
     private static readonly TimeSpan LogInterval = TimeSpan.FromMinutes(1);
 
+    /// <summary>Nothing tells a queue when the other queues of its user have freed memory.</summary>
+    private static readonly TimeSpan MemoryCheckInterval = TimeSpan.FromSeconds(1);
+
     private readonly Backlog _backlog;
     private readonly Leadership _leadership;
     private readonly IActorRef _owner;
     private readonly PositionStore _store;
     private readonly PositionClient _position;
+    private readonly MemoryAccount _memory;
     private readonly Alarm _storeDelay;
+    private readonly Alarm _memoryCheck;
     private readonly TimeProvider _time;
     private readonly ILogger _log;
 
@@ -51,7 +57,10 @@ internal sealed class LogStorage : IQueueStorage, IPositionOwner
     /// <summary>The time before which the limit of unfinished messages is not logged again.</summary>
     private TimeSpan _logsLimitAt = TimeSpan.MinValue;
 
-    public LogStorage(QueueImage queue, Backlog backlog, Leadership leadership, PositionStore positions, IActorRef owner, ILogger log)
+    /// <param name="readAhead">The pool that pays for the backlog.</param>
+    public LogStorage(
+        QueueImage queue, Backlog backlog, Leadership leadership, PositionStore positions, MemoryPool readAhead, IActorRef owner,
+        ILogger log)
     {
         _settings = queue.Settings;
         _backlog = backlog;
@@ -61,7 +70,9 @@ internal sealed class LogStorage : IQueueStorage, IPositionOwner
         _time = positions.Time;
         _log = log;
         _position = new(new(OwnerKind.Queue, "", queue.Id, 0), leadership, positions, owner, this);
+        _memory = readAhead.Open(queue.User);
         _storeDelay = new(positions.Time, owner);
+        _memoryCheck = new(positions.Time, owner);
         var skipped = positions.Skipped.ReporterFor(ConsumerKind.Queue, queue.Name, leadership.Log.Partition);
         _lanes = Array.ConvertAll(
             Enum.GetValues<QueueLane>(),
@@ -113,7 +124,7 @@ internal sealed class LogStorage : IQueueStorage, IPositionOwner
 
     public void Receive(object message)
     {
-        if (_position.Receive(message)) return;
+        if (_position.Receive(message) || _memoryCheck.Rings(message)) return;
         _isWriteDue |= _storeDelay.Rings(message);
         for (var lane = QueueLane.Reload; lane <= QueueLane.Count; lane++)
         {
@@ -129,7 +140,8 @@ internal sealed class LogStorage : IQueueStorage, IPositionOwner
         UpdateLimit(_reads.Cursor);
         _reads.Cursor.UpdatePosition();
         _reads.Continue(hasConsumers);
-        if (!_reads.Cursor.HasRoom) ReportLimit();
+        if (_reads.Cursor.WaitsForMemory) _memoryCheck.RingWithin(MemoryCheckInterval);
+        if (!_reads.Cursor.HasRoom) ReportLimit(_reads.Cursor);
         while (_awaiting.TryPeek(out var next) && next.Version <= _position.StoredVersion) _awaiting.Dequeue().Stored();
         if (!_position.CanStore || _progress!.Version == _position.StoredVersion) return;
         if (_isWriteDue || _awaiting.Count > 0) _position.Store(TimeSpan.Zero);
@@ -142,6 +154,8 @@ internal sealed class LogStorage : IQueueStorage, IPositionOwner
         foreach (var lane in _lanes) lane.Dispose();
         _position.Dispose();
         _storeDelay.Dispose();
+        _memoryCheck.Dispose();
+        _memory.Dispose();
     }
 
     IPositionSource IPositionOwner.Open(LoadedPosition position)
@@ -149,7 +163,7 @@ internal sealed class LogStorage : IQueueStorage, IPositionOwner
         IsRestored = !position.IsNew;
         _progress = new(position, _backlog.Levels.Length);
         var cursor = QueueCursor.For(_settings, _progress, _backlog, position.DeliveredEnd);
-        _reads = new(_settings, cursor, _backlog, read => _lanes[(int)read.Lane].Pull(read.From, read.MaxBytes, read.Waits));
+        _reads = new(_settings, cursor, _backlog, _memory, read => _lanes[(int)read.Lane].Pull(read.From, read.MaxBytes, read.Waits));
         if (_backlog.Levels.Length > 1) _reads.BeginCount(); // The first message may be anywhere in the log.
         return _progress;
     }
@@ -165,12 +179,13 @@ internal sealed class LogStorage : IQueueStorage, IPositionOwner
         cursor.MaxInFlight = image.Allows(MetadataVersion.V7) ? InFlightLimit.For(_store.MaxBatchBytes) : InFlightLimit.Lowest;
     }
 
-    private void ReportLimit()
+    private void ReportLimit(QueueCursor cursor)
     {
         var now = _time.MonotonicNow();
         if (now < _logsLimitAt) return;
         _logsLimitAt = now + LogInterval;
-        Log.TooManyUnfinished(_log, _leadership.Log.Partition.Topic, _reads!.Cursor.MaxInFlight, _backlog.DeadLetters);
+        if (cursor.WaitsForMemory) _memory.ReportLimit();
+        else Log.TooManyUnfinished(_log, _leadership.Log.Partition.Topic, cursor.MaxInFlight, _backlog.DeadLetters);
     }
 
     private void Pulled(QueueLane lane)

@@ -1,6 +1,7 @@
 using System.Text;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Queues;
+using ActorBroker.Core.Quotas;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Tests.Unit.Core.Positions;
@@ -79,7 +80,8 @@ public sealed class PriorityProperties
             _backlog = new(_settings, isDurable: true);
             _position = new(new(stored.Stored.State, "", Epoch.None), _backlog.Levels.Length);
             var cursor = QueueCursor.For(_settings, _position, _backlog, Offset.Zero);
-            _reads = new(_settings, cursor, _backlog, pull => _pulls[pull.Lane] = pull);
+            var memory = new MemoryPool(MemoryUse.ReadAhead, 1 << 30, null).Open("alice");
+            _reads = new(_settings, cursor, _backlog, memory, pull => _pulls[pull.Lane] = pull);
         }
 
         private void FailOver()

@@ -1,4 +1,5 @@
 using ActorBroker.Core.Queues;
+using ActorBroker.Core.Quotas;
 using ActorBroker.Protocol;
 using ActorBroker.Tests.Unit.Core.Positions;
 using FsCheck;
@@ -49,7 +50,8 @@ public sealed class QueueCursorProperties
         var finished = new QueuePosition(new(new(Offset.Zero, []), "", Epoch.None));
         var backlog = new Backlog(new(), isDurable: true);
         Dictionary<QueueLane, QueuePull> pulls = [];
-        var reads = new QueueReads(new(), new FifoCursor(finished, backlog, Offset.Zero), backlog, pull => pulls[pull.Lane] = pull);
+        var memory = MemoryBudget.Unlimited().Open(MemoryUse.ReadAhead, "alice");
+        var reads = new QueueReads(new(), new FifoCursor(finished, backlog, Offset.Zero), backlog, memory, pull => pulls[pull.Lane] = pull);
         var logStart = Offset.Zero;
         var deleted = 0L;
         while (finished.Start < end)
