@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Diagnostics.Metrics;
 using System.Security.Cryptography;
+using ActorBroker.Core.Metadata;
 using ActorBroker.Journal.Files;
 using ActorBroker.Kafka;
 using ActorBroker.Modules;
@@ -38,6 +39,9 @@ internal sealed record BrokerEnvironment(ILogFileSystem Files, TimeProvider Time
 
     /// <summary>A hook for tests. It returns the error with which the broker refuses a client's batch for a topic, or none.</summary>
     public Func<string, ErrorCode>? ProduceFailure { get; init; }
+
+    /// <summary>A hook for tests. The broker registers with these levels, so a new cluster starts at their maximum.</summary>
+    public MetadataVersions RegisteredVersions { get; init; } = MetadataVersions.Supported;
 
     public static BrokerEnvironment Real(ILogFileSystem files, ILoggerFactory? logging = null, TimeProvider? time = null) =>
         new(files, time ?? TimeProvider.System, logging ?? NullLoggerFactory.Instance, RandomId)

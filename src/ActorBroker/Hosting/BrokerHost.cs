@@ -68,7 +68,7 @@ internal sealed class BrokerHost : IAsyncDisposable
         _listeners = parts.Options.IsOnlyController
             ? new NoListeners()
             : environment.Listeners(new(parts, environment, Handlers, Modules.Queues));
-        _joining = new BrokerJoining(parts, _controller, _listeners.Endpoints);
+        _joining = new BrokerJoining(parts, _controller, _listeners.Endpoints, environment.RegisteredVersions);
         // The metrics come last, because .NET keeps a meter until it is disposed.
         Metrics = new BrokerMetrics(environment.NewMeter(), parts, Modules, _listeners, Handlers.Requests);
     }

@@ -13,7 +13,8 @@ using Microsoft.Extensions.Logging;
 namespace ActorBroker.Hosting;
 
 /// <summary>Starts a broker in its cluster: finds the controller, registers, and waits until the broker is unfenced.</summary>
-internal sealed class BrokerJoining(BrokerParts parts, ControllerClient controller, ImmutableArray<BrokerEndpoint> endpoints)
+internal sealed class BrokerJoining(
+    BrokerParts parts, ControllerClient controller, ImmutableArray<BrokerEndpoint> endpoints, MetadataVersions versions)
 {
     /// <summary>A broker waits for a controller until it is stopped, so that no operator has to start it again after an outage.</summary>
     private static readonly TimeSpan Forever = TimeSpan.MaxValue;
@@ -73,7 +74,7 @@ internal sealed class BrokerJoining(BrokerParts parts, ControllerClient controll
             var command = new ControllerCommand.RegisterBroker(
                 _options.Id, endpoints, _options.Rack, newId, parts.Incarnation, parts.Directories.ClosedInEpoch,
                 IsFenced: _options.Cluster.IsClustered)
-            { Versions = MetadataVersions.Supported, Settings = SharedSettings.Of(_options.Settings), Directories = directories };
+            { Versions = versions, Settings = SharedSettings.Of(_options.Settings), Directories = directories };
             // AskAsync would also wait for the metadata, which this broker never gets if the registration is refused.
             var response = await UnlessStopped(controller.SendAsync(command, Forever, stopped), stopped).ConfigureAwait(false);
             var answer = (ControllerCommand.RegisterBroker.Answer)response.Answer;

@@ -27,6 +27,10 @@ internal sealed record QueueImage(
     /// <summary>True if the queue was declared as one of RabbitMQ's quorum queues.</summary>
     public bool IsQuorum() => Declaration.Split('&').Contains("x-queue-type=quorum");
 
+    /// <summary>True if the queue asked for priorities below <see cref="MetadataVersion.V7"/>, and so has none.</summary>
+    public bool LacksPriorities() => Settings.MaxPriority == 0
+        && Array.Exists(Declaration.Split('&'), static each => each.Split('=') is ["x-max-priority", not "0"]);
+
     /// <summary>The policy that <see cref="Settings"/> include, or null.</summary>
     [NotSent] public AppliedPolicy? Policy { get; init; }
 

@@ -22,4 +22,10 @@ internal static partial class Log
         "Queue '{Queue}' has reached its limit of {Limit} unacknowledged messages, including {DeadLetters} that wait to be dead-lettered, "
         + "and delivers no new ones. The limit is max.message.bytes of __share_group_state divided by 32, and at most 2,000,000")]
     public static partial void TooManyUnfinished(ILogger log, string queue, long limit, long deadLetters);
+
+    [LoggerMessage(19008, LogLevel.Warning,
+        "Queue '{Queue}' ignores x-max-priority and delivers in the order of arrival, because it was declared below metadata.version 7. "
+        + "Finalize the upgrade with 'actorbroker cluster upgrade', then declare a new queue and run 'actorbroker queues move' "
+        + "({Count} such queues since the last such line)")]
+    public static partial void NoPriorities(ILogger log, string queue, int count);
 }
