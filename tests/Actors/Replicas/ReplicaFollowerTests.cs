@@ -121,6 +121,41 @@ public sealed class ReplicaFollowerTests : ReplicaTest
         Assert.Equal(expectedEnd, processed.LogEnd.Value);
     }
 
+    /// <summary>The leader's epoch 9 began at offset 2 with an abort marker. Its log now starts at 4, and so do its epochs.</summary>
+    [Fact]
+    public async Task A_follower_does_not_keep_a_transaction_open_whose_marker_the_leader_has_deleted()
+    {
+        await FollowAsync(new(9));
+        var transactional = new RecordBatchOptions { ProducerId = 7, ProducerEpoch = 0, BaseSequence = 0, IsTransactional = true };
+        using var builder = new RecordBatchBuilder(transactional);
+        for (var i = 0; i < 2; i++) builder.Append(1_000, default, "value"u8.ToArray());
+        var open = builder.Build();
+        RecordBatchPatch.AssignOffset(open, Offset.Zero, new(1));
+        await Fetch(9, 0, [.. open, .. Batch(2, 1, records: 2), .. Batch(4, 1, records: 2)], highWatermark: 2);
+        Assert.Equal(Offset.Zero, Logs.Opened.First().FirstOpenTransaction);
+
+        await Fetch(9, 6, [], outcome: FetchOutcome.Truncate, diverging: new(new(1), new(4)), logStart: 4);
+        var processed = await Fetch(9, 4, [], highWatermark: 4, logStart: 4);
+        Assert.Equal((true, new Offset(4)), (processed.Succeeded, processed.LogEnd));
+        Assert.Equal(Offset.None, Logs.Opened.First().FirstOpenTransaction);
+    }
+
+    /// <summary>The follower's log ends where the leader's starts, so the leader can't compare them.</summary>
+    [Theory]
+    [InlineData(1, 0, false)] // The batch may be a divergent tail.
+    [InlineData(1, 2, true)] // The batch is committed.
+    [InlineData(9, 0, true)] // The batch is from this leader.
+    public async Task A_retry_is_a_duplicate_only_if_the_leader_had_the_deleted_batch(int epoch, long highWatermark, bool isDuplicate)
+    {
+        await FollowAsync(new(9));
+        await Fetch(9, 0, Batch(0, epoch, records: 2, producerId: 7, sequence: 0), highWatermark);
+        await Fetch(9, 2, [], highWatermark: 2, logStart: 2);
+
+        var replica = await AssignAsync(Assignment(replicas: [One], epoch: new(10)));
+        var retry = await Append(replica, TestAppend.Of(2, acks: 1, producerId: 7, sequence: 0));
+        Assert.Equal((ErrorCode.None, isDuplicate ? 0 : 2), (retry.Error, retry.BaseOffset.Value));
+    }
+
     [Fact]
     public async Task Records_of_a_lower_epoch_can_follow_a_leader_epoch_without_records()
     {
@@ -174,7 +209,7 @@ public sealed class ReplicaFollowerTests : ReplicaTest
 
     private async Task<FetchProcessed> Fetch(
         int epoch, long from, byte[] records, long highWatermark = 0, FetchOutcome outcome = FetchOutcome.Append,
-        Journal.Epochs.EpochEnd? diverging = null)
+        Journal.Epochs.EpochEnd? diverging = null, long logStart = 0)
     {
         var partition = new FollowedPartition(Orders, 0, new(epoch), new(from), Epoch.None);
         Replica0.Tell(
@@ -183,7 +218,7 @@ public sealed class ReplicaFollowerTests : ReplicaTest
                 FetchOffset = new(from),
                 Records = records,
                 HighWatermark = new(highWatermark),
-                LogStart = Offset.Zero,
+                LogStart = new(logStart),
                 Diverging = diverging ?? Journal.Epochs.EpochEnd.Unknown,
             },
             ActorRefs.NoSender);

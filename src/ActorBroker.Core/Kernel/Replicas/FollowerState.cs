@@ -40,6 +40,14 @@ internal sealed class FollowerState : ReplicaState
         LogStart < LogEnd && LogEnd < leader.RemovedBelow && _acceptedRemovals < leader.RemovedBelow
         && (ownRemovedBelow < leader.RemovedBelow || hasOpenTransaction);
 
+    /// <summary>Returns whether this log may end with divergent records that the leader can't detect. The follower must then delete its
+    /// log, or it would keep their producer state, and a transaction that the leader has ended at those offsets would stay open.</summary>
+    /// <param name="leaderStart">The leader's log start. Its leader epochs begin there, so it compares no earlier records.</param>
+    /// <param name="lastEpoch">The epoch of this log's last record.</param>
+    /// <param name="uncleanEpoch">The epoch of the last unclean election, which may have revoked committed records.</param>
+    public bool HasUnverifiableTail(Offset leaderStart, Epoch lastEpoch, Epoch uncleanEpoch) =>
+        LogStart < LogEnd && LogEnd <= leaderStart && lastEpoch < LeaderEpoch && (HighWatermark < LogEnd || lastEpoch < uncleanEpoch);
+
     /// <summary>Notes that the follower continues its log with a response that has these bounds.</summary>
     public void Accept(CompactionBounds leader) => (CleanedByOthers, _acceptedRemovals) = (leader.RemovableBelow, leader.RemovedBelow);
 

@@ -122,6 +122,12 @@ internal sealed class FollowerAppends(
             Restart(fetched);
             return;
         }
+        if (follower.HasUnverifiableTail(fetched.LogStart, PartitionLog.LastEpoch, uncleanEpoch))
+        {
+            Log.RestartsLog(environment.Log, replica.Partition, follower.LogEnd, fetched.LogStart, follower.Leader);
+            Restart(fetched);
+            return;
+        }
         follower.Accept(fetched.Compaction);
         if (fetched.Records.IsEmpty)
         {

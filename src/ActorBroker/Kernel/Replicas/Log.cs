@@ -49,7 +49,7 @@ internal static partial class Log
         ILogger log, TopicPartition partition, Offset logEnd, Offset end, Offset highWatermark, BrokerId leader, Epoch epoch);
 
     [LoggerMessage(2012, LogLevel.Information,
-        "{Partition}: the log ends at {LogEnd}, before the log of broker {Leader} starts. It starts again at {LogStart}")]
+        "{Partition}: the log ends at {LogEnd}, and broker {Leader} has deleted the records before that. It starts again at {LogStart}")]
     public static partial void RestartsLog(
         ILogger log, TopicPartition partition, Offset logEnd, Offset logStart, BrokerId leader);
 
