@@ -13,6 +13,7 @@ namespace ActorBroker.Core.Controller;
 /// <item>It contains all records that any replica knows to be committed.</item>
 /// <item>It contains the best log among the replicas that were last in sync and have lost nothing that they know of.</item>
 /// </list>
+/// A drained log has no epoch. If its replica is among those of the second rule, it wins against logs without later records.
 /// </remarks>
 internal sealed class LogComparison(PartitionImage partition)
 {
@@ -52,6 +53,8 @@ internal sealed class LogComparison(PartitionImage partition)
         ];
         if (ranked.Exists(HasAllCommitted)) ranked = ranked.FindAll(HasAllCommitted);
         if (ranked.Find(log => IsTrusted(log.Replica)) is { } trusted) ranked = ranked.FindAll(log => Contains(log, trusted, trusted.End));
+        if (ranked.Find(log => log.IsDrained && IsTrusted(log.Replica)) is { } drained)
+            ranked.RemoveAll(log => !log.IsDrained && (log.End < drained.End || (log.End == drained.End && !IsTrusted(log.Replica))));
         return [.. ranked.Where(log => log.LastEpoch == ranked[0].LastEpoch && log.End == ranked[0].End).Select(log => log.Replica)];
     }
 

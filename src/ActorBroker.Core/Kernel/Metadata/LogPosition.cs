@@ -14,6 +14,9 @@ internal sealed record LogPosition(BrokerId Replica, Offset End, Offset HighWate
     /// <summary>The epoch of the last record, or none if the log is empty.</summary>
     public Epoch LastEpoch => EpochAt(End + -1);
 
+    /// <summary>True if all records were committed and deleted, so that the log no longer knows their epochs.</summary>
+    public bool IsDrained => LastEpoch.IsNone && HighWatermark == End;
+
     /// <returns>None if the offset is before the known epochs.</returns>
     public Epoch EpochAt(Offset offset) => Epochs.LastOrDefault(each => each.Start <= offset, new(Epoch.None, Offset.None)).Epoch;
 

@@ -34,6 +34,21 @@ public sealed class LogComparisonTests
         Assert.True(Partition.Health.IsHealthy);
     }
 
+    /// <summary>Replicas 0 and 1 were last in sync, and the last unclean election began epoch 1.</summary>
+    [Theory]
+    [InlineData(0, 1, 50, 0)] // A power cut has taken the unflushed records of replica 1.
+    [InlineData(0, 2, 100, 0)] // Replica 2 may have a divergent tail.
+    [InlineData(0, 2, 101, 2)] // Replica 2 may have the only copy of a committed record.
+    [InlineData(2, 0, 50, 0)] // The unclean election may have revoked the offsets of replica 2.
+    public void A_drained_log_that_was_in_sync_wins_against_logs_without_later_records(int drained, int other, long otherEnd, int best)
+    {
+        CrashAll(returning: [drained, other]);
+        _cluster.ReportPosition(drained, "t", end: 100, highWatermark: 100);
+        _cluster.ReportPosition(other, "t", end: otherEnd, highWatermark: 40, (1, 0));
+        var comparison = new LogComparison(Partition with { UncleanEpoch = new(1) });
+        Assert.Equal($"[{best}]", Clusters.Ids(comparison.Best(static _ => true)));
+    }
+
     [Fact]
     public void The_election_waits_for_replicas_that_were_last_in_sync_and_only_briefly_for_others()
     {
