@@ -43,6 +43,12 @@ internal sealed record LogConfig
     /// <summary><c>cleanup.policy</c> contains <c>compact</c>: of the records with the same key, only the last one stays.</summary>
     public bool CleanupCompact { get; init; }
 
+    /// <summary>The log belongs to a queue, so compaction may remove its <see cref="PartitionLog.Finished"/> records.</summary>
+    public bool CompactsFinished { get; init; }
+
+    /// <summary>True if offsets may lack their records, and the files of the replicas may differ.</summary>
+    public bool IsCompacted => CleanupCompact || CompactsFinished;
+
     /// <summary><c>compaction.strategy</c> is <c>sequence</c>: compaction removes only the records that a marker deletes.</summary>
     public bool CompactsBySequence { get; init; }
 

@@ -16,6 +16,16 @@ internal sealed partial class PartitionLog
     /// <summary>What the last compaction has kept. It is null until the first compaction since the log was opened.</summary>
     private volatile PendingRemovals? _pendingRemovals;
 
+    private volatile FinishedRecords? _finished;
+
+    /// <summary>The records of a queue that compaction may remove, or null if none are known. Any thread may set them. They have no effect
+    /// without <see cref="LogConfig.CompactsFinished"/> and <see cref="LogConfig.DeletesConsumed"/>.</summary>
+    public FinishedRecords? Finished
+    {
+        get => Config is { CompactsFinished: true, DeletesConsumed: true } ? _finished : null;
+        set => _finished = value;
+    }
+
     /// <summary>The records below were compacted together, so each key has one.</summary>
     public Offset CleanedUpTo => new(Volatile.Read(ref _cleanedUpTo));
 
@@ -46,11 +56,12 @@ internal sealed partial class PartitionLog
             Interlocked.CompareExchange(ref _removedBelow, offset.Value, known.Value);
     }
 
-    /// <summary>Returns whether <c>max.compaction.lag.ms</c> demands that <see cref="ApplyRetention"/> closes the active segment. On a
-    /// quiet topic no append does so. Any thread may call it, and it may read files.</summary>
+    /// <summary>Returns whether <c>max.compaction.lag.ms</c> or the <see cref="Finished"/> records demand that <see cref="ApplyRetention"/>
+    /// closes the active segment. On a quiet topic no append does so. Any thread may call it, and it may read files.</summary>
     public bool MustRollForCompaction(long nowMs)
     {
         var segments = Segments;
+        if (Finished is { } finished) return PinnedSegments.MustRoll(segments.Active, LogEndOffset, finished);
         try
         {
             // Records with old timestamps are overdue at once. They must not cause a new segment at each search.
@@ -79,8 +90,10 @@ internal sealed partial class PartitionLog
             if (FirstOpenTransaction is { IsNone: false } open) stable = Offset.Min(stable, open);
             var removable = RemovableBelow;
             var pending = _pendingRemovals ?? PendingRemovals.Unknown(_openedMs, Config.DeleteRetentionMs);
-            var due = CompactionPolicy.Due(
-                segments.All, Offset.Max(CleanedUpTo, LogStartOffset), stable, pending.AreDue(removable, nowMs), Config, nowMs);
+            var due = Finished is { } finished
+                ? PinnedSegments.Due(segments, finished, stable, Config, nowMs)
+                : CompactionPolicy.Due(
+                    segments.All, Offset.Max(CleanedUpTo, LogStartOffset), stable, pending.AreDue(removable, nowMs), Config, nowMs);
             return due is { } range ? range with { Truncations = truncations, RemovableBelow = removable } : null;
         }
         catch (Exception e) when (HasDeleted(segments, e))
@@ -113,12 +126,13 @@ internal sealed partial class PartitionLog
         var first = _segments.All.IndexOf(sources[0]);
         if (compacted.Truncations != _truncations || first < 0 || !Damage.Ranges.IsEmpty || Damage.IsStale) return false;
         compacted.IsOfLog = true;
-        Swap(first, sources.Length, compacted.Segment, flushesFolder: compacted.CleanedUpTo is not null, nowMs);
+        Swap(first, sources.Length, compacted.Segment, flushesFolder: compacted.IsLast, nowMs);
         if (compacted.CleanedUpTo is { } end)
         {
             Volatile.Write(ref _cleanedUpTo, end.Value);
             _pendingRemovals = compacted.PendingRemovals;
         }
+        if (Config.CompactsFinished) Guarded("Removing replaced segments of", () => UnlinkDeleted(nowMs));
         Log.Compacted(
             _logger, compacted.Segment.Path, sources.Length, sources.Sum(source => source.SizeBytes), compacted.Segment.SizeBytes);
         return true;

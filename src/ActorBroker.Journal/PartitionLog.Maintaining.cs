@@ -180,7 +180,7 @@ internal sealed partial class PartitionLog
             {
                 Start = isCorrupt ? null : segment.StartFor(file, offset + -1, segment.SizeBytes),
                 EndOffset = LogEndOffset,
-                DistrustsGaps = !Config.CleanupCompact,
+                DistrustsGaps = !Config.IsCompacted,
                 NeededEnd = isCorrupt ? null : 0,
             };
             using var batches = new BatchWalk(file, last);

@@ -79,7 +79,7 @@ internal sealed partial class PartitionLog
 
         repair.IsOfLog = true;
         // This log's compaction may have dropped the index entries of aborted records that it now has again.
-        if (repair.HasFilledTransactions && Config.CleanupCompact) Damage.MarkStale(segment.BaseOffset);
+        if (repair.HasFilledTransactions && Config.IsCompacted) Damage.MarkStale(segment.BaseOffset);
         Swap(index, replaced is null ? 0 : 1, segment, flushesFolder: true, nowMs);
         _truncations++;
         Damage.Replace(repair.Offsets, repair.Remaining);

@@ -27,16 +27,27 @@ internal sealed class BatchCleaner(
     private Offset _firstPending = PendingRemovals.None.First;
     private long _lastHorizonMs = PendingRemovals.None.LastHorizonMs;
 
+    /// <summary>Null for a compaction by key.</summary>
+    private FinishedRecords? Finished { get; init; }
+
+    /// <summary>Returns a cleaner that removes the finished records of a queue and nothing else. It sees only a part of the log, so it
+    /// can't tell whether a marker is still needed, and keeps all.</summary>
+    public static BatchCleaner Of(FinishedRecords finished, IReadOnlyDictionary<long, (Offset Oldest, Offset Newest)>? producers) =>
+        new(new(maxBytes: 0, maxKeys: 0), upTo: new(long.MaxValue), Offset.Zero, producers, new([]), nowMs: 0, deleteRetentionMs: 0)
+        {
+            Finished = finished,
+        };
+
     /// <summary>The tombstones and markers of the batches so far that a later compaction must remove.</summary>
     public PendingRemovals PendingRemovals => new(_firstPending, _lastHorizonMs);
 
     /// <summary>Appends the batch to <paramref name="output"/>, without the records that later ones replace.</summary>
     /// <param name="batch">The whole batch.</param>
-    /// <param name="isLastOfSegment">The batch is kept even without records, so that the segment still ends where the next one starts.
-    /// Otherwise recovery would not know which segments a compacted one replaces, and followers would never reach the leader's log
-    /// end.</param>
+    /// <param name="isBoundary">The batch is kept even without records. The last batch of a segment is, so that the segment still ends
+    /// where the next one starts. Otherwise recovery would not know which segments a compacted one replaces, and followers would never
+    /// reach the leader's log end.</param>
     /// <exception cref="RecordFormatException">The batch is damaged.</exception>
-    public void Clean(ReadOnlySpan<byte> batch, in RecordBatchHeader header, bool isLastOfSegment, PooledBuffer output)
+    public void Clean(ReadOnlySpan<byte> batch, in RecordBatchHeader header, bool isBoundary, PooledBuffer output)
     {
         if (header.BaseOffset >= upTo)
         {
@@ -44,8 +55,8 @@ internal sealed class BatchCleaner(
             return;
         }
         var start = output.Length;
-        if (header.Attributes.IsControl) CleanMarker(batch, header, isLastOfSegment, output);
-        else CleanRecords(batch, header, isLastOfSegment, output);
+        if (header.Attributes.IsControl) CleanMarker(batch, header, isBoundary, output);
+        else CleanRecords(batch, header, isBoundary, output);
         if (output.Length > start) transactions.Kept(header);
     }
 
@@ -53,10 +64,10 @@ internal sealed class BatchCleaner(
 
     /// <summary>A marker is needed as long as its transaction has records. Then it stays for <c>delete.retention.ms</c>, as a reader may
     /// have read the records before.</summary>
-    private void CleanMarker(ReadOnlySpan<byte> batch, in RecordBatchHeader header, bool isLastOfSegment, PooledBuffer output)
+    private void CleanMarker(ReadOnlySpan<byte> batch, in RecordBatchHeader header, bool isBoundary, PooledBuffer output)
     {
         var isNeeded = transactions.HasRecords(header);
-        if (isNeeded || isLastOfSegment)
+        if (isNeeded || isBoundary || Finished is not null)
         {
             output.Write(batch);
             return;
@@ -74,14 +85,14 @@ internal sealed class BatchCleaner(
         _rewriter.Build(output);
     }
 
-    private void CleanRecords(ReadOnlySpan<byte> batch, in RecordBatchHeader header, bool isLastOfSegment, PooledBuffer output)
+    private void CleanRecords(ReadOnlySpan<byte> batch, in RecordBatchHeader header, bool isBoundary, PooledBuffer output)
     {
         using var records = RecordBatchReader.Open(batch, MaxDecompressedBytes);
         var (count, hasTombstones) = transactions.IsAborted(header) ? (0, false) : Choose(records);
         if (count == 0)
         {
             var isSequenceNeeded = IsSequenceNeeded(header);
-            if (!isLastOfSegment && !isSequenceNeeded) return;
+            if (!isBoundary && !isSequenceNeeded) return;
             // A transactional batch must have a producer.
             _rewriter.Begin(
                 isSequenceNeeded || header.Attributes.IsTransactional
@@ -127,7 +138,7 @@ internal sealed class BatchCleaner(
             _keeps.Add(keeps);
             if (!keeps) continue;
             count++;
-            hasTombstones |= !record.HasValue && !bySequence;
+            hasTombstones |= !record.HasValue && !bySequence && Finished is null;
         }
         return (count, hasTombstones);
     }
@@ -135,6 +146,7 @@ internal sealed class BatchCleaner(
     private bool Keeps(in RecordView record, in RecordBatchHeader batch)
     {
         if (record.Offset >= upTo) return true;
+        if (Finished is { } finished) return !finished.Contains(record, batch.LeaderEpoch);
         if (bySequence) return !IsDeleted(record, KeyHeaders.OfStored(record, batch));
         // Records without a key are older than the topic's cleanup.policy.
         if (!record.HasKey || latest.Of(record.Key) > record.Offset) return false;

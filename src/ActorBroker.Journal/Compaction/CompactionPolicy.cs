@@ -14,6 +14,9 @@ internal readonly record struct CompactionRange(Offset From, Offset To, double D
 
     /// <summary>The compaction removes tombstones and markers only below this offset.</summary>
     internal Offset RemovableBelow { get; init; }
+
+    /// <summary>Null for a compaction by key. Otherwise only the segments of the range are rewritten, without these records.</summary>
+    internal FinishedRecords? Finished { get; init; }
 }
 
 /// <summary>The tombstones and markers that a compaction has kept only for their delete horizon or for other replicas.</summary>

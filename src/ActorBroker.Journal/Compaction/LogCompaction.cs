@@ -36,7 +36,7 @@ internal sealed class LogCompaction : IDisposable
     public LogCompaction(PartitionLog log, CompactionRange range, long maxKeyBytes, long nowMs)
     {
         (_log, _config, _range, _segments, _upTo) = (log, log.Config, range, log.Segments, range.To);
-        _steps = Steps(maxKeyBytes, nowMs).GetEnumerator();
+        _steps = (range.Finished is { } finished ? RemoveFinished(finished, nowMs) : RemoveReplaced(maxKeyBytes, nowMs)).GetEnumerator();
     }
 
     public PartitionLog Log => _log;
@@ -77,10 +77,40 @@ internal sealed class LogCompaction : IDisposable
         _output.Dispose();
     }
 
-    private IEnumerable<CompactionStep> Steps(long maxKeyBytes, long nowMs)
+    /// <summary>Offsets don't tell how many bytes are finished, so a trial run over the range's last segment measures them first.</summary>
+    private IEnumerable<CompactionStep> RemoveFinished(FinishedRecords finished, long nowMs)
+    {
+        var first = _segments.IndexOf(_range.From);
+        var count = _segments.IndexOf(_range.To);
+        if (count == 0) yield break; // Retention has deleted the range.
+        RemoveLeftovers();
+        foreach (var step in Verify(first)) yield return step;
+        using var cleaner = BatchCleaner.Of(finished, RecentBatches());
+        var due = _segments.All[count - 1];
+        var finishedBytes = 0L;
+        for (var position = StartOf(due); position < due.SizeBytes;)
+        {
+            var read = Clean(due, position, cleaner, isLast: true);
+            position += read;
+            finishedBytes += read - _output.Length;
+            yield return new(read, null);
+        }
+
+        if (finishedBytes <= due.SizeBytes * _config.MinCleanableDirtyRatio)
+        {
+            due.SkippedCompaction = SkippedCompaction.After(
+                due.SkippedCompaction, finished.ProgressIn(new(due.BaseOffset, _range.To)), nowMs);
+            yield break;
+        }
+
+        _log.SaveRecoveryPoint();
+        foreach (var step in Rewrite(first, count, cleaner, nowMs)) yield return step;
+    }
+
+    private IEnumerable<CompactionStep> RemoveReplaced(long maxKeyBytes, long nowMs)
     {
         RemoveLeftovers();
-        foreach (var step in Verify()) yield return step;
+        foreach (var step in Verify(first: 0)) yield return step;
         _log.AdvanceRemovedBelow(_range.RemovableBelow);
         _log.SaveRecoveryPoint();
         var latest = new LatestOffsets(maxKeyBytes, _range.To - _range.From);
@@ -95,12 +125,20 @@ internal sealed class LogCompaction : IDisposable
                 yield return new(bytes, null);
             }
 
-        var producers = ProducerSnapshots.RecentBatchesAt(_log.Files, _log.Directory, _segments.Active.BaseOffset);
         using var cleaner = new BatchCleaner(
-            latest, _upTo, _range.RemovableBelow, producers, new CompactedTransactions(aborted), nowMs, _config.DeleteRetentionMs,
+            latest, _upTo, _range.RemovableBelow, RecentBatches(), new CompactedTransactions(aborted), nowMs, _config.DeleteRetentionMs,
             _config.CompactsBySequence);
         count = Math.Min(count, _segments.IndexOf(_upTo + -1) + 1);
-        for (var first = 0; first < count;)
+        foreach (var step in Rewrite(first: 0, count, cleaner, nowMs)) yield return step;
+    }
+
+    private Dictionary<long, (Offset Oldest, Offset Newest)>? RecentBatches() =>
+        ProducerSnapshots.RecentBatchesAt(_log.Files, _log.Directory, _segments.Active.BaseOffset);
+
+    /// <summary>Replaces the segments from index <paramref name="first"/> to before index <paramref name="count"/>.</summary>
+    private IEnumerable<CompactionStep> Rewrite(int first, int count, BatchCleaner cleaner, long nowMs)
+    {
+        while (first < count)
         {
             if (_segments.All[first].LogFile.IsDeleted)
             {
@@ -111,8 +149,11 @@ internal sealed class LogCompaction : IDisposable
             var sources = _segments.All[first..next];
             CheckSpace(sources);
             var compacted = new CompactedSegment(
-                _log, sources, _range.Truncations, next == count ? _upTo : null,
-                LogSegment.Create(_log.Files, _log.Directory, _segments.All[first].BaseOffset, nowMs, SegmentName.Cleaned));
+                _log, sources, _range.Truncations, next == count && _range.Finished is null ? _upTo : null,
+                LogSegment.Create(_log.Files, _log.Directory, _segments.All[first].BaseOffset, nowMs, SegmentName.Cleaned))
+            {
+                IsLast = next == count,
+            };
             try
             {
                 for (var i = first; i < next; i++)
@@ -144,10 +185,11 @@ internal sealed class LogCompaction : IDisposable
 
     /// <summary>Checks what no CRC shows, because compaction would make it permanent: wrong offsets and missing batches would become an
     /// ordinary gap, and an aborted record that the transaction index lacks would replace a committed one.</summary>
-    private IEnumerable<CompactionStep> Verify()
+    /// <param name="first">The index of the first segment to check.</param>
+    private IEnumerable<CompactionStep> Verify(int first)
     {
         var transactions = new TransactionIndexCheck();
-        foreach (var segment in _segments.All.TakeWhile(IsRelevant))
+        foreach (var segment in _segments.All.Skip(first).TakeWhile(IsRelevant))
         {
             using var walk = new SegmentWalk(_log, segment.BaseOffset);
             for (var reported = 0L; walk.MoveNext();)
@@ -221,10 +263,16 @@ internal sealed class LogCompaction : IDisposable
         var batches = segment.ReadChecked(_reader, position); // A damaged batch must not get a valid CRC.
         _output.Clear();
         foreach (var batch in new RecordBatches(batches))
-            cleaner.Clean(
-                batch.Bytes, batch.Header, isLast && position + batch.Position + batch.Bytes.Length == segment.SizeBytes, _output);
+        {
+            var endsSegment = isLast && position + batch.Position + batch.Bytes.Length == segment.SizeBytes;
+            cleaner.Clean(batch.Bytes, batch.Header, endsSegment || (_range.Finished is not null && StartsEpoch(batch.Header)), _output);
+        }
+
         return batches.Length;
     }
+
+    /// <summary>A queue keeps such a batch, so that a follower that copies its log learns exactly where each leader epoch begins.</summary>
+    private bool StartsEpoch(in RecordBatchHeader batch) => _log.Epochs.At(batch.BaseOffset + -1) != _log.Epochs.At(batch.LastOffset);
 
     private void Write(LogSegment to, long lastWriteMs)
     {
@@ -245,11 +293,11 @@ internal sealed class LogCompaction : IDisposable
             to.Added(StagedBatch.Of(batch.Header), _config.IndexIntervalBytes, lastWriteMs);
     }
 
-    /// <summary>Earlier aborted transactions have no records any more.</summary>
+    /// <summary>After a compaction by key, earlier aborted transactions have no records any more.</summary>
     private void CopyAborted(LogSegment source, LogSegment to)
     {
         if (source.Aborted is not { } index) return;
-        for (var i = index.FirstFrom(_upTo); i < index.Count; i++) to.AddAborted(index[i]);
+        for (var i = _range.Finished is null ? index.FirstFrom(_upTo) : 0; i < index.Count; i++) to.AddAborted(index[i]);
     }
 }
 
@@ -272,7 +320,10 @@ internal sealed class CompactedSegment
     /// <inheritdoc cref="CompactionRange.Truncations"/>
     internal int Truncations { get; }
 
-    /// <summary>Only the compaction's last segment has the offset at which the compaction ends.</summary>
+    /// <summary>True for the compaction's last segment.</summary>
+    internal bool IsLast { get; init; }
+
+    /// <summary>Only the last segment of a compaction by key has the offset at which the compaction ends.</summary>
     internal Offset? CleanedUpTo { get; }
 
     /// <summary>What the compaction has kept in this segment and those before it.</summary>

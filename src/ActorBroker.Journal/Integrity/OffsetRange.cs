@@ -7,6 +7,8 @@ internal readonly record struct OffsetRange(Offset From, Offset To)
 {
     public bool IsEmpty => To <= From;
 
+    public long Count => Math.Max(To - From, 0);
+
     public bool Contains(Offset offset) => From <= offset && offset < To;
 
     public bool Overlaps(OffsetRange other) => !Intersect(other).IsEmpty;

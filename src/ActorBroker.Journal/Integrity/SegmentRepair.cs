@@ -245,7 +245,7 @@ internal sealed class SegmentRepair : IDisposable
     {
         LacksBatches = true;
         // A follower whose log ends within the range would refuse a batch that covers all of it.
-        if (_log.Config.CleanupCompact) range = range with { From = range.To + -1 };
+        if (_log.Config.IsCompacted) range = range with { From = range.To + -1 };
         foreach (var batch in new RecordBatches(EmptyBatches.Of(range, _log.Epochs))) Add(batch.Bytes, batch.Header);
     }
 

@@ -35,7 +35,7 @@ internal sealed class SegmentWalk : IDisposable
             {
                 EndOffset = Offsets.To,
                 Epochs = log.Epochs,
-                DistrustsGaps = !log.Config.CleanupCompact,
+                DistrustsGaps = !log.Config.IsCompacted,
                 Start = start,
                 NeededEnd = start.Position + neededBytes,
             });

@@ -235,7 +235,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
         FlushedEnd = FlushedEnd,
         CommittedEnd = checkpoint.HighWatermark,
         AlwaysSkips = KeepsAllBatches,
-        DistrustsGaps = !config.CleanupCompact,
+        DistrustsGaps = !config.IsCompacted,
         HighestEpoch = config.HighestEpoch,
     };
 

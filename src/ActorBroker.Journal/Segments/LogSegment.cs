@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorBroker.Journal.Compaction;
 using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Keys;
 using ActorBroker.Journal.Retention;
@@ -68,6 +69,9 @@ internal sealed partial class LogSegment : ISegmentFacts, IDisposable
 
     /// <summary>The index is null if the segment has no abort marker, as most segments.</summary>
     public TransactionIndex? Aborted { get; private set; }
+
+    /// <summary>The last compaction that has left this segment as it is, or null. Only the log cleaner uses this property.</summary>
+    public SkippedCompaction? SkippedCompaction { get; set; }
 
     /// <summary>The key index. Most topics have none, so the object is made at its first use.</summary>
     public SegmentKeys Keys =>

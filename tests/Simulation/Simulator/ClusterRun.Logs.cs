@@ -26,7 +26,7 @@ internal sealed partial class ClusterRun
     /// <summary>Describes two replicas of a topic without compaction that have different batches. Returns null if there are none.</summary>
     private string? Unequal() => (
         from topic in Brokers[0].Metadata.Topics.Values
-        where !IsCompacted(topic)
+        where !IsCompacted(topic) && !LosesFinishedMessages(topic)
         from replicas in ReplicasOf(topic).GroupBy(replica => replica.Partition)
         from replica in replicas.Skip(1)
         let difference = replicas.First().Files().DifferenceTo(replica.Files())
@@ -44,6 +44,10 @@ internal sealed partial class ClusterRun
 
     private bool IsCompacted(TopicImage topic) =>
         Brokers[0].Metadata.ConfigsOf(ConfigResource.Topic(topic.Name)).GetValueOrDefault("cleanup.policy") == "compact";
+
+    /// <summary>Each replica of a queue removes the finished messages on its own, except in the queue that keeps its log.</summary>
+    private bool LosesFinishedMessages(TopicImage topic) =>
+        Brokers[0].Metadata.Queue(topic.Name) is { IsDurable: true } && topic.Name != AmqpClient.Copy;
 
     /// <summary>Describes a replica of a compacted topic from which a consumer reads another table than from the first replica, or than
     /// the producers wrote. Returns null if there is none.</summary>

@@ -20,6 +20,9 @@ internal sealed class ConsumedOffsets
 
     public ImmutableArray<ConsumedTopic> All => [.. _topics.Select(each => new ConsumedTopic(each.Key, each.Value))];
 
+    /// <summary>Returns whether any group has offsets in the topic.</summary>
+    public bool Contains(TopicId topic) => _topics.ContainsKey(topic);
+
     /// <summary>Adds one group.</summary>
     /// <param name="committed">The group's offsets in this topic. If there are any, the group still needs all records of the other
     /// partitions.</param>

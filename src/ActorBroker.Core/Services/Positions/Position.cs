@@ -48,6 +48,8 @@ internal sealed class Position
     /// <summary>The number of deltas since the snapshot, which is also the slot of the next delta.</summary>
     public int Deltas { get; private set; }
 
+    public bool HasRanges => _ranges.Count > 0;
+
     /// <summary>True if the update must be stored as a snapshot. In a snapshot, each range also needs one for the gap before it.</summary>
     public bool IsSnapshotDue(PositionDelta delta) =>
         Deltas >= MaxDeltas || _deltaRanges + delta.Ranges.Length + DeltaOverheadRanges >= 2L * _ranges.Count;
@@ -88,6 +90,20 @@ internal sealed class Position
             next = range.Last + 1;
         }
         return new(key, new(Epoch, LeaderEpoch, new(from, ranges.ToImmutable())), Last);
+    }
+
+    /// <summary>Returns the longest ranges in which a queue has finished messages, in ascending order.</summary>
+    public ImmutableArray<StoredRange> LongestFinished(int maxRanges)
+    {
+        var longest = new PriorityQueue<StoredRange, long>();
+        foreach (var range in _ranges.From(Start))
+        {
+            if (range.State is not (DeliveryState.Acknowledged or DeliveryState.Passed)) continue;
+            if (longest.Count < maxRanges) longest.Enqueue(range, range.Last - range.First);
+            else longest.EnqueueDequeue(range, range.Last - range.First);
+        }
+
+        return [.. longest.UnorderedItems.Select(static each => each.Element).OrderBy(static range => range.First.Value)];
     }
 
     private TimeSpan Since(long nowMs) => TimeSpan.FromMilliseconds(Math.Max(nowMs - _baseMs, 0));

@@ -19,7 +19,8 @@ internal sealed class LogVerify(CommandIo io, KafkaClient client, Output output,
         var command = new ClusterVerb(io, "verify", "Verify the checksums, offsets and indexes of replicas, and start repairs");
         var partition = command.Flag<int?>("--partition", "One partition of the topic; default: all");
         var broker = command.Flag<int?>("--broker", "Only the replicas on this broker; default: all");
-        var compare = command.Switch("--compare", "Also compare the committed records of the replicas, except for compacted topics");
+        var compare = command.Switch(
+            "--compare", "Also compare the committed records of the replicas, except for compacted topics and queues");
         var topic = Names.OneOrNone(command, "TOPIC", "The topic; default: all topics, including internal ones");
         return command.Runs((client, output, cancellation) =>
         {

@@ -18,10 +18,12 @@ namespace ActorBroker.Retention;
 /// consumed, in the partitions that this broker leads. For each check it asks the coordinators of all groups. It deletes nothing until all
 /// have answered, and keeps nothing from one check to the next, so any leader can continue.</summary>
 /// <remarks>Between two full checks, more frequent checks give the disk space of queues back. They skip small logs and delete only whole
-/// segments, because any other log start rewrites the checkpoints of the whole data directory.</remarks>
+/// segments, because any other log start rewrites the checkpoints of the whole data directory. Each check also finds the finished
+/// messages behind an unfinished one, for the <see cref="QueueCompaction"/> of leaders and followers.</remarks>
 internal sealed class ConsumedRecords : ReceiveActor, IWithTimers
 {
     private readonly BrokerParts _parts;
+    private readonly QueueCompaction _compaction = new();
 
     /// <summary>The time between two checks of any kind.</summary>
     private readonly TimeSpan _interval;
@@ -35,8 +37,13 @@ internal sealed class ConsumedRecords : ReceiveActor, IWithTimers
     /// <summary>The topics of the current check.</summary>
     private ImmutableArray<TopicId> _topics = [];
 
-    /// <summary>The logs of <see cref="_topics"/>, or null in a full check.</summary>
-    private Dictionary<TopicId, PartitionLog>? _queueLogs;
+    /// <summary>True if the current check covers all topics that this broker leads, and not only <see cref="_queueLogs"/>.</summary>
+    private bool _isFull;
+
+    /// <summary>The large logs of queues among <see cref="_topics"/>, including those that this broker follows.</summary>
+    private Dictionary<TopicId, PartitionLog> _queueLogs = [];
+
+    private FinishedMessages _finished = new();
     private ConsumedOffsets _offsets = new();
 
     /// <summary>The number of the current check.</summary>
@@ -71,7 +78,10 @@ internal sealed class ConsumedRecords : ReceiveActor, IWithTimers
             found =>
             {
                 foreach (var topic in found.Topics) _offsets.Add(topic);
-                if (--_missing == 0) Delete();
+                _finished.Add(found.Topics, found.Queues);
+                if (--_missing > 0) return;
+                Delete();
+                _compaction.Update(_queueLogs.Values, _finished, parts.Metadata.Current);
             },
             found => found.Check == _check);
         ReceiveAny(static _ => { }); // Late answers and the answers of replicas are ignored. After a failure, the next check tries again.
@@ -94,13 +104,16 @@ internal sealed class ConsumedRecords : ReceiveActor, IWithTimers
 
     private void BeginCheck(MetadataImage image)
     {
+        _isFull = Now >= _fullCheckAt;
+        _queueLogs = LargeQueueLogs(image);
+        var led = _isFull ? image.Topics.Values.Where(topic => topic.Partitions.Any(IsLed) && DeletesConsumed(topic, image)) : [];
+        _topics = [.. led.Select(static topic => topic.Id).Union(_queueLogs.Keys)];
+        if (_missing > 0 || _topics.IsEmpty) _compaction.Clear();
+        if (_topics.IsEmpty && _isFull) ScheduleFullCheck();
         _check++;
         _missing = 0;
         _offsets = new();
-        _queueLogs = Now >= _fullCheckAt ? null : LargeQueueLogs(image);
-        var candidates = _queueLogs is null ? image.Topics.Values : _queueLogs.Keys.Select(id => image.TopicsById[id]);
-        _topics = [.. candidates.Where(topic => DeletesConsumed(topic, image) && topic.Partitions.Any(IsLed)).Select(topic => topic.Id)];
-        if (_topics.IsEmpty && _queueLogs is null) ScheduleFullCheck();
+        _finished = new();
     }
 
     /// <summary>Chooses the last tick within the interval.</summary>
@@ -109,8 +122,9 @@ internal sealed class ConsumedRecords : ReceiveActor, IWithTimers
     /// <summary>The order is always the same, so that a simulation can be replayed.</summary>
     private Dictionary<TopicId, PartitionLog> LargeQueueLogs(MetadataImage image) => _parts.Directories.Logs()
         .Select(static each => each.Log)
-        .Where(log => log.SizeBytes >= RetentionPolicy.MinDrainedBytes && image.Topic(log.TopicId) is { } topic
-            && image.RoleOf(topic.Name).Kind == TopicKind.Queue)
+        .Where(static log => log.SegmentCount > 1 || log.SizeBytes >= RetentionPolicy.MinDrainedBytes)
+        .Where(log => image.Topic(log.TopicId) is { } topic && image.RoleOf(topic.Name).Kind == TopicKind.Queue
+            && DeletesConsumed(topic, image) && (log.Config.CompactsFinished || topic.Partitions.Any(IsLed)))
         .OrderBy(static log => log.Partition.Topic, StringComparer.Ordinal)
         .DistinctBy(static log => log.TopicId) // A log that moves to another disk may be in both directories for a moment.
         .ToDictionary(static log => log.TopicId);
@@ -128,14 +142,14 @@ internal sealed class ConsumedRecords : ReceiveActor, IWithTimers
 
     private void Delete()
     {
-        if (_queueLogs is null) ScheduleFullCheck();
+        if (_isFull) ScheduleFullCheck();
         foreach (var id in _topics)
         {
             foreach (var partition in _parts.Metadata.Current.Topic(id)?.Partitions ?? [])
             {
                 if (!IsLed(partition) || !_parts.Replicas.TryFind(id, partition.Index, out var replica)) continue;
                 var end = _offsets.Of(id, partition.Index, replica.HighWatermark);
-                if (_queueLogs is not null) end = _queueLogs[id].ReclaimableEnd(end);
+                if (!_isFull) end = _queueLogs[id].ReclaimableEnd(end);
                 if (end > replica.LogStart) replica.Actor.Tell(new Replica.DeleteRecords(end), Self);
             }
         }

@@ -109,7 +109,7 @@ internal sealed class LogCleaner : ReceiveActor, IWithTimers
         Run(() =>
         {
             var (dirtiest, range) = (default(PartitionLog), default(CompactionRange));
-            foreach (var log in _parts.Logs().Where(static log => log.Config.CleanupCompact).OrderBy(NameOf, StringComparer.Ordinal))
+            foreach (var log in _parts.Logs().Where(static log => log.Config.IsCompacted).OrderBy(NameOf, StringComparer.Ordinal))
             {
                 if (log.IsClosed || log.IsAbandoned || log.IsOffline || skipped.Contains(log)) continue;
                 try

@@ -47,6 +47,7 @@ internal sealed class ReplicaPlan(BrokerId broker, BrokerSettings settings)
         var log = LogOf(values, rules.TimestampType, BrokerConfigs.ProducerIdExpirationMs.Of(image, broker, settings)) with
         {
             DeletesConsumed = TopicConfigs.RetentionConsumed.Of(image, topic.Name),
+            CompactsFinished = rules.Kind == TopicKind.Queue && image.Allows(MetadataVersion.V7),
             QuarantineMs = BrokerConfigs.LogQuarantineRetentionMs.Of(settings),
         };
         var replicated = log with { IsReplicated = true };

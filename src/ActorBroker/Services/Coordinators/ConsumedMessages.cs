@@ -26,5 +26,9 @@ internal static class ConsumedMessages
 
     /// <param name="Topics">The topics in which the coordinator's groups have offsets.</param>
     [Message("consumed")]
-    public sealed record ConsumedFound(long Check, ImmutableArray<ConsumedTopic> Topics) : IConsumedMessage;
+    public sealed record ConsumedFound(long Check, ImmutableArray<ConsumedTopic> Topics) : IConsumedMessage
+    {
+        /// <summary>The queues that have finished messages behind an unfinished one. It is empty below metadata.version 7.</summary>
+        [Tag(0)] public ImmutableArray<QueueProgress> Queues { get; init; } = [];
+    }
 }

@@ -75,7 +75,7 @@ internal sealed class PositionCoordinator(Leadership leadership, PositionsEnviro
             case PositionsQuery query: query.Complete(_table.Positions); break;
             case GroupInput.TransactionEnded ended: _table.EndTransaction(ended.ProducerId, ended.Commits); break;
             case OwnersRemoved(var topics): DeleteOrphans(_table.Keys.Union(_busy).Where(key => topics.Contains(key.Topic))); break;
-            case FindConsumed find: Sender.Tell(new ConsumedFound(find.Check, ConsumedIn(find.Topics))); break;
+            case FindConsumed find: Sender.Tell(Find(find)); break;
         }
     }
 
@@ -103,8 +103,32 @@ internal sealed class PositionCoordinator(Leadership leadership, PositionsEnviro
            select new GroupPosition(each.Key.Topic, each.Key.Partition, each.Value.Start, each.Value.LeaderEpoch),
     ];
 
+    private ConsumedFound Find(FindConsumed find)
+    {
+        var found = new ConsumedFound(find.Check, ConsumedIn(find.Topics, withQueues: true));
+        return Image.Allows(MetadataVersion.V7) ? found with { Queues = ProgressOfQueues(find.Topics) } : found;
+    }
+
+    /// <summary>The queues share the ranges that fit into one message between brokers.</summary>
+    private ImmutableArray<QueueProgress> ProgressOfQueues(ImmutableArray<TopicId> topics)
+    {
+        ImmutableArray<TopicId> pinned = [.. topics.Where(topic => PositionOfQueue(topic) is { HasRanges: true })];
+        if (pinned.IsEmpty) return [];
+        var readers = ConsumedIn(pinned, withQueues: false).ToDictionary(static each => each.Topic, static each => each.Partitions);
+        return
+        [
+            .. from topic in pinned
+               let position = PositionOfQueue(topic)!
+               let ranges = position.LongestFinished(Math.Max(PositionTable.PageRanges / pinned.Length, 1))
+               where !ranges.IsEmpty
+               select new QueueProgress(topic, position.Last.LeaderEpoch, position.Start, ranges, readers.GetValueOrDefault(topic, [])),
+        ];
+    }
+
+    private Position? PositionOfQueue(TopicId topic) => _table.Positions.GetValueOrDefault(new(OwnerKind.Queue, "", topic, 0));
+
     /// <summary>An owner that has not stored a position yet still needs all records.</summary>
-    private ImmutableArray<ConsumedTopic> ConsumedIn(ImmutableArray<TopicId> topics)
+    private ImmutableArray<ConsumedTopic> ConsumedIn(ImmutableArray<TopicId> topics, bool withQueues)
     {
         var consumed = new ConsumedOffsets();
         var byTopic = _table.Positions.Where(each => PositionOwners.Exists(Image, each.Key)).ToLookup(each => each.Key.Topic);
@@ -113,7 +137,8 @@ internal sealed class PositionCoordinator(Leadership leadership, PositionsEnviro
         {
             var byOwner = byTopic[topic.Id]
                 .ToLookup(each => each.Key with { Partition = 0 }, each => (each.Key.Partition, each.Value.Start));
-            foreach (var owner in byOwner) consumed.Add(topic.Id, topic.Partitions.Length, owner);
+            foreach (var owner in byOwner)
+                if (withQueues || owner.Key.Kind is not OwnerKind.Queue) consumed.Add(topic.Id, topic.Partitions.Length, owner);
             foreach (var owner in PositionOwners.Of(Image, topic))
             {
                 var isOwn = JavaStringHash.PartitionOf(owner.Key.CoordinatorKey(), coordinators) == Leadership.Log.Partition.Partition;

@@ -156,7 +156,7 @@ public sealed class TransactionTests
         return values;
     }
 
-    private static List<(long Offset, string Key, string Value)> ReadCommitted(PartitionLog log, int maxBytes)
+    internal static List<(long Offset, string Key, string Value)> ReadCommitted(PartitionLog log, int maxBytes)
     {
         var found = new List<(long, string, string)>();
         var stable = LastStable(log);

@@ -102,7 +102,7 @@ internal sealed class VerifyLogHandler(DataDirectories directories, LocalReplica
         LogStartOffset = log.LogStartOffset,
         HighWatermark = log.HighWatermark,
         LogEndOffset = log.LogEndOffset,
-        IsCompacted = log.Config.CleanupCompact,
+        IsCompacted = log.Config.IsCompacted,
         CorruptRanges = [.. log.Damage.Ranges.Select(range => new VerifyLogResponse.CorruptRange(range.From, range.To))],
     };
 
