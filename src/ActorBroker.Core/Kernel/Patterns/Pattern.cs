@@ -5,7 +5,7 @@ namespace ActorBroker.Core.Patterns;
 /// <remarks>
 /// .NET's Regex gives some of these expressions another meaning, and it has no limit for its memory. This type builds Thompson's automaton
 /// and follows all its states at once, so it never backtracks. The states are limited, and so are the steps for all texts together:
-/// an instance serves one request.
+/// an instance serves one request, and <see cref="Copy"/> gives one for the next.
 /// </remarks>
 internal sealed class Pattern
 {
@@ -20,19 +20,26 @@ internal sealed class Pattern
     private const int FreeSteps = 500_000, StepsPerSign = 8;
 
     private readonly int _stepsPerPosition;
-    private readonly State _accepted = new();
+    private readonly State _accepted;
     private readonly State _start;
     private readonly Stack<State> _pending = [];
     private readonly List<State> _active = [];
+
+    /// <summary>The last position at which each state was reached, by its index.</summary>
+    private readonly int[] _reachedAt;
     private int _nodes;
+    private int _states;
     private int _steps;
 
-    /// <summary>Counts the positions in all texts. A state that has this number has been reached at the current position.</summary>
+    /// <summary>Counts the positions in all texts. The first is 1.</summary>
     private int _position;
 
-    /// <summary>A state reads a character, checks an assertion, or only leads on to one or two other states.</summary>
-    private sealed class State
+    /// <summary>A state reads a character, checks an assertion, or only leads on to one or two other states. It does not change
+    /// after the constructor of the pattern, so copies can share it.</summary>
+    private sealed class State(int index)
     {
+        public int Index { get; } = index;
+
         public CharClass? Class { get; init; }
 
         public Func<int, int, bool>? Assertion { get; init; }
@@ -40,16 +47,30 @@ internal sealed class Pattern
         public State? Next { get; set; }
 
         public State? Other { get; init; }
-
-        public int ReachedAt { get; set; }
     }
 
     /// <exception cref="PatternException">The expression is invalid or too large.</exception>
     public Pattern(string expression)
     {
+        _accepted = new(_states++);
         _start = Build(new PatternParser(expression).Parse(), _accepted);
         _stepsPerPosition = StepsPerSign * (expression.Length + 1);
+        _reachedAt = new int[_states];
     }
+
+    private Pattern(Pattern compiled)
+    {
+        _accepted = compiled._accepted;
+        _start = compiled._start;
+        _stepsPerPosition = compiled._stepsPerPosition;
+        _reachedAt = new int[compiled.States];
+    }
+
+    /// <summary>The size of the automaton.</summary>
+    public int States => _reachedAt.Length;
+
+    /// <summary>Returns the same pattern with an unused budget of steps, without compiling it again. This method is thread-safe.</summary>
+    public Pattern Copy() => new(this);
 
     /// <exception cref="PatternException">The texts so far have needed too many steps.</exception>
     public bool IsMatch(string text)
@@ -65,7 +86,7 @@ internal sealed class Pattern
             before = rune.Value;
         }
         Follow(before, after: -1);
-        return _accepted.ReachedAt == _position;
+        return _reachedAt[_accepted.Index] == _position;
     }
 
     /// <summary>Follows the pending states without reading a character, and collects the states that read the next one.</summary>
@@ -75,8 +96,8 @@ internal sealed class Pattern
         _active.Clear();
         while (_pending.TryPop(out var state))
         {
-            if (state.ReachedAt == _position) continue;
-            state.ReachedAt = _position;
+            if (_reachedAt[state.Index] == _position) continue;
+            _reachedAt[state.Index] = _position;
             _steps += 1 + (state.Class?.Parts.Count ?? 0);
             if (state.Class is not null) _active.Add(state);
             else if (state.Next is { } next && state.Assertion?.Invoke(before, after) is not false) _pending.Push(next);
@@ -92,11 +113,12 @@ internal sealed class Pattern
         if (++_nodes > MaxNodes) throw new PatternException("The regular expression is too large. Simplify it.");
         return node switch
         {
-            PatternNode.Character character => new() { Class = character.Class, Next = next },
-            PatternNode.Assertion assertion => new() { Assertion = assertion.Holds, Next = next },
+            PatternNode.Character character => new(_states++) { Class = character.Class, Next = next },
+            PatternNode.Assertion assertion => new(_states++) { Assertion = assertion.Holds, Next = next },
             PatternNode.Sequence sequence => Enumerable.Reverse(sequence.Items).Aggregate(next, (rest, item) => Build(item, rest)),
             PatternNode.Choice choice =>
-                choice.Options.Select(option => Build(option, next)).Aggregate((one, other) => new() { Next = one, Other = other }),
+                choice.Options.Select(option => Build(option, next))
+                    .Aggregate((one, other) => new(_states++) { Next = one, Other = other }),
             _ => Repeat((PatternNode.Repetition)node, next),
         };
     }
@@ -107,10 +129,10 @@ internal sealed class Pattern
         var first = next;
         if (max is null)
         {
-            first = new() { Other = next };
+            first = new(_states++) { Other = next };
             first.Next = Build(item, first);
         }
-        for (var i = min; i < max; i++) first = new() { Next = Build(item, first), Other = next };
+        for (var i = min; i < max; i++) first = new(_states++) { Next = Build(item, first), Other = next };
         for (var i = 0; i < min; i++) first = Build(item, first);
         return first;
     }

@@ -10,10 +10,8 @@ namespace ActorBroker.Core.Routing;
 /// <exception cref="PatternException">A pattern is invalid or too costly. The methods can throw this too.</exception>
 internal sealed class PolicyMatcher(IEnumerable<PolicyImage> policies)
 {
-    private const string Unless = "^(?!";
-
-    private readonly List<(PolicyImage Policy, Func<string, bool> Matches)> _policies =
-        [.. policies.OrderByDescending(policy => policy.Priority).Select(policy => (policy, Compile(policy.Pattern)))];
+    private readonly List<(PolicyImage Policy, PolicyPattern Pattern)> _policies =
+        [.. policies.OrderByDescending(policy => policy.Priority).Select(policy => (policy, PolicyPattern.Of(policy)))];
 
     /// <summary>Applies the matching policy to a queue or an exchange that the edit has just declared.</summary>
     public static Verdict ApplyToNew(RouteEdit edit, string host, Target target)
@@ -37,50 +35,12 @@ internal sealed class PolicyMatcher(IEnumerable<PolicyImage> policies)
         var queue = target.Kind is TargetKind.Queue ? routes.Queues[target.Name] : null;
         var label = queue?.Label ?? routes.Exchanges[target.Name].Label;
         var scope = queue is null ? "exchanges" : queue.IsQuorum() ? "quorum_queues" : "classic_queues";
-        foreach (var (policy, matches) in _policies)
+        foreach (var (policy, pattern) in _policies)
         {
             var applies = policy.ApplyTo == scope || policy.ApplyTo == "all" || (policy.ApplyTo == "queues" && queue is not null);
-            if (applies && matches(label)) return policy.Name;
+            if (applies && pattern.IsMatch(label)) return policy.Name;
         }
 
         return null;
-    }
-
-    /// <summary><see cref="Pattern"/> has no lookahead, but RabbitMQ's documentation recommends a leading negative one, as in
-    /// <c>^(?!amq\.).*</c>. That form is matched as two patterns.</summary>
-    private static Func<string, bool> Compile(string expression)
-    {
-        if (!expression.StartsWith(Unless, StringComparison.Ordinal)) return Search(expression).IsMatch;
-        for (var end = expression.IndexOf(')', StringComparison.Ordinal); end > 0; end = expression.IndexOf(')', end + 1))
-        {
-            var excluded = expression[Unless.Length..end];
-            if (!IsValid(excluded)) continue; // The parenthesis is escaped, or closes an inner group.
-            var rest = expression[(end + 1)..];
-            if (rest.Contains('|', StringComparison.Ordinal)) break; // The lookahead may apply to only one alternative.
-            var forbidden = Search($"^(?:{excluded})");
-            var required = Search($"^{rest}");
-            return label => !forbidden.IsMatch(label) && required.IsMatch(label);
-        }
-
-        throw new PatternException("The regular expression has an unsupported lookahead.");
-    }
-
-    private static Pattern Search(string expression)
-    {
-        _ = new Pattern(expression); // Inside the wrapper, unbalanced parentheses could be valid.
-        return new($"(?s:.*)(?:{expression})(?s:.*)");
-    }
-
-    private static bool IsValid(string expression)
-    {
-        try
-        {
-            _ = new Pattern(expression);
-            return true;
-        }
-        catch (PatternException)
-        {
-            return false;
-        }
     }
 }

@@ -1,5 +1,6 @@
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Routing;
 using ActorBroker.Protocol;
 using static ActorBroker.Core.Controller.ControllerCommand;
 
@@ -101,6 +102,26 @@ public sealed class PolicyRulesTests
     {
         Assert.Equal(ErrorCode.InvalidRequest, Set("p", pattern, definition).Error);
         Assert.Empty(_cluster.Image.Routes.Policies);
+    }
+
+    [Fact]
+    public void A_pattern_is_compiled_once_and_its_uses_are_independent()
+    {
+        var policy = new PolicyImage("/", "p", @"^(?!amq\.)jobs\.[a-z]{1,20}$", "all", 0, "{}");
+        var first = AllocatedBy(policy);
+        Assert.InRange(AllocatedBy(policy), 0, first / 5);
+
+        // The last position of one use must not count as reached in the next.
+        Assert.True(PolicyPattern.Of(policy).IsMatch("jobs.eu"));
+        Assert.False(PolicyPattern.Of(policy).IsMatch("jobs.42"));
+        Assert.True(PolicyPattern.Of(policy with { Pattern = "42" }).IsMatch("jobs.42"));
+
+        static long AllocatedBy(PolicyImage policy)
+        {
+            var before = GC.GetAllocatedBytesForCurrentThread();
+            PolicyPattern.Of(policy);
+            return GC.GetAllocatedBytesForCurrentThread() - before;
+        }
     }
 
     private QueueSettings SettingsOf(string queue) => _cluster.Image.Queue(queue)!.Settings;
