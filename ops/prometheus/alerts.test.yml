@@ -232,3 +232,52 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, vhost: shop, queue: busy }
             exp_annotations: { summary: Queue busy in virtual host shop has dropped dead letters. Check its dead-letter exchange. }
+
+  - name: Old messages matter only in a queue with consumers
+    interval: 1m
+    input_series:
+      - { series: 'actorbroker_queue_head_message_age_seconds{vhost="shop", queue="slow"}', values: "1200x10" }
+      - { series: 'actorbroker_queue_consumers{vhost="shop", queue="slow"}', values: "1x10" }
+      - { series: 'actorbroker_queue_head_message_age_seconds{vhost="shop", queue="parked"}', values: "1200x10" }
+      - { series: 'actorbroker_queue_consumers{vhost="shop", queue="parked"}', values: "0x10" }
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: QueueMessagesOld
+        exp_alerts:
+          - exp_labels: { severity: warning, vhost: shop, queue: slow }
+            exp_annotations:
+              summary: >-
+                The next message of queue slow in virtual host shop has waited for 20m 0s. Add consumers, or find out why they are slow.
+
+  - name: One broker stays short of memory, and another had only a burst
+    interval: 1m
+    input_series:
+      - { series: 'actorbroker_listener_blocked_connections{broker="b1", listener="AMQP"}', values: "3x30" }
+      - { series: 'actorbroker_listener_blocked_connections{broker="b2", listener="AMQP"}', values: "0x17 3x13" }
+      - { series: 'actorbroker_memory_limit_reached_total{broker="b1", pool="queues"}', values: "0+1x30" }
+      - { series: 'actorbroker_memory_limit_reached_total{broker="b2", pool="queues"}', values: "0x17 9x13" }
+      - { series: 'actorbroker_memory_used_bytes{broker="b1", pool="queues"}', values: "90x30" }
+      - { series: 'actorbroker_memory_limit_bytes{broker="b1", pool="queues"}', values: "100x30" }
+      - { series: 'actorbroker_memory_used_bytes{broker="b2", pool="queues"}', values: "50x30" }
+      - { series: 'actorbroker_memory_limit_bytes{broker="b2", pool="queues"}', values: "100x30" }
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: QueuePublishersBlocked
+        exp_alerts:
+          - exp_labels: { severity: critical, broker: b1, listener: AMQP }
+            exp_annotations:
+              summary: >-
+                Broker b1 is blocking 3 AMQP connections. "actorbroker connections list" shows them, and the broker's log names the full
+                queue or memory pool.
+      - eval_time: 20m
+        alertname: KafkaMemoryShareReached
+        exp_alerts:
+          - exp_labels: { severity: warning, broker: b1, pool: queues }
+            exp_annotations:
+              summary: >-
+                Broker b1 keeps delaying or rejecting clients that have used their share of the memory pool queues. Its log names the user.
+      - eval_time: 20m
+        alertname: KafkaMemoryPoolAlmostFull
+        exp_alerts:
+          - exp_labels: { severity: warning, broker: b1, pool: queues }
+            exp_annotations: { summary: "The memory pool queues of broker b1 is 90% full. Raise memory.budget.bytes, or add brokers." }

@@ -202,3 +202,42 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Queue {{ $labels.queue }} in virtual host {{ $labels.vhost }} has dropped dead letters. Check its dead-letter exchange.
+
+      # QueueWithoutConsumers reports the other queues. Set the age that your applications tolerate.
+      - alert: QueueMessagesOld
+        expr: actorbroker_queue_head_message_age_seconds > 900 and actorbroker_queue_consumers > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            The next message of queue {{ $labels.queue }} in virtual host {{ $labels.vhost }} has waited for
+            {{ $value | humanizeDuration }}. Add consumers, or find out why they are slow.
+
+      - alert: QueuePublishersBlocked
+        expr: actorbroker_listener_blocked_connections > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: >-
+            Broker {{ $labels.broker }} is blocking {{ $value }} AMQP connections. "actorbroker connections list" shows them, and the
+            broker's log names the full queue or memory pool.
+
+      # A burst may reach a share briefly. That is ordinary back-pressure.
+      - alert: KafkaMemoryShareReached
+        expr: increase(actorbroker_memory_limit_reached_total[5m]) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            Broker {{ $labels.broker }} keeps delaying or rejecting clients that have used their share of the memory pool
+            {{ $labels.pool }}. Its log names the user.
+
+      # One user gets at most half of a pool, so this takes several, and leaves little for the next one.
+      - alert: KafkaMemoryPoolAlmostFull
+        expr: actorbroker_memory_used_bytes / actorbroker_memory_limit_bytes > 0.8
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            The memory pool {{ $labels.pool }} of broker {{ $labels.broker }} is {{ $value | humanizePercentage }} full. Raise
+            memory.budget.bytes, or add brokers.
