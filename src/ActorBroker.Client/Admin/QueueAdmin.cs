@@ -36,18 +36,25 @@ internal sealed class QueueAdmin(KafkaClient client)
         ];
     }
 
-    /// <exception cref="KafkaException">The queue does not exist, or the user may not describe it.</exception>
-    public async Task<QueueInfo> DescribeAsync(string host, string name, CancellationToken cancellation)
+    /// <summary>Lists the queues as <see cref="ListAsync"/> does, but waits a moment for those that are loading.</summary>
+    /// <param name="isAwaited">Selects the names of the queues whose statistics the caller needs.</param>
+    public async Task<List<QueueInfo>> ListLoadedAsync(
+        string? host, string? name, Predicate<string> isAwaited, CancellationToken cancellation)
     {
         var time = client.Options.Time;
         var started = time.GetTimestamp();
         while (true)
         {
-            if (await ListAsync(host, name, cancellation) is not [var queue]) throw NotFound(host, name);
-            if (queue.Statistics is not null || time.GetElapsedTime(started) >= LoadTimeout) return queue;
+            var queues = await ListAsync(host, name, cancellation);
+            var isLoading = queues.Exists(queue => queue.Statistics is null && isAwaited(queue.Name));
+            if (!isLoading || time.GetElapsedTime(started) >= LoadTimeout) return queues;
             await Task.Delay(client.Options.RetryBackoff, time, cancellation);
         }
     }
+
+    /// <exception cref="KafkaException">The queue does not exist, or the user may not describe it.</exception>
+    public async Task<QueueInfo> DescribeAsync(string host, string name, CancellationToken cancellation) =>
+        await ListLoadedAsync(host, name, isAwaited: _ => true, cancellation) is [var queue] ? queue : throw NotFound(host, name);
 
     /// <exception cref="KafkaException">The change is rejected.</exception>
     public async Task<AlterTopologyResponse.Result> AlterAsync(TopologyChange change, CancellationToken cancellation)

@@ -105,7 +105,7 @@ internal static class Cli
             PoliciesCommands.List(io), PoliciesCommands.Set(io), PoliciesCommands.Delete(io),
         },
         new("connections", "List and close AMQP connections") { ConnectionsCommands.List(io), ConnectionsCommands.Close(io) },
-        new("definitions", "Export and import queues, exchanges and bindings in RabbitMQ's format")
+        new("definitions", "Export and import queues, exchanges, bindings and policies in RabbitMQ's format")
         {
             DefinitionsCommands.Export(io), DefinitionsCommands.Import(io),
         },

@@ -15,6 +15,8 @@ internal static class DefinitionsExport
     /// <summary>The release of RabbitMQ whose formats the management API has. Tools choose their requests by it.</summary>
     public const string RabbitVersion = "4.2.0";
 
+    public const string QueueType = "x-queue-type";
+
     public static string ProductVersion => typeof(DefinitionsExport).Assembly.GetName().Version!.ToString(3);
 
     /// <param name="host">A virtual host, or null for all. As in RabbitMQ, the definitions of one host don't name it.</param>
@@ -64,15 +66,20 @@ internal static class DefinitionsExport
     };
 
     /// <summary>Returns the fields that define a queue.</summary>
-    public static JsonObject ToJson(QueueInfo queue) => new()
+    /// <remarks>As in RabbitMQ, the type is always explicit. Otherwise a virtual host with another default would change it.</remarks>
+    public static JsonObject ToJson(QueueInfo queue)
     {
-        ["name"] = queue.Name,
-        ["vhost"] = queue.VirtualHost,
-        ["type"] = queue.Arguments["x-queue-type"]?.ToString() ?? "classic",
-        ["durable"] = queue.IsDurable,
-        ["auto_delete"] = queue.AutoDelete,
-        ["arguments"] = queue.Arguments.DeepClone(),
-    };
+        var arguments = queue.Arguments.DeepClone();
+        arguments[QueueType] ??= "classic";
+        return new()
+        {
+            ["name"] = queue.Name,
+            ["vhost"] = queue.VirtualHost,
+            ["durable"] = queue.IsDurable,
+            ["auto_delete"] = queue.AutoDelete,
+            ["arguments"] = arguments,
+        };
+    }
 
     /// <summary>Like all other sections, this one has only what the user may see.</summary>
     private static async Task<DescribePoliciesResponse.Policy[]> PoliciesAsync(

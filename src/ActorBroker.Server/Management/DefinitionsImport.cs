@@ -11,7 +11,7 @@ namespace ActorBroker.Server.Management;
 /// <param name="host">The virtual host for all objects, or null if each object names its own.</param>
 internal sealed class DefinitionsImport(JsonInput definitions, string? host)
 {
-    private const string QueueType = "x-queue-type";
+    private const string QueueType = DefinitionsExport.QueueType;
 
     /// <summary>The sections that become declarations. Bindings come last, because they need both ends.</summary>
     private static readonly string[] Declared = ["exchanges", "queues", "bindings"];

@@ -12,7 +12,8 @@ namespace ActorBroker.Server.Management;
 
 /// <summary>An exchange as AMQP clients declare it.</summary>
 internal sealed record ExchangeView(
-    string Host, string Name, string Type, bool IsDurable = true, bool AutoDelete = false, bool IsInternal = false, string Declaration = "")
+    string Host, string Name, string Type, bool IsDurable = true, bool AutoDelete = false, bool IsInternal = false, string Declaration = "",
+    string? Policy = null)
 {
     public JsonObject ToJson() => new()
     {
@@ -76,7 +77,7 @@ internal sealed class RouteView(DescribeExchangesResponse routes)
     {
         var declared = routes.Exchanges.Where(each => host is null || each.VirtualHost == host).Select(each => new ExchangeView(
             each.VirtualHost, each.Label, each.Delays ? Declarations.Delayed : Exchange.TypeNames[(int)each.Type], !each.IsTransient,
-            each.AutoDelete, each.IsInternal, each.Declaration ?? ""));
+            each.AutoDelete, each.IsInternal, each.Declaration ?? "", each.Policy));
         var standard = (host is null ? Hosts : [host]).SelectMany(name => VirtualHost.StandardExchanges
             .Select(each => new ExchangeView(name, each.Key, Exchange.TypeNames[(int)each.Value])).Append(new(name, "", "direct")));
         return declared.UnionBy(standard, each => (each.Host, each.Name))

@@ -80,6 +80,23 @@ public sealed class PolicyTests : IAsyncLifetime
         Assert.Equal("rejected", (await _user.ReceiveAsync(1))[0].Body);
     }
 
+    [Theory]
+    [InlineData(1, null)]
+    [InlineData(1, 3_600_000)]
+    [InlineData(3_600_000, 1)]
+    public async Task The_lower_consumer_timeout_closes_a_channel_that_does_not_acknowledge(int policyMs, int? argumentMs)
+    {
+        await using var slow = await ConnectAsync(_broker);
+        await slow.DeclareAsync("q", argumentMs is null ? [] : [("x-consumer-timeout", argumentMs)]);
+        await RunAsync($"set p ^q$ {{\"consumer-timeout\":{policyMs}}}");
+        await slow.ConsumeAsync("q");
+
+        await _user.PublishAsync("q", "held");
+
+        await UntilAsync(() => slow.Channel.CloseReason is { ReplyCode: 406 });
+        await UntilAsync(async () => await _user.Channel.MessageCountAsync("q") == 1);
+    }
+
     [Fact]
     public async Task An_exchange_gets_its_alternate_from_a_policy()
     {

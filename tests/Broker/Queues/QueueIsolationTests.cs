@@ -114,7 +114,7 @@ public sealed class QueueIsolationTests
     private static long BytesOf(BrokerCluster cluster, int id, string queue) =>
         cluster.DiskOf(id).List(Path.Combine(cluster[id].Host.Options.Logs.Directories[0], $"{queue}-0")).Sum(file => file.LengthBytes);
 
-    private static async Task<BrokerCluster> StartAsync()
+    internal static async Task<BrokerCluster> StartAsync()
     {
         var cluster = await BrokerCluster.StartAsync(
             3, ("listeners", "PLAINTEXT://127.0.0.1:0,AMQP://127.0.0.1:0"), ("share.coordinator.state.topic.num.partitions", "3"),

@@ -15,10 +15,11 @@ internal sealed partial record DescribeExchangesResponse(
     /// <param name="HasTopic">True if Kafka's producers can write to the exchange.</param>
     /// <param name="Declaration">The arguments of the AMQP declaration, as in the query of a URL.</param>
     /// <param name="Fingerprints">For each binding, the hash of its AMQP arguments, which is empty if it has none.</param>
+    /// <param name="Policy">The name of the policy that applies, or null.</param>
     public sealed record Exchange(
         string Name, string VirtualHost, string Label, ExchangeType Type, bool HasTopic, bool Delays, string? Alternate,
         Binding[] Bindings, [Tag(0)] bool IsTransient = false, [Tag(1)] bool AutoDelete = false, [Tag(2)] bool IsInternal = false,
-        [Tag(3)] string? Declaration = null, [Tag(4)] string[]? Fingerprints = null);
+        [Tag(3)] string? Declaration = null, [Tag(4)] string[]? Fingerprints = null, [Tag(5)] string? Policy = null);
 
     /// <param name="Broker">The leader of a durable queue, or the broker that has a temporary queue.</param>
     public sealed record Queue(string Name, string VirtualHost, string Label, bool IsDurable, BrokerId Broker);

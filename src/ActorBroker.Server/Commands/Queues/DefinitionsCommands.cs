@@ -9,7 +9,8 @@ internal static class DefinitionsCommands
 {
     public static Command Export(CommandIo io)
     {
-        var command = new ClusterVerb(io, "export", "Write queues, exchanges and bindings to standard output as definitions.json");
+        var command = new ClusterVerb(
+            io, "export", "Write queues, exchanges, bindings and policies to standard output as definitions.json");
         var host = command.Flag<string?>("--vhost", "Export only this virtual host", "VHOST");
         return command.Runs(async (client, output, cancellation) =>
             output.Json(await DefinitionsExport.ReadAsync(client, host.Value, cancellation)));
@@ -17,7 +18,8 @@ internal static class DefinitionsCommands
 
     public static Command Import(CommandIo io)
     {
-        var command = new ClusterVerb(io, "import", "Create the queues, exchanges and bindings of a definitions.json, and list the rest");
+        var command = new ClusterVerb(
+            io, "import", "Create the queues, exchanges, bindings and policies of a definitions.json, and list the rest");
         var file = command.Argument<string>("FILE", "The file, or - for standard input");
         var host = command.Flag<string?>("--vhost", "Import everything into this virtual host", "VHOST");
         return command.Runs(async (client, output, cancellation) =>

@@ -62,10 +62,11 @@ internal static class ExchangeEndpoints
     private static string LabelOf(string name) => name == "amq.default" ? "" : name;
 
     private static async Task<Reply> ListAsync(ManagementRequest request, string? host) =>
-        request.List((await request.RoutesAsync()).Exchanges(host).Select(exchange => exchange.ToJson()));
+        request.List((await request.RoutesAsync()).Exchanges(host).Select(ManagementJson.Of));
 
     private static async Task<Reply> DescribeAsync(ManagementRequest request, string host, string name) =>
-        request.One((await request.RoutesAsync()).Exchanges(host).FirstOrDefault(exchange => exchange.Name == name)?.ToJson());
+        request.One(
+            (await request.RoutesAsync()).Exchanges(host).Where(each => each.Name == name).Select(ManagementJson.Of).FirstOrDefault());
 
     private static async Task<Reply> DeclareAsync(ManagementRequest request, string host, string name)
     {

@@ -19,7 +19,8 @@ internal static class ListQuery
         if (request.Query("page") is null) return Reply.Ok(new JsonArray([.. all.Select(item => Columns(request, item))]));
         var page = NumberOf(request, "page", int.MaxValue) ?? 1;
         var size = NumberOf(request, "page_size", MaxPageSize) ?? DefaultPageSize;
-        var matches = all.FindAll(FilterOf(request));
+        var filter = request.NameFilter();
+        var matches = filter is null ? all : all.FindAll(item => filter($"{item["name"]}"));
         var pages = matches.Chunk(size).ToList();
         if (page > Math.Max(pages.Count, 1)) return Reply.BadRequest("page_out_of_range");
         var shown = pages.ElementAtOrDefault(page - 1) ?? [];
@@ -38,18 +39,18 @@ internal static class ListQuery
     public static Reply One(this ManagementRequest request, JsonObject? item) =>
         item is null ? Reply.NotFound() : Reply.Ok(Columns(request, item));
 
+    /// <returns>Null if the request selects all names. As in RabbitMQ, only a request for a page can select some.</returns>
+    public static Predicate<string>? NameFilter(this ManagementRequest request)
+    {
+        if (request.Query("page") is null || request.Query("name") is not { } wanted) return null;
+        if (!request.IsSet("use_regex")) return name => name.Contains(wanted, StringComparison.OrdinalIgnoreCase);
+        // RabbitMQ searches the name and ignores case, while a Pattern must match the whole text.
+        return new Pattern($"(?is).*(?:{wanted}).*").IsMatch;
+    }
+
     private static int? NumberOf(ManagementRequest request, string name, int max) => request.Query(name) is not { } text ? null
         : int.TryParse(text, CultureInfo.InvariantCulture, out var number) && number >= 1 && number <= max ? number
         : throw new FormatException($"'{name}' must be an integer from 1 to {max}.");
-
-    private static Predicate<JsonObject> FilterOf(ManagementRequest request)
-    {
-        if (request.Query("name") is not { } name) return _ => true;
-        if (!request.IsSet("use_regex")) return item => $"{item["name"]}".Contains(name, StringComparison.OrdinalIgnoreCase);
-        // RabbitMQ searches the name and ignores case, while a Pattern must match the whole text.
-        var pattern = new Pattern($"(?is).*(?:{name}).*");
-        return item => pattern.IsMatch($"{item["name"]}");
-    }
 
     private static IEnumerable<JsonObject> Sort(ManagementRequest request, IEnumerable<JsonObject> items)
     {

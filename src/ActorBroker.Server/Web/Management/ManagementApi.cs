@@ -1,3 +1,4 @@
+using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorBroker.Client;
@@ -95,6 +96,9 @@ internal static class ManagementApi
 /// <summary>A response of the management API.</summary>
 internal sealed record Reply(int Status, JsonNode? Body = null, string? Location = null)
 {
+    /// <summary>People read the responses with curl. They are never embedded in HTML, so quotes and arrows need no escapes.</summary>
+    private static readonly JsonWriterOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+
     public static Reply NoContent { get; } = new(StatusCodes.Status204NoContent);
 
     public static Reply Ok(JsonNode body) => new(StatusCodes.Status200OK, body);
@@ -116,7 +120,7 @@ internal sealed record Reply(int Status, JsonNode? Body = null, string? Location
         if (Location is not null) context.Response.Headers.Location = Location;
         if (Body is null) return;
         context.Response.ContentType = "application/json";
-        await using (var json = new Utf8JsonWriter(context.Response.BodyWriter)) Body.WriteTo(json);
+        await using (var json = new Utf8JsonWriter(context.Response.BodyWriter, Readable)) Body.WriteTo(json);
         await context.Response.BodyWriter.FlushAsync(context.RequestAborted);
     }
 }

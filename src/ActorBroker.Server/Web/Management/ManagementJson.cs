@@ -16,6 +16,7 @@ internal static class ManagementJson
     public static JsonObject Of(QueueInfo queue)
     {
         var json = DefinitionsExport.ToJson(queue);
+        json["type"] = json["arguments"]?[DefinitionsExport.QueueType]?.DeepClone();
         json["exclusive"] = queue.IsExclusive;
         if (queue.Policy is { } policy) json["policy"] = policy;
         json["state"] = queue.Statistics is null ? "down" : "running";
@@ -59,6 +60,13 @@ internal static class ManagementJson
         }
     }
 
+    public static JsonObject Of(ExchangeView exchange)
+    {
+        var json = exchange.ToJson();
+        if (exchange.Policy is { } policy) json["policy"] = policy;
+        return json;
+    }
+
     public static JsonObject Of(BindingView binding)
     {
         var json = binding.ToJson();
@@ -88,7 +96,7 @@ internal static class ManagementJson
         var ends = connection.Name.Split(" -> ");
         var (peerHost, peerPort) = Split(ends[0]);
         var (host, port) = Split(ends[1]);
-        return new()
+        var json = new JsonObject
         {
             ["name"] = connection.Name,
             ["node"] = NodeOf(broker),
@@ -109,6 +117,8 @@ internal static class ManagementJson
             ["connected_at"] = now.ToUnixTimeMilliseconds() - connection.AgeMs,
             ["client_properties"] = connection.ClientName is [_, ..] name ? new JsonObject { ["connection_name"] = name } : [],
         };
+        if (connection.ClientName is [_, ..]) json["user_provided_name"] = connection.ClientName;
+        return json;
 
         static (string Host, int Port) Split(string address)
         {

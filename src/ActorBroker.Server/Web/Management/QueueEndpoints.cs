@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using ActorBroker.Amqp.Topology;
+using ActorBroker.Client;
 using ActorBroker.Client.Admin;
 using ActorBroker.Protocol.Kafka;
 
@@ -22,16 +23,24 @@ internal static class QueueEndpoints
         _ => null,
     };
 
-    private static async Task<Reply> ListAsync(ManagementRequest request, string? host) =>
-        request.List((await request.Queues.ListAsync(host, name: null, request.Aborted)).Select(ManagementJson.Of));
+    /// <summary>An autoscaler adds up the queues that it selects by name. Any other list must work while a queue is down.</summary>
+    private static async Task<Reply> ListAsync(ManagementRequest request, string? host)
+    {
+        var needsStatistics = (request.IsSet("disable_stats") ? null : request.NameFilter()) ?? (_ => false);
+        var queues = await request.Queues.ListLoadedAsync(host, name: null, needsStatistics, request.Aborted);
+        return queues.Find(queue => queue.Statistics is null && needsStatistics(queue.Name)) is { } down
+            ? UnknownLength(down)
+            : request.List(queues.Select(ManagementJson.Of));
+    }
 
     /// <summary>An autoscaler would read missing figures as zero and stop the consumers, so it gets an error instead.</summary>
+    private static Reply UnknownLength(QueueInfo queue) => Reply.Unavailable(
+        $"Queue '{queue.Name}' in virtual host '{queue.VirtualHost}' has no leader or is loading, so its length is unknown.");
+
     private static async Task<Reply> DescribeAsync(ManagementRequest request, string host, string name)
     {
         var queue = await request.Queues.DescribeAsync(host, name, request.Aborted);
-        return queue.Statistics is null && !request.IsSet("disable_stats")
-            ? Reply.Unavailable($"Queue '{name}' has no leader or is loading, so its length is unknown.")
-            : request.One(ManagementJson.Of(queue));
+        return queue.Statistics is null && !request.IsSet("disable_stats") ? UnknownLength(queue) : request.One(ManagementJson.Of(queue));
     }
 
     private static async Task<Reply> DeclareAsync(ManagementRequest request, string host, string name)

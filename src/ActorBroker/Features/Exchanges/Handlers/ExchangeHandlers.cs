@@ -25,7 +25,7 @@ internal sealed class DescribeExchangesHandler(MetadataCache metadata) : ApiHand
         var exchanges = Wanted(image.Routes.Exchanges).Select(each => new DescribeExchangesResponse.Exchange(
             each.Name, each.VirtualHost, each.Label, each.Type, each.HasOwnTopic, each.Delays, each.Alternate?.ToString(),
             [.. each.Bindings.Select(binding => binding.ToBinding())], !each.IsDurable, each.AutoDelete, each.IsInternal, each.Declaration,
-            [.. each.Bindings.Select(binding => binding.Declaration)]));
+            [.. each.Bindings.Select(binding => binding.Declaration)], each.Policy?.Name));
         var queues = Wanted(image.Queues).Select(each => new DescribeExchangesResponse.Queue(
             each.Name, each.VirtualHost, each.Label, each.IsDurable,
             each.IsDurable ? image.Partition(new(each.Name, 0))?.Leader ?? BrokerId.None : each.Home));
