@@ -10,6 +10,10 @@ internal static class TopicNames
     private static readonly SearchValues<char> Legal =
         SearchValues.Create("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-");
 
+    /// <summary>True if the name has no <see cref="Problem"/>.</summary>
+    public static bool IsLegal(string name) =>
+        name is not ("" or "." or "..") && name.Length <= MaxLength && !name.AsSpan().ContainsAnyExcept(Legal);
+
     /// <returns>Null if the name is allowed, or else a sentence that says why it is not.</returns>
     public static string? Problem(string? name) => name switch
     {

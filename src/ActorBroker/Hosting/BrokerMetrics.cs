@@ -27,8 +27,8 @@ internal sealed class BrokerMetrics : IDisposable
         ClusterMetrics.AddTo(Meter, parts.Metadata, parts.Options.Id);
         HealthMetrics.AddTo(Meter, parts.Metadata, parts.Options.Id);
         PartitionMetrics.AddTo(Meter, parts.Metadata, parts.Replicas, parts.Options.Id);
-        TrafficMetrics.AddTo(Meter, parts.Replicas, listeners, requests);
-        DiskMetrics.AddTo(Meter, parts.Directories, parts.Disks, parts.Replicas);
+        TrafficMetrics.AddTo(Meter, parts.Metadata, parts.Replicas, listeners, requests);
+        DiskMetrics.AddTo(Meter, parts.Metadata, parts.Directories, parts.Disks, parts.Replicas);
         BrokerMemory.AddMetrics(Meter, parts.Memory);
         parts.Repairs.AddTo(Meter);
         QueueMetrics.AddTo(Meter, parts.Replicas);

@@ -54,6 +54,29 @@ public sealed class QueueRedriveTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_commands_take_and_print_the_names_that_AMQP_clients_use()
+    {
+        await _user.DeclareAsync("parked");
+        await _user.DeclareAsync("Shop:Shipping", ToParked);
+        await _user.PublishAsync("Shop:Shipping", "a");
+        await RejectAsync("Shop:Shipping", 1, parked: 1);
+        await _user.DeclareAsync("Shop:Error");
+        await RunAsync("queues move parked Shop:Error");
+
+        Assert.Equal(["Shop:Error", "1"], Words(Assert.Single((await RunAsync("dlq list")).Lines.Skip(1)))[..2]);
+        Assert.Equal("Shop:Shipping-0@0", Words((await RunAsync("dlq show Shop:Error --origin Shop:Shipping")).Lines[1])[2]);
+        var missing = (await RunAsync("dlq redrive Shop:Error --vhost shop", exit: 1)).Error;
+        Assert.Contains("Queue 'Shop:Error' does not exist in virtual host 'shop'", missing, StringComparison.Ordinal);
+        var report = (await RunAsync("dlq redrive Shop:Error --to Shop:Shipping")).Error;
+        Assert.Matches(@"1 records of Shop:Error were sent back\s+1 to Shop:Shipping", report);
+        Assert.Equal(["a"], await _user.DrainAsync("Shop:Shipping"));
+
+        await RunAsync("queues declare Shop:Error --vhost shop");
+        report = (await RunAsync("dlq redrive Shop:Error --vhost shop")).Error;
+        Assert.Contains("0 records of Shop:Error (vhost shop)", report, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Messages_that_are_not_selected_or_can_not_be_sent_stay_in_their_order()
     {
         await _user.DeclareAsync("parked");

@@ -30,9 +30,6 @@ internal static class QueueNames
     public static bool IsWithin(string prefix, string name) =>
         prefix.Length == 0 ? !name.Contains(Separator, StringComparison.Ordinal) : name.StartsWith(prefix, StringComparison.Ordinal);
 
-    /// <summary>Returns the name for log lines and for metrics that have no label for the virtual host.</summary>
-    public static string Display(string virtualHost, string label) => virtualHost == DefaultHost ? label : $"{label} (vhost {virtualHost})";
-
     private static string Escape(string text, int maxLength)
     {
         if (text.Length <= maxLength && IsPlain(text)) return text;

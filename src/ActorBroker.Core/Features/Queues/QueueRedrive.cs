@@ -30,6 +30,9 @@ internal sealed class QueueRedrive(RedriveQueueRequest request, Func<string, str
     private long _moved;
     private long _returnedBytes;
 
+    /// <summary>Returns how an obstacle names an origin.</summary>
+    public Func<string, string> DisplayNameOf { get; init; } = static name => name;
+
     public bool WantsMore => _examined < Math.Min(request.MaxExamined, _messages ?? long.MaxValue) && _examined - _moved < MaxHeld
         && (request.MaxReturned <= 0 || (_letters.Count < request.MaxReturned && _returnedBytes < MaxReturnedBytes));
 
@@ -74,7 +77,7 @@ internal sealed class QueueRedrive(RedriveQueueRequest request, Func<string, str
     public void Published(string target, string? failure)
     {
         if (failure is null) _moved++;
-        else _failed.TryAdd(target, $"was not accepted by {target} ({failure})");
+        else _failed.TryAdd(target, $"was not accepted by {DisplayNameOf(target)} ({failure})");
         Count(target, failure is null ? null : _failed[target], isMoved: failure is null);
     }
 

@@ -5,7 +5,7 @@ namespace ActorBroker.Core.Positions;
 
 /// <summary>A queue, an exchange or a sink that consumes a topic.</summary>
 /// <param name="Key">The key of its position in partition 0.</param>
-/// <param name="Name">The name by which users know it.</param>
+/// <param name="Name">The name by which users know it: see <see cref="DisplayNames"/>.</param>
 internal sealed record PositionOwner(PositionKey Key, string Name);
 
 /// <summary>Finds the owners of positions in the metadata. A position lives exactly as long as its owner and its topic.</summary>
@@ -14,8 +14,10 @@ internal static class PositionOwners
     /// <summary>Returns the owners in a topic, except share groups, which are not part of the metadata.</summary>
     public static IEnumerable<PositionOwner> Of(MetadataImage image, TopicImage topic)
     {
-        if (image.Queue(topic.Name)?.Id == topic.Id) yield return new(new(OwnerKind.Queue, "", topic.Id, 0), topic.Name);
-        if (image.Routes.OfInbox(topic.Name) is { } exchange) yield return new(new(OwnerKind.Exchange, "", topic.Id, 0), exchange.Name);
+        if (image.Queue(topic.Name) is { } queue && queue.Id == topic.Id)
+            yield return new(new(OwnerKind.Queue, "", topic.Id, 0), queue.DisplayName());
+        if (image.Routes.OfInbox(topic.Name) is { } exchange)
+            yield return new(new(OwnerKind.Exchange, "", topic.Id, 0), exchange.DisplayName());
         foreach (var sink in image.SinksOf(topic.Id)) yield return new(KeyOf(sink, partition: 0), sink.Name);
     }
 

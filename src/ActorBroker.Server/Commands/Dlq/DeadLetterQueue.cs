@@ -1,8 +1,10 @@
 using ActorBroker.Client;
 using ActorBroker.Client.Admin;
 using ActorBroker.Client.Connections;
+using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
+using ActorBroker.Server.Management;
 
 namespace ActorBroker.Server.Commands;
 
@@ -12,7 +14,17 @@ internal sealed class DeadLetterQueue(KafkaClient client, DescribeExchangesRespo
     /// <summary>The broker may need twice this time and some seconds, which must be less than <c>request.timeout.ms</c>.</summary>
     private const int ScanMs = 8_000;
 
-    public string Name => queue.Name;
+    public string DisplayName => DisplayNames.Of(queue.Name, queue.VirtualHost, queue.Label);
+
+    /// <summary>Finds the queue that the argument of a command names.</summary>
+    /// <returns>Null if the argument is the name of a topic instead.</returns>
+    /// <exception cref="KafkaException">The argument can only name a queue, and that does not exist.</exception>
+    public static async Task<DeadLetterQueue?> ResolveAsync(
+        KafkaClient client, RouteNames names, string host, string given, CancellationToken cancellation)
+    {
+        var name = names.Resolve(host, given);
+        return await FindAsync(client, name, cancellation) ?? (name == given ? null : throw QueueAdmin.NotFound(host, given));
+    }
 
     /// <returns>Null if the queue does not exist.</returns>
     public static async Task<DeadLetterQueue?> FindAsync(KafkaClient client, string name, CancellationToken cancellation) =>
@@ -25,12 +37,12 @@ internal sealed class DeadLetterQueue(KafkaClient client, DescribeExchangesRespo
     /// <inheritdoc cref="RedriveQueueRequest"/>
     public Task<RedriveQueueResponse> ScanAsync(
         DeadLetterFilter filter, string[] targets, long maxExamined, int maxReturned, CancellationToken cancellation) => client.SendAsync(
-        ConnectAsync, new RedriveQueueRequest(Name, filter, targets, maxExamined, maxReturned, ScanMs),
+        ConnectAsync, new RedriveQueueRequest(queue.Name, filter, targets, maxExamined, maxReturned, ScanMs),
         response => KafkaException.ThrowIfError(response.ErrorCode, response.ErrorMessage), cancellation);
 
     /// <returns>A warning if the scan has not reached all messages, or null.</returns>
     public string? Shortfall(RedriveQueueResponse scan) => scan.Examined < scan.Messages
-        ? $"Only the first {scan.Examined} of {scan.Messages} messages in {Name} were examined"
+        ? $"Only the first {scan.Examined} of {scan.Messages} messages in {DisplayName} were examined"
         : null;
 
     /// <summary>Any broker can scan a queue, but its own is the fastest.</summary>

@@ -7,6 +7,7 @@ using ActorBroker.Client.Connections;
 using ActorBroker.Core.Configs;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
+using ActorBroker.Server.Management;
 
 namespace ActorBroker.Server.Commands;
 
@@ -35,8 +36,9 @@ internal static class DlqCommands
             {
                 if (queues.TryGetValue(name, out var queue))
                 {
-                    var count = queue.Broker.IsNone ? Unknown(name, "it has no leader") : await CountAsync(new(client, queue), token);
-                    if (count > 0 || accepting.Contains(name)) rows[name] = [name, count, null];
+                    var letters = new DeadLetterQueue(client, queue);
+                    var count = queue.Broker.IsNone ? Unknown(letters.DisplayName, "it has no leader") : await CountAsync(letters, token);
+                    if (count > 0 || accepting.Contains(name)) rows[name] = [letters.DisplayName, count, null];
                 }
                 else if (accepting.Contains(name) || await DeadLetterTopics.HasLettersAsync(client, name, Warn, token))
                     rows[name] = await RowOfAsync(client, name, token);
@@ -53,7 +55,7 @@ internal static class DlqCommands
             catch (KafkaException e)
             {
                 // A user who may not read a queue can't handle its dead letters either, so that needs no warning.
-                return e.Code is ErrorCode.TopicAuthorizationFailed ? null : Unknown(queue.Name, e.Message);
+                return e.Code is ErrorCode.TopicAuthorizationFailed ? null : Unknown(queue.DisplayName, e.Message);
             }
         }
 
@@ -75,17 +77,19 @@ internal static class DlqCommands
         var flags = new DlqFilterFlags(command);
         var max = command.Flag<int>("--max-messages", "Show at most this many records", otherwise: () => 100);
         var source = Names.One(command, "TOPIC", "The dead-letter topic or queue", "-t");
+        var host = QueuesCommands.HostFlag(command);
         return command.Runs(async (client, output, cancellation) =>
         {
-            var filter = flags.Read();
+            var names = await RouteNames.ReadAsync(client, cancellation);
+            var filter = flags.Read(origin => names.Resolve(host.Value, origin));
             var rows = new List<object?[]>();
-            if (await DeadLetterQueue.FindAsync(client, source.Required, cancellation) is { } queue)
+            if (await DeadLetterQueue.ResolveAsync(client, names, host.Value, source.Required, cancellation) is { } queue)
             {
                 var scan = await queue.ScanAsync(filter, [], long.MaxValue, Math.Max(max.Value, 1), cancellation);
                 foreach (var letter in scan.Letters)
                 {
                     var info = DeadLetterInfo.Read(Array.ConvertAll(letter.Headers, header => new RecordHeader(header.Name, header.Value)));
-                    rows.Add(RowOf(0, letter.Offset, letter.TimestampMs, letter.Key, info));
+                    rows.Add(RowOf(0, letter.Offset, letter.TimestampMs, letter.Key, info, names));
                 }
 
                 if (rows.Count < max.Value && queue.Shortfall(scan) is { } warning) io.Warn(warning);
@@ -95,7 +99,7 @@ internal static class DlqCommands
                 {
                     var info = DeadLetterInfo.Read(record.Headers);
                     if (!filter.Matches(info, record.Key, record.TimestampMs)) continue;
-                    rows.Add(RowOf(record.Partition.Partition, record.Offset, record.TimestampMs, record.Key, info));
+                    rows.Add(RowOf(record.Partition.Partition, record.Offset, record.TimestampMs, record.Key, info, names));
                     if (rows.Count >= max.Value) break;
                 }
 
@@ -112,10 +116,9 @@ internal static class DlqCommands
         return [topic, range.Size, range.Size - pending];
     }
 
-    private static object?[] RowOf(int partition, Offset offset, long timestampMs, byte[]? key, DeadLetterInfo? info) =>
+    private static object?[] RowOf(int partition, Offset offset, long timestampMs, byte[]? key, DeadLetterInfo? info, RouteNames names) =>
     [
-        partition, offset.Value, info?.Offset is null ? info?.Topic : $"{info.Topic}-{info.Partition}@{info.Offset}", info?.Group,
-        info?.DeliveryCount, ((RecordKey?)key)?.ToString(),
+        partition, offset.Value, OriginOf(info, names), info?.Group, info?.DeliveryCount, ((RecordKey?)key)?.ToString(),
         RecordView.TimeOf(timestampMs).ToString("yyyy-MM-ddTHH:mm:ss.fffZ", CultureInfo.InvariantCulture),
         info switch
         {
@@ -124,4 +127,10 @@ internal static class DlqCommands
             _ => $"{DeadLetterInfo.NameOf(info.Reason)}: {info.Message}",
         },
     ];
+
+    private static string? OriginOf(DeadLetterInfo? info, RouteNames names)
+    {
+        var origin = info?.Topic is { } topic ? names.Display(topic) : null;
+        return info?.Offset is null ? origin : $"{origin}-{info.Partition}@{info.Offset}";
+    }
 }

@@ -17,9 +17,11 @@ internal sealed class DlqFilterFlags(Verb command)
         "--since", "Only letters written at or after this time, such as 2026-01-31T12:00:00; UTC if no zone is given", "TIME");
     private readonly Flag<string?> _until = command.Flag<string?>("--until", "Only letters written before this time", "TIME");
 
+    /// <param name="resolve">Returns the name in the cluster for the name of a topic or queue.</param>
     /// <exception cref="UsageException">A time is malformed.</exception>
-    public DeadLetterFilter Read() => new(
-        _origin.Value, _group.Value, _reason.Value, _key.Value, TimeOf(_since) ?? long.MinValue, TimeOf(_until) ?? long.MaxValue);
+    public DeadLetterFilter Read(Func<string, string> resolve) => new(
+        _origin.Value is { } origin ? resolve(origin) : null, _group.Value, _reason.Value, _key.Value, TimeOf(_since) ?? long.MinValue,
+        TimeOf(_until) ?? long.MaxValue);
 
     private static long? TimeOf(Flag<string?> flag) =>
         flag.Value is not { } text ? null

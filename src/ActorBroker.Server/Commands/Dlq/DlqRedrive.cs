@@ -1,5 +1,6 @@
 using System.CommandLine;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Server.Management;
 
 namespace ActorBroker.Server.Commands;
 
@@ -20,21 +21,25 @@ internal static class DlqRedrive
         var skipOthers = command.Switch(
             "--skip-others", "Skip the selected records that can't be sent, or that --to does not permit; in a topic, for good");
         var source = Names.One(command, "TOPIC", "The dead-letter topic or queue", "-t");
+        var host = QueuesCommands.HostFlag(command);
         return command.Runs(async (client, _, cancellation) =>
         {
-            var name = source.Required;
-            var selected = filter.Read();
-            string[] named = selected.Origin is { } origin && to.Value.Length == 0 ? [origin] : to.Value;
-            var run = new RedriveRun(io, name)
+            var names = await RouteNames.ReadAsync(client, cancellation);
+            var selected = filter.Read(Resolve);
+            string[] named = selected.Origin is { } origin && to.Value.Length == 0 ? [origin] : Array.ConvertAll(to.Value, Resolve);
+            var queue = await DeadLetterQueue.ResolveAsync(client, names, host.Value, source.Required, cancellation);
+            var run = new RedriveRun(io, queue?.DisplayName ?? source.Required, names)
             {
                 Filter = selected,
                 Targets = await RedriveTargets.OfAsync(client, named, cancellation),
                 IsDryRun = dryRun.Value,
                 SkipsOthers = skipOthers.Value,
             };
-            if (await DeadLetterQueue.FindAsync(client, name, cancellation) is { } queue) await MoveAsync(io, queue, run, cancellation);
-            else await new TopicRedrive(client, name, run).RunAsync(cancellation);
+            if (queue is not null) await MoveAsync(io, queue, run, cancellation);
+            else await new TopicRedrive(client, source.Required, run).RunAsync(cancellation);
             run.Summarize();
+
+            string Resolve(string given) => names.Resolve(host.Value, given);
         });
     }
 

@@ -1,10 +1,11 @@
 using ActorBroker.Protocol.Records;
+using ActorBroker.Server.Management;
 
 namespace ActorBroker.Server.Commands;
 
 /// <summary>The choices of one <c>dlq redrive</c>, and its report.</summary>
-/// <param name="name">The dead-letter topic or queue.</param>
-internal sealed class RedriveRun(CommandIo io, string name)
+/// <param name="name">The display name of the dead-letter topic or queue.</param>
+internal sealed class RedriveRun(CommandIo io, string name, RouteNames names)
 {
     private readonly SortedDictionary<string, long> _sent = new(StringComparer.Ordinal);
     private readonly SortedDictionary<string, long> _notPermitted = new(StringComparer.Ordinal);
@@ -22,6 +23,8 @@ internal sealed class RedriveRun(CommandIo io, string name)
     public required bool IsDryRun { get; init; }
 
     public required bool SkipsOthers { get; init; }
+
+    public string Display(string origin) => names.Display(origin);
 
     public void Sent(string origin, long count) => _sent[origin] = _sent.GetValueOrDefault(origin) + count;
 
@@ -45,7 +48,7 @@ internal sealed class RedriveRun(CommandIo io, string name)
     public void CheckForged()
     {
         foreach (var (origin, count) in _notPermitted)
-            io.Error.WriteLine($"{count} records of {name} claim to come from {origin}, which --to does not name");
+            io.Error.WriteLine($"{count} records of {name} claim to come from {Display(origin)}, which --to does not name");
         if (_notPermitted.Count > 0 && !SkipsOthers && !IsDryRun)
             throw new InvalidDataException(
                 $"No record was sent, because each writer of {name} can forge an origin. Name the right topics by --to, "
@@ -57,8 +60,9 @@ internal sealed class RedriveRun(CommandIo io, string name)
     {
         io.Error.WriteLine(
             $"{_sent.Values.Sum()} records of {name} {(IsDryRun ? "would be" : "were")} sent back"
-            + string.Concat(_sent.Select(origin => $"\n  {origin.Value} to {origin.Key}")));
-        if (_kept > 0) io.Error.WriteLine($"{_kept} records can't be sent, and stay in {name}. See: actorbroker dlq show {name}");
+            + string.Concat(_sent.Select(origin => $"\n  {origin.Value} to {Display(origin.Key)}")));
+        var argument = Shell.Quote(name);
+        if (_kept > 0) io.Error.WriteLine($"{_kept} records can't be sent, and stay in {name}. See: actorbroker dlq show {argument}");
         if (_failed > 0)
             throw new IOException($"{_failed} records of {name} were not stored by their origins. The next run sends them again");
     }

@@ -97,7 +97,8 @@ internal sealed class RedriveSender(RecordProducer producer, RedriveRun run)
             error = await alone;
             if (error is not null && IsOfRecord(error))
             {
-                run.Skipped($"{letter.Partition}@{letter.Offset}", $"was not accepted by {original.Topic} ({error.Message})", kept: 0);
+                var obstacle = $"was not accepted by {run.Display(original.Topic)} ({error.Message})";
+                run.Skipped($"{letter.Partition}@{letter.Offset}", obstacle, kept: 0);
                 if (run.SkipsOthers) return false;
             }
         }
@@ -115,6 +116,6 @@ internal sealed class RedriveSender(RecordProducer producer, RedriveRun run)
 
     private void MarkUnavailable(string origin, KafkaException error)
     {
-        if (_unavailable.Add(origin)) run.Warn($"{origin} gets no further records in this run: {error.Message}");
+        if (_unavailable.Add(origin)) run.Warn($"{run.Display(origin)} gets no further records in this run: {error.Message}");
     }
 }

@@ -49,9 +49,9 @@ internal sealed class RedriveTargets(KafkaClient client, string[]? permitted)
         var topic = (await new TopicAdmin(client).ListAsync([origin], cancellation)).Topic(origin);
         _partitions[origin] = topic?.Partitions.Length ?? 0;
         if (topic is { ErrorCode: ErrorCode.UnknownTopicOrPartition or ErrorCode.InvalidTopicException })
-            return await DeadLetterQueue.FindAsync(client, origin, cancellation) is null
-                ? $"came from {origin}, which does not exist,"
-                : $"came from the temporary queue {origin}, which only a dead-letter queue can reach,";
+            return await DeadLetterQueue.FindAsync(client, origin, cancellation) is { } queue
+                ? $"came from the temporary queue {queue.DisplayName}, which only a dead-letter queue can reach,"
+                : $"came from {origin}, which does not exist,";
         return topic is not null && ManagedTopics.ProblemWithRedriveTo(topic) is { } problem ? $"can't be sent back ({problem})" : null;
     }
 }

@@ -2,7 +2,6 @@ using System.CommandLine;
 using ActorBroker.Client;
 using ActorBroker.Client.Admin;
 using ActorBroker.Core.Metadata;
-using ActorBroker.Core.Queues;
 using ActorBroker.Protocol.Exchanges;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Server.Management;
@@ -51,15 +50,12 @@ internal static class ExchangesCommands
         return command.Runs(async (client, output, cancellation) =>
         {
             var routes = await new ExchangeAdmin(client).RoutesAsync(null, cancellation);
-            var view = new RouteView(routes);
+            var names = new RouteNames(routes);
             output.Rows(Columns, routes.Exchanges.SelectMany(BindingsOf, object?[] (each, binding) =>
             [
-                QueueNames.Display(each.VirtualHost, each.Label), Exchange.TypeNames[(int)each.Type],
-                binding.Target is null ? null : Display(Target.Parse(binding.Target)), binding.Records,
+                names.Display(each.Name), Exchange.TypeNames[(int)each.Type],
+                binding.Target is null ? null : names.DisplayTarget(binding.Target), binding.Records,
             ]));
-
-            string Display(Target target) =>
-                $"{(view.LabelOf(target) is var (host, label) ? target with { Name = QueueNames.Display(host, label) } : target)}";
         });
     }
 
@@ -85,16 +81,10 @@ internal static class ExchangesCommands
         return command.Runs(async (client, output, cancellation) =>
         {
             var name = exchange.Required;
-            await new ExchangeAdmin(client).DeleteAsync(InCluster(host.Value, name), cancellation);
+            await new ExchangeAdmin(client).DeleteAsync(RouteNames.InCluster(host.Value, name), cancellation);
             output.Result(new { exchange = name, deleted = true }, $"Deleted exchange {name}.");
         });
     }
-
-    /// <summary>Returns the name in the cluster for an AMQP name. A legal topic name in the default host already is such a name.</summary>
-    private static string InCluster(string host, string name) =>
-        host == QueueNames.DefaultHost && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-')
-            ? name
-            : QueueNames.Of(host, name);
 
     private static Command Change(CommandIo io, string verb, string description, bool isBound)
     {
@@ -109,7 +99,7 @@ internal static class ExchangesCommands
         {
             var (name, target) = (exchange.Value, topic.Value);
             var exchanges = new ExchangeAdmin(client);
-            var found = await exchanges.DescribeAsync(InCluster(host.Value, name), cancellation);
+            var found = await exchanges.DescribeAsync(RouteNames.InCluster(host.Value, name), cancellation);
             var headers = header.Value;
             var (hasKey, hasHeaders) = (key.Value is not null, headers.Length > 0);
             if (found.Type switch { ExchangeType.Headers => hasKey, ExchangeType.Fanout => hasHeaders, _ => hasHeaders || !hasKey })
@@ -121,12 +111,12 @@ internal static class ExchangesCommands
                         _ => $"give {key.Name}",
                     }));
             var bound = Target.Parse(target);
-            if (bound.Kind is not TargetKind.Topic) bound = bound with { Name = InCluster(host.Value, bound.Name) };
+            if (bound.Kind is not TargetKind.Topic) bound = bound with { Name = RouteNames.InCluster(host.Value, bound.Name) };
             var binding = new Binding(
                 $"{bound}", key.Value ?? "",
                 [.. headers.Select(h => h.Split('=', 2)).Select(h => new HeaderCondition(h[0], h.ElementAtOrDefault(1)))],
                 any.Value);
-            if (!await exchanges.ChangeAsync(InCluster(host.Value, name), found, binding, isBound, cancellation))
+            if (!await exchanges.ChangeAsync(RouteNames.InCluster(host.Value, name), found, binding, isBound, cancellation))
             {
                 io.Fail($"{name} has no such binding. See: actorbroker exchanges list");
                 return ExitCode.Failed;

@@ -5,6 +5,7 @@ using ActorBroker.Client.Connections;
 using ActorBroker.Core.Positions;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Server.Management;
 
 namespace ActorBroker.Server.Commands;
 
@@ -18,16 +19,19 @@ internal static class PositionsCommands
     public static Command List(CommandIo io)
     {
         var command = new ClusterVerb(io, "list", "List the position and the lag of each queue, exchange and sink, by partition");
-        var topic = command.Flag<string?>("--topic, -t", "Only the positions in this topic", "TOPIC");
+        var topic = command.Flag<string?>("--topic, -t", "Only the positions in this topic or queue", "TOPIC");
         return command.Runs(async (client, output, cancellation) =>
         {
-            if (topic.Value is { } name) (await new TopicAdmin(client).ListAsync([name], cancellation)).RequireTopic(name);
-            var positions = await ReadAsync(client, topic.Value, io, cancellation);
+            var names = await RouteNames.ReadAsync(client, cancellation);
+            var name = topic.Value is { } given ? names.Resolve(QueueAdmin.DefaultHost, given) : null;
+            if (name is not null) (await new TopicAdmin(client).ListAsync([name], cancellation)).RequireTopic(name);
+            var positions = await ReadAsync(client, name, io, cancellation);
             output.Objects(Columns, (await WithLagsAsync(client, positions, cancellation)).Select(each => new
             {
                 Kind = each.Position.Kind.ToString().ToLowerInvariant(),
                 each.Position.Owner,
-                each.Position.Topic,
+                // An application that reads the JSON needs the name that Kafka's APIs accept.
+                Topic = output.IsJson ? each.Position.Topic : names.Display(each.Position.Topic),
                 each.Position.Partition,
                 Offset = each.Position.Offset.Value,
                 End = each.Lag.LogEnd?.Value,
@@ -70,7 +74,8 @@ internal static class PositionsCommands
             async Task<Dictionary<TopicPartition, Offset>> ReadCurrentAsync()
             {
                 var stored = await ReadAsync(client, topic, io, cancellation);
-                var own = stored.Where(each => each.Kind == kind && each.Owner == name.Required);
+                // A topic has at most one exchange, whose position has its display name.
+                var own = stored.Where(each => each.Kind == kind && (kind is OwnerKind.Exchange || each.Owner == name.Required));
                 var current = own.ToDictionary(PartitionOf, each => each.Offset);
                 // Without this check, --to-current would mean the end of the log, as it does for a group.
                 return partitions.Find(partition => !current.ContainsKey(partition)) is { Topic: not null } unknown

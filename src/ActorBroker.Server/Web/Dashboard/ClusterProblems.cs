@@ -31,10 +31,15 @@ internal static class ClusterProblems
             .. Some(behind, "groups are behind", g => string.Create(
                 CultureInfo.InvariantCulture,
                 $"{NameOf(g)} is {g.Lag.Seconds.Last / 60:N0} minutes behind{(g.Owner is null ? ": its page says what helps" : "")}")),
-            .. Some(dead, "topics have dead letters", t => string.Create(
-                CultureInfo.InvariantCulture,
-                $"topic {t.Metadata.Name} has {t.DeadLetters:N0} dead letters: `actorbroker dlq show {t.Metadata.Name}` says why")),
+            .. Some(dead, "topics have dead letters", DeadLettersOf),
         ];
+    }
+
+    private static string DeadLettersOf(TopicHistory topic)
+    {
+        var command = $"actorbroker dlq show {Shell.Quote(topic.DisplayName)}";
+        return string.Create(
+            CultureInfo.InvariantCulture, $"topic {topic.DisplayName} has {topic.DeadLetters:N0} dead letters: `{command}` says why");
     }
 
     private static string NameOf(GroupHistory group) =>

@@ -58,7 +58,7 @@ internal static class LagAdvisor
         return new(
             $"{id} stands still at offset {offset}. Its member {partition.Lag.Member!.ClientId} may fail at this record again and again. "
                 + "Look at the record. To skip it, stop the group's members and move the offset:",
-            $"actorbroker groups reset-offsets {Quote(group)} --topic {id.Topic}:{id.Partition} --to-offset {offset + 1} --execute",
+            $"actorbroker groups reset-offsets {Shell.Quote(group)} --topic {id.Topic}:{id.Partition} --to-offset {offset + 1} --execute",
             id, offset);
     }
 
@@ -95,10 +95,4 @@ internal static class LagAdvisor
             + "Keys will move to other partitions.",
             $"actorbroker topics alter {topic} --partitions {2 * count}");
     }
-
-    /// <summary>Quotes one argument of a command line for a POSIX shell.</summary>
-    public static string Quote(string argument) =>
-        argument.Length > 0 && argument.All(c => char.IsAsciiLetterOrDigit(c) || "-_.:=,/@%+".Contains(c))
-            ? argument
-            : $"'{argument.Replace("'", "'\\''", StringComparison.Ordinal)}'";
 }

@@ -1,5 +1,6 @@
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Server.Commands;
 
 namespace ActorBroker.Server.Web.Dashboard;
 
@@ -19,8 +20,8 @@ internal sealed record OwnerState(OwnerKind Kind, string Name, List<DescribedPos
         : [new($"The {Noun} tries again, because {Problem.TrimEnd('.')}. This command shows each partition:", Command)];
 
     private string Command => Kind is OwnerKind.Sink
-        ? $"actorbroker sinks describe {LagAdvisor.Quote(Name)}"
-        : $"actorbroker positions list --topic {LagAdvisor.Quote(Positions[0].Topic)}";
+        ? $"actorbroker sinks describe {Shell.Quote(Name)}"
+        : $"actorbroker positions list --topic {Shell.Quote(Positions[0].Topic)}";
 
     /// <summary>Returns the owners by their names in the list of groups, such as <c>sink:archive</c>.</summary>
     public static Dictionary<string, OwnerState> ByListedName(List<DescribedPosition> positions, List<ListGroupsResponse.Group> groups)

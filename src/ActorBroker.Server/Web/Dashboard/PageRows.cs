@@ -27,7 +27,7 @@ internal static class PageRows
     /// <param name="Kind">The kind of a managed topic, or null for a plain topic.</param>
     public sealed record Topic(
         string Name, bool IsInternal, int Partitions, int Replicas, string? Problem, double PerSecond, double[] Rates, long Bytes,
-        long? LastRecord, int Groups, double? LagSeconds, long Waiting, long DeadLetters, string? Kind, string? Owner);
+        long? LastRecord, int Groups, double? LagSeconds, long Waiting, long DeadLetters, string? Kind, string? Owner, string DisplayName);
 
     public sealed record TopicDetails(Topic Topic, Dictionary<string, string?> Configs, List<Partition> Partitions, Group[] Groups);
 
@@ -38,8 +38,10 @@ internal static class PageRows
     /// <param name="Topics">The first topics that the group reads.</param>
     /// <param name="Change">The records by which the lag grows in each second. It is negative if the lag shrinks.</param>
     /// <param name="Lags">The recent lags in seconds, oldest first.</param>
+    /// <param name="DisplayNames">The display name of each of the topics.</param>
     public sealed record Group(
-        string Name, string State, string Type, string[] Topics, long Lag, double? LagSeconds, double Change, double[] Lags);
+        string Name, string State, string Type, string[] Topics, long Lag, double? LagSeconds, double Change, double[] Lags,
+        string[] DisplayNames);
 
     /// <param name="Topics">All topics that the group reads.</param>
     /// <param name="Members">The first members of the group.</param>
@@ -53,7 +55,8 @@ internal static class PageRows
 
     /// <param name="Member">The client id of the member that reads the partition.</param>
     public sealed record Reading(
-        string Topic, int Partition, long? Offset, long? End, long? Lag, double? LagSeconds, double PerSecond, string? Member);
+        string Topic, int Partition, long? Offset, long? End, long? Lag, double? LagSeconds, double PerSecond, string? Member,
+        string DisplayName);
 
     public sealed record Rebalance(long Time, int Generation, int Members, string[] Reasons);
 

@@ -4,6 +4,7 @@ using ActorBroker.Protocol;
 using ActorBroker.Protocol.Exchanges;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Server.Commands;
+using ActorBroker.Server.Management;
 
 namespace ActorBroker.Server.Web.Dashboard;
 
@@ -28,10 +29,11 @@ internal sealed class RowBuilder(ClusterHistory history, long nowMs)
     public PageRows.List<PageRows.Topic> Topics(Query query)
     {
         var matches = history.Topics.Values
-            .Where(t => (query.ShowsInternal || !t.Metadata.IsInternal) && Matches(t.Metadata.Name!, query.Filter)).ToList();
+            .Where(t => (query.ShowsInternal || !t.Metadata.IsInternal)
+                && (Matches(t.Metadata.Name!, query.Filter) || Matches(t.DisplayName, query.Filter))).ToList();
         var sorted = query.Sort switch
         {
-            "name" => Sort(matches, t => t.Metadata.Name!, query),
+            "name" => Sort(matches, t => t.DisplayName, query),
             "rate" => Sort(matches, t => Rate(t.Ends), query),
             "size" => Sort(matches, BytesOf, query),
             "partitions" => Sort(matches, t => t.Partitions.Count, query),
@@ -46,8 +48,10 @@ internal sealed class RowBuilder(ClusterHistory history, long nowMs)
 
     public static PageRows.Routes Routes(DescribeExchangesResponse routes, List<QueueInfo> queues, Query query)
     {
+        var names = new RouteNames(routes);
         var bindings = routes.Exchanges.SelectMany(ExchangesCommands.BindingsOf, (e, binding) => new PageRows.Binding(
-            e.Name, e.VirtualHost, e.Label, Exchange.TypeNames[(int)e.Type], e.HasTopic, e.Delays, binding.Target, binding.Records));
+            e.Name, e.VirtualHost, e.Label, Exchange.TypeNames[(int)e.Type], e.HasTopic, e.Delays,
+            binding.Target is null ? null : names.DisplayTarget(binding.Target), binding.Records));
         return new(
             Page(bindings.Where(b => Has(b.Name) || Has(b.Label) || Has(b.Target ?? "")).ToList(), query, row => row),
             Page(queues.Where(q => Has(q.ResourceName) || Has(q.Name)), query, q => new PageRows.Queue(
@@ -62,7 +66,7 @@ internal sealed class RowBuilder(ClusterHistory history, long nowMs)
         topic.Metadata.Name!, topic.Metadata.IsInternal, topic.Partitions.Count, topic.Metadata.Partitions.Max(p => p.ReplicaNodes.Length),
         ProblemOf(topic), Rate(topic.Ends), topic.Ends.Rates, BytesOf(topic), LastRecordOf(topic), topic.Readers.Count, LagSecondsOf(topic),
         topic.Waiting, topic.DeadLetters, topic.Metadata.Kind == TopicKind.Plain ? null : topic.Metadata.Kind.Name(),
-        topic.Metadata.Owner is "" ? null : topic.Metadata.Owner);
+        topic.Metadata.Owner is "" ? null : topic.Metadata.Owner, topic.DisplayName);
 
     public PageRows.TopicDetails TopicDetails(TopicHistory topic, IEnumerable<DescribeConfigsResponse.Config> configs, Query query)
     {
@@ -101,12 +105,12 @@ internal sealed class RowBuilder(ClusterHistory history, long nowMs)
     {
         var offsets = group.Offsets.Where(o => topic is null || o.Key.Topic == topic).ToList();
         var lag = group.LagIn(topic);
+        string[] topics = [.. group.Offsets.Keys.Select(p => p.Topic).Distinct().Order(StringComparer.Ordinal).Take(3)];
         return new(
-            group.Listed.GroupId, group.State, group.Listed.GroupType.Length > 0 ? group.Listed.GroupType : "classic",
-            [.. group.Offsets.Keys.Select(p => p.Topic).Distinct().Order(StringComparer.Ordinal).Take(3)],
+            group.Listed.GroupId, group.State, group.Listed.GroupType.Length > 0 ? group.Listed.GroupType : "classic", topics,
             offsets.Sum(o => history.LagOf(o.Key, o.Value.Offset) ?? 0),
             offsets.Count == 0 ? null : offsets.Max(o => history.SecondsOf(nowMs, o.Key, o.Value.Offset)),
-            Math.Round(lag.Records.Trend(TrendWindow, least: 10), 1), lag.Seconds.Values);
+            Math.Round(lag.Records.Trend(TrendWindow, least: 10), 1), lag.Seconds.Values, Array.ConvertAll(topics, DisplayNameOf));
     }
 
     public PageRows.GroupDetails GroupDetails(
@@ -152,9 +156,12 @@ internal sealed class RowBuilder(ClusterHistory history, long nowMs)
             Page(sorted, query, p => new PageRows.Reading(
                 p.Lag.Partition.Topic, p.Lag.Partition.Partition, p.Lag.Current?.Value, p.Lag.LogEnd?.Value,
                 p.Lag.Records, p.Lag.Time?.TotalSeconds,
-                Math.Round(group.Offsets.GetValueOrDefault(p.Lag.Partition).PerSecond, 1), p.Lag.Member?.ClientId)),
+                Math.Round(group.Offsets.GetValueOrDefault(p.Lag.Partition).PerSecond, 1), p.Lag.Member?.ClientId,
+                DisplayNameOf(p.Lag.Partition.Topic))),
             [.. rebalances.Reverse().Select(r => new PageRows.Rebalance(r.TimestampMs, r.Generation, r.Members, r.Reasons))]);
     }
+
+    private string DisplayNameOf(string topic) => history.Topics.GetValueOrDefault(topic)?.DisplayName ?? topic;
 
     private PageRows.Broker[] Brokers()
     {

@@ -1,3 +1,4 @@
+using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Server.Web.Dashboard;
@@ -6,6 +7,10 @@ namespace ActorBroker.Server.Web.Dashboard;
 internal sealed class TopicHistory(MetadataResponse.Topic metadata)
 {
     public MetadataResponse.Topic Metadata { get; private set; } = metadata;
+
+    /// <summary>The topic of a queue or an exchange is shown by the name of its owner.</summary>
+    public string DisplayName =>
+        Metadata is { Kind: TopicKind.Queue or TopicKind.ExchangeInbox, Owner.Length: > 0 } ? Metadata.Owner : Metadata.Name ?? "";
 
     public int MinInSync { get; private set; }
 

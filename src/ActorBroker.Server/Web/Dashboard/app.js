@@ -15,10 +15,10 @@ let isPaused = false;
 
 const change = (name, values, text, style = 'button') => el(style, { type: 'button', 'data-change': name, 'data-with': JSON.stringify(values) }, text);
 const badge = (text, kind) => el(`span.badge.${kind}`, null, text);
-const topicLink = name => el('a', { href: link('topics', name) }, name);
+const topicLink = (name, text) => el('a', { href: link('topics', name) }, text);
 
 const topicColumns = [
-  { title: 'Topic', key: t => t.name, sort: 'name', cell: t => [topicLink(t.name), t.kind && [' ', badge(t.kind, 'quiet')], t.problem && [' ', badge(t.problem, 'bad')],
+  { title: 'Topic', key: t => t.name, sort: 'name', cell: t => [topicLink(t.name, t.displayName), t.kind && [' ', badge(t.kind, 'quiet')], t.problem && [' ', badge(t.problem, 'bad')],
     t.deadLetters > 0 && [' ', badge(`${number(t.deadLetters)} dead letters`, 'warn')], t.waiting > 0 && [' ', badge(`${number(t.waiting)} waiting`, 'quiet')]] },
   { title: 'Records/s', sort: 'rate', right: true, cell: t => [sparkline(t.rates), ' ', el('span.wide', null, short(t.perSecond))] },
   { title: 'Size', sort: 'size', right: true, cell: t => bytes(t.bytes) },
@@ -31,13 +31,13 @@ const topicColumns = [
 const groupColumns = [
   { title: 'Group', key: g => g.name, sort: 'name', cell: g => el('a', { href: link('groups', g.name) }, g.name) },
   { title: 'State', sort: 'state', cell: g => g.state === 'Empty' && g.lag > 0 ? badge('Empty', 'warn') : g.state.startsWith('Failing') ? badge(g.state, 'bad') : g.state },
-  { title: 'Reads', cell: g => g.topics.length ? g.topics.map((t, i) => [i > 0 && ', ', topicLink(t)]) : '–' },
+  { title: 'Reads', cell: g => g.topics.length ? g.topics.map((t, i) => [i > 0 && ', ', topicLink(t, g.displayNames[i])]) : '–' },
   { title: 'Lag', sort: 'lag', right: true, cell: g => [sparkline(g.lags), ' ', el('span.wide', null, g.lag > 0 && g.lagSeconds === null ? '?' : lag(g.lagSeconds))] },
   { title: 'Records behind', sort: 'records', right: true, cell: g => number(g.lag) },
   { title: 'Trend', sort: 'trend', right: true, cell: trend },
 ];
 
-const labelColumn = { title: 'Name for AMQP', cell: x => [x.label, x.host !== '/' && [' ', badge(x.host, 'quiet')]] };
+const hostBadge = x => x.host !== '/' && [' ', badge(x.host, 'quiet')];
 
 function lag(seconds) {
   return seconds >= 60 ? el('span.bad', null, span(seconds)) : span(seconds);
@@ -120,13 +120,13 @@ const pages = {
     render: ({ bindings, queues }, name, query) => [
       el('h1', null, 'Exchanges and queues'), el('div.tools', null, filter(query)),
       table('Exchanges and their bindings', [
-        { title: 'Exchange', cell: e => e.hasTopic ? topicLink(e.name) : e.name }, labelColumn,
+        { title: 'Exchange', cell: e => [e.hasTopic ? topicLink(e.name, e.label) : e.label, hostBadge(e)] },
         { title: 'Type', cell: e => [e.type, e.delays && [' ', badge('delays', 'quiet')]] },
         { title: 'Sends to', cell: e => e.target ?? '–' },
         { title: 'Records', cell: e => e.records ? el('code', null, e.records) : '–' },
       ], bindings.rows),
       table('Queues', [
-        { ...labelColumn, title: 'Queue', key: q => q.name },
+        { title: 'Queue', key: q => q.name, cell: q => [q.label, hostBadge(q)] },
         { title: 'Kind', cell: q => q.isDurable ? el('a', { href: link('topics', q.name) }, 'durable') : 'temporary' },
         { title: 'Ready', right: true, cell: q => number(q.ready) },
         { title: 'Unacknowledged', right: true, cell: q => number(q.unacknowledged) },
@@ -164,7 +164,7 @@ const pages = {
         { title: 'Id', cell: m => el('code.quiet', null, m.id) },
       ], g.members, null, /(sink|queue|exchange)$/i.test(g.group.state) ? 'The leaders of the partitions consume this topic.' : 'No member runs.'),
       table('Partitions', [
-        { title: 'Partition', key: p => `${p.topic} ${p.partition}`, cell: p => [topicLink(p.topic), ' ', String(p.partition)] },
+        { title: 'Partition', key: p => `${p.topic} ${p.partition}`, cell: p => [topicLink(p.topic, p.displayName), ' ', String(p.partition)] },
         { title: 'Lag', sort: 'lag', right: true, cell: p => p.lag > 0 && p.lagSeconds === null ? '?' : lag(p.lagSeconds) },
         { title: 'Records behind', sort: 'records', right: true, cell: p => number(p.lag) }, { title: 'Offset', right: true, cell: p => p.offset === null ? '–'
           : el('a', { href: link('records', p.topic, { partition: p.partition, from: p.offset }), title: 'Show the next record' }, number(p.offset)) },

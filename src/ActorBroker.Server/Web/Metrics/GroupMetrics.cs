@@ -3,7 +3,7 @@ using ActorBroker.Client;
 using ActorBroker.Client.Admin;
 using ActorBroker.Client.Connections;
 using ActorBroker.Core.Groups;
-using ActorBroker.Core.Queues;
+using ActorBroker.Core.Metadata;
 using ActorBroker.Hosting;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
@@ -78,6 +78,8 @@ internal sealed class GroupMetrics : IAsyncDisposable
     }
 
     public Meter Meter { get; } = new(BrokerMetrics.MeterName + ".Groups");
+
+    private MetadataImage Image => _broker.Host.Metadata.Current;
 
     public async ValueTask DisposeAsync()
     {
@@ -172,7 +174,7 @@ internal sealed class GroupMetrics : IAsyncDisposable
             return
             [
                 .. positions.GroupBy(p => (p.Kind, p.Owner), p => new Committed(new(p.Topic, p.Partition), p.Offset, Offset.None, null))
-                    .Select(own => new Owner(own.Key.Kind, NameOf(own.Key.Kind, own.Key.Owner), [.. own])),
+                    .Select(own => new Owner(own.Key.Kind, own.Key.Owner, [.. own])),
             ];
         }
         catch (OperationCanceledException)
@@ -182,21 +184,12 @@ internal sealed class GroupMetrics : IAsyncDisposable
         }
     }
 
-    /// <summary>Queues and exchanges appear by the names that AMQP clients use.</summary>
-    private string NameOf(OwnerKind kind, string owner) => kind switch
-    {
-        OwnerKind.Queue when _broker.Host.Metadata.Current.Queue(owner) is { } queue => QueueNames.Display(queue.VirtualHost, queue.Label),
-        OwnerKind.Exchange when _broker.Host.Metadata.Current.Exchange(owner) is { } exchange =>
-            QueueNames.Display(exchange.VirtualHost, exchange.Label),
-        _ => owner,
-    };
-
     /// <summary>A share group commits no offsets. Instead, it has the offset of the first record that it has not finished.</summary>
     private async Task<Committed[]> StartsAsync(string group, CancellationToken cancellation)
     {
         var (error, states) = await _broker.Host.ShareOffsets.ListAsync(group).WaitAsync(cancellation);
         if (error != ErrorCode.None) _errors.Add($"the offsets of share group {group} can't be read: {ErrorTexts.NameOf(error)}");
-        var image = _broker.Host.Metadata.Current;
+        var image = Image;
         return
         [
             .. from state in states
@@ -217,7 +210,7 @@ internal sealed class GroupMetrics : IAsyncDisposable
               from topic in read.Offsets.GroupBy(offset => offset.Partition.Topic, value)
               let sum = SumOf(topic)
               where sum is not null
-              select new Measurement<long>(sum.Value, new("consumergroup", read.Id), new("topic", topic.Key)),
+              select new Measurement<long>(sum.Value, new("consumergroup", read.Id), PartitionMetrics.TagOf(Image, topic.Key)),
         description: description);
 
     /// <returns>Null if a value is unknown, because the sum would be too low without it.</returns>
@@ -229,13 +222,13 @@ internal sealed class GroupMetrics : IAsyncDisposable
         () => _owners.SelectMany(owner => owner.Offsets.Where(offset => value(offset) is not null).Select(offset => new Measurement<T>(
             value(offset)!.Value,
             [new("kind", owner.Kind.ToString().ToLowerInvariant()), new("owner", owner.Name),
-                .. PartitionMetrics.TagsOf(offset.Partition)]))),
+                .. PartitionMetrics.TagsOf(Image, offset.Partition)]))),
         description: description);
 
     private void OfPartition<T>(string name, string description, Func<Committed, T?> value)
         where T : struct => Meter.CreateObservableGauge(
         name,
         () => _groups.SelectMany(group => group.Offsets.Where(offset => value(offset) is not null).Select(offset => new Measurement<T>(
-            value(offset)!.Value, [new("consumergroup", group.Id), .. PartitionMetrics.TagsOf(offset.Partition)]))),
+            value(offset)!.Value, [new("consumergroup", group.Id), .. PartitionMetrics.TagsOf(Image, offset.Partition)]))),
         description: description);
 }

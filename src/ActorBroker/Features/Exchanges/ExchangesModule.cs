@@ -34,5 +34,5 @@ internal sealed class ExchangesModule(
         new DeleteExchangeHandler(controller),
     ];
 
-    public void AddMetrics(Meter meter) => ExchangeMetrics.AddTo(meter, _counts);
+    public void AddMetrics(Meter meter) => ExchangeMetrics.AddTo(meter, parts.Metadata, _counts);
 }

@@ -27,7 +27,7 @@ internal sealed class DeadLetterSender : IDisposable
         _gauges = gauges;
         _target = new(queue, queues, owner);
         _writer = new(
-            queues.DeadLetters, new("queue", QueueNames.Display(queue.VirtualHost, queue.Label)), _target, owner, Answered,
+            queues.DeadLetters, new("queue", queue.DisplayName()), _target, owner, Answered,
             isAtMostOnce: !queue.Settings.KeepsDeadLetters)
         {
             RetryDue = backlog.RetryDead,

@@ -50,7 +50,7 @@ internal sealed class ExchangeTarget : IDeadLetterTarget
         _exchange = queue.Settings.DeadLetterExchange is [_, ..] label ? QueueNames.Of(queue.VirtualHost, label) : null;
     }
 
-    public string Name => _exchange is null ? "the default exchange" : $"exchange '{_exchange}'";
+    public string Name => _exchange is null ? "the default exchange" : $"exchange '{_queue.Settings.DeadLetterExchange}'";
 
     public bool HasRoom => !_throttle.IsPaused && _publisher.PendingBytes < DeadLetterFlow.MaxSentBytes;
 

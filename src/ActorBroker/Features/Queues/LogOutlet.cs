@@ -120,7 +120,7 @@ internal sealed class LogOutlet(QueuePublisher publisher, TopicId topic, TopicPa
 
         if (Queues.Image.Partition(partition) is { IsUnwritable: true })
         {
-            Failed($"{partition} has no leader, or too few replicas in sync");
+            Failed($"{(queue is null ? $"{partition}" : $"queue '{queue.DisplayName()}'")} has no leader, or too few replicas in sync");
             Release();
             End(0, pauses: true);
             return;
@@ -144,6 +144,7 @@ internal sealed class LogOutlet(QueuePublisher publisher, TopicId topic, TopicPa
     private void Refused(string name, RecordCopy record, string why)
     {
         foreach (var publication in Batch)
-            if (publication.Record == record) publication.Verdict = new(ErrorCode.InvalidRecord, $"{name} refuses the message: {why}");
+            if (publication.Record == record)
+                publication.Verdict = new(ErrorCode.InvalidRecord, $"{Queues.Image.DisplayNameOf(name)} refuses the message: {why}");
     }
 }

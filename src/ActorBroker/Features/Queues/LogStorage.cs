@@ -29,6 +29,7 @@ internal sealed class LogStorage : IQueueStorage, IPositionOwner
     private readonly Alarm _storeDelay;
     private readonly TimeProvider _time;
     private readonly ILogger _log;
+    private readonly string _displayName;
 
     /// <summary>The pull loop of each <see cref="QueueLane"/>.</summary>
     private readonly PullLoop[] _lanes;
@@ -60,9 +61,10 @@ internal sealed class LogStorage : IQueueStorage, IPositionOwner
         _store = positions;
         _time = positions.Time;
         _log = log;
+        _displayName = queue.DisplayName();
         _position = new(new(OwnerKind.Queue, "", queue.Id, 0), leadership, positions, owner, this);
         _storeDelay = new(positions.Time, owner);
-        var skipped = positions.Skipped.ReporterFor(ConsumerKind.Queue, queue.Name, leadership.Log.Partition);
+        var skipped = positions.Skipped.ReporterFor(ConsumerKind.Queue, _displayName, leadership.Log.Partition);
         _lanes = Array.ConvertAll(
             Enum.GetValues<QueueLane>(),
             lane => new PullLoop(leadership, owner, positions.Time, skipped, logStart => _reads!.SkipDeleted(lane, logStart))
@@ -170,7 +172,7 @@ internal sealed class LogStorage : IQueueStorage, IPositionOwner
         var now = _time.MonotonicNow();
         if (now < _logsLimitAt) return;
         _logsLimitAt = now + LogInterval;
-        Log.TooManyUnfinished(_log, _leadership.Log.Partition.Topic, _reads!.Cursor.MaxInFlight, _backlog.DeadLetters);
+        Log.TooManyUnfinished(_log, _displayName, _reads!.Cursor.MaxInFlight, _backlog.DeadLetters);
     }
 
     private void Pulled(QueueLane lane)

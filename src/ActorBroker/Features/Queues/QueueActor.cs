@@ -166,7 +166,7 @@ internal sealed class QueueActor : UntypedActor, IDisposable
         if (deletion.Answer is { } answer)
             Send(deletion.Client, verdict.IsOk ? answer : answer with { Result = new(QueueError.Unavailable) });
         if (verdict.IsOk) return;
-        Log.NotDeleted(_queues.Log, _queue.Name, verdict.Message);
+        Log.NotDeleted(_queues.Log, _queue.DisplayName(), verdict.Message);
         self.Tell(new NotDeleted(), ActorRefs.NoSender);
     }
 

@@ -55,6 +55,6 @@ internal sealed class TemporaryQueues : ReceiveActor
     private IActorRef Start(QueueImage queue) => Context.ActorOf(QueueActor.Props(
         queue, _queues, (backlog, _) => new MemoryStorage(backlog, _queues.Memory.Open(queue.User), () =>
         {
-            if (_refusals.Occurred(out var count)) Log.NoMemory(_queues.Log, queue.Name, count);
+            if (_refusals.Occurred(out var count)) Log.NoMemory(_queues.Log, queue.DisplayName(), count);
         })));
 }

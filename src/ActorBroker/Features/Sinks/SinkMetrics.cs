@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Metadata;
+using ActorBroker.Replicas;
 
 namespace ActorBroker.Sinks;
 
@@ -25,21 +27,21 @@ internal sealed class SinkMetrics
             if (image.Sink(key.Sink) is not { } sink || image.Topic(sink.Topic)!.Name != key.Topic) _sinks.TryRemove(key, out _);
     }
 
-    public void AddTo(Meter meter)
+    public void AddTo(Meter meter, MetadataCache metadata)
     {
         Counter("actorbroker_sink_records_total", "Records that the sink's target has accepted", Count.Delivered);
         Counter("actorbroker_sink_dead_letters_total", "Records that the sink has written to its dead-letter topic", Count.DeadLetters);
         Counter("actorbroker_sink_failures_total", "Failed attempts of the sink", Count.Failures);
         meter.CreateObservableGauge(
-            "actorbroker_sink_failing_partitions", () => Measure(Count.FailingPartitions),
+            "actorbroker_sink_failing_partitions", () => Measure(metadata.Current, Count.FailingPartitions),
             description: "Partitions in which the sink's last attempt has failed");
 
         void Counter(string name, string description, Count count) =>
-            meter.CreateObservableCounter(name, () => Measure(count), description: description);
+            meter.CreateObservableCounter(name, () => Measure(metadata.Current, count), description: description);
     }
 
-    private IEnumerable<Measurement<long>> Measure(Count count) =>
-        _sinks.Select(sink => new Measurement<long>(sink.Value[count], new("sink", sink.Key.Sink), new("topic", sink.Key.Topic)));
+    private IEnumerable<Measurement<long>> Measure(MetadataImage image, Count count) => _sinks.Select(
+        sink => new Measurement<long>(sink.Value[count], new("sink", sink.Key.Sink), PartitionMetrics.TagOf(image, sink.Key.Topic)));
 
     /// <summary>The numbers of one sink.</summary>
     public sealed class Counts

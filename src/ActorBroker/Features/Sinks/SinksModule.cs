@@ -28,5 +28,5 @@ internal sealed class SinksModule(
     public IEnumerable<IApiHandler> CreateHandlers() =>
         [new DescribeSinksHandler(parts.Metadata), new AlterSinkHandler(controller, new(parts.Environment.NewId))];
 
-    public void AddMetrics(Meter meter) => _metrics.AddTo(meter);
+    public void AddMetrics(Meter meter) => _metrics.AddTo(meter, parts.Metadata);
 }

@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using System.Numerics;
 using System.Text.Json;
 using ActorBroker.Diagnostics;
+using ActorBroker.Metadata;
 using ActorBroker.Replicas;
 
 namespace ActorBroker.Kafka;
@@ -9,7 +10,7 @@ namespace ActorBroker.Kafka;
 /// <summary>Metrics of the requests, records and connections of clients.</summary>
 internal static class TrafficMetrics
 {
-    public static void AddTo(Meter meter, LocalReplicas replicas, IKafkaListeners listeners, RequestCounts requests)
+    public static void AddTo(Meter meter, MetadataCache metadata, LocalReplicas replicas, IKafkaListeners listeners, RequestCounts requests)
     {
         OfPartition(
             "kafka_server_brokertopicmetrics_messagesin_total", "Records that producers have written", traffic => traffic.RecordsIn);
@@ -40,8 +41,8 @@ internal static class TrafficMetrics
         void OfPartition<T>(string name, string description, Func<PartitionTraffic, T> value)
             where T : struct, INumber<T> => meter.CreateObservableCounter(
             name,
-            () => replicas.All.Where(replica => value(replica.Traffic) > T.Zero)
-                .Select(replica => new Measurement<T>(value(replica.Traffic), PartitionMetrics.TagsOf(replica.Partition))),
+            () => replicas.All.Where(replica => value(replica.Traffic) > T.Zero).Select(
+                replica => new Measurement<T>(value(replica.Traffic), PartitionMetrics.TagsOf(metadata.Current, replica.Partition))),
             description: description);
     }
 

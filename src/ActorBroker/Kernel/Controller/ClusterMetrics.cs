@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using System.Globalization;
+using ActorBroker.Core.Metadata;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;
 
@@ -23,7 +24,7 @@ internal static class ClusterMetrics
         meter.CreateObservableGauge(
             "kafka_topic_partitions",
             () => OfController(() => metadata.Current.Topics.Values.Select(topic => new Measurement<int>(
-                topic.Partitions.Length, new KeyValuePair<string, object?>("topic", topic.Name)))),
+                topic.Partitions.Length, new KeyValuePair<string, object?>("topic", metadata.Current.DisplayNameOf(topic.Name))))),
             description: "Number of partitions of each topic");
         meter.CreateObservableGauge(
             "kafka_controller_kafkacontroller_offlinepartitionscount",
@@ -51,6 +52,6 @@ internal static class ClusterMetrics
             metadata.Controller == self ? values() : [];
     }
 
-    private static string AddressOf(Core.Metadata.BrokerEndpoint endpoint) =>
+    private static string AddressOf(BrokerEndpoint endpoint) =>
         string.Create(CultureInfo.InvariantCulture, $"{endpoint.Host}:{endpoint.Port}");
 }

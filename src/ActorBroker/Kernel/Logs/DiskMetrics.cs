@@ -3,6 +3,7 @@ using ActorBroker.Core.Replicas;
 using ActorBroker.Diagnostics;
 using ActorBroker.Journal;
 using ActorBroker.Journal.Files;
+using ActorBroker.Metadata;
 using ActorBroker.Replicas;
 
 namespace ActorBroker.Logs;
@@ -10,7 +11,7 @@ namespace ActorBroker.Logs;
 /// <summary>Metrics of this broker's data directories and of all replicas in them.</summary>
 internal static class DiskMetrics
 {
-    public static void AddTo(Meter meter, DataDirectories directories, DiskQueues disks, LocalReplicas replicas)
+    public static void AddTo(Meter meter, MetadataCache metadata, DataDirectories directories, DiskQueues disks, LocalReplicas replicas)
     {
         AddOfLogs("kafka_log_log_size", "Bytes of each replica on this broker, without indexes", log => log.SizeBytes);
         AddOfLogs("kafka_log_log_numlogsegments", "Segments of each replica on this broker", log => log.SegmentCount);
@@ -42,7 +43,7 @@ internal static class DiskMetrics
         void AddOfLogs(string name, string description, Func<PartitionLog, long> value) => meter.CreateObservableGauge(
             name,
             () => directories.Logs().Select(each => new Measurement<long>(
-                value(each.Log), [.. PartitionMetrics.TagsOf(each.Log.Partition), Directory(each.Directory)])),
+                value(each.Log), [.. PartitionMetrics.TagsOf(metadata.Current, each.Log.Partition), Directory(each.Directory)])),
             description: description);
 
         void AddSpace(string name, string description, Func<DiskSpace, long> bytes) => meter.CreateObservableGauge(

@@ -53,14 +53,17 @@ internal static class PartitionMetrics
                 foreach (var partition in topic.Partitions)
                     if ((partition.Leader == self || (reportsOrphans && partition.Leader.IsNone))
                         && value(topic, partition) is { } measured)
-                        yield return new(measured, TagsOf(new(topic.Name, partition.Index)));
+                        yield return new(measured, TagsOf(metadata.Current, new(topic.Name, partition.Index)));
         }
     }
 
-    public static ReadOnlySpan<KeyValuePair<string, object?>> TagsOf(TopicPartition partition) =>
+    /// <summary>The label has the display name in all metrics, so that queries can join them.</summary>
+    public static KeyValuePair<string, object?> TagOf(MetadataImage image, string topic) => new("topic", image.DisplayNameOf(topic));
+
+    public static ReadOnlySpan<KeyValuePair<string, object?>> TagsOf(MetadataImage image, TopicPartition partition) =>
         new KeyValuePair<string, object?>[]
         {
-            new("topic", partition.Topic),
+            TagOf(image, partition.Topic),
             new("partition", partition.Partition.ToString(CultureInfo.InvariantCulture)),
         };
 }

@@ -16,6 +16,8 @@ namespace ActorBroker.Tests.Broker.Server.Web;
 /// <summary>RabbitMQ's management API and the commands for queues. <c>Interop/Amqp</c> has the real clients, and RabbitMQ itself.</summary>
 public sealed class ManagementApiTests : IAsyncLifetime
 {
+    private const string Hash = @"\.h[0-9a-f]{20}";
+
     private const string Definitions = """
         {
           "users": [{ "name": "alice", "password_hash": "x" }],
@@ -31,6 +33,12 @@ public sealed class ManagementApiTests : IAsyncLifetime
           ]
         }
         """;
+
+    private static readonly string[] WithAcls =
+    [
+        "listener.security.protocol.map=HTTP:SASL_PLAINTEXT", "sasl.users.alice=secret", "sasl.users.admin=secret",
+        "authorizer.class.name=acls", "super.users=User:admin",
+    ];
 
     private readonly LogLines _log = new(1);
     private EmbeddedBroker _broker = null!;
@@ -137,11 +145,52 @@ public sealed class ManagementApiTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_autoscaler_gets_an_error_instead_of_zero_for_a_queue_without_a_leader()
+    {
+        await using var cluster = await Queues.QueueIsolationTests.StartAsync();
+        await ServeAsync(cluster[1]);
+        foreach (var name in new[] { "jobs.up", "jobs.down" }) await SendAsync($"PUT queues/%2F/{name}", 201, """{"durable":true}""");
+        var lost = cluster.ControllerId() == 3 ? 2 : 3;
+        await cluster[1].Host.Controller.AskAsync(
+            new ControllerCommand.AlterReassignments([new(new("jobs.down", 0), [new(lost)]), new(new("jobs.up", 0), [new(1)])]),
+            BrokerCluster.Patience);
+        await cluster.UntilAsync(image => image.Topic("jobs.down")!.ReplicationFactor + image.Topic("jobs.up")!.ReplicationFactor == 2);
+        await cluster.CrashAsync(lost);
+        await cluster.UntilAsync(image => image.Partition(new("jobs.down", 0))!.Leader.IsNone);
+        await UntilAsync(async () => (await SendAsync("GET queues/%2F/jobs.up?disable_stats=true", 200))["messages"] is not null);
+
+        const string Matching = "GET queues/%2F?page=1&use_regex=true&pagination=false&page_size=100&name=";
+        Assert.Contains("'jobs.down'", $"{(await SendAsync(Matching + "%5Ejobs", 503))["reason"]}", StringComparison.Ordinal);
+        await SendAsync("GET queues/%2F/jobs.down", 503);
+        Assert.Equal(0, (int)(await SendAsync(Matching + "up%24", 200))["items"]![0]!["messages"]!);
+        await SendAsync(Matching + "%5Ejobs&disable_stats=true", 200);
+        Assert.Equal(["down", "running"], (await SendAsync("GET queues", 200)).AsArray().Select(each => $"{each!["state"]}"));
+    }
+
+    [Fact]
+    public async Task With_ACLs_an_import_creates_what_its_user_may_declare_and_reports_the_rest()
+    {
+        await StartAsync(WithAcls);
+        var topics = new Acl(
+            AclResourceType.Topic, "shop--", AclPatternType.Prefixed, "User:alice", "*", AclOperation.All, AclPermission.Allow);
+        await _broker.Host.Controller.AskAsync(new ControllerCommand.CreateAcls([topics]), TimeSpan.FromMinutes(1));
+        var file = Definitions.Replace("a/b", "shop", StringComparison.Ordinal)
+            .Replace("\"queues\": [", "\"queues\": [{ \"name\": \"vault\", \"vhost\": \"bank\" },", StringComparison.Ordinal);
+
+        LogIn("alice");
+        var partial = await SendAsync("POST definitions", 400, file);
+        Assert.Equal(["alice", "limit", "vault"], partial["not_imported"]!.AsArray().Select(each => $"{each!["name"]}").Order());
+        Assert.Equal(4, (int)partial["created"]!);
+
+        LogIn("admin");
+        var rest = await SendAsync("POST definitions", 200, file);
+        Assert.Equal((2, 4), ((int)rest["created"]!, (int)rest["unchanged"]!));
+    }
+
+    [Fact]
     public async Task A_user_has_the_permissions_of_an_AMQP_client_and_changes_are_audited()
     {
-        await StartAsync(
-            "listener.security.protocol.map=HTTP:SASL_PLAINTEXT", "sasl.users.alice=secret", "sasl.users.admin=secret",
-            "authorizer.class.name=acls", "super.users=User:admin");
+        await StartAsync(WithAcls);
         var topics = new Acl(
             AclResourceType.Topic, "shop--", AclPatternType.Prefixed, "User:alice", "*", AclOperation.All, AclPermission.Allow);
         var group = topics with { ResourceType = AclResourceType.Group, ResourceName = "queue-shop--q" };
@@ -185,7 +234,15 @@ public sealed class ManagementApiTests : IAsyncLifetime
         Assert.Matches(@"Shop:Error +a/b +durable +\d+ +0 +0 .*\nShop:Shipping +a/b +durable +\d+ +1 +0 ", await RunAsync("queues list"));
         Assert.Matches("""files +- +\{"n":"7"\}""", await RunAsync("queues describe Shop:Shipping --vhost a/b"));
         await RunAsync("exchanges bind amq.topic queue:Shop:Error --key # --vhost a/b");
-        Assert.DoesNotMatch(@"\.h[0-9a-f]{20}", await RunAsync("exchanges list") + await RunAsync("definitions export"));
+        await SendAsync("PUT exchanges/a%2Fb/Shop:Later", 201, """{"type":"x-delayed-message","arguments":{"x-delayed-type":"direct"}}""");
+        const string Position = """
+            actorbroker_position_lag{kind="queue",owner="Shop:Shipping (vhost a/b)",topic="Shop:Shipping (vhost a/b)",partition="0"}
+            """;
+        await Metrics.Scrape.ReadAsync(_http, Position);
+        var shown = await RunAsync("exchanges list") + await RunAsync("definitions export") + await RunAsync("positions list");
+        Assert.DoesNotMatch(Hash, shown + await _http.GetStringAsync("/metrics"));
+        Assert.Matches(@"queue +Shop:Error \(vhost a/b\)", await RunAsync("topics list --kinds"));
+        Assert.Contains("\"displayNames\":[\"Shop:Error (vhost a/b)\"]", await GroupsPageAsync(), StringComparison.Ordinal);
         Assert.Equal(1, (await Metrics.Scrape.ReadAsync(_http))["""actorbroker_queue_messages_ready{vhost="a/b",queue="Shop:Shipping"}"""]);
 
         using var amqp = await RawAmqp.OpenAsync(_broker);
@@ -196,13 +253,32 @@ public sealed class ManagementApiTests : IAsyncLifetime
         await RunAsync("queues delete Shop:Shipping --vhost a/b", exit: 1);
 
         Task<string> PeekAsync(string queue) => RunAsync($"queues peek {queue} --vhost a/b");
+
+        async Task<string> GroupsPageAsync()
+        {
+            using var timeout = new CancellationTokenSource(BrokerCluster.Patience);
+            using var events = new StreamReader(await _http.GetStreamAsync("/api/dashboard/live/groups?filter=Error", timeout.Token));
+            while (await events.ReadLineAsync(timeout.Token) is { } line)
+            {
+                // The first pages have the queue, but not its topic yet.
+                var hasQueue = line.Contains("\"queue:Shop:Error (vhost a/b)\"", StringComparison.Ordinal);
+                if (hasQueue && !line.Contains("\"topics\":[]", StringComparison.Ordinal)) return line;
+            }
+
+            return "";
+        }
     }
 
     private async Task StartAsync(params string[] configs)
     {
         var options = RawAmqp.Options(configs);
         options.Logging = _log;
-        _broker = await EmbeddedBroker.StartAsync(options);
+        await ServeAsync(await EmbeddedBroker.StartAsync(options));
+    }
+
+    private async Task ServeAsync(EmbeddedBroker broker)
+    {
+        _broker = broker;
         _groups = new(_broker, _log);
         _server = WebServer.Start(_broker, _groups, new HostAndPort("127.0.0.1", 0), _log);
         // The server rejects a huge body by its announced length, so the client must not be in the middle of sending it.

@@ -1,6 +1,7 @@
 using ActorBroker.Apis;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Kinds;
+using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Queues;
 using ActorBroker.Core.Security.Acls;
 using ActorBroker.Protocol;
@@ -23,8 +24,8 @@ internal sealed class RedriveQueueHandler(LocalQueues queues) : ApiHandler<Redri
             return RedriveQueueResponse.Failed(ErrorCode.UnknownTopicOrPartition, $"Queue '{request.Queue}' does not exist.");
         if (queue.Owner.Length > 0 && request.MaxExamined > 0)
             return RedriveQueueResponse.Failed(
-                ErrorCode.InvalidRequest, $"Queue '{queue.Name}' is exclusive, so only its connection can read its messages.");
-        var redrive = new QueueRedrive(request, ObstacleOf);
+                ErrorCode.InvalidRequest, $"Queue '{queue.DisplayName()}' is exclusive, so only its connection can read its messages.");
+        var redrive = new QueueRedrive(request, ObstacleOf) { DisplayNameOf = name => queues.Image.Queue(name)?.DisplayName() ?? name };
         var timeout = TimeSpan.FromMilliseconds(request.TimeoutMs);
         var (verdict, publishedBytes) = await queues.ScanAsync(queue, redrive, timeout).ConfigureAwait(false);
         if (publishedBytes > 0 && context.Quotas is { } quotas) context.ThrottleFor(quotas.Produced(publishedBytes));

@@ -1,4 +1,5 @@
 using ActorBroker.Apis;
+using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Positions;
 using ActorBroker.Core.Security.Acls;
 using ActorBroker.Protocol;
@@ -49,7 +50,8 @@ internal sealed class ResetPositionHandler(BrokerId self, PositionStore store, L
                 ErrorCode.InvalidRequest, "Only an exchange or a sink can be reset. Purge a queue, or alter a share group's offsets.");
         if (image.Topic(request.Topic) is not { } topic || image.Partition(name) is not { } partition)
             return new(ErrorCode.UnknownTopicOrPartition, $"Partition {name} does not exist.");
-        var owner = PositionOwners.Of(image, topic).FirstOrDefault(each => each.Key.Kind == request.Kind && each.Name == request.Owner);
+        var wanted = request.Kind is OwnerKind.Exchange ? image.Exchange(request.Owner)?.DisplayName() : request.Owner;
+        var owner = PositionOwners.Of(image, topic).FirstOrDefault(each => each.Key.Kind == request.Kind && each.Name == wanted);
         if (owner is null)
             return new(ErrorCode.ResourceNotFound, $"Topic '{topic.Name}' has no {PositionOwners.Describe(request.Kind, request.Owner)}.");
         if (partition.Leader != self || !replicas.Lease.IsHeld || !replicas.TryFind(topic.Id, request.Partition, out var log))

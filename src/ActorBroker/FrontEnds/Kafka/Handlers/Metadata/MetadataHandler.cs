@@ -149,7 +149,7 @@ internal sealed class MetadataHandler(MetadataCache metadata, IController contro
             TopicId = topic.Id,
             IsInternal = topic.IsInternal,
             Kind = role.Kind,
-            Owner = role.Owner,
+            Owner = role.Kind is TopicKind.Queue or TopicKind.ExchangeInbox ? image.DisplayNameOf(topic.Name) : role.Owner,
             IsAutoCreated = role.IsAutoCreated,
             Partitions = partitions,
             TopicAuthorizedOperations = Operations(request),
