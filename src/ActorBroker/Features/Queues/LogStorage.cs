@@ -35,6 +35,7 @@ internal sealed class LogStorage : IQueueStorage, IPositionOwner
     private readonly Alarm _memoryCheck;
     private readonly TimeProvider _time;
     private readonly ILogger _log;
+    private readonly string _displayName;
 
     /// <summary>The pull loop of each <see cref="QueueLane"/>.</summary>
     private readonly PullLoop[] _lanes;
@@ -69,11 +70,12 @@ internal sealed class LogStorage : IQueueStorage, IPositionOwner
         _store = positions;
         _time = positions.Time;
         _log = log;
+        _displayName = queue.DisplayName();
         _position = new(new(OwnerKind.Queue, "", queue.Id, 0), leadership, positions, owner, this);
         _memory = readAhead.Open(queue.User);
         _storeDelay = new(positions.Time, owner);
         _memoryCheck = new(positions.Time, owner);
-        var skipped = positions.Skipped.ReporterFor(ConsumerKind.Queue, queue.Name, leadership.Log.Partition);
+        var skipped = positions.Skipped.ReporterFor(ConsumerKind.Queue, _displayName, leadership.Log.Partition);
         _lanes = Array.ConvertAll(
             Enum.GetValues<QueueLane>(),
             lane => new PullLoop(leadership, owner, positions.Time, skipped, logStart => _reads!.SkipDeleted(lane, logStart))
@@ -185,7 +187,7 @@ internal sealed class LogStorage : IQueueStorage, IPositionOwner
         if (now < _logsLimitAt) return;
         _logsLimitAt = now + LogInterval;
         if (cursor.WaitsForMemory) _memory.ReportLimit();
-        else Log.TooManyUnfinished(_log, _leadership.Log.Partition.Topic, cursor.MaxInFlight, _backlog.DeadLetters);
+        else Log.TooManyUnfinished(_log, _displayName, cursor.MaxInFlight, _backlog.DeadLetters);
     }
 
     private void Pulled(QueueLane lane)
