@@ -232,7 +232,7 @@ groups:
             Broker {{ $labels.broker }} keeps delaying or rejecting clients that have used their share of the memory pool
             {{ $labels.pool }}. Its log names the user.
 
-      # One user gets at most half of a pool, so this takes several, and leaves little for the next one.
+      # One user gets at most half of a pool, so this usually takes several. Little is left for the next one.
       - alert: KafkaMemoryPoolAlmostFull
         expr: actorbroker_memory_used_bytes / actorbroker_memory_limit_bytes > 0.8
         for: 5m

@@ -43,12 +43,14 @@ internal sealed class QueueAdmin(KafkaClient client)
     {
         var time = client.Options.Time;
         var started = time.GetTimestamp();
-        while (true)
+        // The pauses double, because each round describes all selected queues.
+        for (var pause = client.Options.RetryBackoff; ; pause *= 2)
         {
             var queues = await ListAsync(host, name, cancellation);
             var isLoading = queues.Exists(queue => queue.Statistics is null && isAwaited(queue.Name));
-            if (!isLoading || time.GetElapsedTime(started) >= LoadTimeout) return queues;
-            await Task.Delay(client.Options.RetryBackoff, time, cancellation);
+            var left = LoadTimeout - time.GetElapsedTime(started);
+            if (!isLoading || left <= TimeSpan.Zero) return queues;
+            await Task.Delay(pause < left ? pause : left, time, cancellation);
         }
     }
 

@@ -1,3 +1,4 @@
+using ActorBroker.Core.Security;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Server.Management;
 
@@ -35,7 +36,7 @@ internal sealed class RedriveRun(CommandIo io, string name, RouteNames names)
     public void Skipped(string subject, string obstacle, long kept)
     {
         _kept += kept;
-        io.Error.WriteLine($"{subject} {obstacle} and is skipped");
+        Report($"{subject} {obstacle} and is skipped");
     }
 
     /// <summary>Counts a letter that its origin has not stored.</summary>
@@ -48,7 +49,7 @@ internal sealed class RedriveRun(CommandIo io, string name, RouteNames names)
     public void CheckForged()
     {
         foreach (var (origin, count) in _notPermitted)
-            io.Error.WriteLine($"{count} records of {name} claim to come from {Display(origin)}, which --to does not name");
+            Report($"{count} records of {name} claim to come from {Display(origin)}, which --to does not name");
         if (_notPermitted.Count > 0 && !SkipsOthers && !IsDryRun)
             throw new InvalidDataException(
                 $"No record was sent, because each writer of {name} can forge an origin. Name the right topics by --to, "
@@ -58,12 +59,15 @@ internal sealed class RedriveRun(CommandIo io, string name, RouteNames names)
     /// <exception cref="IOException">An origin has not stored a letter.</exception>
     public void Summarize()
     {
-        io.Error.WriteLine(
+        Report(
             $"{_sent.Values.Sum()} records of {name} {(IsDryRun ? "would be" : "were")} sent back"
             + string.Concat(_sent.Select(origin => $"\n  {origin.Value} to {Display(origin.Key)}")));
         var argument = Shell.Quote(name);
-        if (_kept > 0) io.Error.WriteLine($"{_kept} records can't be sent, and stay in {name}. See: actorbroker dlq show {argument}");
+        if (_kept > 0) Report($"{_kept} records can't be sent, and stay in {name}. See: actorbroker dlq show {argument}");
         if (_failed > 0)
             throw new IOException($"{_failed} records of {name} were not stored by their origins. The next run sends them again");
     }
+
+    /// <summary>Clients choose the names in these lines, so they may contain escape sequences of the terminal.</summary>
+    private void Report(string text) => io.Error.WriteLine(PrintableText.Of(text, kept: "\n"));
 }

@@ -65,12 +65,13 @@ internal static class ExchangesCommands
     public static Command Unbind(CommandIo io) => Change(io, "unbind", "Remove a binding, given as for bind", isBound: false);
 
     public static Command ResetOffsets(CommandIo io) => PositionsCommands.ResetOffsets(
-        io, OwnerKind.Exchange, async (client, name, cancellation) =>
+        io, OwnerKind.Exchange, async (client, given, cancellation) =>
         {
+            var name = (await RouteNames.ReadAsync(client, cancellation)).Resolve(RouteTable.DefaultHost, given);
             await new ExchangeAdmin(client).DescribeAsync(name, cancellation);
             return (await new TopicAdmin(client).AllAsync(cancellation)).Any(topic => topic.Name == name)
                 ? name
-                : throw new InvalidDataException($"Exchange '{name}' has no position, because it has no topic for Kafka producers");
+                : throw new InvalidDataException($"Exchange '{given}' has no position, because it has no topic for Kafka producers");
         });
 
     public static Command Delete(CommandIo io)

@@ -66,8 +66,9 @@ internal static class PositionsCommands
                 throw new UsageException($"The {owner} consumes topic '{topic}', not '{other}'");
             var offsets = (await target.ResolveAsync(client, owner, ReadCurrentAsync, partitions, file, io, cancellation))
                 .OrderBy(each => each.Key.Partition).ToList();
+            var nameInCluster = kind is OwnerKind.Exchange ? topic : name.Required;
             if (!execute.Value) io.Warn("Nothing was changed. Add --execute to store these offsets.");
-            else foreach (var (partition, offset) in offsets) await admin.ResetAsync(kind, name.Required, partition, offset, cancellation);
+            else foreach (var (partition, offset) in offsets) await admin.ResetAsync(kind, nameInCluster, partition, offset, cancellation);
             output.Objects(
                 ["TOPIC", "PARTITION", "NEW-OFFSET"], offsets.Select(o => new { o.Key.Topic, o.Key.Partition, NewOffset = o.Value.Value }));
 

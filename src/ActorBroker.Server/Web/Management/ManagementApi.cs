@@ -120,6 +120,7 @@ internal sealed record Reply(int Status, JsonNode? Body = null, string? Location
         if (Location is not null) context.Response.Headers.Location = Location;
         if (Body is null) return;
         context.Response.ContentType = "application/json";
+        context.Response.Headers.XContentTypeOptions = "nosniff";
         await using (var json = new Utf8JsonWriter(context.Response.BodyWriter, Readable)) Body.WriteTo(json);
         await context.Response.BodyWriter.FlushAsync(context.RequestAborted);
     }

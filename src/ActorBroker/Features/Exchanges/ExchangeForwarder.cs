@@ -100,7 +100,7 @@ internal sealed class ExchangeForwarder : UntypedActor, IWithTimers, IPositionOw
         _transactionalId = TransactionalIds.ForBroker(partition.Log.Topic, _source.Partition);
         _route = new(environment, _transactionalId);
         _position = new(new(OwnerKind.Exchange, "", partition.Log.Topic, _source.Partition), partition, positions, Self, this);
-        var skipped = positions.Skipped.ReporterFor(ConsumerKind.Exchange, _source.Topic, _source);
+        var skipped = positions.Skipped.ReporterFor(ConsumerKind.Exchange, Image.DisplayNameOf(_source.Topic), _source);
         _pull = new(partition, Self, positions.Time, skipped, _forwarding.SkipDeleted) { OnlyCommitted = true };
         _writer = new(
             environment.Appender, Self, environment.Time, Forwarding.StepTimeout,
@@ -320,9 +320,10 @@ internal sealed class ExchangeForwarder : UntypedActor, IWithTimers, IPositionOw
     private void Deferred(string queue, string? problem)
     {
         _deferred++;
+        var name = Image.Queue(queue)?.DisplayName() ?? queue;
         // The queue has not rejected the message, so it must not be dropped. The next forwarder repeats the round.
-        if (problem is not null) _forwarding.Failed($"a message for queue '{queue}' can't be delayed again: {problem}", isTemporary: false);
-        else if (_deferrals.Occurred(out _)) Log.Defers(_environment.Log, queue, _source.Topic);
+        if (problem is not null) _forwarding.Failed($"a message for queue '{name}' can't be delayed again: {problem}", isTemporary: false);
+        else if (_deferrals.Occurred(out _)) Log.Defers(_environment.Log, name, Image.DisplayNameOf(_source.Topic));
     }
 
     private void Written(RecordWriter.Append append)

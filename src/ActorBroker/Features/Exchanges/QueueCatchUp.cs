@@ -47,7 +47,8 @@ internal sealed class QueueCatchUp : IRecordVisitor, IDisposable
         _environment = environment;
         _rejected = rejected;
         _routes = new(_source.Topic);
-        var skipped = environment.Positions.Skipped.ReporterFor(ConsumerKind.Exchange, _source.Topic, _source);
+        var name = environment.Queues.Image.DisplayNameOf(_source.Topic);
+        var skipped = environment.Positions.Skipped.ReporterFor(ConsumerKind.Exchange, name, _source);
         _pull = new(partition, owner, Time, skipped, SkipDeleted) { OnlyCommitted = true };
         _publisher = new(environment.Queues, owner, Published) { TakesBack = TakeBack };
         _nextTurn = new(Time, owner);
@@ -130,7 +131,7 @@ internal sealed class QueueCatchUp : IRecordVisitor, IDisposable
         var turn = _turn!;
         turn.Next = first.Offset;
         turn.IsFull = true;
-        if (_warnings.Occurred(out _)) Log.QueueLags(_environment.Log, queue.Name, first.Offset, _source);
+        if (_warnings.Occurred(out _)) Log.QueueLags(_environment.Log, queue.DisplayName(), first.Offset, _source);
         return true;
     }
 
