@@ -3,6 +3,7 @@ using ActorBroker.Core.Replicas;
 using ActorBroker.Journal;
 using ActorBroker.Logs;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
 using ActorBroker.Replicas;
 using ActorBroker.Replicas.Regions;
 using ActorBroker.Tests.Actors.Controller;
@@ -148,6 +149,21 @@ public sealed class LogCleanerTests : ReplicaTest
         Assert.True(TimeProvider.System.GetElapsedTime(start) > (Attempts - 1) * TimeSpan.FromMilliseconds(BackoffMs));
     }
 
+    /// <summary>The replicas refuse the segments, so the first queue is due at every search.</summary>
+    [Fact]
+    public async Task A_queue_that_is_always_due_does_not_keep_another_from_its_turn()
+    {
+        var queue = Kept with { SegmentBytes = 10_000, DeletesConsumed = true, CompactsFinished = true };
+        using var first = OpenAgain(new TopicPartition("a", 0), queue);
+        using var second = OpenAgain(new TopicPartition("z", 0), queue);
+        first.Finished = second.Finished = new(Offset.Zero, [new(new(new(1), new(2 * SegmentRecords)), Level: 0)], Epoch.Zero, LevelOf);
+        var region = new RefusingRegion();
+        StartCleaner(Parts with { Logs = () => [first, second], Region = region });
+        await UntilAsync(() => region.LastRefused == second);
+
+        static byte LevelOf(in RecordView record) => 0;
+    }
+
     /// <summary>A log with closed segments, of which the process has read nothing yet.</summary>
     private PartitionLog OpenAgain(TopicPartition partition, LogConfig config)
     {
@@ -205,9 +221,12 @@ public sealed class LogCleanerTests : ReplicaTest
 
         public int Refused => Volatile.Read(ref _refused);
 
+        public PartitionLog? LastRefused { get; private set; }
+
         public void Tell(ReplicaId replica, object message, IActorRef? sender)
         {
             if (message is not Replica.ReplaceSegments replace) return;
+            LastRefused = replace.By.Log;
             Interlocked.Increment(ref _refused);
             sender!.Tell(new Replica.SegmentsReplaced(replace.By, false), ActorRefs.NoSender);
         }

@@ -407,6 +407,21 @@ public sealed class ReplicaActorTests : ReplicaTest
         Assert.Equal(At(10), (await Delete(-1)).LogStart);
     }
 
+    /// <summary>A stored position still names offset 10, although the log has lost the records from offset 5 on.</summary>
+    [Fact]
+    public async Task A_deletion_for_an_earlier_epoch_keeps_the_records_that_have_reused_its_offsets()
+    {
+        var replica = await AssignAsync();
+        await Append(replica, TestAppend.Of(5));
+        await AssignAsync(Assignment(Kept, epoch: new Epoch(1)));
+        await Append(replica, TestAppend.Of(5));
+        async Task<Offset> DeleteAsync(int epoch) =>
+            (await replica.Ask<Replica.RecordsDeleted>(new Replica.DeleteRecords(At(10)) { LastEpoch = new(epoch) }, Patience)).LogStart;
+        Assert.Equal(At(0), await DeleteAsync(epoch: 2));
+        Assert.Equal(At(5), await DeleteAsync(epoch: 0));
+        Assert.Equal(At(10), await DeleteAsync(epoch: 1));
+    }
+
     [Fact]
     public async Task Retention_runs_between_appends_and_advances_the_log_start()
     {

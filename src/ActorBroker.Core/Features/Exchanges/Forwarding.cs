@@ -167,13 +167,13 @@ internal sealed class Forwarding
         Enter(States.Storing);
     }
 
-    /// <summary>Passes the progress of the lagging queues to the position, unless a round is in progress. A write outside of its
-    /// transaction could store the round's offset before its records are committed.</summary>
-    public void SaveLagging()
+    /// <summary>Passes the progress of the lagging queues to the position, also while a round waits for a target. It does not between the
+    /// round's write and its commit, because a write outside of the transaction would store the round's offset too early.</summary>
+    /// <param name="canStore">False while a write is in flight. The list can be long, so it is copied only once for each write.</param>
+    public void SaveLagging(bool canStore = true)
     {
-        if (State is not States.Reading) return;
-        Lagging.Rejoin();
-        Lagging.SaveTo(_position!);
+        if (State is States.Reading) Lagging.Rejoin();
+        if (canStore && State is States.Reading or States.Checking or States.Publishing or States.Writing) Lagging.SaveTo(_position!);
     }
 
     /// <param name="version">The position store has the changes up to this version.</param>

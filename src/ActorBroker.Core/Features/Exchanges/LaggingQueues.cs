@@ -23,7 +23,6 @@ internal sealed class LaggingQueues
     public const int MaxCount = 20_000;
 
     private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(4);
 
     private readonly Dictionary<TopicId, Lag> _lags = [];
 
@@ -38,6 +37,9 @@ internal sealed class LaggingQueues
 
     /// <summary>The time of the next turn, or null if no queue waits.</summary>
     public TimeSpan? NextDue => _waiting.TryPeek(out _, out var due) ? due : null;
+
+    /// <summary>Queues that stay full get at most 250 turns per second together, which leaves time for those that have room.</summary>
+    private TimeSpan LongestPause => TimeSpan.FromMilliseconds(Math.Max(4000, 4 * Count));
 
     public bool Contains(TopicId queue) => _lags.ContainsKey(queue);
 

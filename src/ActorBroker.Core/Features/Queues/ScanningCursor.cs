@@ -94,6 +94,10 @@ internal sealed class ScanningCursor(QueueSettings settings, QueuePosition posit
                 : Counted;
         }
 
+        // Levels above all that were used have finished nothing. If they passed the backlog, the log cleaner would read it in vain.
+        var top = heads.Length - 1;
+        while (top > 0 && Backlog.Levels[top] is null) top--;
+        heads[top..].Fill(heads[top]);
         Position.Pass(heads);
     }
 

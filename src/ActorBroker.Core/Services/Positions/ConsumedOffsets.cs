@@ -13,10 +13,14 @@ internal readonly record struct ConsumedPartition(Offset Lowest, Offset Highest)
         new(Offset.Min(a.Lowest, b.Lowest), Offset.Max(a.Highest, b.Highest));
 }
 
+/// <summary>The leader epoch of a partition in which a position was last stored. It has finished no record of a later epoch.</summary>
+internal readonly record struct PositionEpoch(TopicId Topic, int Partition, Epoch Epoch);
+
 /// <summary>Finds the records that all groups have consumed, for <c>retention.consumed</c>.</summary>
 internal sealed class ConsumedOffsets
 {
     private readonly Dictionary<TopicId, ImmutableArray<ConsumedPartition>> _topics = [];
+    private readonly Dictionary<(TopicId Topic, int Partition), Epoch> _oldestEpochs = [];
 
     public ImmutableArray<ConsumedTopic> All => [.. _topics.Select(each => new ConsumedTopic(each.Key, each.Value))];
 
@@ -41,6 +45,15 @@ internal sealed class ConsumedOffsets
     public void Add(ConsumedTopic others) => _topics[others.Topic] = _topics.TryGetValue(others.Topic, out var known)
         ? [.. known.Zip(others.Partitions, ConsumedPartition.Of)]
         : others.Partitions;
+
+    public void AddEpoch(PositionEpoch position)
+    {
+        var oldest = LastEpochOf(position.Topic, position.Partition);
+        if (oldest.IsNone || position.Epoch < oldest) _oldestEpochs[(position.Topic, position.Partition)] = position.Epoch;
+    }
+
+    /// <summary>Returns the last leader epoch whose records all positions may have finished, or none if no position limits it.</summary>
+    public Epoch LastEpochOf(TopicId topic, int partition) => _oldestEpochs.GetValueOrDefault((topic, partition), Epoch.None);
 
     /// <param name="end">The high watermark. A higher committed offset may belong to a deleted topic with the same name, so that group
     /// still needs all records. After a failover it may also be a new offset, which counts as soon as the high watermark has reached

@@ -176,7 +176,7 @@ internal sealed class ExchangeForwarder : UntypedActor, IWithTimers, IPositionOw
     {
         _forwarding.Stored(_position.StoredVersion);
         while (_forwarding.Effects.TryDequeue(out var effect)) Run(effect);
-        _forwarding.SaveLagging();
+        _forwarding.SaveLagging(_position.CanStore);
         if (_forwarding.Lagging.Count > 0) _catchUp ??= new(_leadership, _forwarding, _environment, Self, RefusedLate);
         _catchUp?.Continue();
         // Outside of this state the position only skips offsets without records or follows lagging queues, which needs no transaction.

@@ -23,7 +23,7 @@ namespace ActorBroker.Retention;
 internal sealed class ConsumedRecords : ReceiveActor, IWithTimers
 {
     private readonly BrokerParts _parts;
-    private readonly QueueCompaction _compaction = new();
+    private readonly QueueCompaction _compaction;
 
     /// <summary>The time between two checks of any kind.</summary>
     private readonly TimeSpan _interval;
@@ -62,6 +62,7 @@ internal sealed class ConsumedRecords : ReceiveActor, IWithTimers
     public ConsumedRecords(BrokerParts parts, Func<BrokerId, ICanTell?> groupsAt, Func<BrokerId, ICanTell?> positionsAt)
     {
         _parts = parts;
+        _compaction = new(parts.Options.Id);
         _fullInterval = BrokerConfigs.LogRetentionCheckInterval.Of(parts.Options.Settings);
         var ofQueues = BrokerConfigs.QueueRetentionCheckInterval.Of(parts.Options.Settings);
         _interval = ofQueues < _fullInterval ? ofQueues : _fullInterval;
@@ -78,10 +79,13 @@ internal sealed class ConsumedRecords : ReceiveActor, IWithTimers
             found =>
             {
                 foreach (var topic in found.Topics) _offsets.Add(topic);
+                foreach (var epoch in found.Epochs) _offsets.AddEpoch(epoch);
                 _finished.Add(found.Topics, found.Queues);
                 if (--_missing > 0) return;
                 Delete();
-                _compaction.Update(_queueLogs.Values, _finished, parts.Metadata.Current);
+                // Without the lease, this broker may not know that it has left an ISR.
+                if (parts.Metadata.Lease.IsHeld) _compaction.Update(_queueLogs.Values, _finished, parts.Metadata.Current);
+                else _compaction.Clear();
             },
             found => found.Check == _check);
         ReceiveAny(static _ => { }); // Late answers and the answers of replicas are ignored. After a failure, the next check tries again.
@@ -150,7 +154,8 @@ internal sealed class ConsumedRecords : ReceiveActor, IWithTimers
                 if (!IsLed(partition) || !_parts.Replicas.TryFind(id, partition.Index, out var replica)) continue;
                 var end = _offsets.Of(id, partition.Index, replica.HighWatermark);
                 if (!_isFull) end = _queueLogs[id].ReclaimableEnd(end);
-                if (end > replica.LogStart) replica.Actor.Tell(new Replica.DeleteRecords(end), Self);
+                var delete = new Replica.DeleteRecords(end) { LastEpoch = _offsets.LastEpochOf(id, partition.Index) };
+                if (end > replica.LogStart) replica.Actor.Tell(delete, Self);
             }
         }
     }

@@ -3,12 +3,13 @@ using ActorBroker.Core.Positions;
 using ActorBroker.Core.Queues;
 using ActorBroker.Journal;
 using ActorBroker.Journal.Compaction;
+using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Retention;
 
 /// <summary>Tells the logs of queues on this broker which records the log cleaner may remove. Not thread-safe.</summary>
-internal sealed class QueueCompaction
+internal sealed class QueueCompaction(BrokerId self)
 {
     /// <summary>The logs whose <see cref="PartitionLog.Finished"/> is set.</summary>
     private List<PartitionLog> _pinned = [];
@@ -16,6 +17,11 @@ internal sealed class QueueCompaction
     public static FinishedRecords RecordsOf(QueueProgress progress, QueueSettings settings) => new(
         progress.Start, [.. progress.Ranges.Select(RangeOf)], progress.Epoch,
         (in RecordView record) => QueuePriorities.LevelOf(record, settings));
+
+    /// <summary>Returns whether the offsets of the progress refer to the records of this replica. A replica that is not in sync may have
+    /// other records there, which are the only copies of committed messages if the leader has lost them.</summary>
+    public static bool Applies(QueueProgress progress, BrokerId replica, PartitionImage? partition) =>
+        partition is not null && partition.LeaderEpoch >= progress.Epoch && partition.Isr.Contains(replica);
 
     /// <summary>Replaces the result of the previous check.</summary>
     public void Update(IEnumerable<PartitionLog> logs, FinishedMessages finished, MetadataImage image)
@@ -25,6 +31,7 @@ internal sealed class QueueCompaction
         {
             if (finished.Of(log.TopicId, log.HighWatermark) is not { } progress) continue;
             if (image.Queue(log.Partition.Topic) is not { } queue || queue.Id != log.TopicId) continue;
+            if (!Applies(progress, self, image.Partition(log.Partition))) continue;
             log.Finished = RecordsOf(progress, queue.Settings);
             pinned.Add(log);
         }

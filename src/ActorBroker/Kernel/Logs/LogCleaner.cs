@@ -29,6 +29,11 @@ internal sealed class LogCleaner : ReceiveActor, IWithTimers
 
     /// <summary>Logs whose last compaction has failed.</summary>
     private readonly Dictionary<PartitionLog, Retry> _failed = [];
+
+    /// <summary>The logs of queues that the last search has found. They have no dirty ratio, so each gets a turn before the next
+    /// search.</summary>
+    private readonly Queue<PartitionLog> _dueQueues = new();
+
     private State _state;
     private LogCompaction? _compaction;
     private CompactedSegment? _compacted;
@@ -54,7 +59,10 @@ internal sealed class LogCleaner : ReceiveActor, IWithTimers
     private readonly record struct Retry(TimeSpan At, TimeSpan Delay);
 
     /// <param name="Log">The log to compact, or null if no log needs compaction.</param>
-    private sealed record Found(PartitionLog? Log, CompactionRange Range, Exception? Failure);
+    private sealed record Found(PartitionLog? Log, CompactionRange Range, Exception? Failure)
+    {
+        public List<PartitionLog> DueQueues { get; init; } = [];
+    }
 
     /// <param name="Step">The step, or null if the compaction is done or has failed.</param>
     private sealed record Stepped(CompactionStep? Step, Exception? Failure);
@@ -104,35 +112,47 @@ internal sealed class LogCleaner : ReceiveActor, IWithTimers
     {
         foreach (var log in _failed.Keys) // .NET allows removing during the enumeration.
             if (log.IsClosed) _failed.Remove(log);
-        var (skipped, nowMs) = (_failed.Where(entry => entry.Value.At > Now).Select(entry => entry.Key).ToHashSet(), NowMs);
+        var skipped = _failed.Where(entry => entry.Value.At > Now).Select(entry => entry.Key).ToHashSet();
+        var nowMs = NowMs;
         var self = Self;
+        var hasTurn = _dueQueues.TryDequeue(out var queue);
         Run(() =>
         {
-            var (dirtiest, range) = (default(PartitionLog), default(CompactionRange));
-            foreach (var log in _parts.Logs().Where(static log => log.Config.IsCompacted).OrderBy(NameOf, StringComparer.Ordinal))
+            var logs = queue is null ? _parts.Logs().Where(IsCandidate).OrderBy(NameOf, StringComparer.Ordinal).ToList() : [queue];
+            var dirtiest = new Found(null, default, null);
+            List<PartitionLog> dueQueues = [];
+            foreach (var log in logs)
             {
                 if (log.IsClosed || log.IsAbandoned || log.IsOffline || skipped.Contains(log)) continue;
                 try
                 {
                     if (log.MustRollForCompaction(nowMs)) _parts.Region.Tell(IdOf(log), Replica.Maintain.Instance, self);
-                    if (log.FindDirty(nowMs) is not { } found || (dirtiest is not null && found.DirtyRatio <= range.DirtyRatio)) continue;
-                    (dirtiest, range) = (log, found);
+                    if (log.FindDirty(nowMs) is not { } range) continue;
+                    if (range.Finished is not null && !hasTurn) dueQueues.Add(log);
+                    else if (dirtiest.Log is null || range.DirtyRatio > dirtiest.Range.DirtyRatio) dirtiest = new(log, range, null);
                 }
                 catch (Exception e) // Even a bug must not stop the compaction of other logs.
                 {
                     return new Found(log, default, e);
                 }
             }
-            return new Found(dirtiest, range, null);
+            return dirtiest with { DueQueues = dueQueues };
         });
     }
+
+    private static bool IsCandidate(PartitionLog log) => log.Config.CleanupCompact || log.Finished is not null;
 
     /// <summary>The cleaner searches the logs in the order of their names, so that a simulation can be replayed.</summary>
     private static string NameOf(PartitionLog log) => log.Partition.ToString();
 
     private void On(Found found)
     {
-        if (found.Log is not { } log) _state = State.Idle;
+        foreach (var queue in found.DueQueues) _dueQueues.Enqueue(queue);
+        if (found.Log is not { } log)
+        {
+            if (_dueQueues.Count > 0) Search();
+            else _state = State.Idle;
+        }
         else if (found.Failure is { } failure)
         {
             if (!log.IsClosed) Report(log, failure);

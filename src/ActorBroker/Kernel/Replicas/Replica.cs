@@ -92,7 +92,12 @@ internal static class Replica
 
     /// <summary>Deletes the records before <paramref name="Before"/>. None means all committed records. The answer is
     /// <see cref="RecordsDeleted"/>.</summary>
-    public sealed record DeleteRecords(Offset Before);
+    public sealed record DeleteRecords(Offset Before)
+    {
+        /// <summary>If set, records of later leader epochs stay. <see cref="Before"/> then refers to the log as it was in this epoch, and
+        /// new records may have reused its offsets after an unclean election or a power cut.</summary>
+        public Epoch LastEpoch { get; init; } = Epoch.None;
+    }
 
     public sealed record RecordsDeleted(ErrorCode Error, Offset LogStart);
 

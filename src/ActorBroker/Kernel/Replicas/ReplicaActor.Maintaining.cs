@@ -76,7 +76,10 @@ internal sealed partial class ReplicaActor
             return;
         }
         if (WritesInBackground(delete)) return;
-        var (log, asker) = (_disk!.PartitionLog!, _asker);
+        var log = _disk!.PartitionLog!;
+        var asker = _asker;
+        // An epoch that the log does not know has no end, so nothing is deleted.
+        if (!delete.LastEpoch.IsNone) start = Offset.Min(start, log.EndOffsetForEpoch(delete.LastEpoch).EndOffset);
         _disk.TryRun("deleting records", () => log.AdvanceLogStart(start, _environment.NowMs), succeeded =>
         {
             _state!.AdvanceLogStart(log.LogStartOffset); // The start may have moved before a failure.

@@ -30,5 +30,8 @@ internal static class ConsumedMessages
     {
         /// <summary>The queues that have finished messages behind an unfinished one. It is empty below metadata.version 7.</summary>
         [Tag(0)] public ImmutableArray<QueueProgress> Queues { get; init; } = [];
+
+        /// <summary>The leader epochs in which queues, exchanges and sinks have stored their offsets.</summary>
+        [Tag(1)] public ImmutableArray<PositionEpoch> Epochs { get; init; } = [];
     }
 }

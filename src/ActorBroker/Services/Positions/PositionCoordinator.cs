@@ -105,9 +105,19 @@ internal sealed class PositionCoordinator(Leadership leadership, PositionsEnviro
 
     private ConsumedFound Find(FindConsumed find)
     {
-        var found = new ConsumedFound(find.Check, ConsumedIn(find.Topics, withQueues: true));
+        var found = new ConsumedFound(find.Check, ConsumedIn(find.Topics, withQueues: true)) { Epochs = EpochsIn([.. find.Topics]) };
         return Image.Allows(MetadataVersion.V7) ? found with { Queues = ProgressOfQueues(find.Topics) } : found;
     }
+
+    /// <summary>A share group is left out, because its administrator may set a start beyond the epoch of its last leader.</summary>
+    private ImmutableArray<PositionEpoch> EpochsIn(HashSet<TopicId> topics) =>
+    [
+        .. from each in _table.Positions
+           let epoch = each.Value.Last.LeaderEpoch
+           where topics.Contains(each.Key.Topic) && each.Key.Kind is not OwnerKind.ShareGroup && !epoch.IsNone
+               && PositionOwners.Exists(Image, each.Key)
+           select new PositionEpoch(each.Key.Topic, each.Key.Partition, epoch),
+    ];
 
     /// <summary>The queues share the ranges that fit into one message between brokers.</summary>
     private ImmutableArray<QueueProgress> ProgressOfQueues(ImmutableArray<TopicId> topics)

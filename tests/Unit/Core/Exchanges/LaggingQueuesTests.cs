@@ -80,6 +80,29 @@ public sealed class LaggingQueuesTests
     }
 
     [Fact]
+    public void The_progress_of_a_queue_is_saved_while_the_next_round_waits_for_a_target()
+    {
+        _forwarding.Stored(_position.Version);
+        Respond();
+        _forwarding.Routed(new(12), hasRecords: true, needsPublisher: false);
+        _forwarding.TargetsChecked("a topic has no leader");
+        Assert.Equal(Forwarding.States.Checking, _forwarding.State);
+
+        Lagging.EndTurn(Lagging.TakeDue(Later)!, new(8), isFull: true, _forwarding.RoutedEnd, Later);
+        _forwarding.SaveLagging();
+        Assert.Equal((8, 9), (_position.BeginWrite(default).Start.Value, _position.Offset.Value));
+    }
+
+    [Fact]
+    public void Thousands_of_full_queues_pause_for_longer()
+    {
+        for (var id = 2u; id <= 10_000; id++) Lagging.TryAdd(Queue with { Id = new(id) }, new(7), Later);
+        for (var turn = 0; turn < 12; turn++)
+            Lagging.EndTurn(Lagging.TakeDue(Later)!, new(7), isFull: true, _forwarding.RoutedEnd, TimeSpan.Zero);
+        Assert.Equal(TimeSpan.FromSeconds(40), Lagging.NextDue);
+    }
+
+    [Fact]
     public void The_pause_of_a_queue_that_stays_full_doubles_up_to_its_limit()
     {
         foreach (var ms in (int[])[40, 80, 160, 320, 640, 1280, 2560, 4000, 4000])

@@ -40,6 +40,24 @@ public sealed class FinishedMessagesTests
         Assert.Null(_finished.Of(Topic, new(100)));
     }
 
+    [Theory]
+    [InlineData(1, 6, true)]
+    [InlineData(2, 6, false)] // It may have diverged.
+    [InlineData(1, 5, false)] // Its metadata are older than the position.
+    public void Only_a_replica_that_is_in_sync_removes_finished_messages(int replica, int knownEpoch, bool applies)
+    {
+        var partition = new PartitionImage(0, [new(1), new(2)], Isr: [new(1)], Leader: new(1), new(knownEpoch), PartitionEpoch: 0);
+        Assert.Equal(applies, QueueCompaction.Applies(Held with { Epoch = new(6) }, new(replica), partition));
+    }
+
+    [Fact]
+    public void The_oldest_position_of_a_partition_limits_the_epochs_that_retention_deletes()
+    {
+        var offsets = new ConsumedOffsets();
+        foreach (var epoch in (int[])[5, 3, 4]) offsets.AddEpoch(new(Topic, 0, new(epoch)));
+        Assert.Equal((new Epoch(3), Epoch.None), (offsets.LastEpochOf(Topic, 0), offsets.LastEpochOf(Topic, 1)));
+    }
+
     [Fact]
     public void Compaction_removes_only_messages_that_the_next_leader_would_not_deliver() => ForAnySeed(seed =>
     {

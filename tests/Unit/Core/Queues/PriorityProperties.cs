@@ -22,6 +22,22 @@ public sealed class PriorityProperties
     public void Deleted_records_leave_the_queue_and_its_position() =>
         Prop.ForAll(Gen.Choose(0, int.MaxValue).ToArbitrary(), seed => new Run(new(seed), deletes: true).ToEnd()).Check(Runs.Of(100));
 
+    /// <summary>Such a range would make the log cleaner read the whole backlog.</summary>
+    [Fact]
+    public void A_backlog_of_one_priority_adds_no_range_to_the_position()
+    {
+        var settings = new QueueSettings { MaxPriority = 5 };
+        var backlog = new Backlog(settings, isDurable: true);
+        var position = new QueuePosition(new(new(Offset.Zero, []), "", Epoch.None), backlog.Levels.Length);
+        var cursor = QueueCursor.For(settings, position, backlog, Offset.Zero);
+        using var batch = new RecordBatchBuilder();
+        for (var i = 0; i < 10; i++) batch.Append(0, OptionalBytes.Null, new byte[10], [new("amqp-priority", "2"u8.ToArray())]);
+
+        cursor.Count(new TestPull([.. batch.Build()], new(10), Offset.Zero, maxBatches: 1), loadBytes: 1000);
+        cursor.UpdatePosition();
+        Assert.Equal((10, 0), (backlog.Count, position.RangeCount));
+    }
+
     private sealed record Message(long Offset, int Level, int Bytes)
     {
         public int Deliveries { get; set; }
