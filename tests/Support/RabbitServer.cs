@@ -62,7 +62,7 @@ internal sealed class RabbitServer : IDisposable
             await server.StartNodeAsync();
             return server;
         }
-        catch
+        catch // The caller gets nothing to dispose, so the started processes must end here.
         {
             server.Dispose();
             throw;
@@ -81,7 +81,7 @@ internal sealed class RabbitServer : IDisposable
             await join.WaitForExitAsync();
             return join.ExitCode == 0 ? node : throw new IOException($"RabbitMQ did not join its cluster: {output}");
         }
-        catch
+        catch // The caller gets nothing to dispose, so the started processes must end here.
         {
             node.Dispose();
             throw;
