@@ -82,7 +82,8 @@ internal sealed class DirectoryCheckpoints
         }
     }
 
-    /// <summary>Writes recovery point and log start of one log at once, instead of at the next <see cref="Write"/>.</summary>
+    /// <summary>Writes recovery point and log start of one log at once, instead of at the next <see cref="Write"/>. If that fails,
+    /// <see cref="Of"/> still returns the new offsets.</summary>
     /// <param name="isCurrent">The method calls it within the lock. False means that the partition was deleted or opened again meanwhile,
     /// so nothing is written.</param>
     public void WriteNow(PartitionLog log, Predicate<PartitionLog> isCurrent)
@@ -90,9 +91,8 @@ internal sealed class DirectoryCheckpoints
         lock (_writing)
         {
             if (_isClosed || !isCurrent(log)) return;
-            var lowersHighWatermark = log.HighWatermark < _highWatermarks.Of(log.Partition);
             Update(log);
-            if (lowersHighWatermark) _highWatermarks.WriteIfChanged();
+            if (_highWatermarks.IsFileTooHigh) _highWatermarks.Write();
             _recoveryPoints.Write();
             _logStarts.Write();
             WriteCleaned();
@@ -160,6 +160,9 @@ internal sealed class DirectoryCheckpoints
 
         public IEnumerable<TopicPartition> Partitions => offsets.Keys;
 
+        /// <summary>True from the time an offset is lowered until a write succeeds.</summary>
+        public bool IsFileTooHigh { get; private set; }
+
         public Offset Of(TopicPartition partition) => offsets.GetValueOrDefault(partition);
 
         public bool Has(TopicPartition partition) => offsets.ContainsKey(partition);
@@ -167,6 +170,7 @@ internal sealed class DirectoryCheckpoints
         public void Set(TopicPartition partition, Offset offset)
         {
             if (offsets.TryGetValue(partition, out var before) && before == offset) return;
+            IsFileTooHigh |= offset < before;
             offsets[partition] = offset;
             _changes++;
         }
@@ -188,6 +192,7 @@ internal sealed class DirectoryCheckpoints
             var changes = _changes;
             file.Write(offsets);
             _writtenChanges = changes;
+            IsFileTooHigh = false;
         }
     }
 }

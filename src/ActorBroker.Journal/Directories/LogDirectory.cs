@@ -145,18 +145,17 @@ internal sealed partial class LogDirectory : IDisposable
         if (_logs.TryGetValue(partition, out var open) && !open.IsClosed)
         {
             if (!open.IsAbandoned) throw new InvalidOperationException($"{partition} is open.");
-            open.Close(clean: true);
+            if (!FitsOnDisk("Closing a log in", () => open.Close(clean: true))) open.Close(clean: false);
         }
         // If the log was open before in this process, its own state counts, not that of the directory.
         var isClean = open?.IsClosedCleanly ?? WasClosedCleanly || !_unopened.ContainsKey(partition);
-        Guarded("Writing the checkpoints of", () =>
-        {
-            if (open is not null) WriteCheckpoints(open);
-            else _checkpoints.WriteRemoved(partition); // After a crash a new log must not get the offsets of a deleted one.
-        });
+        // After a crash a new log must not get the offsets of a deleted one.
+        if (open is null) Guarded("Writing the checkpoints of", () => _checkpoints.WriteRemoved(partition));
+        var isCheckpointed = open is null || FitsOnDisk("Writing the checkpoints of", () => WriteCheckpoints(open));
         var place = new LogPlace(_files, FolderOf(partition), partition, topicId);
         var checkpoint = _checkpoints.Of(partition, isClean) with { IsSameBoot = _boot is { IsSameBoot: true } };
         var log = PartitionLog.Open(place, config, checkpoint, nowMs, _logger, WriteCheckpoints);
+        if (!isCheckpointed) log.CheckpointBeforeNextAppend();
         _logs[partition] = log;
         _unopened.TryRemove(partition, out _);
         RenewBootMarkIfRecovered();
@@ -304,6 +303,21 @@ internal sealed partial class LogDirectory : IDisposable
         catch (Exception e) when (LogStorageException.IsStorageError(e))
         {
             throw LogStorageException.From(e, Path, doing);
+        }
+    }
+
+    /// <summary>Works like <see cref="Guarded"/>, but logs a full disk and returns false for it.</summary>
+    private bool FitsOnDisk(string doing, Action write)
+    {
+        try
+        {
+            Guarded(doing, write);
+            return true;
+        }
+        catch (LogStorageException e) when (e.Failure == LogStorageFailure.DiskFull)
+        {
+            Log.MaintenanceFailed(_logger, e, Path, "Saving the state of a log before it is opened again");
+            return false;
         }
     }
 
