@@ -39,6 +39,9 @@ internal sealed class AmqpWorkload(Recorder recorder, Action<Task> watch)
 
     public string? NotExpired() => History.Missing(Expired, History.Confirmed);
 
+    /// <summary>Returns whether a consumer has settled the message, or its dead letter if it has expired.</summary>
+    public bool IsFinished(string queue, string body) => History.Settled.Contains((queue == Expiring ? Expired : queue, body));
+
     private static async Task ConfigureAsync(ClusterClient client, string topic, string key, string value)
     {
         var request = new IncrementalAlterConfigsRequest([new(ConfigResourceType.Topic, topic, [new(key, ConfigOperation.Set, value)])]);

@@ -23,13 +23,16 @@ internal sealed partial class ClusterRun
         where defect is not null
         select $"on {replica.Broker.Host}, {defect}").FirstOrDefault();
 
-    /// <summary>Describes two replicas of a topic without compaction that have different batches. Returns null if there are none.</summary>
+    /// <summary>Describes two replicas of a topic without compaction that have different batches, or of a queue that have different
+    /// messages. Returns null if there are none.</summary>
     private string? Unequal() => (
         from topic in Brokers[0].Metadata.Topics.Values
-        where !IsCompacted(topic) && !LosesFinishedMessages(topic)
+        where !IsCompacted(topic)
         from replicas in ReplicasOf(topic).GroupBy(replica => replica.Partition)
         from replica in replicas.Skip(1)
-        let difference = replicas.First().Files().DifferenceTo(replica.Files())
+        let difference = LosesFinishedMessages(topic)
+            ? QueueDifference(replicas.First(), replica)
+            : replicas.First().Files().DifferenceTo(replica.Files())
         where difference is not null
         select $"{replica.Partition} differs on {replicas.First().Broker.Host} and {replica.Broker.Host}: {difference}").FirstOrDefault();
 
@@ -48,6 +51,24 @@ internal sealed partial class ClusterRun
     /// <summary>Each replica of a queue removes the finished messages on its own, except in the queue that keeps its log.</summary>
     private bool LosesFinishedMessages(TopicImage topic) =>
         Brokers[0].Metadata.Queue(topic.Name) is { IsDurable: true } && topic.Name != AmqpClient.Copy;
+
+    /// <summary>Two replicas of a queue must have the same end and the same message at each offset. Only a finished message may be
+    /// missing in one of them.</summary>
+    private string? QueueDifference(Replica one, Replica other)
+    {
+        var mine = one.Committed();
+        var theirs = other.Committed();
+        var start = Offset.Max(one.Files().Start, other.Files().Start);
+        if (Offset.Max(mine.End, start) != Offset.Max(theirs.End, start)) return $"they end at {mine.End} and at {theirs.End}";
+        foreach (var offset in mine.Entries.Concat(theirs.Entries).GroupBy(entry => entry.Offset))
+        {
+            if (offset.Key < start) continue;
+            if (offset.Distinct().Count() > 1) return $"they have {offset.First()} and {offset.Last()}";
+            if (offset.Count() == 1 && !_amqp.IsFinished(one.Partition.Topic, offset.First().Value ?? ""))
+                return $"only one has the unfinished message {offset.First()}";
+        }
+        return null;
+    }
 
     /// <summary>Describes a replica of a compacted topic from which a consumer reads another table than from the first replica, or than
     /// the producers wrote. Returns null if there is none.</summary>

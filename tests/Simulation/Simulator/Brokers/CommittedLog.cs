@@ -13,7 +13,7 @@ internal sealed class CommittedLog
     private readonly List<Entry> _committed = [];
     private readonly SortedDictionary<long, List<Entry>> _open = [];
 
-    private sealed record Entry(Offset Offset, string Key, string? Value);
+    public sealed record Entry(Offset Offset, Epoch Epoch, string Key, string? Value);
 
     public CommittedLog(ILogFileSystem files, string folder)
     {
@@ -32,13 +32,18 @@ internal sealed class CommittedLog
     /// <summary>The headers of all batches, for the trace of a failure.</summary>
     public List<string> Batches { get; } = [];
 
+    /// <summary>The offset after the last batch, or zero if there is none.</summary>
+    public Offset End { get; private set; }
+
+    public IReadOnlyList<Entry> Entries => _committed;
+
     public IEnumerable<string?> Values => _committed.Select(entry => entry.Value);
 
     /// <summary>The last value of each key that is not deleted.</summary>
     public SortedDictionary<string, string> Table()
     {
         var table = new SortedDictionary<string, string>(StringComparer.Ordinal);
-        foreach (var (_, key, value) in _committed.OrderBy(entry => entry.Offset))
+        foreach (var (_, _, key, value) in _committed.OrderBy(entry => entry.Offset))
             if (value is null) table.Remove(key);
             else table[key] = value;
         return table;
@@ -46,6 +51,7 @@ internal sealed class CommittedLog
 
     private void Add(RecordBatchHeader header, byte[] batch)
     {
+        End = header.NextOffset;
         Batches.Add(FormattableString.Invariant($"{header.BaseOffset}-{header.LastOffset} of {header.ProducerId}/{header.ProducerEpoch}: ")
             + (header.Attributes.IsControl
                 ? $"{ControlRecord.Of(batch)?.Type}" : FormattableString.Invariant($"{header.RecordCount} records")));
@@ -60,7 +66,7 @@ internal sealed class CommittedLog
         using var records = RecordBatchReader.Open(batch, maxDecompressedBytes: 1 << 20);
         foreach (var record in records)
             entries.Add(new(
-                record.Offset, record.HasKey ? Encoding.Latin1.GetString(record.Key) : "",
+                record.Offset, header.LeaderEpoch, record.HasKey ? Encoding.Latin1.GetString(record.Key) : "",
                 record.HasValue ? Encoding.Latin1.GetString(record.Value) : null));
     }
 }
