@@ -16,6 +16,10 @@ internal sealed partial class PartitionLog
     /// <summary>The directory's checkpoints may have higher offsets than the log, from before a truncation.</summary>
     private bool _checkpointIsTooHigh;
 
+    /// <summary>The last deletion of records failed, maybe after it had moved the log start in memory. Its retry must not be
+    /// skipped.</summary>
+    private bool _isDeletionUnfinished;
+
     /// <summary>Truncates the log at an offset, where a follower diverges from its leader.</summary>
     /// <param name="quarantines">Keeps the discarded records in the <see cref="Quarantine"/>, unless the disk is full.</param>
     /// <returns>The log's new end: the offset, or the start of the batch that contained it.</returns>
@@ -74,7 +78,8 @@ internal sealed partial class PartitionLog
     public bool AdvanceLogStart(Offset offset, long nowMs)
     {
         if (offset > LogEndOffset) return false;
-        if (offset <= LogStartOffset) return true;
+        if (offset <= LogStartOffset && !_isDeletionUnfinished) return true;
+        _isDeletionUnfinished = true;
         Guarded("Deleting records of", () =>
         {
             // After a power cut the checkpointed start must not be above the log's end: see LogRecovery.
@@ -85,6 +90,7 @@ internal sealed partial class PartitionLog
             _files.FlushDirectory(Directory);
             if (LogStartOffset > FirstSegmentOffset) _saveCheckpoints?.Invoke(this);
         });
+        _isDeletionUnfinished = false;
         return true;
     }
 

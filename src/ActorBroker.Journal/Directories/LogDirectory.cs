@@ -24,6 +24,10 @@ internal sealed partial class LogDirectory : IDisposable
     private readonly ConcurrentDictionary<TopicPartition, FoundPartition> _unopened = new();
     private readonly ConcurrentDictionary<TopicPartition, PartitionLog> _logs = new();
 
+    /// <summary>The logs whose opening has begun and not succeeded. Recovery may have emptied their indexes, so they are no longer
+    /// clean.</summary>
+    private readonly ConcurrentDictionary<TopicPartition, bool> _halfOpened = new();
+
     // Work in the background holds one of these locks while it changes files, and closing the directory waits for both.
     private readonly Lock _whileRemoving = new();
     private readonly Lock _whileChecking = new();
@@ -153,10 +157,12 @@ internal sealed partial class LogDirectory : IDisposable
         if (open is null) Guarded("Writing the checkpoints of", () => _checkpoints.WriteRemoved(partition));
         var isCheckpointed = open is null || FitsOnDisk("Writing the checkpoints of", () => WriteCheckpoints(open));
         var place = new LogPlace(_files, FolderOf(partition), partition, topicId);
+        if (Has(partition) && !_halfOpened.TryAdd(partition, true)) isClean = false;
         var checkpoint = _checkpoints.Of(partition, isClean) with { IsSameBoot = _boot is { IsSameBoot: true } };
         var log = PartitionLog.Open(place, config, checkpoint, nowMs, _logger, WriteCheckpoints);
         if (!isCheckpointed) log.CheckpointBeforeNextAppend();
         _logs[partition] = log;
+        _halfOpened.TryRemove(partition, out _);
         _unopened.TryRemove(partition, out _);
         RenewBootMarkIfRecovered();
         return log;
@@ -233,7 +239,7 @@ internal sealed partial class LogDirectory : IDisposable
             foreach (var log in _logs.Values) log.Close(clean);
             if (!clean) return;
             WriteCheckpoints();
-            var allAreClean = (WasClosedCleanly || _unopened.IsEmpty) && _logs.Values.All(log => log.IsClosedCleanly);
+            var allAreClean = (WasClosedCleanly || _unopened.IsEmpty) && _halfOpened.IsEmpty && _logs.Values.All(log => log.IsClosedCleanly);
             if (allAreClean) CleanShutdownMark.Write(_files, Path, brokerEpoch);
         }
         finally
@@ -348,6 +354,7 @@ internal sealed partial class LogDirectory : IDisposable
             throw LogStorageException.From(e, folder, doing);
         }
         _logs.TryRemove(partition, out _);
+        _halfOpened.TryRemove(partition, out _);
         _unopened.TryRemove(partition, out _);
         _checkpoints.Remove(partition);
         RenewBootMarkIfRecovered();

@@ -23,16 +23,18 @@ internal sealed class NewerCopies
 
     public bool Contains(TopicPartition partition) => _partitions.ContainsKey(partition);
 
-    /// <summary>Flushes the file before returning.</summary>
+    /// <summary>Flushes the file before returning. If that fails, the partition is not added.</summary>
     public void Add(TopicPartition partition)
     {
-        if (_partitions.TryAdd(partition, Offset.Zero)) _file.Write(_partitions);
+        if (Contains(partition)) return;
+        _file.Write([.. _partitions, new(partition, Offset.Zero)]);
+        _partitions[partition] = Offset.Zero;
     }
 
     public void Clear()
     {
         if (_partitions.Count == 0) return;
+        _file.Write([]);
         _partitions.Clear();
-        _file.Write(_partitions);
     }
 }
