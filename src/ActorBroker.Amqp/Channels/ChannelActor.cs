@@ -218,10 +218,16 @@ internal sealed class ChannelActor : UntypedActor
         }
     }
 
-    /// <summary>Ends a commit whose publishes are all stored.</summary>
+    /// <summary>Ends a commit whose publishes are all answered.</summary>
     private void ContinueCommit()
     {
         if (_channel is not { Error: null, Transaction: { IsCommitting: true } transaction } || !_publishing.IsIdle) return;
+        if (transaction.Failure is { } failure)
+        {
+            _channel.Fail(failure, TxCommit.Number);
+            return;
+        }
+
         transaction.EndCommit(_consuming.Deliveries);
         _channel.Answer(new TxCommitOk());
     }

@@ -132,8 +132,8 @@ internal sealed class Publishing : IDisposable
         _confirms?.End(tag, verdict.IsOk);
         if (verdict.IsOk) return;
         _channel.Server.Counts.Add(Counted.Refused);
-        if (_channel.Transaction is not null)
-            _channel.Fail(ReplyCode.PreconditionFailed.Because($"partial tx completion: {verdict.Message}"), TxCommit.Number);
+        if (_channel.Transaction is { } transaction)
+            transaction.Failure ??= ReplyCode.PreconditionFailed.Because($"partial tx completion: {verdict.Message}");
         // Without confirms, only the channel's end can tell the client. A full queue drops the message in silence, as in RabbitMQ.
         else if (_confirms is null && verdict.Error != ErrorCode.PolicyViolation)
             _channel.Fail(ReplyCode.PreconditionFailed.Because(verdict.Message ?? $"{verdict.Error}"), BasicPublish.Number);

@@ -17,6 +17,10 @@ internal sealed class Transaction(MemoryAccount memory)
     /// <summary>True from <see cref="BeginCommit"/> until the queues have answered all publishes.</summary>
     public bool IsCommitting { get; private set; }
 
+    /// <summary>The first rejection of a publish of the commit, or null. The commit fails when all publishes are answered, because a
+    /// closing channel requeues its deliveries, which could take the room of the remaining publishes.</summary>
+    public AmqpException? Failure { get; set; }
+
     /// <param name="publish">Sends the message, or returns it to the client.</param>
     /// <param name="bytes">The memory that the message takes until then.</param>
     /// <exception cref="AmqpException">The transaction exceeds the user's share of the memory budget.</exception>

@@ -64,6 +64,20 @@ public sealed class TransactionTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_failed_commit_requeues_its_deliveries_only_after_its_last_publish()
+    {
+        await _observer.DeclareAsync("small", ("x-max-length-bytes", 6), ("x-overflow", "reject-publish"));
+        await _observer.PublishAsync("small", "held");
+        Assert.NotNull(await _user.Channel.BasicGetAsync("small", autoAck: false));
+        foreach (var body in (string[])["too long", "a", "too long", "b", "too long", "c"]) await _user.PublishAsync("small", body);
+
+        await Assert.ThrowsAnyAsync<OperationInterruptedException>(() => _user.Channel.TxCommitAsync());
+
+        await UntilAsync(async () => await _observer.Channel.MessageCountAsync("small") == 4);
+        Assert.Equal(["held", "a", "b", "c"], await _observer.DrainAsync("small"));
+    }
+
+    [Fact]
     public async Task A_transaction_beyond_the_memory_of_its_user_closes_only_its_channel()
     {
         var body = new byte[1 << 20];
