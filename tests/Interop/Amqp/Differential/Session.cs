@@ -19,6 +19,9 @@ internal sealed class Session(Uri broker) : IDisposable
     /// <summary>A quorum queue of RabbitMQ counts a channel that holds the message of a get as a consumer.</summary>
     public bool IgnoresConsumers { get; set; }
 
+    /// <summary>The number of gets that have returned a message.</summary>
+    public int Gotten { get; private set; }
+
     public bool AwaitsConfirms => _channels.Values.Any(channel => channel.Unconfirmed.Count > 0);
 
     public ChannelView this[Place place] => _channels.GetValueOrDefault(place) ?? new();
@@ -30,6 +33,7 @@ internal sealed class Session(Uri broker) : IDisposable
         _answers.Clear();
         if (Call(step) is not var (reply, text)) return;
         _answers.Add($"{step.Place} {reply} {text}");
+        if (reply == Method.BasicGetOk) Gotten++;
         if (reply == Method.QueueDeclareOk) _queues[(string)step["queue"]!] = step.Place.Connection;
     }
 

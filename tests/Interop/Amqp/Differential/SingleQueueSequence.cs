@@ -9,8 +9,8 @@ internal sealed class SingleQueueSequence(Choices choose, Session known, bool is
 
     private readonly Table _arguments = [];
 
-    /// <summary>A quorum queue of RabbitMQ serves a normal message after two with a high priority, and this broker does not.</summary>
-    private int _highLeft = 2;
+    /// <summary>The number of deliveries after which no message with a high priority is left in a quorum queue.</summary>
+    private int _highUntil;
     private int _messages;
 
     /// <summary>A quorum queue of RabbitMQ serves requeued messages first and in the order of their return, while this broker keeps their
@@ -63,8 +63,7 @@ internal sealed class SingleQueueSequence(Choices choose, Session known, bool is
         // A quorum queue of RabbitMQ rejects publishes only some time after it has exceeded its limit.
         if (!isQuorum) _arguments["x-overflow"] = choose.OneOf("drop-head", "reject-publish", "reject-publish-dlx");
         // It also drops its oldest message, whatever the priority.
-        if (isQuorum && (HasLimit || choose.Percent(40))) _highLeft = 0;
-        _requeues = !isQuorum || _highLeft == 0;
+        _requeues = !isQuorum || HasLimit || choose.Percent(40);
     }
 
     private IEnumerable<Step> Next()
@@ -103,9 +102,20 @@ internal sealed class SingleQueueSequence(Choices choose, Session known, bool is
     private Step Publish(Place at)
     {
         var priority = choose.OneOf<byte?>(null, 0, 1, 2, 4, 5, 200);
-        if (isQuorum && priority > 4 && _highLeft-- <= 0) priority = 4;
+        if (isQuorum && priority > 4 && !TryAddHigh()) priority = 4;
         var content = new Content(new(Priority: priority), $"m{++_messages}".PadRight(choose.Below(10), '.'));
         return Steps.Publish(at, "", choose.Percent(90) ? Queue : "nowhere", mandatory: choose.Percent(50), content);
+    }
+
+    /// <summary>Every third delivery of RabbitMQ's quorum queue is its oldest message, whatever the priority. So a message gets a high
+    /// priority only if it will be delivered before that turn.</summary>
+    private bool TryAddHigh()
+    {
+        const int Turns = 3;
+        var delivery = Math.Max(_highUntil, known.Gotten) + 1;
+        if (_requeues || delivery % Turns == 0) return false;
+        _highUntil = delivery;
+        return true;
     }
 
     private Step Settle(Place at)
