@@ -34,6 +34,10 @@ internal sealed class QueuePosition : IPositionSource
     /// <summary>For each level, the offset before which <see cref="Pass"/> has finished that level and all higher ones.</summary>
     private readonly Offset[] _passed;
 
+    /// <summary>For each level, where its step of the stored staircase ends. <see cref="_passed"/> stays behind it until the messages that
+    /// an earlier leader had in flight are delivered again.</summary>
+    private readonly Offset[] _storedSteps;
+
     /// <summary>The stored offsets that a truncation has removed from the log. The first write must reset all of them.</summary>
     private StoredRange? _truncated;
 
@@ -55,6 +59,7 @@ internal sealed class QueuePosition : IPositionSource
         }
 
         AdvanceStart();
+        _storedSteps = FindSteps(levels);
         if (storedEnd <= stored.ValidEnd) return;
         _truncated = StoredRange.Of(stored.ValidEnd, storedEnd, DeliveryState.Available);
         Version++;
@@ -170,12 +175,28 @@ internal sealed class QueuePosition : IPositionSource
     private static StoredRange Passed(Offset first, Offset end, int level) =>
         StoredRange.Of(first, end, level == 0 ? DeliveryState.Acknowledged : DeliveryState.Passed) with { Deliveries = (short)level };
 
+    /// <summary>Follows the staircase up to the first untouched offset. A range below its step is a message that was served out of order,
+    /// so it does not lower the step.</summary>
+    private Offset[] FindSteps(int levels)
+    {
+        var ends = new Offset[levels];
+        var step = 0;
+        for (var next = Start; step < levels - 1 && _ranges.TryFind(next, out var range); next = range.Last + 1)
+        {
+            if (LevelOf(range) is not { } level) continue;
+            step = Math.Clamp(level, step, levels - 1);
+            ends.AsSpan(step).Fill(range.Last + 1);
+        }
+
+        return ends;
+    }
+
     /// <summary>A message is finished in a range of any level up to its own, so it takes the one that merges with its neighbors.</summary>
     private int LevelAround(Offset offset, int level)
     {
         if (offset == Start) return 0;
         if (_ranges.TryFind(offset + -1, out var before) && LevelOf(before) is { } left) level = Math.Min(level, left);
-        while (level > 0 && _passed[level - 1] > offset) level--;
+        while (level > 0 && Offset.Max(_passed[level - 1], _storedSteps[level - 1]) > offset) level--;
         return level;
     }
 

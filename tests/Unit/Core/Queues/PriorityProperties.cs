@@ -22,6 +22,11 @@ public sealed class PriorityProperties
     public void Deleted_records_leave_the_queue_and_its_position() =>
         Prop.ForAll(Gen.Choose(0, int.MaxValue).ToArbitrary(), seed => new Run(new(seed), deletes: true).ToEnd()).Check(Runs.Of(100));
 
+    /// <summary>In this run, a message that an earlier leader had in flight left a range of its own level within a lower step.</summary>
+    [Fact]
+    public void Messages_that_are_finished_after_a_failover_merge_with_the_stored_ranges() =>
+        new Run(new(1695745929), deletes: false).ToEnd();
+
     /// <summary>Such a range would make the log cleaner read the whole backlog.</summary>
     [Fact]
     public void A_backlog_of_one_priority_adds_no_range_to_the_position()
