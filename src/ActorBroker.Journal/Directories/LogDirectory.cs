@@ -239,7 +239,8 @@ internal sealed partial class LogDirectory : IDisposable
             foreach (var log in _logs.Values) log.Close(clean);
             if (!clean) return;
             WriteCheckpoints();
-            var allAreClean = (WasClosedCleanly || _unopened.IsEmpty) && _halfOpened.IsEmpty && _logs.Values.All(log => log.IsClosedCleanly);
+            var allAreClean = (WasClosedCleanly || _unopened.IsEmpty) && _halfOpened.IsEmpty
+                && _logs.Values.All(log => log.IsClosedCleanly);
             if (allAreClean) CleanShutdownMark.Write(_files, Path, brokerEpoch);
         }
         finally
