@@ -96,6 +96,8 @@ internal sealed class Choices(int seed, string prefix)
         if (Percent(30)) properties = properties with { DeliveryMode = 2 };
         if (Percent(30)) properties = properties with { Priority = OneOf<byte>(0, 1, 9) };
         if (Percent(8)) properties = properties with { Expiration = OneOf("0", "3600000") };
+        // If an expired message overtakes others, RabbitMQ notices that only when the queue is next read.
+        if (properties is { Expiration: "0", Priority: > 0 }) properties = properties with { Priority = 0 };
         return new(properties, $"m{++_messages}");
     }
 
