@@ -160,6 +160,8 @@ internal sealed class BatchWalk(ILogFile file, WalkBounds bounds) : IDisposable
             var distance = bytes[RecordBatchHeader.MagicAt..].IndexOf(RecordBatchHeader.CurrentMagic);
             position += distance < 0 ? bytes.Length - RecordBatchHeader.MagicAt - 1 : distance;
             if (distance < 0 || !IsIntact(position, out header, out _)) continue;
+            // The skipped bytes had at least one offset, so a batch that continues without a gap has a corrupt offset.
+            if (header.BaseOffset == NextOffset) continue;
             // A record's value may itself be a batch. Such a batch is not followed by another one, and does not begin directly after the
             // header of the batch around it. That is where a batch begins after the placeholder of a repair.
             if (position == declaredEnd || position == EndPosition + RecordBatchHeader.SizeBytes) return true;

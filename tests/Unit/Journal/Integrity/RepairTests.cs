@@ -68,6 +68,24 @@ public sealed class RepairTests
         Assert.Equal(other.ReadAll(), log.ReadAll());
     }
 
+    /// <summary>The CRC does not cover a batch's offset, so one flipped bit turns 25 or 26 into 24.</summary>
+    [Theory]
+    [InlineData(25, 0)]
+    [InlineData(26, 1)]
+    public void A_batch_whose_offset_has_become_that_of_a_corrupt_batch_does_not_replace_it(int offset, int bit)
+    {
+        using var log = Filled(_disk, Config);
+        using var other = Filled(_otherDisk, Config);
+        _disk.Files.FlipBit(_disk.PathOf(20), 8 * ((4 * BatchBytes) + 70));
+        _disk.Files.FlipBit(_disk.PathOf(20), (8 * (((offset - 20) * BatchBytes) + 7)) + bit);
+
+        log.Scrub();
+
+        Assert.Equal([(24, offset + 1)], log.Corrupt());
+        log.RepairFrom(other);
+        Assert.Equal(other.ReadAll(), log.ReadAll());
+    }
+
     [Fact]
     public void A_log_that_has_diverged_is_no_source()
     {
