@@ -25,6 +25,9 @@ internal sealed class Choices(int seed, string prefix)
     /// <summary>A sequence has either dead letters or the headers CC and BCC, which only RabbitMQ applies to dead letters.</summary>
     private bool HasCopies => seed % 4 == 3;
 
+    /// <summary>True if a queue may have both priorities and a length limit.</summary>
+    public bool HasLimitedPriorities { get; private set; }
+
     public int Below(int limit) => _random.Next(limit);
 
     public bool Percent(int chance) => Below(100) < chance;
@@ -65,6 +68,8 @@ internal sealed class Choices(int seed, string prefix)
         if (Percent(15)) arguments["x-single-active-consumer"] = true;
         if (Percent(10)) arguments["x-queue-type"] = "classic";
         if (Percent(10)) arguments["unknown"] = 1;
+        var hasLimit = arguments.ContainsKey("x-max-length") || arguments.ContainsKey("x-max-length-bytes");
+        HasLimitedPriorities |= hasLimit && arguments.ContainsKey("x-max-priority");
         return shape;
     }
 
