@@ -30,6 +30,8 @@ public sealed class SecretTests : IDisposable
             Password = token,
             AutomaticRecoveryEnabled = false,
         }.CreateConnectionAsync();
+        // The client does not wait for connection.open-ok, and would take it for the reply to its next method on channel 0.
+        await using var first = await renewed.CreateChannelAsync();
         await renewed.UpdateSecretAsync(_provider.Token(seconds: 600), "refresh");
         using var expiring = await OpenAsync(broker, Opening(Login("ignored", token)));
         time.Advance(DateTimeOffset.UtcNow.AddSeconds(35) - time.GetUtcNow());
