@@ -24,7 +24,8 @@ public sealed partial class ColdRangeTests : IDisposable
     {
         var place = new LogPlace(PhysicalFileSystem.Instance, Path.Combine(_folder, "orders-0"), TestDisk.Orders, TestDisk.Id);
         _log = PartitionLog.Open(place, new(), CheckpointedOffsets.None, TestBatch.Time, NullLogger.Instance);
-        var batch = TestBatch.Of(1, valueBytes: 1 << 20);
+        // IsInMemory starts to load each sample that it misses, and a fast disk can finish within the call. Of 64 samples, some are late.
+        var batch = TestBatch.Of(1, valueBytes: 8 << 20);
         _log.Append(batch, TestBatch.Header(batch), Epoch.Zero, TestBatch.Time);
         _log.Flush();
     }
@@ -83,7 +84,7 @@ public sealed partial class ColdRangeTests : IDisposable
         using var scrub = new LogScrub(_log, new(Offset.Zero, _log.LogEndOffset)) { YieldsToAppends = true };
         if (appends) _log.Append(TestBatch.Of(1));
         _log.Flush();
-        if (!OperatingSystem.IsLinux() || Advise(range.Handle!, 0, 0, DontNeed) != 0 || HasCachedPage(range)) return;
+        if (!TryEvict(range)) return;
         while (!scrub.IsDone) scrub.Continue();
         Assert.Equal(appends, HasCachedPage(range));
     }
@@ -106,7 +107,7 @@ public sealed partial class ColdRangeTests : IDisposable
 
     /// <returns>False if the system or the file system keeps the pages.</returns>
     private static bool TryEvict(LogRange range) =>
-        OperatingSystem.IsLinux() && Advise(range.Handle!, 0, 0, DontNeed) == 0 && !range.IsInMemory;
+        OperatingSystem.IsLinux() && Advise(range.Handle!, 0, 0, DontNeed) == 0 && !HasCachedPage(range);
 
     /// <summary>Unlike <see cref="LogRange.IsInMemory"/>, this check does not make the kernel load pages.</summary>
     private static bool HasCachedPage(LogRange range)
