@@ -148,11 +148,7 @@ internal sealed class BatchWalk(ILogFile file, WalkBounds bounds) : IDisposable
     private bool Resynchronize(ref long position, long suspectEnd, out RecordBatchHeader header)
     {
         var declaredEnd = suspectEnd > 0 ? suspectEnd : TryPeek(position, out var corrupt) ? position + corrupt.TotalBytes : 0;
-        if (suspectEnd > 0 && IsIntact(suspectEnd, out header, out _))
-        {
-            position = suspectEnd;
-            return true;
-        }
+        var needsConfirmation = bounds.DistrustsGaps;
         for (position = Math.Max(position + 1, suspectEnd); position + RecordBatchHeader.SizeBytes <= bounds.SizeBytes; position++)
         {
             var bytes = _chunk.At(position, RecordBatchHeader.SizeBytes);
@@ -164,13 +160,22 @@ internal sealed class BatchWalk(ILogFile file, WalkBounds bounds) : IDisposable
             if (header.BaseOffset == NextOffset) continue;
             // A record's value may itself be a batch. Such a batch is not followed by another one, and does not begin directly after the
             // header of the batch around it. That is where a batch begins after the placeholder of a repair.
-            if (position == declaredEnd || position == EndPosition + RecordBatchHeader.SizeBytes) return true;
+            if (position == EndPosition + RecordBatchHeader.SizeBytes) return true;
             var end = position + header.TotalBytes;
-            if (end == bounds.SizeBytes || TryPeek(end, out _) || header.NextOffset == bounds.FlushedEnd) return true;
+            var endsAtBoundary = end == bounds.SizeBytes || TryPeek(end, out _) || header.NextOffset == bounds.FlushedEnd;
+            if (position != declaredEnd && !endsAtBoundary) continue;
+            // No predecessor confirms this batch's offset, and a lowered offset leaves a gap after the batch. Gaps may also be from an
+            // earlier cleanup policy, so only one batch is given up for this reason.
+            if (!needsConfirmation || !IsFollowedByGap(header, end)) return true;
+            needsConfirmation = false;
         }
         header = default;
         return false;
     }
+
+    private bool IsFollowedByGap(in RecordBatchHeader header, long endPosition) => TryPeek(endPosition, out var successor)
+        ? successor.BaseOffset > header.NextOffset
+        : endPosition == bounds.SizeBytes && bounds.IsClosed && header.NextOffset < bounds.EndOffset;
 
     private bool IsIntact(long position, out RecordBatchHeader header, out long suspectEnd)
     {

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using ActorBroker.Journal;
 using ActorBroker.Journal.Epochs;
 using ActorBroker.Journal.Integrity;
@@ -84,6 +85,39 @@ public sealed class RepairTests
         Assert.Equal([(24, offset + 1)], log.Corrupt());
         log.RepairFrom(other);
         Assert.Equal(other.ReadAll(), log.ReadAll());
+    }
+
+    /// <summary>The first segment has five batches of eight records. Each byte of the corrupt batch is tried.</summary>
+    [Theory]
+    [InlineData(1, 2, 8)]
+    [InlineData(1, 2, 13)]
+    [InlineData(1, 3, 13)]
+    [InlineData(1, 3, 16)]
+    [InlineData(3, 4, 24)]
+    [InlineData(3, 4, 29)]
+    [InlineData(2, 4, 24)]
+    public void A_batch_whose_offset_is_lowered_after_a_corrupt_batch_is_repaired_with_it(int corruptBatch, int loweredBatch, long offset)
+    {
+        const int Records = 8;
+        var batchBytes = TestBatch.Of(Records).Length;
+        var config = Config with { SegmentBytes = 5 * batchBytes };
+        using var other = Filled(_otherDisk, config, batches: 7, Records);
+        for (var corruptAt = 0; corruptAt < batchBytes; corruptAt++)
+        {
+            var disk = new TestDisk();
+            using var log = Filled(disk, config, batches: 7, Records);
+            var bytes = disk.Files.ReadAll(disk.PathOf(0));
+            bytes[(corruptBatch * batchBytes) + corruptAt] ^= 1;
+            BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(loweredBatch * batchBytes), offset);
+            disk.Files.WriteAll(disk.PathOf(0), bytes);
+
+            log.Scrub();
+
+            var failure = $"With byte {corruptAt} corrupt, the scrubber has found {string.Join(' ', log.Corrupt())}.";
+            Assert.True(log.Damage.Contains(new(corruptBatch * Records)) && log.Damage.Contains(new(loweredBatch * Records)), failure);
+            log.RepairFrom(other);
+            Assert.Equal(other.ReadAll(), log.ReadAll());
+        }
     }
 
     [Fact]
@@ -190,10 +224,10 @@ public sealed class RepairTests
         Assert.True(log.Producers.Check(TestBatch.Header(TestBatch.Idempotent(producerId: 7, epoch: 0, sequence: 0))).IsDuplicate);
     }
 
-    private static PartitionLog Filled(TestDisk disk, LogConfig config)
+    private static PartitionLog Filled(TestDisk disk, LogConfig config, int batches = Batches, int records = 1)
     {
         var log = disk.Open(config);
-        for (var i = 0; i < Batches; i++) log.Append(TestBatch.Of(1), epoch: i / 6);
+        for (var i = 0; i < batches; i++) log.Append(TestBatch.Of(records), epoch: i / 6);
         log.Flush();
         log.HighWatermark = log.LogEndOffset;
         return log;
