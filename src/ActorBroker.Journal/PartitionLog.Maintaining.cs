@@ -94,8 +94,13 @@ internal sealed partial class PartitionLog
         return true;
     }
 
-    /// <summary>Makes the next append write the directory's checkpoints first, because they may be from before a truncation.</summary>
-    internal void CheckpointBeforeNextAppend() => _checkpointIsTooHigh = true;
+    /// <summary>Makes the next append or deletion write the directory's checkpoints, because they may be from before a truncation or a
+    /// deletion.</summary>
+    internal void DistrustCheckpoints()
+    {
+        _checkpointIsTooHigh = true;
+        _isDeletionUnfinished = true;
+    }
 
     /// <summary>Returns the lowest log start that frees as much disk space as deleting all consumed records does. Such a start is the base
     /// offset of a segment, so it needs no checkpoint. Any thread may call this method.</summary>

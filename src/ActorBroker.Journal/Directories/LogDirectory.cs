@@ -157,10 +157,12 @@ internal sealed partial class LogDirectory : IDisposable
         if (open is null) Guarded("Writing the checkpoints of", () => _checkpoints.WriteRemoved(partition));
         var isCheckpointed = open is null || FitsOnDisk("Writing the checkpoints of", () => WriteCheckpoints(open));
         var place = new LogPlace(_files, FolderOf(partition), partition, topicId);
-        if (Has(partition) && !_halfOpened.TryAdd(partition, true)) isClean = false;
+        // A log that was just moved here has only its folder.
+        var isExisting = Has(partition) || _files.DirectoryExists(place.Directory);
+        if (isExisting && !_halfOpened.TryAdd(partition, true)) isClean = false;
         var checkpoint = _checkpoints.Of(partition, isClean) with { IsSameBoot = _boot is { IsSameBoot: true } };
         var log = PartitionLog.Open(place, config, checkpoint, nowMs, _logger, WriteCheckpoints);
-        if (!isCheckpointed) log.CheckpointBeforeNextAppend();
+        if (!isCheckpointed) log.DistrustCheckpoints();
         _logs[partition] = log;
         _halfOpened.TryRemove(partition, out _);
         _unopened.TryRemove(partition, out _);

@@ -14,6 +14,7 @@ namespace ActorBroker.Tests.Unit.Journal.Directories;
 public sealed class RetriedWriteTests
 {
     private const string Data = "/data";
+    private const string OtherData = "/other";
     private const int Producer = 7;
     private static readonly TopicPartition Orders = new("orders", 0);
 
@@ -25,26 +26,47 @@ public sealed class RetriedWriteTests
     public void A_recovery_that_failed_after_emptying_the_transaction_index_is_repeated(bool restarts)
     {
         WriteAbortedTransaction();
-        // This entry points into a batch, so recovery scans the segment although the stop was clean.
-        _files.WriteAll($"{Data}/{Orders}/{SegmentName.Of(Offset.Zero, SegmentName.OffsetIndex)}", [0, 0, 0, 1, 0, 0, 0, 3]);
+        ForceScan(Data);
         using var failed = Open();
         FailWritesTo(SegmentName.TransactionIndex, () => OpenLog(failed));
         if (restarts) failed.Close(clean: true);
 
         using var directory = restarts ? Open() : failed;
-        var log = OpenLog(directory);
-
-        Assert.True(log.TryReadCommitted(Offset.Zero, log.LogEndOffset, int.MaxValue, minOneBatch: true, out var range, out var aborted));
-        using (range) Assert.Equal(Producer, Assert.Single(aborted).ProducerId);
+        AssertHasAbortedTransaction(OpenLog(directory));
     }
 
     [Fact]
-    public void A_repeated_deletion_of_records_writes_the_checkpoint()
+    public void A_recovery_that_failed_after_a_move_is_repeated()
+    {
+        WriteAbortedTransaction();
+        using var source = Open();
+        using var target = Open(OtherData);
+        var copy = target.StartCopy(OpenLog(source));
+        while (!target.CompleteCopy(copy)) target.ContinueCopy(copy);
+        source.DeleteCopied(copy.Source);
+        target.UseCopy(copy);
+        ForceScan(OtherData);
+        FailWritesTo(SegmentName.TransactionIndex, () => OpenLog(target));
+
+        AssertHasAbortedTransaction(OpenLog(target));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_repeated_deletion_of_records_writes_the_checkpoint(bool reopensOnFullDisk)
     {
         using var directory = Open();
         var log = OpenLog(directory);
         log.AppendMany(3);
         FailWritesTo(OffsetCheckpoint.LogStart, () => log.AdvanceLogStart(new(2), TestBatch.Time));
+        if (reopensOnFullDisk)
+        {
+            log.Close(clean: true);
+            _files.FreeBytes = 0;
+            log = OpenLog(directory);
+            _files.FreeBytes = long.MaxValue;
+        }
 
         Assert.True(log.AdvanceLogStart(new(2), TestBatch.Time));
 
@@ -67,7 +89,18 @@ public sealed class RetriedWriteTests
 
     private static PartitionLog OpenLog(LogDirectory directory) => directory.OpenLog(Orders, new(42), LogConfig.Default, TestBatch.Time);
 
-    private LogDirectory Open() => LogDirectory.Open(_files, Data, new("cluster-1", new BrokerId(3), new TopicId(77)), NullLogger.Instance);
+    private static void AssertHasAbortedTransaction(PartitionLog log)
+    {
+        Assert.True(log.TryReadCommitted(Offset.Zero, log.LogEndOffset, int.MaxValue, minOneBatch: true, out var range, out var aborted));
+        using (range) Assert.Equal(Producer, Assert.Single(aborted).ProducerId);
+    }
+
+    private LogDirectory Open(string path = Data) =>
+        LogDirectory.Open(_files, path, new("cluster-1", new BrokerId(3), new TopicId(77)), NullLogger.Instance);
+
+    /// <summary>Writes an index entry that points into a batch, so that recovery scans the segment even after a clean stop.</summary>
+    private void ForceScan(string data) =>
+        _files.WriteAll($"{data}/{Orders}/{SegmentName.Of(Offset.Zero, SegmentName.OffsetIndex)}", [0, 0, 0, 1, 0, 0, 0, 3]);
 
     private void FailWritesTo(string partOfName, Action write)
     {
