@@ -50,6 +50,47 @@ public sealed class QueueLimitTests : IDisposable
         Assert.Equal(["5", "9", "0", "4"], await user.DrainAsync("q"));
     }
 
+    /// <summary>RabbitMQ differs here, so the comparison with it does not cover this case.</summary>
+    [Theory]
+    [InlineData("0")]
+    [InlineData("200")]
+    public async Task A_message_that_has_overtaken_others_expires_without_a_read_of_its_queue(string expiration)
+    {
+        await using var broker = await StartAsync();
+        await using var user = await ConnectAsync(broker);
+        await user.DeclareAsync("dead");
+        await user.DeclareAsync("q", [.. ToDead, ("x-max-priority", 5)]);
+        await user.ConsumeAsync("dead");
+        await user.PublishAsync("q", "normal");
+
+        var properties = new BasicProperties { Priority = 5, Expiration = expiration };
+        await user.Channel.BasicPublishAsync("", "q", mandatory: true, properties, "urgent"u8.ToArray());
+
+        Assert.Equal("urgent", (await user.ReceiveAsync(1))[0].Body);
+        Assert.Equal(["normal"], await user.DrainAsync("q"));
+    }
+
+    /// <summary>The order of the dead letters depends on which messages arrive together, so the comparison with RabbitMQ does not cover
+    /// this case.</summary>
+    [Fact]
+    public async Task A_burst_that_overflows_a_priority_queue_dead_letters_each_surplus_message_once()
+    {
+        await using var broker = await StartAsync();
+        await using var user = await ConnectAsync(broker, confirms: false);
+        await user.DeclareAsync("dead");
+        await user.DeclareAsync("q", [.. ToDead, ("x-max-priority", 5), ("x-max-length", 3)]);
+        await user.ConsumeAsync("dead");
+        var bodies = Numbers(40);
+
+        for (var i = 0; i < bodies.Length; i++) await user.PublishAsync("q", bodies[i], priority: (byte)(i % 4));
+
+        var dead = await user.ReceiveAsync(37);
+        var kept = await user.DrainAsync("q");
+        Assert.Equal(bodies.Order(), dead.Select(each => each.Body).Concat(kept).Order());
+        // The head is dropped, so the newest messages of the lowest priority stay.
+        Assert.Equal(["28", "32", "36"], kept);
+    }
+
     [Theory]
     [InlineData("x-max-length", 100)]
     [InlineData("x-max-length-bytes", 300)]
