@@ -148,14 +148,19 @@ internal sealed class BatchWalk(ILogFile file, WalkBounds bounds) : IDisposable
     private bool Resynchronize(ref long position, long suspectEnd, out RecordBatchHeader header)
     {
         var declaredEnd = suspectEnd > 0 ? suspectEnd : TryPeek(position, out var corrupt) ? position + corrupt.TotalBytes : 0;
-        var needsConfirmation = bounds.DistrustsGaps;
+        var afterSkipped = NextOffset + MinOffsetsAt(position);
         for (position = Math.Max(position + 1, suspectEnd); position + RecordBatchHeader.SizeBytes <= bounds.SizeBytes; position++)
         {
             var bytes = _chunk.At(position, RecordBatchHeader.SizeBytes);
             if (bytes.Length < RecordBatchHeader.SizeBytes) break;
             var distance = bytes[RecordBatchHeader.MagicAt..].IndexOf(RecordBatchHeader.CurrentMagic);
             position += distance < 0 ? bytes.Length - RecordBatchHeader.MagicAt - 1 : distance;
-            if (distance < 0 || !IsIntact(position, out header, out _)) continue;
+            if (distance < 0) continue;
+            if (!IsIntact(position, out header, out suspectEnd))
+            {
+                if (suspectEnd > 0) afterSkipped += MinOffsetsAt(position);
+                continue;
+            }
             // The skipped bytes had at least one offset, so a batch that continues without a gap has a corrupt offset.
             if (header.BaseOffset == NextOffset) continue;
             // A record's value may itself be a batch. Such a batch is not followed by another one, and does not begin directly after the
@@ -164,18 +169,27 @@ internal sealed class BatchWalk(ILogFile file, WalkBounds bounds) : IDisposable
             var end = position + header.TotalBytes;
             var endsAtBoundary = end == bounds.SizeBytes || TryPeek(end, out _) || header.NextOffset == bounds.FlushedEnd;
             if (position != declaredEnd && !endsAtBoundary) continue;
-            // No predecessor confirms this batch's offset, and a lowered offset leaves a gap after the batch. Gaps may also be from an
-            // earlier cleanup policy, so only one batch is given up for this reason.
-            if (!needsConfirmation || !IsFollowedByGap(header, end)) return true;
-            needsConfirmation = false;
+            if (!IsLowered(header, end, afterSkipped)) return true;
+            position = end - 1;
         }
         header = default;
         return false;
     }
 
-    private bool IsFollowedByGap(in RecordBatchHeader header, long endPosition) => TryPeek(endPosition, out var successor)
-        ? successor.BaseOffset > header.NextOffset
-        : endPosition == bounds.SizeBytes && bounds.IsClosed && header.NextOffset < bounds.EndOffset;
+    /// <summary>Returns how many offsets a corrupt batch has at least, unless both of the fields that tell it are corrupt.</summary>
+    private long MinOffsetsAt(long position) =>
+        RecordBatchHeader.TryRead(_chunk.At(position, RecordBatchHeader.SizeBytes), out var corrupt)
+            ? Math.Min(corrupt.LastOffsetDelta + 1L, corrupt.RecordCount)
+            : 0;
+
+    /// <summary>Returns true if a batch overlaps the offsets of the skipped batches, although the gap that follows it has room for it after
+    /// them. That gap would otherwise pass for the result of compaction.</summary>
+    private bool IsLowered(in RecordBatchHeader header, long endPosition, Offset afterSkipped)
+    {
+        if (header.BaseOffset >= afterSkipped) return false;
+        var following = TryPeek(endPosition, out var successor) ? successor.BaseOffset : bounds.EndOffset;
+        return following > afterSkipped + header.LastOffsetDelta;
+    }
 
     private bool IsIntact(long position, out RecordBatchHeader header, out long suspectEnd)
     {

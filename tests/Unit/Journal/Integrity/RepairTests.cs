@@ -3,6 +3,7 @@ using ActorBroker.Journal;
 using ActorBroker.Journal.Epochs;
 using ActorBroker.Journal.Integrity;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
 using ActorBroker.Tests.Unit.Journal.Support;
 
 namespace ActorBroker.Tests.Unit.Journal.Integrity;
@@ -117,6 +118,28 @@ public sealed class RepairTests
             Assert.True(log.Damage.Contains(new(corruptBatch * Records)) && log.Damage.Contains(new(loweredBatch * Records)), failure);
             log.RepairFrom(other);
             Assert.Equal(other.ReadAll(), log.ReadAll());
+        }
+    }
+
+    /// <summary>The gaps are from an earlier cleanup policy. Each byte that the CRC covers is tried.</summary>
+    [Fact]
+    public void A_gap_after_the_successor_of_a_corrupt_batch_does_not_make_the_successor_corrupt()
+    {
+        using var other = Filled(_otherDisk, Config);
+        var kept = other.ReadAll().Where((_, offset) => offset is < 3 or 8 or 9).SelectMany(batch => batch).ToArray();
+        for (var corruptAt = RecordBatchHeader.CrcCoversFrom; corruptAt < BatchBytes; corruptAt++)
+        {
+            var disk = new TestDisk();
+            using var log = disk.Open(Config with { CleanupCompact = true });
+            Assert.True(log.TryStageFromLeader(kept, TestBatch.Time));
+            log.WriteStaged(TestBatch.Time);
+            Assert.Equal(10, log.LogEndOffset.Value);
+            log.Config = Config;
+            disk.Files.FlipBit(disk.PathOf(0), (8 * (BatchBytes + corruptAt)) + 1);
+
+            log.Scrub();
+
+            Assert.Equal([(1, 2)], log.Corrupt());
         }
     }
 
