@@ -44,8 +44,8 @@ internal sealed class Consuming : IQueueEvents, IDisposable
         var before = Deliveries.Limit;
         if (qos.Global || _channel.Session.Agreed.HasChannelQos) Deliveries.Limit = qos.PrefetchCount;
         else (_prefetch, Deliveries.Limit) = (qos.PrefetchCount, 0);
-        if (Deliveries.Limit != before)
-            foreach (var link in _links.Values) Queues.Consumers.SetPrefetch(link, PrefetchOf((Consumer)link.Tag!));
+        Queues.Consumers.SharedCredit = Deliveries.Credit; // The next command may flush before this turn ends.
+        if (Deliveries.Limit != before) Queues.Consumers.AnnounceSharedCredit();
         _channel.Answer(new BasicQosOk());
     }
 
@@ -65,12 +65,13 @@ internal sealed class Consuming : IQueueEvents, IDisposable
         var (priority, timeout) = QueueArguments.OfConsumer(consume.Arguments, _channel.Host.Describe(Resource.Queue(queue.Label)));
         var consumer = ConsumerOf(tag, consume.NoAck, queue, timeout);
         _windowBytes = Math.Min(AllWindowsBytes / CountConsumer(), MaxWindowBytes);
-        _links[tag] = Queues.Consumers.Consume(queue, PrefetchOf(consumer), consume.Exclusive, priority, answer =>
+        _links[tag] = Queues.Consumers.Consume(queue, consume.NoAck ? 0 : _prefetch, consume.Exclusive, priority, answer =>
         {
             if (_channel.Host.ErrorOf(queue, answer) is { } error) _channel.Fail(error);
             else _channel.Answer(new BasicConsumeOk(tag));
         });
         _links[tag].Tag = consumer;
+        _links[tag].UsesSharedCredit = !consume.NoAck;
     }
 
     public void Cancel(string tag)
@@ -124,6 +125,7 @@ internal sealed class Consuming : IQueueEvents, IDisposable
     public void Flush()
     {
         Queues.Consumers.WindowBytes = _channel.Session.Memory.Responses.IsExhausted ? 1 : _windowBytes;
+        Queues.Consumers.SharedCredit = Deliveries.Credit;
         Queues.Consumers.Flush();
     }
 
@@ -163,11 +165,6 @@ internal sealed class Consuming : IQueueEvents, IDisposable
     }
 
     private Consumer ConsumerOf(string tag, bool noAck, QueueImage queue, TimeSpan? timeout = null) => new(
-        tag, noAck, _prefetch, timeout ?? QueueArguments.ConsumerTimeoutOf(queue) ?? _channel.Server.ConsumerTimeout,
+        tag, noAck, timeout ?? QueueArguments.ConsumerTimeoutOf(queue) ?? _channel.Server.ConsumerTimeout,
         QueueArguments.CountsReturns(queue));
-
-    /// <summary>The queue also obeys the channel's limit, so that a single consumer holds back no messages from other channels.</summary>
-    private int PrefetchOf(Consumer consumer) => consumer.NoAck ? 0
-        : consumer.Prefetch == 0 || Deliveries.Limit == 0 ? Math.Max(consumer.Prefetch, Deliveries.Limit)
-        : Math.Min(consumer.Prefetch, Deliveries.Limit);
 }

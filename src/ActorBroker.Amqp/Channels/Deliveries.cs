@@ -14,7 +14,7 @@ namespace ActorBroker.Amqp.Channels;
 /// <summary>The receiver of deliveries: a consumer, or one <c>basic.get</c>.</summary>
 /// <param name="Timeout">The time in which the client must acknowledge a delivery.</param>
 /// <param name="CountsReturns">True if deliveries have <c>x-delivery-count</c>.</param>
-internal sealed record Consumer(string Tag, bool NoAck, int Prefetch, TimeSpan Timeout, bool CountsReturns);
+internal sealed record Consumer(string Tag, bool NoAck, TimeSpan Timeout, bool CountsReturns);
 
 /// <summary>A delivery that the client must acknowledge.</summary>
 /// <param name="At">The time of the delivery, by a clock that never jumps.</param>
@@ -39,6 +39,9 @@ internal sealed class Deliveries(ChannelState channel, QueueConsumers queues) : 
 
     /// <summary>The prefetch limit of all consumers together, or 0.</summary>
     public int Limit { get; set; }
+
+    /// <summary>The further deliveries that <see cref="Limit"/> allows, beside the held ones.</summary>
+    public int Credit => Limit == 0 ? int.MaxValue : Math.Max(Limit - _prefetched - _held.Count, 0);
 
     /// <summary>True if the channel is about to end, so that the client would not see further deliveries.</summary>
     public bool IsStopped { get => field || channel.Error is not null; set; }

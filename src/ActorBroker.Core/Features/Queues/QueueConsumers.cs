@@ -71,6 +71,19 @@ internal sealed class QueueConsumers(IQueueTransport transport, IQueueEvents eve
     /// <summary>A consumer gets no further deliveries while this many bytes lack their <see cref="Sent"/>.</summary>
     public int WindowBytes { get; set; } = 256 << 10;
 
+    /// <summary>The further deliveries that the owner accepts from all links that use this credit. Each of them is offered all of it, so
+    /// the owner must hold back what arrives in excess.</summary>
+    /// <remarks>All queues learn at once when the credit runs out or returns. Other changes go with the next flow of each link.</remarks>
+    public int SharedCredit
+    {
+        get;
+        set
+        {
+            if ((value == 0) != (field == 0)) AnnounceSharedCredit();
+            field = value;
+        }
+    } = int.MaxValue;
+
     /// <param name="answered">Is called before the first delivery. After an error the link has ended.</param>
     public QueueLink Consume(QueueImage queue, int prefetch, bool isExclusive, int priority, Action<QueueAnswer> answered)
     {
@@ -84,7 +97,13 @@ internal sealed class QueueConsumers(IQueueTransport transport, IQueueEvents eve
         return link;
     }
 
-    public void SetPrefetch(QueueLink link, int prefetch) => Changed(link).Prefetch = prefetch;
+    /// <summary>Makes the next flush send the <see cref="SharedCredit"/> to all queues that it limits.</summary>
+    public void AnnounceSharedCredit()
+    {
+        foreach (var link in _links.Values)
+            if (link is { UsesSharedCredit: true, IsWanted: true })
+                Changed(link);
+    }
 
     /// <summary>Ends the deliveries at once. Those that the owner has stay valid.</summary>
     /// <param name="done">Is called when the queue has no such consumer any more, and is deleted if that was its last.</param>
@@ -169,7 +188,7 @@ internal sealed class QueueConsumers(IQueueTransport transport, IQueueEvents eve
         foreach (var link in _changed)
         {
             link.IsChanged = false;
-            if (link.Place is { } place) transport.Send(place.Address, link.NextFlow(WindowBytes));
+            if (link.Place is { } place) transport.Send(place.Address, link.NextFlow(WindowBytes, SharedCredit));
         }
         foreach (var link in _changed)
             if (link is { State: LinkState.Draining, Requests: 0 } && (link.Unsettled == 0 || State is States.Closing)) Detach(link);

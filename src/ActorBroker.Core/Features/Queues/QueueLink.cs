@@ -52,7 +52,10 @@ internal sealed class QueueLink(QueueImage queue, QueueOperation operation, int 
     public object? Tag { get; set; }
 
     /// <summary>The most unsettled deliveries, or 0 for no limit.</summary>
-    public int Prefetch { get; set; }
+    public int Prefetch { get; init; }
+
+    /// <summary>True if <see cref="QueueConsumers.SharedCredit"/> limits the link too.</summary>
+    public bool UsesSharedCredit { get; set; }
 
     public LinkState State { get; private set; }
 
@@ -138,9 +141,10 @@ internal sealed class QueueLink(QueueImage queue, QueueOperation operation, int 
         if (delivery.Session == Session) _settled.Add(new(delivery.Offset, settlement));
     }
 
-    public QueueMessage.Flow NextFlow(int windowBytes)
+    public QueueMessage.Flow NextFlow(int windowBytes, int sharedCredit = int.MaxValue)
     {
         var credit = IsWanted ? (Prefetch > 0 ? Prefetch : int.MaxValue) - Unsettled : 0;
+        if (UsesSharedCredit) credit = Math.Min(credit, sharedCredit);
         var flow = new QueueMessage.Flow(Session, _flows++, _count + credit, _bytes + windowBytes - _unsentBytes, [.. _settled]);
         _settled.Clear();
         return flow;

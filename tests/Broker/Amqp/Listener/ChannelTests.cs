@@ -85,6 +85,76 @@ public sealed class ChannelTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_full_channel_leaves_the_messages_of_its_other_queues_to_other_consumers()
+    {
+        await _client.DeclareAsync("other");
+        await _client.CallAsync<BasicQosOk>(new BasicQos(0, 1, Global: true));
+        await _client.CallAsync<BasicConsumeOk>(new BasicConsume("q", "a"));
+        await _client.CallAsync<BasicConsumeOk>(new BasicConsume("other", "b"));
+        await _client.PublishAsync("q");
+        await _client.NextAsync<BasicDeliver>();
+        await _client.DeclareAsync("other"); // The queue has processed the channel's flow when it answers.
+
+        await _client.PublishAsync("other");
+
+        Assert.Equal(new("other", 1, 1), await _client.DeclareAsync("other"));
+        Assert.Equal("b", (await _client.CallAsync<BasicDeliver>(new BasicAck(1))).Consumer);
+    }
+
+    [Fact]
+    public async Task A_new_consumer_takes_only_what_the_deliveries_of_a_cancelled_one_leave_of_the_limit()
+    {
+        await _client.CallAsync<BasicQosOk>(new BasicQos(0, 2, Global: true));
+        await _client.CallAsync<BasicConsumeOk>(new BasicConsume("q", "a"));
+        await _client.PublishAsync("q");
+        await _client.NextAsync<BasicDeliver>();
+        await _client.CallAsync<BasicCancelOk>(new BasicCancel("a"));
+        await _client.PublishAsync("q", 5);
+
+        await _client.CallAsync<BasicConsumeOk>(new BasicConsume("q", "b"));
+        await _client.NextAsync<BasicDeliver>();
+
+        Assert.Equal(new("q", 4, 1), await _client.DeclareAsync("q"));
+        await _client.CallAsync<BasicDeliver>(new BasicAck(1));
+        Assert.Equal(new("q", 3, 1), await _client.DeclareAsync("q"));
+    }
+
+    [Fact]
+    public async Task A_channel_with_a_limit_starves_none_of_its_queues()
+    {
+        string[] queues = ["q", "second", "third"];
+        foreach (var queue in queues) await _client.DeclareAsync(queue);
+        foreach (var queue in queues) await _client.PublishAsync(queue, 100);
+        await _client.CallAsync<BasicQosOk>(new BasicQos(0, 1, Global: true));
+        await _client.SendAsync([.. queues.Select(queue => new BasicConsume(queue, queue, NoWait: true))]);
+
+        // No queue runs empty, so a queue that always won would keep the others waiting until the timeout.
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        var served = queues.ToDictionary(queue => queue, _ => 0);
+        while (served.Values.Min() < 20)
+        {
+            Assert.False(timeout.IsCancellationRequested, string.Join(' ', served));
+            var delivery = await _client.NextAsync<BasicDeliver>();
+            served[delivery.Consumer]++;
+            await _client.PublishAsync(delivery.Consumer);
+            await _client.SendAsync(new BasicAck(delivery.Tag));
+        }
+    }
+
+    [Fact]
+    public async Task A_new_limit_reaches_the_queue_although_another_method_follows_at_once()
+    {
+        await _client.CallAsync<BasicConsumeOk>(new BasicConsume("q", "a"));
+        await _client.SendAsync(new BasicQos(0, 1, Global: true), new QueueDeclare("q", Durable: true));
+        await _client.SkipToAsync<Method.QueueDeclareOk>();
+
+        await _client.PublishAsync("q", 5);
+        await _client.NextAsync<BasicDeliver>();
+
+        Assert.Equal(new("q", 4, 1), await _client.DeclareAsync("q"));
+    }
+
+    [Fact]
     public async Task A_delivery_without_an_acknowledgement_ends_its_channel_and_returns()
     {
         await _client.SendAsync(new QueueDeclare("t", Arguments: FieldTable.Of(("x-consumer-timeout", 1))), new BasicConsume("t"));
