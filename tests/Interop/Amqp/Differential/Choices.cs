@@ -28,6 +28,9 @@ internal sealed class Choices(int seed, string prefix)
     /// <summary>True if a queue may have both priorities and a length limit.</summary>
     public bool HasLimitedPriorities { get; private set; }
 
+    /// <summary>True if a queue may reject a publish.</summary>
+    public bool HasRejectingQueue { get; private set; }
+
     public int Below(int limit) => _random.Next(limit);
 
     public bool Percent(int chance) => Below(100) < chance;
@@ -70,6 +73,7 @@ internal sealed class Choices(int seed, string prefix)
         if (Percent(10)) arguments["unknown"] = 1;
         var hasLimit = arguments.ContainsKey("x-max-length") || arguments.ContainsKey("x-max-length-bytes");
         HasLimitedPriorities |= hasLimit && arguments.ContainsKey("x-max-priority");
+        HasRejectingQueue |= hasLimit && arguments.GetValueOrDefault("x-overflow") is "reject-publish" or "reject-publish-dlx";
         return shape;
     }
 

@@ -41,8 +41,11 @@ internal sealed class Sequence(Choices choose, Session known) : ISequence
             var step = Next();
             yield return step;
             // A longer transaction would race with the consumers.
-            if (!step.HasReply && known[step.Place].IsTransactional)
-                yield return choose.Percent(75) ? Steps.Commit(step.Place) : Steps.Rollback(step.Place);
+            if (step.HasReply || !known[step.Place].IsTransactional) continue;
+            // If one queue rejects the message and another delivers it, the delivery races with the end of the channel.
+            var mayFailInPart = choose.HasRejectingQueue && step["exchange"] is string { Length: > 0 };
+            if (mayFailInPart && known[step.Place].HasConsumer) yield return Steps.Cancel(step.Place);
+            yield return choose.Percent(75) ? Steps.Commit(step.Place) : Steps.Rollback(step.Place);
         }
     }
 
