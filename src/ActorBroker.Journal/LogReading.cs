@@ -222,6 +222,9 @@ internal static class LogReading
                 Bound? bound = upTo >= segmentEnd ? null : end;
                 if (TryFind(segment, from, bound, (endPosition, segmentEnd), maxBytes, minOneBatch, out range))
                 {
+                    // The known corrupt offsets may lack the gap that compaction has left before them.
+                    if (range is null && minOneBatch && bound is { IsCorruption: true })
+                        return Lost(log, LogStorageFailure.Damaged, from, upTo + 1, "no intact batch precedes the corrupt offsets");
                     if (range is null || !skipsEmpty || segmentEnd >= upTo || segmentEnd >= logEnd) return null;
                     if (range.Position + range.LengthBytes < endPosition || !IsEmptyUpTo(range, segmentEnd)) return null;
                     range.Dispose();

@@ -163,6 +163,20 @@ public sealed class CoordinatorJournalTests : TestKit
         ExpectTerminated(words);
     }
 
+    /// <summary>Otherwise the coordinator would serve without the rest of its state. Found by seed 511638.</summary>
+    [Fact]
+    public void An_empty_read_before_the_end_of_the_log_does_not_end_the_recovery()
+    {
+        var replica = CreateTestProbe();
+        var words = Start(ReplicaOf(replica));
+        replica.ExpectMsg<ReadRequest>().Answer(ErrorCode.None, new(9), new(9), Offset.Zero, seenUpTo: new(9));
+        words.Tell(new Store("a"));
+
+        Later(() => replica.HasMessages);
+
+        Assert.Equal(Offset.Zero, replica.ExpectMsg<ReadRequest>().From);
+    }
+
     [Fact]
     public void Requests_that_wait_for_a_recovery_are_refused_when_the_actor_stops()
     {

@@ -169,7 +169,7 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
             if (read.LoadFailure is { } failure) ExceptionDispatchInfo.Throw(failure);
             if (Search(PartitionLog, read, upTo) is not var (from, range, aborted)) return ErrorCode.OffsetOutOfRange;
             read.From = from;
-            // A coordinator's replay ignores the limit of file handles, because it treats an empty answer as the log's end.
+            // A coordinator's replay ignores the limit of file handles, because all its clients wait for it.
             if (!read.ToLogEnd && range.Handle is { } file && !environment.Handles.AllowsFetch(file))
             {
                 // The client fetches again. By then other fetches have closed their files, and this file gets a lower handle.

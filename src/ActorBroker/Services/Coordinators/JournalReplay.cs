@@ -103,6 +103,11 @@ internal sealed class JournalReplay(ReplayMessages replay, JournalPartition part
             return;
         }
         else if (read.Error is not ErrorCode.None) throw new JournalException(read.Error);
+        else if (!_reader.IsAtEnd)
+        {
+            ReadLater(); // An empty answer does not show that the log has no further records.
+            return;
+        }
         else if (isCommitted || (!read.CanCommit && partition.Replay!.ServesUncommitted))
         {
             if (_events > 0) Log.Loaded(partition.Log, _events, partition.Leadership.Log.Partition);

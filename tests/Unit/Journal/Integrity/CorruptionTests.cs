@@ -33,6 +33,25 @@ public sealed partial class CorruptionTests
         Assert.Equal(23, log.Read(23).FirstOffset.Value);
     }
 
+    /// <summary>A verification that begins with the corrupt batch knows nothing of the gap before it. Found by seed 511638.</summary>
+    [Fact]
+    public void A_read_from_the_gap_before_a_corrupt_batch_fails_instead_of_finding_no_records()
+    {
+        using var leader = Filled(10, new TestDisk());
+        var kept = leader.ReadAll().Where((_, offset) => offset is not (3 or 4)).SelectMany(batch => batch).ToArray();
+        using var log = _disk.Open(Flushed with { CleanupCompact = true, IndexIntervalBytes = 1 });
+        Assert.True(log.TryStageFromLeader(kept, TestBatch.Time));
+        log.WriteStaged(TestBatch.Time);
+        _disk.Files.FlipBit(_disk.PathOf(0), 8 * ((3 * BatchBytes) + 70));
+        log.Verify(new(5), bytes: 1);
+        Assert.Equal([(5, 6)], log.Corrupt());
+
+        Assert.Equal(LogStorageFailure.Damaged, Assert.Throws<LogStorageException>(() => log.Read(3)).Failure);
+
+        log.Verify(new(3), bytes: 1);
+        Assert.Equal([(3, 6)], log.Corrupt());
+    }
+
     [Fact]
     public void The_same_bytes_after_the_last_flush_are_a_torn_tail()
     {
