@@ -1,4 +1,6 @@
 using ActorBroker.Journal.Compaction;
+using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Integrity;
 using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
@@ -24,6 +26,7 @@ internal sealed class KeyRead(SegmentList segments, ReadKeyRequest request, Offs
 
     private const int EntriesAtOnce = 1024;
 
+    private readonly UInt128 _hash = KeyCondition.HashOf(request.RecordKey);
     private readonly KeySearch _search = new(segments, KeyCondition.HashOf(request.RecordKey), start, end);
     private readonly BatchReader _reader = new(BatchCostBytes);
     private readonly RecordBatchRewriter _rewriter = new();
@@ -67,7 +70,7 @@ internal sealed class KeyRead(SegmentList segments, ReadKeyRequest request, Offs
             {
                 if (segment.BaseOffset + entry.OffsetDelta < from) continue; // The last batch had this record too.
                 if (_output.Length >= request.MaxBytes || _scannedBytes >= MaxScannedBytes) return from;
-                from = Copy(segment, entry, sequence).NextOffset;
+                from = Copy(segment, entry, sequence).To;
             }
             if (entries.Count < EntriesAtOnce) i++;
         }
@@ -84,29 +87,44 @@ internal sealed class KeyRead(SegmentList segments, ReadKeyRequest request, Offs
             var segment = segments.All[i];
             if (_search.Last(segment, before) is not { } entry) i--;
             else if (segment.BaseOffset + entry.OffsetDelta < from) break;
-            else before = Copy(segment, entry, sequence: 0).BaseOffset; // It copies nothing from an aborted batch.
+            else before = Copy(segment, entry, sequence: 0).From; // It copies nothing from an aborted batch.
         }
         return end;
     }
 
     /// <summary>Copies the key's records in the entry's batch, from the entry's record on.</summary>
-    private RecordBatchHeader Copy(LogSegment segment, KeyEntry entry, long sequence)
+    /// <returns>The offsets from the batch's start to the last record that was checked.</returns>
+    /// <exception cref="LogStorageException">The batch is corrupt, or its offset contradicts the entry.</exception>
+    private OffsetRange Copy(LogSegment segment, KeyEntry entry, long sequence)
     {
-        if (segment.HeaderAt(entry.Position) is { Attributes.IsTransactional: true } known && IsHidden(known)) return known;
+        var first = segment.BaseOffset + entry.OffsetDelta;
+        if (segment.HeaderAt(entry.Position) is { Attributes.IsTransactional: true } known
+            && new OffsetRange(known.BaseOffset, known.NextOffset) is var offsets && offsets.Contains(first) && IsHidden(known))
+            return offsets;
         using var records = RecordBatchReader.Open(segment.ReadChecked(_reader, entry.Position), BatchCleaner.MaxDecompressedBytes);
-        var (header, count, first) = (records.Header, 0, segment.BaseOffset + entry.OffsetDelta);
+        var header = records.Header;
+        var count = 0;
+        var last = first;
+        var matchesEntry = false;
         _scannedBytes += BatchCostBytes;
         _rewriter.Begin(header);
         foreach (var record in records)
         {
             _scannedBytes += record.Length + 8;
-            if (record.Offset < first || !record.HasKey || !record.Key.SequenceEqual(request.RecordKey)) continue;
+            if (record.Offset < first || !record.HasKey) continue;
+            matchesEntry |= record.Offset == first && KeyCondition.HashOf(record.Key) == _hash;
+            if (!record.Key.SequenceEqual(request.RecordKey)) continue;
+            last = record.Offset;
             if (sequence > 0 && KeyHeaders.OfStored(record, header).Sequence < sequence) continue;
             _rewriter.Keep(record);
             count++;
         }
+        // The CRC does not cover a batch's offset. If it was lowered by less than the batch's size, the key's next entry shows that.
+        if (!matchesEntry)
+            throw new LogStorageException(
+                LogStorageFailure.Damaged, segment.Path, $"{segment.Path} is corrupt: the batch of offset {first} has other offsets.");
         if (count > 0) _rewriter.Build(_output, MaxPlainBytes);
-        return header;
+        return new(header.BaseOffset, last + 1);
     }
 
     private bool IsHidden(RecordBatchHeader batch)

@@ -165,6 +165,27 @@ public sealed class KeyIndexTests
         Assert.Equal(LogStorageFailure.Damaged, Assert.Throws<LogStorageException>(() => Read(log, "a", 1)).Failure);
     }
 
+    /// <summary>The CRC does not cover the offset of the second batch, which is 7.</summary>
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    [InlineData(6)]
+    public void A_changed_offset_fails_the_search_instead_of_hiding_records(int bit)
+    {
+        using var log = _disk.Open(Journal);
+        var first = Batch([.. Enumerable.Range(1, 7).Select(sequence => ("a", (long)sequence, 0L))]);
+        log.Append(first);
+        log.Append(Batch(("a", 8, 0), ("a", 9, 0), ("a", 10, 0), ("b", 1, 0), ("b", 2, 0)));
+        log.Append(Batch(("a", 11, 0)));
+        Assert.Equal(11, Read(log, "a", 1).Count);
+
+        _disk.Files.FlipBit(_disk.PathOf(0), (8 * (first.Length + RecordBatchHeader.LengthAt - 1)) + bit);
+
+        Assert.Equal(LogStorageFailure.Damaged, Assert.Throws<LogStorageException>(() => Read(log, "a", 1)).Failure);
+    }
+
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
