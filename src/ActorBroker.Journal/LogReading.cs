@@ -150,11 +150,13 @@ internal static class LogReading
     /// <exception cref="IOException">The disk can't be read.</exception>
     public static Offset AfterDamage(this PartitionLog log, Offset at)
     {
-        if (log.Damage.FirstFrom(at) is { } corrupt && corrupt.Contains(at)) return corrupt.To;
+        var corrupt = log.Damage.FirstFrom(at);
+        if (corrupt?.From <= at) return corrupt.Value.To;
         var segments = log.Segments;
         var index = segments.IndexOf(at);
-        if (segments.All[index].NextIndexed(at) is { } next) return next;
-        return index + 1 < segments.Count ? segments.All[index + 1].BaseOffset : log.LogEndOffset;
+        var next = segments.All[index].NextIndexed(at)
+            ?? (index + 1 < segments.Count ? segments.All[index + 1].BaseOffset : log.LogEndOffset);
+        return corrupt?.From <= next ? corrupt.Value.To : next;
     }
 
     /// <summary>The log has records after the range, so the range does not grow by waiting for more.</summary>

@@ -172,8 +172,8 @@ public sealed class CoordinatorJournalTests : TestKit
         replica.ExpectMsg<ReadRequest>().Answer(ErrorCode.None, new(9), new(9), Offset.Zero, seenUpTo: new(9));
         words.Tell(new Store("a"));
 
+        Assert.Equal(Offset.Zero, replica.ExpectMsg<Replica.DamageFound>().At);
         Later(() => replica.HasMessages);
-
         Assert.Equal(Offset.Zero, replica.ExpectMsg<ReadRequest>().From);
     }
 

@@ -105,7 +105,9 @@ internal sealed class JournalReplay(ReplayMessages replay, JournalPartition part
         else if (read.Error is not ErrorCode.None) throw new JournalException(read.Error);
         else if (!_reader.IsAtEnd)
         {
-            ReadLater(); // An empty answer does not show that the log has no further records.
+            // The log has further offsets, so the batch that should have been found may have a corrupt offset.
+            partition.Leadership.Log.Actor.Tell(new Replica.DamageFound(_reader.Position), ActorRefs.NoSender);
+            ReadLater();
             return;
         }
         else if (isCommitted || (!read.CanCommit && partition.Replay!.ServesUncommitted))

@@ -47,6 +47,7 @@ public sealed partial class CorruptionTests
         Assert.Equal([(5, 6)], log.Corrupt());
 
         Assert.Equal(LogStorageFailure.Damaged, Assert.Throws<LogStorageException>(() => log.Read(3)).Failure);
+        Assert.Equal(6, log.AfterDamage(new(3)).Value);
 
         log.Verify(new(3), bytes: 1);
         Assert.Equal([(3, 6)], log.Corrupt());
