@@ -16,6 +16,8 @@ internal sealed class ChannelView
 
     public bool HasConsumer { get; private set; }
 
+    public bool HasGlobalLimit { get; private set; }
+
     public List<long> Unconfirmed { get; } = [];
 
     public List<long> Unsettled { get; } = [];
@@ -30,6 +32,7 @@ internal sealed class ChannelView
     public void Sent(Step step)
     {
         if (step.Method == Method.BasicPublish && Confirms) Unconfirmed.Add(++_published);
+        if (step.Method == Method.BasicQos) HasGlobalLimit = step["global"] is true && step["count"] is not (short)0;
         if (step.Method == Method.BasicRecover) Unsettled.Clear();
         if (step["tag"] is long tag) _uncommitted.AddRange(Remove(Unsettled, tag, step["multiple"] is true));
         if (step.Method == Method.TxRollback && IsTransactional) Unsettled.AddRange(_uncommitted);

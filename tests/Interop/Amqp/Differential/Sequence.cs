@@ -114,6 +114,10 @@ internal sealed class Sequence(Choices choose, Session known) : ISequence
     private Step Settle(Place at)
     {
         var tag = known[at].Unsettled.Count > 0 && choose.Percent(93) ? choose.OneOf(known[at].Unsettled) : choose.OneOf(0, 1, 1000);
+        // In RabbitMQ, a requeued message races with the credit that it frees in a global limit, so either consumer may get it.
+        var rival = at with { Connection = 1 - at.Connection };
+        if (known[at] is { HasGlobalLimit: true, HasConsumer: true } && known[rival].HasConsumer)
+            return Steps.Ack(at, tag, multiple: false);
         return choose.Below(10) switch
         {
             < 3 => Steps.Ack(at, tag, multiple: choose.Percent(30)),
