@@ -108,8 +108,10 @@ internal sealed class Sequence(Choices choose, Session known) : ISequence
         return Steps.Bind(at, _bindings[^1]);
     }
 
-    private Step Consume(Place at, string queue) =>
-        Steps.Consume(at, queue, noAck: choose.Percent(15), exclusive: choose.Percent(10), new() { ["x-priority"] = at.Connection });
+    /// <summary>In RabbitMQ, a global limit that has stopped a queue also stops its later consumers without acknowledgements.</summary>
+    private Step Consume(Place at, string queue) => Steps.Consume(
+        at, queue, noAck: choose.Percent(15) && !known[at].HasGlobalLimit, exclusive: choose.Percent(10),
+        new() { ["x-priority"] = at.Connection });
 
     private Step Settle(Place at)
     {
