@@ -45,8 +45,14 @@ internal static class InternalTopicRules
         var moves = ReplicaBalance.Repair(load with { Partitions = [.. partitions] }, BalanceRules.MaxSteps(load));
         ImmutableArray<MetadataEvent> configs = [.. growing.Values.SelectMany(wanted => RaisedMinimum(after, wanted))];
         var started = BalanceRules.Start(configs.Aggregate(after, (i, e) => i.Apply(e)), moves, policy);
-        return decision with { Events = [.. decision.Events, .. configs, .. started] };
+        var end = IsChangeOfKnownBroker(image, decision.Events[^1]) ? decision.Events.Length - 1 : decision.Events.Length;
+        return decision with { Events = decision.Events.InsertRange(end, configs.AddRange(started)) };
     }
+
+    /// <summary>Such an event must stay the last one: see <see cref="PartitionSweep.Because"/>. Only a new broker's registration precedes
+    /// the growth, because replicas need a registered broker.</summary>
+    private static bool IsChangeOfKnownBroker(MetadataImage before, MetadataEvent change) =>
+        change is MetadataEvent.BrokerChanged || (change is MetadataEvent.BrokerRegistered e && before.Brokers.ContainsKey(e.Broker.Id));
 
     private static bool MayAllowGrowth(MetadataImage before, MetadataEvent change) => change switch
     {

@@ -89,6 +89,22 @@ public class BalanceRulesTests
         Assert.Single(cluster.Partition("t").Replicas);
     }
 
+    /// <summary>The next controller unfences the broker again only if the journal lacks that event.</summary>
+    [Fact]
+    public void The_growth_of_an_internal_topic_is_stored_before_the_change_of_the_broker_that_allows_it()
+    {
+        var cluster = Clusters.Of(2) with { Policy = Policy };
+        cluster.Change(1, BrokerChange.Fence);
+        cluster.Create(Internal, 1, 1);
+        Assert.Single(cluster.Partition(Internal).Target);
+
+        cluster.Change(1, BrokerChange.Unfence);
+
+        Assert.Equal(2, cluster.Partition(Internal).Target.Length);
+        Assert.True(cluster.Events.FindLastIndex(e => e is MetadataEvent.PartitionsChanged)
+            < cluster.Events.FindLastIndex(e => e is MetadataEvent.BrokerChanged));
+    }
+
     [Fact]
     public void An_internal_topic_grows_at_once_if_its_creator_knew_too_few_brokers()
     {
