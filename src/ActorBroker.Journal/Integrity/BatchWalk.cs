@@ -214,9 +214,16 @@ internal sealed class BatchWalk(ILogFile file, WalkBounds bounds) : IDisposable
             if (successor.BaseOffset != NextOffset + header.LastOffsetDelta + 1) suspectEnd += successor.TotalBytes;
             return false;
         }
-        // If several batches contradict the epochs, the file of the epochs is wrong.
-        if (contradictsEpochs) return _contradictsEpochs || (successor.LeaderEpoch >= header.LeaderEpoch && ContradictsEpochs(successor));
+        if (contradictsEpochs) return _contradictsEpochs || RefutesEpochs(header, successor, suspectEnd + successor.TotalBytes);
         return successor.LeaderEpoch >= header.LeaderEpoch || header.LeaderEpoch == _epoch || !KnownEpochOf(header).IsNone;
+    }
+
+    /// <summary>If two batches contradict the epochs, the file of the epochs is wrong, unless the third batch returns to a lower epoch that
+    /// the file confirms.</summary>
+    private bool RefutesEpochs(in RecordBatchHeader first, in RecordBatchHeader second, long thirdPosition)
+    {
+        if (second.LeaderEpoch < first.LeaderEpoch || !ContradictsEpochs(second)) return false;
+        return !TryPeek(thirdPosition, out var third) || third.LeaderEpoch >= second.LeaderEpoch || ContradictsEpochs(third);
     }
 
     /// <summary>Returns true if the batch ends where the segment is known to end.</summary>

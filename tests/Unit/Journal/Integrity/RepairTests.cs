@@ -144,6 +144,21 @@ public sealed class RepairTests
     }
 
     [Fact]
+    public void Two_batches_with_raised_epochs_are_repaired_instead_of_their_successors()
+    {
+        using var log = Filled(_disk, Config);
+        using var other = Filled(_otherDisk, Config);
+        _disk.Files.FlipBit(_disk.PathOf(10), 8 * ((4 * BatchBytes) + RecordBatchHeader.MagicAt - 1));
+        _disk.Files.FlipBit(_disk.PathOf(10), 8 * ((5 * BatchBytes) + RecordBatchHeader.LeaderEpochAt));
+
+        log.Scrub();
+
+        Assert.Equal([(14, 16)], log.Corrupt());
+        log.RepairFrom(other);
+        Assert.Equal(other.ReadAll(), log.ReadAll());
+    }
+
+    [Fact]
     public void A_log_that_has_diverged_is_no_source()
     {
         using var log = Filled(_disk, Config);
