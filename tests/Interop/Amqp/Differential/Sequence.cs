@@ -39,12 +39,12 @@ internal sealed class Sequence(Choices choose, Session known) : ISequence
         for (var count = 0; count < Length; count++)
         {
             var step = Next();
+            // If one queue rejects a committed message and another delivers it, the delivery races with the end of the channel.
+            var mayFailInPart = choose.HasRejectingQueue && step is { Method: Method.BasicPublish } && step["exchange"] is not "";
+            if (mayFailInPart && known[step.Place] is { IsTransactional: true, HasConsumer: true }) yield return Steps.Cancel(step.Place);
             yield return step;
             // A longer transaction would race with the consumers.
             if (step.HasReply || !known[step.Place].IsTransactional) continue;
-            // If one queue rejects the message and another delivers it, the delivery races with the end of the channel.
-            var mayFailInPart = choose.HasRejectingQueue && step["exchange"] is string { Length: > 0 };
-            if (mayFailInPart && known[step.Place].HasConsumer) yield return Steps.Cancel(step.Place);
             yield return choose.Percent(75) ? Steps.Commit(step.Place) : Steps.Rollback(step.Place);
         }
     }
