@@ -86,17 +86,7 @@ internal sealed class Forwarder(
     /// <param name="hasKeyless">False if the records without a key are already forwarded.</param>
     private async Task<ForwardedWindow> NextWindowAsync(Offset from, Offset upTo, bool hasKeyless, CancellationToken stopping)
     {
-        using var records = new PooledBuffer();
-        queue.Read(from, upTo, records);
-        var to = from;
-        foreach (var batch in new RecordBatches(records.WrittenSpan))
-        {
-            to = batch.Header.NextOffset;
-            if (!RecordBatchHeader.IsWholeBatch(batch.Bytes))
-                Log.Damaged(logger, queue.Journal.Directory, batch.Header.BaseOffset.Value, to.Value);
-        }
-        if (to == from) throw new InvalidDataException($"{queue.Journal} is damaged at offset {to}");
-
+        var to = queue.Journal.EndOfWindow(from, upTo);
         var topic = await TopicAsync(stopping);
         _identity = _identity.Epoch is < 0 or short.MaxValue
             ? await ProducerIdentity.RequestAsync(client, stopping)
@@ -120,7 +110,8 @@ internal sealed class Forwarder(
         List<PartitionBatches> partitions;
         using (var records = new PooledBuffer())
         {
-            queue.Read(window.From, window.To, records);
+            foreach (var lost in queue.Journal.ReadWindow(window, records))
+                Log.Damaged(logger, queue.Journal.Directory, lost.From.Value, lost.To.Value);
             partitions = PartitionBatches.Of(records.WrittenSpan, window, queue.TargetPartition, codec);
         }
         foreach (var excluded in partitions.FindAll(p => !isIncluded(p.Partition))) excluded.Dispose();

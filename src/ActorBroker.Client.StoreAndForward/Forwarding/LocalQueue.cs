@@ -6,7 +6,6 @@ using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Integrity;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
-using ActorBroker.Protocol.Records.Compression;
 
 namespace ActorBroker.Client.Forwarding;
 
@@ -111,16 +110,6 @@ internal sealed class LocalQueue : IDisposable
     {
         Journal.HighWatermark = Forwarded; // Retention keeps the records from the high watermark on.
         if (allFiles || Journal.SegmentCount > 1 || Journal.SizeBytes >= MinDeletedBytes) Journal.ApplyRetention(nowMs);
-    }
-
-    /// <summary>Reads whole batches: the largest number that fits into a window, and at least one.</summary>
-    /// <exception cref="IOException">The disk can't be read.</exception>
-    public void Read(Offset from, Offset upTo, PooledBuffer output)
-    {
-        if (!Journal.TryRead(from, upTo, WindowBytes, minOneBatch: true, out var range))
-            throw new InvalidOperationException(
-                $"{Journal}: offset {from} is not between {Journal.LogStartOffset} and {Journal.LogEndOffset}");
-        using (range) output.Advance(range.Read(output.GetSpan(range.LengthBytes)[..range.LengthBytes]));
     }
 
     /// <summary>Saves the progress. It survives a crash of the program.</summary>

@@ -18,7 +18,7 @@ internal sealed class PartitionBatches(int partition, ProducerIdentity identity,
     public bool IsDone => _batches.Count == 0;
 
     /// <summary>Divides the records of a window. The result depends only on the arguments.</summary>
-    /// <param name="records">Whole batches of the local log.</param>
+    /// <param name="records">Intact batches of the local log.</param>
     /// <param name="target">The partition of all records, or null if their keys decide.</param>
     public static List<PartitionBatches> Of(
         ReadOnlySpan<byte> records, ForwardedWindow window, int? target, CompressionCodec codec)
@@ -26,7 +26,6 @@ internal sealed class PartitionBatches(int partition, ProducerIdentity identity,
         var partitions = new Dictionary<int, PartitionBatches>();
         foreach (var batch in new RecordBatches(records))
         {
-            if (!RecordBatchHeader.IsWholeBatch(batch.Bytes)) continue; // The batch is damaged on disk.
             using var reader = RecordBatchReader.Open(batch.Bytes, int.MaxValue);
             foreach (var record in reader)
             {

@@ -83,6 +83,9 @@ internal sealed class BatchWalk(ILogFile file, WalkBounds bounds) : IDisposable
     /// <summary>The corrupt or missing offsets directly before <see cref="Position"/>. The range is usually empty.</summary>
     public OffsetRange Gap { get; private set; }
 
+    /// <summary>True if the disk has failed to read a block, which the walk has then treated as corrupt.</summary>
+    public bool HasUnreadableBlocks => _chunk.HasUnreadableBlocks;
+
     /// <summary>The current batch's bytes, which are valid until the next call.</summary>
     public ReadOnlySpan<byte> Bytes => _chunk.At(Position, (int)Header.TotalBytes)[..(int)Header.TotalBytes];
 

@@ -20,6 +20,8 @@ internal sealed class ChunkReader(ILogFile file, long end, long? neededEnd = nul
     private int _count;
     private int _unreadableBlocks;
 
+    public bool HasUnreadableBlocks => _unreadableBlocks > 0;
+
     /// <summary>Returns the buffered bytes from the position on, which are valid until the next call.</summary>
     /// <returns>At least <paramref name="atLeast"/> bytes, unless the file ends before.</returns>
     /// <exception cref="IOException">The disk has failed.</exception>

@@ -6,6 +6,7 @@ using ActorBroker.Journal.Files;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Partitioning;
+using ActorBroker.Protocol.Records;
 using ActorBroker.Tests.Broker.Client.Support;
 
 namespace ActorBroker.Tests.Broker.Client.Forwarding;
@@ -13,6 +14,7 @@ namespace ActorBroker.Tests.Broker.Client.Forwarding;
 public sealed class LocalStoreTests : IAsyncLifetime
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly string FirstSegment = Path.Combine("store", "orders-0", "00000000000000000000.log");
 
     private readonly int _port = Ports.Free();
     private readonly FaultyFileSystem _disk = new(TimeProvider.System);
@@ -168,11 +170,56 @@ public sealed class LocalStoreTests : IAsyncLifetime
     {
         await using (var store = Open())
             for (var i = 0; i < 3; i++) await store.CreateProducer<string>().SendAsync(new("orders", "k", $"{i}"));
-        var log = Path.Combine("store", "orders-0", "00000000000000000000.log");
-        _disk.FlipBit(log, (_disk.ReadAll(log).Length / 2) * 8); // In the second of three batches with the same size.
+        _disk.FlipBit(FirstSegment, (_disk.ReadAll(FirstSegment).Length / 2) * 8); // In the second of three batches with the same size.
         await StartBrokerAsync();
         await using (var store = Open()) await store.FlushAsync().WaitAsync(Patience);
         await AssertStoredAsync([0, 2]);
+    }
+
+    /// <summary>A window has two of these batches, and the CRC does not cover the first 17 bytes of a batch.</summary>
+    [Theory]
+    [InlineData(1, RecordBatchHeader.LengthAt - 1, 0)] // The offset 1 becomes 0.
+    [InlineData(1, RecordBatchHeader.LengthAt - 1, 1)] // The offset 1 becomes 3.
+    [InlineData(2, RecordBatchHeader.LengthAt - 1, 0)] // The offset 2 becomes 3.
+    [InlineData(1, 0, 6)] // The offset is beyond the end of the log.
+    [InlineData(1, RecordBatchHeader.LengthAt, 6)]
+    [InlineData(2, RecordBatchHeader.LeaderEpochAt - 1, 0)]
+    [InlineData(2, RecordBatchHeader.MagicAt, 0)]
+    [InlineData(1, 22, 0)] // This is the codec, which the CRC covers.
+    public async Task A_damaged_header_costs_only_its_own_batch(int damaged, int headerByte, int bit)
+    {
+        const int Batches = 8;
+        await StoreLargeBatchesAsync(Batches);
+        var batchBytes = _disk.ReadAll(FirstSegment).Length / Batches;
+        _disk.FlipBit(FirstSegment, (8L * ((damaged * batchBytes) + headerByte)) + bit);
+
+        await StartBrokerAsync();
+        await using (var store = Open()) await store.FlushAsync().WaitAsync(Patience);
+
+        await AssertStoredAsync(Enumerable.Range(0, Batches).Where(value => value != damaged));
+    }
+
+    /// <summary>The store has the only copy, and the next read may succeed.</summary>
+    [Fact]
+    public async Task Records_that_the_disk_fails_to_read_are_not_given_up()
+    {
+        await StoreLargeBatchesAsync(4);
+        await StartBrokerAsync();
+        _disk.MakeUnreadable(FirstSegment, 300_000..300_001);
+        const int BlockBeforeBadOne = 72 * 4096;
+        var attempts = 0;
+        _disk.Watch = call =>
+        {
+            if (call is { Kind: FileCallKind.Read, Position: BlockBeforeBadOne }) Interlocked.Increment(ref attempts);
+        };
+
+        await using var store = Open();
+        await UntilAsync(() => Volatile.Read(ref attempts) >= 10);
+        Assert.Equal(4, store.WaitingRecords);
+
+        _disk.MakeUnreadable(FirstSegment, 0..0);
+        await store.FlushAsync().WaitAsync(Patience);
+        await AssertStoredAsync([0, 1, 2, 3]);
     }
 
     [Fact]
@@ -426,6 +473,13 @@ public sealed class LocalStoreTests : IAsyncLifetime
     }
 
     private LocalStore Open(LocalStoreOptions? options = null) => new(_client, options ?? _options);
+
+    private async Task StoreLargeBatchesAsync(int count)
+    {
+        await using var store = Open();
+        var values = store.CreateProducer<string>();
+        for (var i = 0; i < count; i++) await values.SendAsync(new("orders", "k", $"{i}") { Headers = [new("filler", new byte[200_000])] });
+    }
 
     private async Task StartBrokerAsync(params (string Key, string Value)[] configs)
     {
