@@ -33,6 +33,9 @@ internal sealed class KeyRead(SegmentList segments, ReadKeyRequest request, Offs
     private readonly PooledBuffer _output = new();
     private long _scannedBytes;
 
+    /// <summary>True if the answer depends on which transactions were aborted.</summary>
+    public bool HasUsedTransactionIndexes { get; private set; }
+
     public ReadKeyResponse Run()
     {
         var isNumbered = request.FromSequence > 0;
@@ -62,6 +65,7 @@ internal sealed class KeyRead(SegmentList segments, ReadKeyRequest request, Offs
     /// <returns>The offset at which the next request continues.</returns>
     private Offset CopyFrom(Offset from, long sequence)
     {
+        (int Segment, int Position)? copied = null;
         for (var i = segments.IndexOf(from); i < segments.Count && from < end;)
         {
             var segment = segments.All[i];
@@ -69,8 +73,11 @@ internal sealed class KeyRead(SegmentList segments, ReadKeyRequest request, Offs
             foreach (var entry in entries)
             {
                 if (segment.BaseOffset + entry.OffsetDelta < from) continue; // The last batch had this record too.
-                if (_output.Length >= request.MaxBytes || _scannedBytes >= MaxScannedBytes) return from;
+                // A further entry of the copied batch shows that its offset was lowered, so it must be checked before the answer ends.
+                var isFull = _output.Length >= request.MaxBytes || _scannedBytes >= MaxScannedBytes;
+                if (isFull && copied != (i, entry.Position)) return from;
                 from = Copy(segment, entry, sequence).To;
+                copied = (i, entry.Position);
             }
             if (entries.Count < EntriesAtOnce) i++;
         }
@@ -98,8 +105,9 @@ internal sealed class KeyRead(SegmentList segments, ReadKeyRequest request, Offs
     private OffsetRange Copy(LogSegment segment, KeyEntry entry, long sequence)
     {
         var first = segment.BaseOffset + entry.OffsetDelta;
-        if (segment.HeaderAt(entry.Position) is { Attributes.IsTransactional: true } known
-            && new OffsetRange(known.BaseOffset, known.NextOffset) is var offsets && offsets.Contains(first) && IsHidden(known))
+        var known = segment.HeaderAt(entry.Position);
+        var isHidden = known is { Attributes.IsTransactional: true } && IsHidden(known.Value);
+        if (isHidden && ConfirmedOffsets(segment, entry.Position, known.GetValueOrDefault()) is { } offsets && offsets.Contains(first))
             return offsets;
         using var records = RecordBatchReader.Open(segment.ReadChecked(_reader, entry.Position), BatchCleaner.MaxDecompressedBytes);
         var header = records.Header;
@@ -115,7 +123,7 @@ internal sealed class KeyRead(SegmentList segments, ReadKeyRequest request, Offs
             matchesEntry |= record.Offset == first && KeyCondition.HashOf(record.Key) == _hash;
             if (!record.Key.SequenceEqual(request.RecordKey)) continue;
             last = record.Offset;
-            if (sequence > 0 && KeyHeaders.OfStored(record, header).Sequence < sequence) continue;
+            if (isHidden || (sequence > 0 && KeyHeaders.OfStored(record, header).Sequence < sequence)) continue;
             _rewriter.Keep(record);
             count++;
         }
@@ -127,10 +135,15 @@ internal sealed class KeyRead(SegmentList segments, ReadKeyRequest request, Offs
         return new(header.BaseOffset, last + 1);
     }
 
+    /// <summary>Returns a batch's offsets if the next batch continues them, so that its records need not be read to check them.</summary>
+    private static OffsetRange? ConfirmedOffsets(LogSegment segment, long position, in RecordBatchHeader batch) =>
+        segment.HeaderAt(position + batch.TotalBytes)?.BaseOffset == batch.NextOffset ? new(batch.BaseOffset, batch.NextOffset) : null;
+
     private bool IsHidden(RecordBatchHeader batch)
     {
         _scannedBytes += BatchCostBytes;
-        return request.IsolationLevel == IsolationLevel.ReadCommitted
-            && LogReading.AbortedBetween(segments, batch.BaseOffset, batch.NextOffset).Any(each => each.ProducerId == batch.ProducerId);
+        if (request.IsolationLevel != IsolationLevel.ReadCommitted) return false;
+        HasUsedTransactionIndexes = true;
+        return LogReading.AbortedBetween(segments, batch.BaseOffset, batch.NextOffset).Any(each => each.ProducerId == batch.ProducerId);
     }
 }

@@ -36,11 +36,15 @@ internal static class KeyReading
         keys, key => new KeySearch(segments, key, log.LogStartOffset, log.LogEndOffset).StateDownTo(long.MaxValue, out _).Last));
 
     /// <summary>Answers a request for the records of a key before an offset.</summary>
-    /// <inheritdoc cref="LastSequences" path="/returns|/exception"/>
+    /// <returns>Null if the log has changed meanwhile, or its transaction indexes must be rebuilt. The caller must ask again.</returns>
+    /// <inheritdoc cref="LastSequences" path="/exception"/>
     public static ReadKeyResponse? ReadKey(this PartitionLog log, ReadKeyRequest request, Offset end) => UnlessChanged(log, segments =>
     {
+        var wasStale = log.Damage.IsStale;
         using var read = new KeyRead(segments, request, log.LogStartOffset, end);
-        return read.Run();
+        var response = read.Run();
+        // Like a fetch, the reader waits until the indexes can tell which transactions were aborted.
+        return read.HasUsedTransactionIndexes && (wasStale || log.Damage.IsStale) ? null : response;
     });
 
     private static LogSegment? Behind(SegmentList segments, bool onlyNewest, Offset? before = null)

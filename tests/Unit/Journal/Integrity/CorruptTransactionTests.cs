@@ -2,8 +2,10 @@ using ActorBroker.Journal;
 using ActorBroker.Journal.Compaction;
 using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Integrity;
+using ActorBroker.Journal.Keys;
 using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Tests.Unit.Journal.Compaction;
 using ActorBroker.Tests.Unit.Journal.Support;
@@ -19,6 +21,9 @@ public sealed class CorruptTransactionTests
     private static readonly LogConfig Config = new() { SegmentBytes = 1000, FlushMessages = 1 };
     private static readonly int BitOfAbortMarker = 8 * (Record(0).Length + 65);
 
+    private static readonly ReadKeyRequest CommittedOfKey =
+        new("orders", 0, "key"u8.ToArray()) { IsolationLevel = IsolationLevel.ReadCommitted, MaxBytes = 1 << 20 };
+
     private readonly TestDisk _disk = new();
 
     [Fact]
@@ -29,6 +34,39 @@ public sealed class CorruptTransactionTests
         Assert.Null(AbortedAtStart(log));
         log.ApplyRetention(TestBatch.Time);
         Assert.Equal(Producer, Assert.Single(AbortedAtStart(log)!));
+    }
+
+    [Fact]
+    public void A_key_is_not_read_until_a_lost_index_is_rebuilt()
+    {
+        using var log = WithoutIndex(Config with { HasKeyIndex = true });
+        log.Scrub();
+        Assert.Null(log.ReadKey(CommittedOfKey, log.LogEndOffset));
+
+        log.ApplyRetention(TestBatch.Time);
+
+        var found = TestBatch.Split(log.ReadKey(CommittedOfKey, log.LogEndOffset)!.Records);
+        Assert.Equal(2, Assert.Single(found).Header.BaseOffset.Value);
+    }
+
+    [Fact]
+    public void An_aborted_batch_with_a_raised_offset_does_not_hide_the_next_record_of_a_key()
+    {
+        using var log = _disk.Open(Config with { HasKeyIndex = true });
+        using var aborted = new RecordBatchBuilder(
+            new() { ProducerId = Producer, ProducerEpoch = 0, BaseSequence = 0, IsTransactional = true });
+        aborted.Append(TestBatch.Time, "other"u8.ToArray(), "value"u8.ToArray());
+        aborted.Append(TestBatch.Time, "key"u8.ToArray(), "value"u8.ToArray());
+        log.Append(aborted.Build());
+        using var committed = new RecordBatchBuilder();
+        committed.Append(TestBatch.Time, "key"u8.ToArray(), "value"u8.ToArray());
+        log.Append(committed.Build());
+        log.Append(new ControlRecord(ControlRecordType.Abort, 3).ToBatch(TestBatch.Time, Producer, producerEpoch: 0));
+        Assert.Single(TestBatch.Split(log.ReadKey(CommittedOfKey, log.LogEndOffset)!.Records));
+
+        _disk.Files.FlipBit(_disk.PathOf(0), 8 * (RecordBatchHeader.LengthAt - 1));
+
+        Assert.Throws<LogStorageException>(() => log.ReadKey(CommittedOfKey, log.LogEndOffset));
     }
 
     [Fact]

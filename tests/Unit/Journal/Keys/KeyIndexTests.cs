@@ -186,6 +186,21 @@ public sealed class KeyIndexTests
         Assert.Equal(LogStorageFailure.Damaged, Assert.Throws<LogStorageException>(() => Read(log, "a", 1)).Failure);
     }
 
+    [Fact]
+    public void A_full_answer_does_not_end_with_a_batch_whose_offset_was_lowered()
+    {
+        using var log = _disk.Open(Journal);
+        var first = Batch(("b", 1, 0));
+        log.Append(first);
+        log.Append(Batch(("a", 1, 0), ("a", 2, 0), ("a", 3, 0)));
+        Assert.Equal(3, Read(log, "a", 1).Count);
+
+        _disk.Files.FlipBit(_disk.PathOf(0), 8 * (first.Length + RecordBatchHeader.LengthAt - 1));
+
+        var request = new ReadKeyRequest("orders", 0, Bytes("a")) { FromSequence = 1, MaxBytes = 1 };
+        Assert.Throws<LogStorageException>(() => log.ReadKey(request, log.LogEndOffset));
+    }
+
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
