@@ -163,18 +163,18 @@ public sealed class CoordinatorJournalTests : TestKit
         ExpectTerminated(words);
     }
 
-    /// <summary>Otherwise the coordinator would serve without the rest of its state. Found by seed 511638.</summary>
+    /// <summary>A truncation can end a log within a gap that compaction has left. <c>ReplayReadTests</c> shows that corruption does not
+    /// cause such an empty read.</summary>
     [Fact]
-    public void An_empty_read_before_the_end_of_the_log_does_not_end_the_recovery()
+    public void A_recovery_ends_at_a_gap_at_the_end_of_the_log()
     {
         var replica = CreateTestProbe();
         var words = Start(ReplicaOf(replica));
         replica.ExpectMsg<ReadRequest>().Answer(ErrorCode.None, new(9), new(9), Offset.Zero, seenUpTo: new(9));
         words.Tell(new Store("a"));
 
-        Assert.Equal(Offset.Zero, replica.ExpectMsg<Replica.DamageFound>().At);
-        Later(() => replica.HasMessages);
-        Assert.Equal(Offset.Zero, replica.ExpectMsg<ReadRequest>().From);
+        replica.ExpectMsg<AppendRequest>().Appended(new(9), new(9));
+        ExpectMsg(("a", ErrorCode.None));
     }
 
     [Fact]

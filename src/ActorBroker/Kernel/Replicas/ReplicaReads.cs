@@ -257,7 +257,7 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
         try
         {
             if (read.IsLoaded) range.Load();
-            if (read.IsLoaded || range.IsEmpty || (!read.Distrusts && range.IsTrusted())) return found;
+            if (read.IsLoaded || !NeedsVerification(read, range)) return found;
             log.Verify(from, range.LengthBytes);
         }
         catch // The caller receives no range, so this method must release the file.
@@ -269,6 +269,11 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
         return Locate(log, read, upTo);
     }
 
+    /// <summary>A coordinator's replay ends at an empty range, which may be a gap at the log's end or a batch with a corrupt
+    /// offset.</summary>
+    private static bool NeedsVerification(ReadRequest read, LogRange range) =>
+        range.IsEmpty ? read is { ToLogEnd: true, MinOneBatch: true } : read.Distrusts || !range.IsTrusted();
+
     private static (Offset From, LogRange Range, IReadOnlyList<AbortedTransaction> Aborted)? Locate(
         PartitionLog log, ReadRequest read, Offset upTo)
     {
@@ -277,7 +282,7 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
         if (from >= upTo) return (from, LogRange.Empty(from), aborted);
         var isFound = read.OnlyCommitted
             ? log.TryReadCommitted(from, upTo, read.MaxBytes, read.MinOneBatch, out var range, out aborted)
-            : log.TryRead(from, upTo, read.MaxBytes, read.MinOneBatch, out range, skipsEmpty: !read.IsFollower && !read.IsCopy);
+            : log.TryRead(from, upTo, read.MaxBytes, read.MinOneBatch, out range, skipsEmpty: !read.ReadsToLogEnd);
         return isFound ? (from, range, aborted) : null;
     }
 }

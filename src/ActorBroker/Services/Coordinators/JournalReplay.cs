@@ -103,13 +103,6 @@ internal sealed class JournalReplay(ReplayMessages replay, JournalPartition part
             return;
         }
         else if (read.Error is not ErrorCode.None) throw new JournalException(read.Error);
-        else if (!_reader.IsAtEnd)
-        {
-            // The log has further offsets, so the batch that should have been found may have a corrupt offset.
-            partition.Leadership.Log.Actor.Tell(new Replica.DamageFound(_reader.Position), ActorRefs.NoSender);
-            ReadLater();
-            return;
-        }
         else if (isCommitted || (!read.CanCommit && partition.Replay!.ServesUncommitted))
         {
             if (_events > 0) Log.Loaded(partition.Log, _events, partition.Leadership.Log.Partition);
