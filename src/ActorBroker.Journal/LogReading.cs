@@ -95,7 +95,7 @@ internal static class LogReading
     }
 
     /// <summary>A missing segment takes its index of aborted transactions with it, and their records may be in earlier segments.</summary>
-    private static bool MayLackSegment(PartitionLog log, SegmentList segments, Offset after)
+    internal static bool MayLackSegment(PartitionLog log, SegmentList segments, Offset after)
     {
         foreach (var corrupt in log.Damage.Ranges)
             if (corrupt.From > after && segments.All[segments.IndexOf(corrupt.To + -1)].EndsEarly)

@@ -1,6 +1,7 @@
 using ActorBroker.Journal;
 using ActorBroker.Journal.Integrity;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
 using ActorBroker.Protocol.Records.Compression;
 
 namespace ActorBroker.Client.Forwarding;
@@ -37,13 +38,16 @@ internal static class WindowReading
         while (next < window.To && walk.MoveNext() && walk.Batches.Header is var batch && batch.BaseOffset < window.To)
         {
             if (batch.BaseOffset < next) continue;
+            var bytes = walk.Batches.Bytes; // This may read the batch again, which can fail too.
+            if (walk.Batches.HasUnreadableBlocks && !RecordBatchHeader.IsWholeBatch(bytes)) continue;
             if (batch.BaseOffset > next) lost.Add(new(next, batch.BaseOffset));
-            output.Write(walk.Batches.Bytes);
+            output.Write(bytes);
             next = batch.NextOffset;
         }
         if (next < window.To) lost.Add(new(next, window.To));
+        if (lost.Count == 0) return lost;
         if (walk.Batches.HasUnreadableBlocks) throw new IOException($"The disk can't read {walk.Segment.Path} after offset {window.From}.");
-        if (lost.Count > 0 && !walk.IsCurrent) throw new IOException($"{log} has changed while it was read.");
+        if (!walk.IsCurrent) throw new IOException($"{log} has changed while it was read.");
         return lost;
     }
 }

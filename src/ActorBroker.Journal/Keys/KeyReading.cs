@@ -44,7 +44,8 @@ internal static class KeyReading
         using var read = new KeyRead(segments, request, log.LogStartOffset, end);
         var response = read.Run();
         // Like a fetch, the reader waits until the indexes can tell which transactions were aborted.
-        return read.HasUsedTransactionIndexes && (wasStale || log.Damage.IsStale) ? null : response;
+        var mayLackAborted = wasStale || log.Damage.IsStale || LogReading.MayLackSegment(log, segments, request.FromOffset);
+        return read.HasUsedTransactionIndexes && mayLackAborted ? null : response;
     });
 
     private static LogSegment? Behind(SegmentList segments, bool onlyNewest, Offset? before = null)

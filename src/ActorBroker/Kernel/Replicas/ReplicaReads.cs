@@ -257,7 +257,7 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
         try
         {
             if (read.IsLoaded) range.Load();
-            if (read.IsLoaded || !NeedsVerification(read, range)) return found;
+            if (!NeedsVerification(read, range)) return found;
             log.Verify(from, range.LengthBytes);
         }
         catch // The caller receives no range, so this method must release the file.
@@ -272,7 +272,7 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
     /// <summary>A coordinator's replay ends at an empty range, which may be a gap at the log's end or a batch with a corrupt
     /// offset.</summary>
     private static bool NeedsVerification(ReadRequest read, LogRange range) =>
-        range.IsEmpty ? read is { ToLogEnd: true, MinOneBatch: true } : read.Distrusts || !range.IsTrusted();
+        range.IsEmpty ? read is { ToLogEnd: true, MinOneBatch: true } : !read.IsLoaded && (read.Distrusts || !range.IsTrusted());
 
     private static (Offset From, LogRange Range, IReadOnlyList<AbortedTransaction> Aborted)? Locate(
         PartitionLog log, ReadRequest read, Offset upTo)

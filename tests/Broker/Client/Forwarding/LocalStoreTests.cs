@@ -223,6 +223,23 @@ public sealed class LocalStoreTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_forwarded_batch_that_becomes_unreadable_does_not_hold_up_later_records()
+    {
+        await StartBrokerAsync();
+        await using var store = Open();
+        var values = store.CreateProducer<string>();
+        await values.SendAsync(new("orders", "k", "0") { Headers = [new("filler", new byte[200_000])] });
+        await store.FlushAsync().WaitAsync(Patience);
+
+        _disk.MakeUnreadable(FirstSegment, 100_000..100_001);
+        await values.SendAsync(new("orders", "k", "1"));
+        await values.SendAsync(new("orders", "k", "2"));
+        await store.FlushAsync().WaitAsync(Patience);
+
+        await AssertStoredAsync([0, 1, 2]);
+    }
+
+    [Fact]
     public async Task Callers_that_wait_for_room_fail_when_the_store_is_closed()
     {
         var store = Open(_options with { MaxBytes = 5_000 });

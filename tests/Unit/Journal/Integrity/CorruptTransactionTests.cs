@@ -192,6 +192,27 @@ public sealed class CorruptTransactionTests
     }
 
     [Fact]
+    public void A_key_is_not_read_while_the_segment_with_its_marker_is_missing()
+    {
+        var config = Config with { SegmentBytes = 100, HasKeyIndex = true };
+        using (var filled = _disk.Open(config))
+        {
+            filled.Append(Record(0));
+            filled.Append(Record(1));
+            filled.AppendMany(1);
+            filled.Append(new ControlRecord(ControlRecordType.Abort, 3).ToBatch(TestBatch.Time, Producer, producerEpoch: 0));
+            using var numbered = new RecordBatchBuilder();
+            numbered.Append(TestBatch.Time, "key"u8.ToArray(), "value"u8.ToArray(), [new(KeyHeaders.SequenceName, "1"u8.ToArray())]);
+            filled.Append(numbered.Build());
+            filled.Close(clean: true);
+        }
+        _disk.Files.DeleteFile(_disk.PathOf(3));
+        using var log = _disk.OpenClean(config);
+        log.Scrub();
+        Assert.Null(log.ReadKey(CommittedOfKey with { MaxBytes = 1 }, log.LogEndOffset));
+    }
+
+    [Fact]
     public void A_truncation_does_not_take_the_producer_of_a_corrupt_batch()
     {
         using var log = Filled(_disk, later: 2);
