@@ -1,6 +1,7 @@
 using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Protocol.Records;
 using ActorBroker.Replicas.Fetching;
 
 namespace ActorBroker.Repair;
@@ -9,6 +10,12 @@ namespace ActorBroker.Repair;
 internal sealed class ReplicaLogSource(IFetchSource connection, TopicId topic, PartitionImage partition, BrokerId replica) : ILogSource
 {
     private const int MaxBytes = 1 << 20;
+
+    /// <summary>After these faults, a replica's high watermark may cover records that the partition has replaced.</summary>
+    private const ReplicaFaultKind OtherHistory = ReplicaFaultKind.Diverged | ReplicaFaultKind.Truncated | ReplicaFaultKind.RolledBack;
+
+    /// <summary>True if the metadata records unclean elections and diverged replicas.</summary>
+    public bool TracksHealth { get; init; }
 
     public async Task<SourceBatches?> ReadAsync(Offset from)
     {
@@ -22,8 +29,7 @@ internal sealed class ReplicaLogSource(IFetchSource connection, TopicId topic, P
             switch (head.ErrorCode)
             {
                 case ErrorCode.None when batches.Length > 0:
-                    // A replica outside of the ISR may have committed records that an unclean election has revoked.
-                    return new(from, batches, partition.Isr.Contains(replica) ? head.HighWatermark : Offset.Zero);
+                    return new(from, batches, MayBeRevoked(batches) ? Offset.Zero : head.HighWatermark);
                 case ErrorCode.OffsetOutOfRange when head.LogStartOffset > from:
                     from = head.LogStartOffset;
                     break;
@@ -39,6 +45,15 @@ internal sealed class ReplicaLogSource(IFetchSource connection, TopicId topic, P
     public void Dispose() => connection.Dispose();
 
     public override string ToString() => $"broker {replica}";
+
+    /// <summary>A replica outside of the ISR may have committed records that an unclean election or a loss has revoked. Its other committed
+    /// records are the partition's, and may be the only copy that is left.</summary>
+    private bool MayBeRevoked(byte[] batches)
+    {
+        if (partition.Isr.Contains(replica)) return false;
+        if (!TracksHealth || !partition.Health.Losses.IsEmpty || partition.Health.Has(replica, OtherHistory)) return true;
+        return !RecordBatchHeader.TryRead(batches, out var first) || first.LeaderEpoch < partition.UncleanEpoch;
+    }
 
     /// <summary>Accepted offsets are given up if no replica has them. A storage error does not show that, because it may pass, unless the
     /// replica's disk has failed. A replica that is corrupt there reports it, and is then not asked for these offsets.</summary>
