@@ -84,8 +84,9 @@ internal sealed class CopyGuard(IReadOnlyList<SimulatedBroker> brokers)
         // batches of a running broker, which MayDestroy rules out for the batches that exist now.
         if (edit.Unreadable is var (path, range)) return victim.HasSlowDisk && after.IsAtEndOfLog(path, range);
         if (edit.DeletedFolder is not { } folder) return false;
-        // Nobody knows that the only replica was empty.
+        // Nobody knows that the only replica was empty, or the only one that was in sync since the partition was created.
         if (_partitions.Values.Any(partition => partition.Replicas is [var only] && only == victim.Id)) return true;
+        if (_partitions.Values.Any(partition => IsOnlyEligible(victim, partition))) return true;
         // A partition that has moved since the backup is in two directories.
         if (after.PartitionFolders.CountBy(path => Path.GetFileName(path)).Any(each => each.Value > 1)) return true;
         // The directory's high watermark makes an old folder's truncated records look committed.
@@ -106,6 +107,9 @@ internal sealed class CopyGuard(IReadOnlyList<SimulatedBroker> brokers)
         foreach (var batch in batches) _destroyed.Add((victim, batch));
         foreach (var broker in brokers) broker.Disk.Sync();
     }
+
+    private static bool IsOnlyEligible(SimulatedBroker broker, PartitionImage partition) =>
+        partition.Isr.Union(partition.Elr).Union(partition.LastKnownElr).SequenceEqual([broker.Id]);
 
     /// <summary>If the longest log loses its flushed end, the controller can't know that those records were uncommitted, and rightly
     /// reports them as lost.</summary>
