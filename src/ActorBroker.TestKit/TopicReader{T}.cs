@@ -1,28 +1,37 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Threading.Channels;
 using ActorBroker.Client;
+using ActorBroker.Client.Connections;
+using ActorBroker.Client.Consuming;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.TestKit;
 
-/// <summary>Reads the committed records of all partitions that a topic has or gets. It joins no group and creates no topic, so the program
-/// under test can't notice it.</summary>
+/// <summary>Reads the committed records of all partitions that a topic has or gets. It joins no group and creates no topic, so the
+/// application under test can't notice it.</summary>
 internal sealed class TopicReader<T>
 {
     private const int MaxWaitingRecords = 1000;
 
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(25);
+    private static readonly ConsumerOptions Options =
+        new() { OffsetReset = OffsetReset.Earliest, IsolationLevel = IsolationLevel.ReadCommitted };
 
     private readonly Channel<Record<T>> _records = Channel.CreateBounded<Record<T>>(MaxWaitingRecords);
     private readonly ActorBrokerClient _client;
-    private readonly IAsyncSerializer<T>? _serializer;
+    private readonly IAsyncSerializer<T> _serializer;
 
-    /// <summary>The consumers whose partition is assigned at the moment. The dictionary is its own lock.</summary>
-    private readonly Dictionary<TopicIdPartition, Consumer<T>> _consumers = [];
+    /// <summary>For each partition, the offset after the records that were written to the channel.</summary>
+    private readonly ConcurrentDictionary<TopicIdPartition, Offset> _positions = new();
 
     public TopicReader(ActorBrokerClient client, string topic, IAsyncSerializer<T>? serializer, CancellationToken stop)
     {
-        (_client, Topic, _serializer) = (client, topic, serializer);
-        Stopped = Task.Run(() => ReportingAsync(FollowAsync(stop), stop), CancellationToken.None);
+        _client = client;
+        _serializer = serializer ?? Serializers.Default<T>();
+        Topic = topic;
+        Stopped = Task.Run(() => RunAsync(stop), CancellationToken.None);
     }
 
     public string Topic { get; }
@@ -32,90 +41,78 @@ internal sealed class TopicReader<T>
 
     public Task Stopped { get; }
 
-    private static ConsumerOptions Options => new() { AutoCommit = false, OffsetReset = OffsetReset.Earliest };
-
     /// <summary>Returns when a record waits, or when the reader has passed all that the topic has now.</summary>
     public async Task CatchUpAsync(CancellationToken cancellation)
     {
         if (await DescribeAsync(cancellation).ConfigureAwait(false) is not { } topic) return;
-        var ends = _client.CreateConsumer<byte[]>(Options);
-        await using var closing = ends.ConfigureAwait(false);
-        TopicPartition[] partitions = [.. topic.Partitions.Select(each => new TopicPartition(Topic, each.Partition))];
-        await ends.AssignAsync(partitions, cancellation).ConfigureAwait(false);
-        await ends.SeekToEndAsync(cancellation).ConfigureAwait(false);
-        while (Records.Count == 0 && !Records.Completion.IsCompleted && !partitions.All(IsRead))
+        var latest = topic.Partitions.ToDictionary(each => new TopicPartition(Topic, each.Partition), _ => OffsetQueries.Latest);
+        var connections = new KafkaClient(_client.Options);
+        await using var closing = connections.ConfigureAwait(false);
+        var ends = await OffsetQueries.ListAsync(connections, latest, cancellation, Options.IsolationLevel).ConfigureAwait(false);
+        while (Records.Count == 0 && !Records.Completion.IsCompleted && ends.Any(end => PositionOf(topic, end.Key) < end.Value))
             await Task.Delay(1, cancellation).ConfigureAwait(false);
-
-        // A consumer's position passes a record before the probe can take it, but its committable offset does so afterwards.
-        bool IsRead(TopicPartition partition)
-        {
-            lock (_consumers)
-                return _consumers.GetValueOrDefault(new(topic.Id, partition.Partition))?.Records.Partitions
-                    .Get(partition, assigned => assigned.Committable.Value) >= ends.Position(partition);
-        }
     }
 
-    private async Task FollowAsync(CancellationToken stop)
-    {
-        while (true)
-        {
-            if (await DescribeAsync(stop).ConfigureAwait(false) is { } topic)
-                await ReadUntilDeletedAsync(topic.Id, stop).ConfigureAwait(false);
-            else await Task.Delay(CheckInterval, stop).ConfigureAwait(false);
-        }
-    }
+    private Offset PositionOf(TopicInfo topic, TopicPartition partition) =>
+        _positions.GetValueOrDefault(new(topic.Id, partition.Partition), Offset.None);
 
-    private async Task ReadUntilDeletedAsync(TopicId id, CancellationToken stop)
-    {
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        List<Task> reads = [];
-        try
-        {
-            while (await DescribeAsync(stop).ConfigureAwait(false) is { } topic && topic.Id == id)
-            {
-                while (reads.Count < topic.Partitions.Count)
-                    reads.Add(ReportingAsync(ReadAsync(new(id, reads.Count), end.Token), end.Token, mayEnd: true));
-                await Task.Delay(CheckInterval, stop).ConfigureAwait(false);
-            }
-        }
-        finally
-        {
-            await end.CancelAsync().ConfigureAwait(false);
-            await Task.WhenAll(reads).ConfigureAwait(false);
-        }
-    }
-
-    private async Task ReadAsync(TopicIdPartition partition, CancellationToken end)
-    {
-        var consumer = _client.CreateConsumer(Options, _serializer);
-        await using var closing = consumer.ConfigureAwait(false);
-        await consumer.AssignAsync([new(Topic, partition.Partition)], end).ConfigureAwait(false);
-        lock (_consumers) _consumers.Add(partition, consumer);
-        try
-        {
-            await foreach (var records in consumer.ReadBatchesAsync(cancellation: end).ConfigureAwait(false))
-            {
-                // A consumer goes on in a new topic of the same name, but that topic gets consumers of its own.
-                if ((await DescribeAsync(end).ConfigureAwait(false))?.Id != partition.Topic) return;
-                foreach (var record in records) await _records.Writer.WriteAsync(record, end).ConfigureAwait(false);
-            }
-        }
-        finally
-        {
-            lock (_consumers) _consumers.Remove(partition);
-        }
-    }
-
-    private async Task ReportingAsync(Task work, CancellationToken end, bool mayEnd = false)
+    private async Task RunAsync(CancellationToken stop)
     {
         try
         {
-            await work.ConfigureAwait(false);
+            while (true)
+                if (await DescribeAsync(stop).ConfigureAwait(false) is { } topic) await FollowAsync(topic, stop).ConfigureAwait(false);
+                else await Task.Delay(CheckInterval, stop).ConfigureAwait(false);
         }
         catch (Exception e) // The probe's next expectation throws the exception.
         {
-            if (!end.IsCancellationRequested) _records.Writer.TryComplete(e);
-            else if (!mayEnd) _records.Writer.TryComplete(new ObjectDisposedException(nameof(TestBroker)));
+            _records.Writer.TryComplete(stop.IsCancellationRequested ? new ObjectDisposedException(nameof(TestBroker)) : e);
+        }
+    }
+
+    /// <summary>Returns when the topic was deleted or has new partitions.</summary>
+    private async Task FollowAsync(TopicInfo topic, CancellationToken stop)
+    {
+        var starts = topic.Partitions.Select(each => new TopicPartition(Topic, each.Partition))
+            .ToDictionary(partition => partition, partition => PositionOf(topic, partition));
+        var range = new ReadRange(Topic, starts) { IsLive = true, TopicId = topic.Id };
+        try
+        {
+            var reader = await PartitionReader.OpenAsync(_client.Options, Options, range, stop).ConfigureAwait(false);
+            await using var closing = reader.ConfigureAwait(false);
+            foreach (var (partition, start) in reader.Starts) _positions[new(topic.Id, partition.Partition)] = start;
+            while (await DescribeAsync(stop).ConfigureAwait(false) is { } now && now.Id == topic.Id && now.Partitions.Count == starts.Count)
+                for (var checkedAt = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(checkedAt) < CheckInterval;)
+                    if (await reader.NextAsync(CheckInterval, stop).ConfigureAwait(false) is { } records)
+                        await WriteAsync(topic.Id, records, stop).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is TopicRecreatedException or KafkaException { Code: ErrorCode.UnknownTopicOrPartition })
+        {
+            // The topic was deleted. The caller waits for a new one.
+        }
+    }
+
+    private async Task WriteAsync(TopicId topic, FetchedRecords records, CancellationToken stop)
+    {
+        while (records.MoveNext())
+        {
+            var bytes = ConsumedRecord.Copy(records);
+            var record = await DeserializeAsync(bytes, stop).ConfigureAwait(false);
+            await _records.Writer.WriteAsync(record, stop).ConfigureAwait(false);
+            records.Accept(bytes.Offset);
+        }
+        _positions[new(topic, records.Partition.Partition)] = records.Accepted;
+    }
+
+    private async Task<Record<T>> DeserializeAsync(ConsumedRecord bytes, CancellationToken stop)
+    {
+        try
+        {
+            return await Serializers.ReadAsync(bytes.ToRecord(), _serializer, stop).ConfigureAwait(false);
+        }
+        catch (Exception e) // The test's serializer may throw anything.
+        {
+            throw new DeserializationException(bytes.Partition, bytes.Offset.Value, bytes.Key, bytes.Value ?? [], e);
         }
     }
 

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
@@ -33,6 +34,12 @@ internal sealed class FetchedRecords(
     public AssignedPartition? Owner { get; init; }
 
     public Offset End { get; } = end;
+
+    /// <summary>The records from this offset on are not returned. Only a reader that then stops reading the partition may set it.</summary>
+    public Offset Limit { get; set; } = new(long.MaxValue);
+
+    /// <summary>The <see cref="Stopwatch"/> timestamp at which the response arrived.</summary>
+    public long ReceivedAt { get; } = Stopwatch.GetTimestamp();
 
     public int SizeBytes => bytes.Length;
 
@@ -77,7 +84,11 @@ internal sealed class FetchedRecords(
             while (true)
             {
                 while (_batch is not null && _batch.MoveNext())
-                    if (_batch.Current.Offset >= from) return _isPending = true;
+                {
+                    var offset = _batch.Current.Offset;
+                    if (offset >= Limit) return EndAtLimit();
+                    if (offset >= from) return _isPending = true;
+                }
                 if (_batch is not null) SkipTo(_batch.Header.NextOffset);
                 if (!OpenNext()) return !(IsAtEnd = true);
             }
@@ -107,6 +118,13 @@ internal sealed class FetchedRecords(
     /// <summary>Releases the current batch. Only the reader may call this method.</summary>
     public void Dispose() => _batch?.Dispose();
 
+    private bool EndAtLimit()
+    {
+        SkipTo(Limit);
+        IsAtEnd = true;
+        return false;
+    }
+
     private void SkipTo(Offset offset)
     {
         if (offset.Value > _accepted) Volatile.Write(ref _accepted, offset.Value);
@@ -115,7 +133,7 @@ internal sealed class FetchedRecords(
     /// <summary>Opens the next batch with records for the application.</summary>
     private bool OpenNext()
     {
-        while (Next() is { IsEmpty: false } bytes)
+        while (_accepted < Limit.Value && Next() is { IsEmpty: false } bytes)
         {
             RecordBatchHeader.TryRead(bytes.Span, out _header);
             if (_header.Crc != RecordBatchHeader.ComputeCrc(bytes.Span))

@@ -6,18 +6,12 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Streams.Running;
 
-/// <summary>Reads the committed records of compacted partitions without a group, for a table or a restore.</summary>
-internal sealed class CommittedReader : IAsyncDisposable
+/// <summary>How streams read: only committed records, and without automatic commits.</summary>
+internal static class CommittedReader
 {
-    private readonly KafkaClient _client;
-
-    public CommittedReader(ClientOptions options)
-    {
-        _client = new(options);
-        Consumer = new(_client, OptionsOf(options.Settings, group: null));
-    }
-
-    public RecordConsumer Consumer { get; }
+    /// <inheritdoc cref="PartitionReader.OpenAsync"/>
+    public static Task<PartitionReader> OpenAsync(ClientOptions options, ReadRange range, CancellationToken cancellation) =>
+        PartitionReader.OpenAsync(options, OptionsOf(options.Settings, group: null), range, cancellation);
 
     public static ConsumerOptions OptionsOf(ClientSettings settings, string? group) => new(settings)
     {
@@ -36,10 +30,4 @@ internal sealed class CommittedReader : IAsyncDisposable
     public static Task<Dictionary<TopicPartition, Offset>> StartsAsync(
         KafkaClient client, IEnumerable<TopicPartition> partitions, CancellationToken cancellation) =>
         OffsetQueries.ListAsync(client, partitions.ToDictionary(p => p, _ => OffsetQueries.Earliest), cancellation);
-
-    public async ValueTask DisposeAsync()
-    {
-        await Consumer.DisposeAsync().ConfigureAwait(false);
-        await _client.DisposeAsync().ConfigureAwait(false);
-    }
 }

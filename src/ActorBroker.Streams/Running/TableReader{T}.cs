@@ -102,6 +102,10 @@ internal sealed class TableReader<T> : IAsyncDisposable
             {
                 await FollowAsync().ConfigureAwait(false);
             }
+            catch (TopicRecreatedException)
+            {
+                // The next iteration loads the new topic.
+            }
             catch (Exception e) // The table keeps its values, and waiting callers get the cause.
             {
                 if (_stop.IsCancellationRequested) return;
@@ -112,30 +116,24 @@ internal sealed class TableReader<T> : IAsyncDisposable
             }
     }
 
-    /// <summary>Returns when the topic has changed.</summary>
+    /// <summary>Returns when the topic has new partitions.</summary>
     private async Task FollowAsync()
     {
-        var setup = new TopicSetup(_client);
-        var topic = await setup.DescribeAsync(_topic, _stop.Token).ConfigureAwait(false);
-        var starts = await CommittedReader.StartsAsync(_client, PartitionsOf(topic), _stop.Token).ConfigureAwait(false);
-        var ends = await CommittedReader.EndsAsync(_client, starts.Keys, _stop.Token).ConfigureAwait(false);
-        var content = new Content(new(), new(starts)) { Id = topic.TopicId };
-        var reader = new CommittedReader(_client.Options);
+        var reader = await CommittedReader.OpenAsync(_client.Options, new(_topic) { IsLive = true }, _stop.Token).ConfigureAwait(false);
         await using var closing = reader.ConfigureAwait(false);
-        await reader.Consumer.AssignAsync(starts, _stop.Token).ConfigureAwait(false);
+        var content = new Content(new(), new(reader.Starts)) { Id = reader.TopicId };
         var time = _client.Options.Time;
         for (var checkedAt = time.GetTimestamp(); ; _stop.Token.ThrowIfCancellationRequested())
         {
-            if (_content != content && content.Has(ends)) (_content, _failure) = (content, null);
+            if (_content != content && content.Has(reader.Ends)) (_content, _failure) = (content, null);
             Pulse();
             if (time.GetElapsedTime(checkedAt) >= CheckInterval)
             {
-                var now = await setup.DescribeAsync(_topic, _stop.Token).ConfigureAwait(false);
-                if (now.TopicId != topic.TopicId || now.Partitions.Length > topic.Partitions.Length) return;
+                var now = await reader.CheckTopicAsync(_stop.Token).ConfigureAwait(false);
+                if (now.Partitions.Length > reader.Starts.Count) return;
                 checkedAt = time.GetTimestamp();
             }
-            if (reader.Consumer.TryNext(out var records)) Apply(content, records);
-            else await reader.Consumer.Partitions.IsReadable.WaitAsync(CheckInterval, time, _stop.Token).ConfigureAwait(false);
+            if (await reader.NextAsync(CheckInterval, _stop.Token).ConfigureAwait(false) is { } records) Apply(content, records);
         }
     }
 

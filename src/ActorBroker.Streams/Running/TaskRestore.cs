@@ -79,16 +79,16 @@ internal sealed class TaskRestore(StepContext context, RecordConsumer member, in
         var (started, count) = (context.Time.GetTimestamp(), 0L);
         if (from < end)
         {
-            var reader = new CommittedReader(context.Client.Options);
-            await using var closing = reader.ConfigureAwait(false);
-            await reader.Consumer.AssignAsync(new Dictionary<TopicPartition, Offset> { [_changelog] = from }, cancellation)
-                .ConfigureAwait(false);
-            for (var next = from; next < end;)
+            var range = new ReadRange(_changelog.Topic, new Dictionary<TopicPartition, Offset> { [_changelog] = from })
             {
-                cancellation.ThrowIfCancellationRequested();
-                var records = await reader.Consumer.NextAsync(cancellation).ConfigureAwait(false);
+                Ends = new Dictionary<TopicPartition, Offset> { [_changelog] = end },
+            };
+            var reader = await CommittedReader.OpenAsync(context.Client.Options, range, cancellation).ConfigureAwait(false);
+            await using var closing = reader.ConfigureAwait(false);
+            while (await reader.NextAsync(cancellation).ConfigureAwait(false) is { } records)
+            {
                 var changes = Copy(records);
-                state.Apply(new(changes, []), context.CheckpointAt(next = records.Accepted));
+                state.Apply(new(changes, []), context.CheckpointAt(records.Accepted));
                 count += changes.Count;
             }
         }

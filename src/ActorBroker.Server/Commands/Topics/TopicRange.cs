@@ -12,8 +12,6 @@ namespace ActorBroker.Server.Commands;
 internal sealed record TopicRange(
     KafkaClient Client, ConsumerOptions Options, Dictionary<TopicPartition, Offset> Starts, Dictionary<TopicPartition, Offset> Ends)
 {
-    private static readonly TimeSpan PollTime = TimeSpan.FromMilliseconds(50);
-
     /// <summary>The number of offsets, which includes those of markers and of aborted or compacted records.</summary>
     public long Size => Ends.Sum(end => Math.Max(0, end.Value - Starts[end.Key]));
 
@@ -34,31 +32,22 @@ internal sealed record TopicRange(
             OffsetQueries.ListAsync(client, partitions.ToDictionary(p => p, _ => timestamp), cancellation, options.IsolationLevel);
     }
 
-    /// <summary>Reads all records of the range, each partition in its order.</summary>
+    /// <summary>Reads all records of the range, each partition in its order. The partitions must belong to one topic.</summary>
     /// <exception cref="KafkaException">Retention has deleted records before they were read.</exception>
     /// <exception cref="TimeoutException">No record has arrived for <c>default.api.timeout.ms</c>.</exception>
     public async IAsyncEnumerable<ConsumedRecord> ReadAsync([EnumeratorCancellation] CancellationToken cancellation)
     {
-        var left = Starts.Where(start => start.Value < Ends[start.Key]).ToDictionary();
-        if (left.Count == 0) yield break;
-        var time = Client.Options.Time;
-        await using var consumer = new RecordConsumer(Client, Options with { OffsetReset = OffsetReset.None });
-        await consumer.AssignAsync(left, cancellation);
-        for (var movedAt = time.GetTimestamp(); left.Count > 0;)
-        {
-            foreach (var record in await consumer.PollAsync(PollTime, cancellation))
-                if (record.Offset < Ends[record.Partition]) yield return record;
-
-            // The position also passes markers and aborted records, with which a partition may end.
-            foreach (var (partition, position) in consumer.Partitions.Offsets(p => p.Position > left[p.Id] ? p.Position : Offset.None))
+        if (Size == 0) yield break;
+        var range = new ReadRange(Starts.Keys.First().Topic, Starts) { Ends = Ends };
+        var options = Options with { OffsetReset = OffsetReset.None };
+        await using var reader = await PartitionReader.OpenAsync(Client.Options, options, range, cancellation);
+        while (await reader.NextAsync(Client.Options.RetryTimeout, cancellation) is { } records)
+            while (records.MoveNext())
             {
-                (left[partition], movedAt) = (position, time.GetTimestamp());
-                if (position < Ends[partition]) continue;
-                left.Remove(partition);
-                consumer.Partitions.Remove([partition]);
+                var record = ConsumedRecord.Copy(records);
+                records.Accept(record.Offset);
+                yield return record;
             }
-            if (time.GetElapsedTime(movedAt) > Client.Options.RetryTimeout)
-                throw new TimeoutException($"The records of {string.Join(", ", left.Keys)} do not arrive");
-        }
+        if (reader.Unfinished.Count > 0) throw new TimeoutException($"The records of {string.Join(", ", reader.Unfinished)} do not arrive");
     }
 }
