@@ -69,5 +69,8 @@ public sealed record Unsubscribe(Guid Subscription) : Request;
 
 public sealed record Unsubscribed(Guid RequestId) : Answer(RequestId);
 
-/// <summary>The gateway has ended a subscription. The group delivers its unconfirmed records again.</summary>
+/// <summary>The gateway has ended a subscription: it has committed the confirmed records and left the group, which delivers the
+/// unconfirmed records again. If a record can't be delivered, the gateway first waits until the earlier deliveries are confirmed, for
+/// at most <see cref="SubscribeRequest.ConfirmTimeout"/> each.</summary>
+/// <param name="Reason">The cause and how to continue. It also says if the last commit failed.</param>
 public sealed record SubscriptionEnded(Guid Subscription, GatewayError Error, string Reason) : IGatewayMessage;

@@ -61,6 +61,30 @@ public sealed class GatewayFaultTests
         folder.Delete(recursive: true);
     }
 
+    [Fact]
+    public async Task A_stopping_broker_commits_a_confirmation_that_is_in_flight()
+    {
+        var folder = Directory.CreateTempSubdirectory();
+        using var peer = new StockPeer(_port);
+        var subscribe = new Subscribe("t", "g") { StartAt = StartAt.Earliest };
+        await using (var broker = await StartAsync("AKKA", folder.FullName))
+        {
+            await peer.AskAsync<Produced>(new Produce("t", [new(null, "a"), new(null, "b")]));
+            var (subscriber, _) = peer.Subscribe(subscribe with { Credit = 1 });
+            var delivery = subscriber.ExpectMsg<Delivery>();
+            var stopping = broker.DisposeAsync().AsTask();
+            await UntilAsync(async () => !await IsListeningAsync());
+            peer.Gateway.Tell(delivery.Confirm(), subscriber); // The connection may close before the response is sent.
+            await stopping;
+        }
+        await using (await StartAsync("AKKA", folder.FullName))
+        {
+            await RepeatAsync<TopicDescribed>(peer.Gateway, new DescribeTopic("t"));
+            Assert.Equal(1, peer.Subscribe(subscribe).Subscriber.ExpectMsg<Delivery>().Record.Offset);
+        }
+        folder.Delete(recursive: true);
+    }
+
     [Theory]
     [InlineData("PLAIN")]
     [InlineData("SCRAM-SHA-512")]
@@ -153,6 +177,12 @@ public sealed class GatewayFaultTests
         await UntilAsync(async () =>
             await Record.ExceptionAsync(() => answer = gateway.Ask<T>(request, TimeSpan.FromSeconds(0.5))) is not AskTimeoutException);
         return await answer;
+    }
+
+    private async Task<bool> IsListeningAsync()
+    {
+        using var client = new TcpClient();
+        return await Record.ExceptionAsync(() => client.ConnectAsync(IPAddress.Loopback, _port)) is null;
     }
 
     private async Task ForwardAsync(TcpListener relay, ConcurrentQueue<TcpClient> sockets)

@@ -147,7 +147,12 @@ public sealed class RequestTests(GatewayFixture fixture)
         Assert.Equal(4, (await _peer.AskAsync<Fetched>(new Fetch(topic, 0, 3))).NextOffset);
 
         var (subscriber, _) = small.Subscribe(new Subscribe(topic, topic) { StartAt = StartAt.Earliest });
-        for (var offset = 0; offset < 3; offset++) Assert.Equal(offset, subscriber.ExpectMsg<Messages.Delivery>().Record.Offset);
+        for (var offset = 0; offset < 3; offset++)
+        {
+            var delivery = subscriber.ExpectMsg<Messages.Delivery>();
+            Assert.Equal(offset, delivery.Record.Offset);
+            await small.AskAsync<Confirmed>(delivery.Confirm());
+        }
         Assert.Equal(GatewayError.MessageTooLarge, subscriber.ExpectMsg<SubscriptionEnded>().Error);
 
         await _peer.AskAsync<Produced>(new Produce(topic, null, "after the large record"));

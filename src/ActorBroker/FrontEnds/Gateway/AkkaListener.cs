@@ -21,8 +21,8 @@ namespace ActorBroker.Gateway;
 /// wait.</summary>
 internal sealed class AkkaListener : IClientListener
 {
-    /// <summary>A stopping broker waits this long for subscribers to commit and to leave their groups.</summary>
-    private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(3);
+    /// <summary>A stopping broker waits this long for subscribers to confirm, to commit and to leave their groups.</summary>
+    private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(4);
 
     private readonly GatewayParts _parts;
     private readonly PortListener _port;
@@ -123,6 +123,7 @@ internal sealed class AkkaListener : IClientListener
         var host = "/" + AddressText.Of(address.Address);
         using var memory = new ClientMemory(_parts.Memory, host, PeerConnection.ConnectionBytes, MemoryUse.Gateway);
         Peer? peer = null;
+        IActorRef? actor = null;
         try
         {
             if (!memory.TryStart()) throw PeerConnection.NoMemory();
@@ -132,12 +133,16 @@ internal sealed class AkkaListener : IClientListener
             using var connection = new PeerConnection(
                 encrypted?.Stream ?? new NetworkStream(socket), paths, uid, _parts.Options.Sockets.AuthenticationTimeout, _parts.Time,
                 memory);
-            using var stop = _stopping.Token.Register(() => connection.Close(null));
+            using var stop = _stopping.Token.Register(() =>
+            {
+                if (Volatile.Read(ref actor) is { } running) running.Tell(new PeerActor.BrokerStopping(), ActorRefs.NoSender);
+                else connection.Close(null);
+            });
             var refusal = await connection.RunAsync(associations, peerSystem =>
             {
                 if (_parts.Logins is null) connection.ConfirmLogin(user?.Name ?? host);
                 var started = new Peer(connection, address, peerSystem, user?.Name);
-                var actor = system.ActorOf(PeerActor.Props(_parts, started), paths.ActorName);
+                actor = system.ActorOf(PeerActor.Props(_parts, started), paths.ActorName);
                 peer = started;
                 return actor;
             }).ConfigureAwait(false);

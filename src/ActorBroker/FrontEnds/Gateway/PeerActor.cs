@@ -27,6 +27,7 @@ internal sealed class PeerActor : ReceiveActor, IWithTimers
         (_parts, _peer, _login) = (parts, peer, new(parts, peer));
         Receive<Encoded>(Handle);
         Receive<Continuation>(continuation => continuation.Run());
+        Receive<BrokerStopping>(_ => StopAfterDraining());
         Receive<Tick>(_ => _work?.Subscriptions.Tick(_login.IsValid));
     }
 
@@ -47,6 +48,12 @@ internal sealed class PeerActor : ReceiveActor, IWithTimers
                 _peer.Done.SetResult();
             },
             TaskScheduler.Default);
+    }
+
+    private void StopAfterDraining()
+    {
+        var drained = _work?.Subscriptions.DrainAsync() ?? Task.CompletedTask;
+        _ = drained.PipeTo(Self, success: () => PoisonPill.Instance);
     }
 
     private void Handle(Encoded message)
@@ -159,6 +166,9 @@ internal sealed class PeerActor : ReceiveActor, IWithTimers
         _parts.ReportFailure(_peer.Address, cause);
         return Failures.Of(GatewayError.UnknownServerError, "The gateway has failed. The broker's log has the cause.");
     }
+
+    /// <summary>The actor waits briefly for confirmations that are in flight, and then closes its connection.</summary>
+    public sealed record BrokerStopping : INoSerializationVerificationNeeded;
 
     private sealed record Tick : INoSerializationVerificationNeeded;
 

@@ -20,6 +20,9 @@ internal sealed class PeerSubscriptions(
 
     private static readonly TimeSpan JoinTimeout = TimeSpan.FromMinutes(1);
 
+    /// <summary>When the broker needs a subscription to end, it waits only this long for confirmations that are in flight.</summary>
+    private static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(1);
+
     private readonly Dictionary<Guid, Subscription> _open = [];
 
     /// <summary>Each task ends when the subscriber has got its first <see cref="Subscribed"/>, or fails if the subscription ends
@@ -27,6 +30,9 @@ internal sealed class PeerSubscriptions(
     private readonly Dictionary<Guid, TaskCompletionSource> _starting = [];
     private readonly Dictionary<Guid, Task> _closing = [];
     private long _numbers;
+
+    /// <summary>Null until the broker stops. It then completes when no subscription is open.</summary>
+    private TaskCompletionSource? _drained;
 
     /// <returns>The answer, or null if it was sent already, because it must precede the first delivery.</returns>
     public async Task<Subscribed?> SubscribeAsync(SubscribeRequest request, PeerRef subscriber)
@@ -77,6 +83,15 @@ internal sealed class PeerSubscriptions(
         }
     }
 
+    /// <summary>Stops all deliveries because the broker stops. Returns when they are confirmed, or after the grace period.</summary>
+    public Task DrainAsync()
+    {
+        _drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        if (_open.Count == 0) _drained.SetResult();
+        foreach (var subscription in _open.Values.ToList()) EndSoon(subscription, why: null);
+        return _drained.Task;
+    }
+
     /// <summary>Returns when all subscribers have left their groups.</summary>
     public Task CloseAsync()
     {
@@ -98,9 +113,10 @@ internal sealed class PeerSubscriptions(
         if (_open.Count + _closing.Count >= MaxSubscriptions)
             throw Failures.Of(
                 GatewayError.TooManyRequests, $"A connection has at most {MaxSubscriptions} subscriptions.", isRetriable: true);
+        if (_drained is not null) throw Failures.Of(GatewayError.NetworkException, "The broker is stopping.", isRetriable: true);
         var slot = takeSlot();
         var subscription = new Subscription(NewId(), _numbers++, request, subscriber, SourceFor(request, slot), slot, time, After);
-        slot.Revoked.Register(() => inActor(() => Run(subscription, () => End(subscription, slot.Refusal()))));
+        slot.Revoked.Register(() => inActor(() => EndSoon(subscription, slot.Refusal())));
         (_open[subscription.Id], _starting[subscription.Id]) = (subscription, new(TaskCreationOptions.RunContinuationsAsynchronously));
         After(subscription, subscription.JoinedAsync(JoinTimeout), () =>
         {
@@ -154,18 +170,34 @@ internal sealed class PeerSubscriptions(
         }
         catch (Exception e) // Only this subscription ends, and its subscriber gets the reason.
         {
-            End(subscription, explain(e));
+            var why = explain(e);
+            if (subscription.IsDraining || !IsWorthDraining(why)) End(subscription, why);
+            else subscription.Drain(why);
         }
+        if (subscription.IsDrained) End(subscription, subscription.DrainReason);
     }
 
-    /// <param name="why">The reason, or null if the subscriber has left and needs no message.</param>
+    /// <summary>A failure that recurs at the same record would repeat the deliveries before it forever, unless their confirmations are
+    /// awaited. But a silent subscriber sends none, and a user without permission can't commit them.</summary>
+    private static bool IsWorthDraining(GatewayException why) =>
+        why.Error is not (GatewayError.SubscriberSilent or GatewayError.TopicAuthorizationFailed or GatewayError.GroupAuthorizationFailed);
+
+    private void EndSoon(Subscription subscription, GatewayException? why)
+    {
+        Run(subscription, () => subscription.Drain(why));
+        if (_open.ContainsKey(subscription.Id)) After(subscription, Task.Delay(GracePeriod, time), () => End(subscription, why));
+    }
+
+    /// <param name="why">The reason, or null if the subscriber needs no message. An earlier reason for draining takes precedence.</param>
     private void End(Subscription subscription, GatewayException? why)
     {
         var id = subscription.Id;
-        _open.Remove(id);
+        if (!_open.Remove(id)) return;
+        if (_open.Count == 0) _drained?.TrySetResult();
+        if (why is not null) why = subscription.DrainReason ?? why;
         if (_starting.Remove(id, out var starting)) starting.SetException(why ?? Unknown());
-        else if (why is not null) subscription.Subscriber.Send(new SubscriptionEnded(id, why.Error, PeerRef.Reason(why.Message)));
-        (_closing[id] = subscription.DisposeAsync().AsTask()).ContinueWith(
+        _closing[id] = subscription.CloseAsync(starting is null ? why : null);
+        _closing[id].ContinueWith(
             closed =>
             {
                 if (closed.Exception is { } cause) explain(cause); // This call logs an unexpected failure.

@@ -1,7 +1,9 @@
+using System.Diagnostics.CodeAnalysis;
 using ActorBroker.Client.Connections;
 using ActorBroker.Gateway.Requests;
 using ActorBroker.Messages;
 using ActorBroker.Messages.Wire;
+using ActorBroker.Protocol;
 using Akka.Actor;
 
 namespace ActorBroker.Gateway.Subscriptions;
@@ -13,10 +15,13 @@ namespace ActorBroker.Gateway.Subscriptions;
 /// <param name="number">The id of the subscription's Identify messages.</param>
 /// <param name="slot">The subscription returns it when it has left its group.</param>
 /// <param name="after">Runs an action in the actor when a task has succeeded. A failure of either ends the subscription.</param>
+[SuppressMessage("Design", "CA1001", Justification = "CloseAsync disposes the token source.")]
 internal sealed class Subscription(
     Guid id, long number, SubscribeRequest request, PeerRef subscriber, IRecordSource source, ReaderSlots.Slot slot, TimeProvider time,
-    Action<Subscription, Task, Action> after) : IAsyncDisposable
+    Action<Subscription, Task, Action> after)
 {
+    private static readonly TimeSpan LastCommitTimeout = TimeSpan.FromSeconds(5);
+
     private readonly DeliveryWindow<TakenRecord> _window = new(request.Credit);
     private readonly CancellationTokenSource _ended = new();
     private Task _waiting = Task.CompletedTask;
@@ -38,6 +43,15 @@ internal sealed class Subscription(
 
     /// <summary>True if <see cref="Subscribed"/> was sent to the subscriber.</summary>
     public bool IsStarted { get; private set; }
+
+    /// <summary>True if the subscription delivers nothing more, and only waits for the confirmations of its deliveries.</summary>
+    public bool IsDraining { get; private set; }
+
+    /// <summary>True if the subscription is draining and all its deliveries are confirmed.</summary>
+    public bool IsDrained => IsDraining && _window.Oldest == _window.Next;
+
+    /// <summary>The first reason for draining, or null if there is none to report to the subscriber.</summary>
+    public GatewayException? DrainReason { get; private set; }
 
     public Task JoinedAsync(TimeSpan limit) => source.JoinedAsync(_ended.Token).WaitAsync(limit, time);
 
@@ -64,11 +78,18 @@ internal sealed class Subscription(
     /// <exception cref="Exception">The subscription can't continue.</exception>
     public void Deliver()
     {
-        while (!_isWaiting && _window.Room > 0)
+        while (!IsDraining && !_isWaiting && _window.Room > 0)
         {
             if (TryTake(out var taken)) Send(taken);
             else Wait();
         }
+    }
+
+    /// <summary>Stops the deliveries. Confirmations are still accepted, and <see cref="Tick"/> limits the wait for them.</summary>
+    public void Drain(GatewayException? reason)
+    {
+        IsDraining = true;
+        DrainReason ??= reason;
     }
 
     public void Identified() => _silentSince = null;
@@ -88,14 +109,48 @@ internal sealed class Subscription(
 
     public Task CommitAsync() => source.CommitAsync(_ended.Token);
 
-    public async ValueTask DisposeAsync()
+    /// <summary>Commits the confirmed records and leaves the group.</summary>
+    /// <param name="reason">What the subscriber is told afterwards, or null to send nothing.</param>
+    public async Task CloseAsync(GatewayException? reason)
     {
         using var held = slot;
         await _ended.CancelAsync().ConfigureAwait(false);
         await _waiting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // The wait was cancelled.
-        await source.DisposeAsync().ConfigureAwait(false);
-        _ended.Dispose();
+        var commitProblem = reason is null ? null : await TryCommitAsync().ConfigureAwait(false);
+        try
+        {
+            await source.DisposeAsync().ConfigureAwait(false);
+        }
+        finally
+        {
+            _ended.Dispose();
+            // The notice comes last, so that the subscriber can subscribe again or reset the group's offsets at once.
+            if (reason is not null)
+                subscriber.Send(new SubscriptionEnded(id, reason.Error, PeerRef.Reason(reason.Message + commitProblem)));
+        }
     }
+
+    /// <summary>The source's disposal commits too, but does not report a failure.</summary>
+    /// <returns>A sentence to append to the end reason, or null if the commit succeeded.</returns>
+    private async Task<string?> TryCommitAsync()
+    {
+        using var limit = new CancellationTokenSource(LastCommitTimeout, time);
+        try
+        {
+            await source.CommitAsync(limit.Token).ConfigureAwait(false);
+            return null;
+        }
+        catch (Exception e) // The subscription ends in any case, and the subscriber gets the cause.
+        {
+            return $" The last commit failed, so confirmed records may be delivered again: {e.Message}";
+        }
+    }
+
+    private GatewayException Undeliverable(GatewayError error, string problem, TopicPartition partition, long nextOffset) => Failures.Of(
+        error,
+        $"{problem.TrimEnd('.')}. Nothing was skipped: subscribe again after fixing the cause. To skip it instead, stop the group's "
+        + $"subscribers and run `actorbroker groups reset-offsets {request.Group} --topic {partition.Topic}:{partition.Partition} "
+        + $"--to-offset {nextOffset} --execute`.");
 
     private GatewayException Silent(string what) => Failures.Of(
         GatewayError.SubscriberSilent, $"The subscriber has not {what} within its ConfirmTimeout of {request.ConfirmTimeout}.");
@@ -107,6 +162,10 @@ internal sealed class Subscription(
             try
             {
                 return source.TryTake(out taken);
+            }
+            catch (Client.CorruptRecordException e)
+            {
+                throw Undeliverable(GatewayError.CorruptMessage, e.Message, e.Partition, e.NextOffset);
             }
             catch (Exception e) when (Retry.IsRetriable(e))
             {
@@ -121,7 +180,8 @@ internal sealed class Subscription(
         var size = EventFormats.SizeOf(record);
         if (subscriber.CheckRoomFor(record, size) is { } tooLarge)
         {
-            if (request is Subscribe) throw tooLarge; // The record stays unconfirmed, so the group does not skip it.
+            // The record stays unconfirmed, so the group does not skip it.
+            if (request is Subscribe) throw Undeliverable(tooLarge.Error, tooLarge.Message, taken.Record.Partition, record.Offset + 1);
             // Ending the subscription would use up the deliveries of the other acquired records too.
             source.Settle(taken, Outcome.Release);
             subscriber.Refuse(request.Id, tooLarge);
