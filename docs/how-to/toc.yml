@@ -5,6 +5,7 @@
   items:
     - href: install.md
     - href: client.md
+    - href: choosing-a-consumer.md
     - href: serialization.md
     - href: workers.md
     - href: streams.md

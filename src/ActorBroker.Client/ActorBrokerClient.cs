@@ -2,8 +2,6 @@ using ActorBroker.Client.Connections;
 using ActorBroker.Client.Hosting;
 using ActorBroker.Client.Producing;
 using ActorBroker.Client.Shares;
-using ActorBroker.Protocol;
-using ActorBroker.Protocol.Kafka;
 using Akka.Actor;
 using Microsoft.Extensions.Logging;
 
@@ -12,10 +10,6 @@ namespace ActorBroker.Client;
 /// <summary>The connections of a program to a cluster, and one producer for all its topics. A program needs one client.</summary>
 public sealed class ActorBrokerClient : IAsyncDisposable
 {
-    /// <summary>A transaction of <see cref="TransformAsync"/> accepts records for this long, so that slow handlers neither delay the
-    /// results nor exceed <c>transaction.timeout.ms</c>.</summary>
-    private static readonly TimeSpan TransformInterval = TimeSpan.FromMilliseconds(100);
-
     private readonly KafkaClient _client;
     private readonly RecordProducer _producer;
     private readonly ProducerOptions _producing;
@@ -96,75 +90,16 @@ public sealed class ActorBrokerClient : IAsyncDisposable
 
     /// <summary>Creates a consumer for values of one type, with these options instead of the client's consumer settings.</summary>
     public Consumer<T> CreateConsumer<T>(ConsumerOptions options, IAsyncSerializer<T>? serializer = null) =>
-        new(new KafkaClient(_client.Options), options, serializer ?? Serializers.Default<T>());
+        new(new KafkaClient(_client.Options), options, serializer ?? Serializers.Default<T>(), SendDeadLetterAsync);
 
-    /// <summary>Creates a member of a share group, which gets single records instead of partitions. Dispose it before the client.</summary>
-    /// <param name="group">The name of the share group. Its configs decide how often a record is delivered.</param>
-    /// <param name="topics">The topics to read. They may be created later.</param>
-    /// <param name="serializer">The serializer of the values, or null for <see cref="Serializers.Default"/>.</param>
-    public ShareConsumer<T> CreateShareConsumer<T>(
-        string group, IReadOnlyCollection<string> topics, IAsyncSerializer<T>? serializer = null) =>
-        new(new KafkaClient(_client.Options), _consumers with { GroupId = group }, topics, serializer ?? Serializers.Default<T>());
-
-    /// <summary>Creates a member of a share group for workers or a stream.</summary>
-    /// <param name="maxOpenTime">How long a record may stay unacknowledged, or null for <c>max.poll.interval.ms</c>.</param>
-    internal ShareFlow CreateShareFlow(
-        string group, string topic, int maxOpen, TimeSpan? maxOpenTime, Func<ConsumerOptions, ConsumerOptions>? configure, int maxAhead = 0)
+    /// <summary>Creates a member of a share group for workers.</summary>
+    internal ShareFlow CreateShareFlow(string group, string topic, ShareWorkerOptions workers)
     {
-        var options = (configure?.Invoke(_consumers) ?? _consumers) with { GroupId = group };
-        return new(new KafkaClient(_client.Options), options, topic, maxOpen, maxOpenTime ?? options.MaxPollInterval, maxAhead);
+        var options = _consumers with { GroupId = group, OffsetReset = workers.OffsetReset ?? _consumers.OffsetReset };
+        return new(new KafkaClient(_client.Options), options, topic, workers);
     }
 
-    /// <summary>Reads a topic as a member of a group, and commits the records that the handler sends together with the consumed offsets
-    /// (KIP-447). Consumers with <c>read_committed</c> see the results of each record exactly once, also after failures.</summary>
-    /// <remarks>The method runs until <paramref name="cancellation"/> or an exception. Call it again after an exception to continue after
-    /// the last committed transaction. Other side effects of the handler may be repeated.</remarks>
-    /// <param name="topic">The topic to read. It may be created later.</param>
-    /// <param name="group">The consumer group, whose members share the topic's partitions.</param>
-    /// <param name="handler">Sends the results of a record in the transaction, and must not end it. The handler gets one record at a
-    /// time.</param>
-    /// <param name="transactionalId">See <see cref="CreateTransactionalProducer"/>.</param>
-    /// <param name="configure">Changes the client's settings for the consumer.</param>
-    /// <param name="serializer">The serializer of the topic that is read, or null for <see cref="Serializers.Default"/>.</param>
-    /// <param name="cancellation">Ends the method with an <see cref="OperationCanceledException"/>.</param>
-    /// <exception cref="Exception">The handler threw this exception. Its transaction is aborted.</exception>
-    /// <exception cref="KafkaException">For example, another instance with the same transactional id has taken over.</exception>
-    public async Task TransformAsync<T>(
-        string topic, string? group, Func<Record<T>, Transaction, Task> handler, string? transactionalId = null,
-        Func<ConsumerOptions, ConsumerOptions>? configure = null, IAsyncSerializer<T>? serializer = null,
-        CancellationToken cancellation = default)
-    {
-        var producer = CreateTransactionalProducer(transactionalId);
-        await using var closing = producer.ConfigureAwait(false);
-        while (true)
-        {
-            var consumer = CreateConsumer(
-                group,
-                options =>
-                    (configure?.Invoke(options) ?? options) with { AutoCommit = false, IsolationLevel = IsolationLevel.ReadCommitted },
-                serializer);
-            await using var leaving = consumer.ConfigureAwait(false);
-            consumer.Subscribe(topic);
-            try
-            {
-                await foreach (var batch in consumer.ReadBatchesAsync(cancellation: cancellation).ConfigureAwait(false))
-                    for (var next = 0; next < batch.Count;)
-                    {
-                        var transaction = await producer.BeginAsync(cancellation).ConfigureAwait(false);
-                        await using var ending = transaction.ConfigureAwait(false);
-                        var started = _client.Options.Time.GetTimestamp();
-                        do await handler(batch[next++], transaction).ConfigureAwait(false);
-                        while (next < batch.Count && _client.Options.Time.GetElapsedTime(started) < TransformInterval);
-                        await consumer.CommitAsync(transaction, batch[next - 1], cancellation).ConfigureAwait(false);
-                        await transaction.CommitAsync(cancellation).ConfigureAwait(false);
-                    }
-            }
-            catch (KafkaException e) when (e.Code is ErrorCode.StaleMemberEpoch or ErrorCode.UnknownMemberId or ErrorCode.IllegalGeneration)
-            {
-                // Another member processes the records. The next consumer starts after its last transaction.
-            }
-        }
-    }
+    internal Task<Stored> SendDeadLetterAsync(Record<byte[]> letter) => CreateProducer<byte[]>().SendAsync(letter);
 
     /// <summary>Sends the buffered records, then disconnects. Records that are not delivered within <c>delivery.timeout.ms</c>
     /// fail.</summary>

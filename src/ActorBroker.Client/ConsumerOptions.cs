@@ -23,11 +23,10 @@ public sealed record ConsumerOptions(ClientSettings Settings)
     {
     }
 
-    /// <summary>Options with which each record is processed at most once, because its offset is committed before the application gets it. A
-    /// crash loses the records of one response, up to <c>max.partition.fetch.bytes</c>, unless another process, such as a nightly
-    /// reconciliation, recovers them.</summary>
-    /// <remarks>By default, records are committed after the application has processed them, so a crash repeats some.</remarks>
-    public static ConsumerOptions AtMostOnce => new() { CommitsOnReceipt = true, AutoCommit = false };
+    /// <summary>What the consumer does with a record that it can't deserialize. By default, it retries the record, and pauses its
+    /// partition in the meantime. With <see cref="FailurePolicy.Stop"/>, it throws a <see cref="DeserializationException"/>.</summary>
+    public FailurePolicy FailurePolicy { get; init => field = value ?? throw new ArgumentNullException(nameof(value)); } =
+        FailurePolicy.Retry;
 
     /// <summary>The name of the group. With null, the consumer can neither subscribe nor commit.</summary>
     public string? GroupId { get; init; } = Settings["group.id"];
@@ -50,7 +49,8 @@ public sealed record ConsumerOptions(ClientSettings Settings)
     public bool AutoCommit { get; init; } = Settings.Flag("enable.auto.commit");
     public TimeSpan AutoCommitInterval { get; init; } = Settings.Milliseconds("auto.commit.interval.ms");
 
-    /// <summary>Whether offsets are committed before the application gets the records. See <see cref="AtMostOnce"/>.</summary>
+    /// <summary>If true, offsets are committed before the application gets the records, so each record is processed at most once. A crash
+    /// loses the records of one response, up to <c>max.partition.fetch.bytes</c>.</summary>
     public bool CommitsOnReceipt { get; init; }
 
     /// <summary>How long the application may process a record. The member sends heartbeats meanwhile. After this time, the consumer logs a

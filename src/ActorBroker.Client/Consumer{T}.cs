@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using ActorBroker.Client.Connections;
 using ActorBroker.Client.Consuming;
 using ActorBroker.Protocol;
+using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Client;
 
@@ -10,8 +11,8 @@ namespace ActorBroker.Client;
 /// (<see cref="AssignAsync"/>).
 /// </summary>
 /// <remarks>
-/// <para>One loop at a time reads, by <see cref="ReadAsync"/>, <see cref="ReadBatchesAsync"/> or <see cref="ProcessAsync"/>. Any thread may
-/// call the other methods meanwhile.</para>
+/// <para>One loop at a time reads, by <see cref="ReadAsync"/> or <see cref="ReadBatchesAsync"/>. Any thread may call the other methods
+/// meanwhile. <see cref="ConsumerOptions.FailurePolicy"/> decides what happens to a record that can't be deserialized.</para>
 /// <para>A record counts as finished when the loop asks for the next one. Automatic commits cover only finished records, so a crash repeats
 /// records but loses none, unless the application passes them to other threads. If a loop ends by <c>break</c> or an exception, its last
 /// record is not finished, until the application reads on or calls <see cref="CommitAsync(CancellationToken)"/>.</para>
@@ -28,14 +29,25 @@ public sealed class Consumer<T> : IAsyncDisposable
     /// <summary>The same serializer if it is synchronous, otherwise null. It reads a value from the response without a copy.</summary>
     private readonly ISerializer<T>? _plain;
     private readonly ConsumerOptions _options;
+    private readonly UnreadableRecords _unreadable;
     private int _isReading;
+
+    /// <summary>The serializer's exception, from a failed attempt until the loop handles it.</summary>
+    private Exception? _serializerError;
 
     /// <param name="client">The consumer's own connections, which it disposes. They are not shared, because fetches wait for
     /// records.</param>
-    internal Consumer(KafkaClient client, ConsumerOptions options, IAsyncSerializer<T> serializer)
+    /// <param name="sendDeadLetter">Stores a record in the topic that it names.</param>
+    internal Consumer(
+        KafkaClient client, ConsumerOptions options, IAsyncSerializer<T> serializer, Func<Record<byte[]>, Task<Stored>> sendDeadLetter)
     {
-        (_client, _consumer, _options) = (client, new(client, options), options);
-        (_serializer, _plain) = (serializer, serializer as ISerializer<T>);
+        _client = client;
+        _consumer = new(client, options);
+        _options = options;
+        _serializer = serializer;
+        _plain = serializer as ISerializer<T>;
+        var log = client.Options.Logging.CreateLogger<RecordConsumer>();
+        _unreadable = new(_consumer.Partitions, new(options.FailurePolicy, options.GroupId, log, sendDeadLetter), client.Options.Time);
     }
 
     internal RecordConsumer Records => _consumer;
@@ -66,7 +78,12 @@ public sealed class Consumer<T> : IAsyncDisposable
 
     /// <summary>Subscribes to topics as a member of the group. The topics may be created later.</summary>
     /// <exception cref="InvalidOperationException">The consumer has no group, or has a subscription or partitions already.</exception>
-    public void Subscribe(params IReadOnlyCollection<string> topics) => _consumer.Subscribe(topics);
+    /// <exception cref="ArgumentException">One of the topics is the dead-letter topic of the failure policy.</exception>
+    public void Subscribe(params IReadOnlyCollection<string> topics)
+    {
+        foreach (var topic in topics) _options.FailurePolicy.ThrowIfDeadLetterTopic(topic);
+        _consumer.Subscribe(topics);
+    }
 
     /// <summary>Subscribes to all topics whose whole names match, including topics that are created later.</summary>
     /// <param name="expression">A regular expression in RE2 syntax, for example <c>orders-.*</c>. The broker evaluates it, except with the
@@ -137,8 +154,7 @@ public sealed class Consumer<T> : IAsyncDisposable
         IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellation = default) =>
         (await _consumer.CommittedAsync(partitions, cancellation)).ToDictionary(p => p.Key, p => p.Value.Value);
 
-    /// <summary>Commits all records that the loop has received, including the current record. During <see cref="ProcessAsync"/>, it commits
-    /// only the records before the first unfinished record.</summary>
+    /// <summary>Commits all records that the loop has received, including the current record.</summary>
     /// <exception cref="KafkaException">The broker refused the commit, for example because the group has removed this member.</exception>
     public Task CommitAsync(CancellationToken cancellation = default) => _consumer.CommitAsync(cancellation);
 
@@ -154,7 +170,8 @@ public sealed class Consumer<T> : IAsyncDisposable
     }
 
     /// <summary>Returns records as they arrive, until <paramref name="cancellation"/>.</summary>
-    /// <exception cref="DeserializationException">A record can't be deserialized. The exception says how to skip it.</exception>
+    /// <exception cref="DeserializationException">A record can't be deserialized, and the failure policy stops the
+    /// consumer.</exception>
     /// <exception cref="CorruptRecordException">Records of a partition are damaged. The exception says how to skip them.</exception>
     /// <exception cref="KafkaException">A broker returned an error that is not retriable. A new loop tries again.</exception>
     public async IAsyncEnumerable<Record<T>> ReadAsync([EnumeratorCancellation] CancellationToken cancellation = default)
@@ -165,7 +182,13 @@ public sealed class Consumer<T> : IAsyncDisposable
             var records = await _consumer.NextAsync(cancellation);
             while (records.MoveNext())
             {
-                yield return _plain is null ? await ReceiveAsync(records, cancellation) : Receive(records, _plain);
+                var record = _plain is null ? await TryReceiveAsync(records, cancellation) : TryReceive(records, _plain);
+                if (record is null)
+                {
+                    await HandleUnreadableAsync(records, cancellation);
+                    continue;
+                }
+                yield return record;
                 records.Finish();
             }
         }
@@ -187,49 +210,17 @@ public sealed class Consumer<T> : IAsyncDisposable
         }
     }
 
-    /// <summary>Calls a handler for several records at the same time, until <paramref name="cancellation"/> or an exception of the
-    /// handler.</summary>
-    /// <remarks>Records with the same key are processed one at a time, in order. With <see cref="ProcessingOrder.Partition"/>, this holds
-    /// for all records of a partition. The committed offset is that of the first unfinished record, so a crash repeats records but loses
-    /// none. When this method ends, the next loop receives the unfinished records again.</remarks>
-    /// <param name="handler">Processes one record. Its token is cancelled when the method is about to end.</param>
-    /// <param name="concurrency">The number of records that are processed at the same time.</param>
-    /// <param name="order">Which records wait for each other.</param>
-    /// <param name="cancellation">Ends the processing. The method then throws an <see cref="OperationCanceledException"/>.</param>
-    /// <exception cref="Exception">The handler threw this exception.</exception>
-    public async Task ProcessAsync(
-        Func<Record<T>, CancellationToken, Task> handler, int concurrency, ProcessingOrder order = ProcessingOrder.Key,
-        CancellationToken cancellation = default)
-    {
-        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(concurrency);
-        try
-        {
-            await new ParallelProcessor<T>(this, handler, concurrency, order, _options.GroupId).RunAsync(cancellation);
-        }
-        finally
-        {
-            EndTracking();
-        }
-    }
-
     /// <summary>Commits finished records if <c>enable.auto.commit</c> is true, calls <see cref="OnRevoked"/>, and leaves the
     /// group.</summary>
     /// <remarks>The method waits for callbacks no longer than <c>default.api.timeout.ms</c>.</remarks>
     public async ValueTask DisposeAsync()
     {
+        _unreadable.Dispose();
         await _consumer.DisposeAsync();
         await _client.DisposeAsync();
     }
 
-    /// <summary>Commits a record and all earlier records as part of a transaction. The record must be in the last list that
-    /// <see cref="ReadBatchesAsync"/> returned.</summary>
-    /// <inheritdoc cref="RecordConsumer.CommitAsync(Transaction, IReadOnlyDictionary{AssignedPartition, Offset}, CancellationToken)"/>
-    internal Task CommitAsync(Transaction transaction, Record<T> record, CancellationToken cancellation) =>
-        _consumer.CommitAsync(
-            transaction, new Dictionary<AssignedPartition, Offset> { [_consumer.Reading!] = new(record.Offset + 1) }, cancellation);
-
-    /// <summary>Returns records that the caller finishes in any order, with <see cref="Begin"/> and <see cref="Finish"/>. The caller must
-    /// call <see cref="EndTracking"/> at the end.</summary>
+    /// <summary>Returns records that the caller finishes in any order, with <see cref="Begin"/> and <see cref="Finish"/>.</summary>
     internal async IAsyncEnumerable<Record<T>> TrackAsync([EnumeratorCancellation] CancellationToken cancellation)
     {
         using var reading = BeginReading();
@@ -238,15 +229,17 @@ public sealed class Consumer<T> : IAsyncDisposable
             var records = await _consumer.NextAsync(cancellation);
             while (records.MoveNext())
             {
-                var record = _plain is null ? await ReceiveAsync(records, cancellation) : Receive(records, _plain);
+                var record = _plain is null ? await TryReceiveAsync(records, cancellation) : TryReceive(records, _plain);
+                if (record is null)
+                {
+                    await HandleUnreadableAsync(records, cancellation);
+                    continue;
+                }
                 _consumer.Partitions.Track(records, new(record.Offset));
                 yield return record;
             }
         }
     }
-
-    /// <summary>Ends the tracking, so that the next loop receives all unfinished records again.</summary>
-    internal void EndTracking() => _consumer.Partitions.EndTracking();
 
     /// <summary>The caller of <see cref="TrackAsync"/> is about to process a record.</summary>
     /// <returns>False if the caller must drop the record, because another member gets the partition.</returns>
@@ -274,16 +267,29 @@ public sealed class Consumer<T> : IAsyncDisposable
         try
         {
             while (batch.Count < maxRecords && from.MoveNext())
-                batch.Add(_plain is null ? await ReceiveAsync(from, cancellation) : Receive(from, _plain));
+            {
+                var record = _plain is null ? await TryReceiveAsync(from, cancellation) : TryReceive(from, _plain);
+                if (record is not null) batch.Add(record);
+                else if (batch.Count > 0) break; // The policy may commit past the record, so the loop must finish the earlier ones first.
+                else await HandleUnreadableAsync(from, cancellation);
+            }
         }
-        catch (Exception e) when (batch.Count > 0 && e is DeserializationException or CorruptRecordException or OperationCanceledException)
+        catch (Exception e) when (batch.Count > 0 && e is CorruptRecordException or OperationCanceledException)
         {
             // The consumer stays at the record, and throws again after the loop has finished those before it.
         }
         return batch;
     }
 
-    private async ValueTask<Record<T>> ReceiveAsync(FetchedRecords from, CancellationToken cancellation)
+    private Task HandleUnreadableAsync(FetchedRecords from, CancellationToken cancellation)
+    {
+        var error = _serializerError!; // The attempt that returned no record has set it.
+        _serializerError = null;
+        return _unreadable.HandleAsync(from, error, cancellation);
+    }
+
+    /// <returns>The current record, or null if the serializer has failed.</returns>
+    private async ValueTask<Record<T>?> TryReceiveAsync(FetchedRecords from, CancellationToken cancellation)
     {
         var bytes = ConsumedRecord.Copy(from);
         try
@@ -294,11 +300,13 @@ public sealed class Consumer<T> : IAsyncDisposable
         }
         catch (Exception e) when (e is not OperationCanceledException || !cancellation.IsCancellationRequested)
         {
-            throw new DeserializationException(from.Partition, bytes.Offset.Value, bytes.Key, bytes.Value ?? [], e);
+            _serializerError = e;
+            return null;
         }
     }
 
-    private static Record<T> Receive(FetchedRecords from, ISerializer<T> serializer)
+    /// <returns>The current record, or null if the serializer has failed.</returns>
+    private Record<T>? TryReceive(FetchedRecords from, ISerializer<T> serializer)
     {
         var record = from.Current;
         T? value;
@@ -306,10 +314,10 @@ public sealed class Consumer<T> : IAsyncDisposable
         {
             value = record.HasValue ? serializer.Deserialize(record.Value) : Serializers.Tombstone<T>();
         }
-        catch (Exception e)
+        catch (Exception e) // The application's serializer may throw anything.
         {
-            throw new DeserializationException(
-                from.Partition, record.Offset.Value, record.HasKey ? record.Key.ToArray() : null, record.Value.ToArray(), e);
+            _serializerError = e;
+            return null;
         }
         from.Accept(record.Offset);
         return new(from.Partition.Topic, record.HasKey ? new RecordKey(record.Key) : null, value)

@@ -2,8 +2,8 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Client;
 
-/// <summary>The deserializer of a consumer refused a record. The consumer stays at this record. To skip it, call
-/// <c>consumer.Seek(e.Partition, e.Offset + 1)</c> and continue to read.</summary>
+/// <summary>A record can't be deserialized, and the consumer's policy is <see cref="FailurePolicy.Stop"/>. The consumer stays at this
+/// record. To skip it, call <c>consumer.Seek(e.Partition, e.Offset + 1)</c> and continue to read.</summary>
 /// <param name="partition">The record's partition.</param>
 /// <param name="offset">The record's offset.</param>
 /// <param name="key">The record's key, or null if it has none.</param>

@@ -58,6 +58,13 @@ public sealed record FailurePolicy
         return ticks < MaxBackoff.Ticks ? TimeSpan.FromTicks((long)ticks) : MaxBackoff;
     }
 
+    /// <exception cref="ArgumentException">The consumer would read its own dead letters, and fail on them forever.</exception>
+    internal void ThrowIfDeadLetterTopic(string consumedTopic)
+    {
+        if (consumedTopic == DeadLetterTopic)
+            throw new ArgumentException($"Topic '{consumedTopic}' can't be its own dead-letter topic. Choose another topic.");
+    }
+
     private static TimeSpan Positive(TimeSpan value) => value > TimeSpan.Zero && value.TotalMilliseconds <= int.MaxValue
         ? value
         : throw new ArgumentOutOfRangeException(nameof(value), value, "The backoff must be positive, and at most 24 days.");

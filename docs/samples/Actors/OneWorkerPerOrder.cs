@@ -17,7 +17,10 @@ internal static class OneWorkerPerOrder
             .WithTopic<OrderPlaced>("orders", key: order => order.Id)
             .WithTopicWorkers<OrderPlaced>(
                 "orders", group: "mail", worker: orderId => Props.Create(() => new MailWorker(orderId, mails)),
-                new WorkerOptions { MaxAttempts = 5, Backoff = TimeSpan.FromMilliseconds(100), DeadLetterTopic = "dlq.orders.mail" }));
+                new WorkerOptions
+                {
+                    FailurePolicy = FailurePolicy.DeadLetter("dlq.orders.mail") with { Backoff = TimeSpan.FromMilliseconds(100) },
+                }));
 
         var orders = shop.Get<IRequiredActor<Topic<OrderPlaced>>>().ActorRef;
         orders.Tell(new OrderPlaced("1", "busy@example.org"));

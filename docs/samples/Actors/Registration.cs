@@ -23,7 +23,11 @@ internal static class Registration
         // The mail service starts only now.
         await using var mailService = await Service.StartAsync(broker, akka => akka.WithTopicWorkers<User>(
             "registrations", group: "mails", worker: _ => Props.Create(() => new MailWorker(mails)),
-            new WorkerOptions { MaxAttempts = 3, Backoff = TimeSpan.FromMilliseconds(10), DeadLetterTopic = "registrations.failed" }));
+            new WorkerOptions
+            {
+                FailurePolicy =
+                    FailurePolicy.DeadLetter("registrations.failed", maxAttempts: 3) with { Backoff = TimeSpan.FromMilliseconds(10) },
+            }));
 
         await using var failed = mailService.Get<ActorBrokerClient>().CreateConsumer<User>("support");
         failed.Subscribe("registrations.failed");

@@ -22,10 +22,11 @@ catch (DeserializationException e)
     Console.WriteLine($"With another key: {e.GetType().Name}");
 }
 
-// Each call has a new group, so it reads the first record.
+// Each call has a new group, so it reads the first record. By default, it would retry a record that it can't decrypt.
 async Task<T> ReadAsync<T>(ISerializer<T> serializer)
 {
-    await using var consumer = client.CreateConsumer($"{Guid.NewGuid()}", serializer: serializer);
+    await using var consumer =
+        client.CreateConsumer($"{Guid.NewGuid()}", options => options with { FailurePolicy = FailurePolicy.Stop() }, serializer);
     consumer.Subscribe("patients");
     return (await consumer.ReadAsync().FirstAsync()).Value!;
 }

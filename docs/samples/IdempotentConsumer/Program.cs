@@ -30,17 +30,19 @@ async Task WithSqliteAsync()
     }
 }
 
-// ProcessOnceAsync skips the work if the store has the id.
+// The work is skipped if Redis has the id. A crash between the work and storing the id still repeats the work.
 async Task WithRedisAsync(string address)
 {
     await using var redis = await ConnectionMultiplexer.ConnectAsync(address);
-    var counted = new RedisRecords(redis.GetDatabase(), $"counted-{Guid.NewGuid()}"); // Each run of the sample starts without ids.
+    var counted = redis.GetDatabase();
+    var prefix = $"counted-{Guid.NewGuid()}"; // Each run of the sample starts without ids.
     var revenue = 0;
-    await ReadTwiceAsync(order => counted.ProcessOnceAsync(order.Id, () =>
+    await ReadTwiceAsync(async order =>
     {
+        if (await counted.KeyExistsAsync($"{prefix}:{order.Id}")) return;
         revenue += order.Cents;
-        return Task.CompletedTask;
-    }));
+        await counted.StringSetAsync($"{prefix}:{order.Id}", 1, TimeSpan.FromDays(7)); // The topic keeps its records for a week.
+    });
     Console.WriteLine($"The revenue with Redis is {revenue} cents.");
 }
 
@@ -62,12 +64,3 @@ async Task ReadTwiceAsync(Func<Order, Task> process)
 }
 
 internal sealed record Order(string Id, int Cents);
-
-/// <summary>Keeps the ids for a week, which is how long the topic keeps its records.</summary>
-internal sealed class RedisRecords(IDatabase redis, string name) : IProcessedRecords
-{
-    public async ValueTask<bool> ContainsAsync(string id, CancellationToken cancellation) => await redis.KeyExistsAsync($"{name}:{id}");
-
-    public async ValueTask AddAsync(string id, CancellationToken cancellation) =>
-        await redis.StringSetAsync($"{name}:{id}", 1, TimeSpan.FromDays(7));
-}

@@ -1,8 +1,15 @@
 using ActorBroker;
 using ActorBroker.Client;
+using Akka.Actor;
+using Akka.Streams;
+using Akka.Streams.Dsl;
 
 await using var broker = await EmbeddedBroker.StartAsync();
-await using var client = await ActorBrokerClient.ConnectAsync(broker.Gateway);
+var system = ActorSystem.Create("shop", $$"""
+    actorbroker.client.bootstrap.servers = "{{broker.BootstrapServers}}"
+    akka { loglevel = OFF, stdout-loglevel = OFF }
+    """);
+var client = ActorBrokerClient.Get(system);
 using var stop = new CancellationTokenSource();
 var crashes = 0;
 
@@ -20,33 +27,33 @@ var sent = await ReadAsync("parcels", 15);
 var refunded = await ReadAsync("refunds", 5);
 await stop.CancelAsync();
 await services;
+await system.Terminate();
 
 Console.WriteLine($"The services crashed {crashes} times.");
 Console.WriteLine($"Paid: {paid.Sum(o => o.Cents)} cents. Sent or refunded: {sent.Concat(refunded).Sum(o => o.Cents)} cents.");
 Console.WriteLine($"Sent: {string.Join(' ', sent.Select(order => order.Id))}");
 Console.WriteLine($"Refunded: {string.Join(' ', refunded.Select(order => order.Id))}");
 
-// The service crashes once, after it has sent its event for order 8, and then starts again.
+// The service crashes once, after it has created its event for order 8, and then starts again.
 async Task RunAsync(string service, string from, Func<Order, string> to)
 {
-    for (var hasCrashed = false; ; hasCrashed = true)
+    for (var hasCrashed = false; !stop.IsCancellationRequested; hasCrashed = true)
     {
         try
         {
-            await client.TransformAsync<Order>(from, group: service, async (record, transaction) =>
-            {
-                var order = record.Value!;
-                await transaction.SendAsync(record.To(to(order), record.Key, order));
-                if (order.Id == 8 && !hasCrashed) throw new InvalidOperationException("The service crashes");
-            }, transactionalId: service, cancellation: stop.Token);
+            await Topics.CommittableSource<Order>(system, from, group: service)
+                .Select(input =>
+                {
+                    var order = input.Record.Value!;
+                    var result = input.To(to(order), input.Record.Key, order);
+                    return order.Id == 8 && !hasCrashed ? throw new InvalidOperationException("The service crashes") : result;
+                })
+                .Via(stop.Token.AsFlow<CommittableRecord<Order>>(cancelGracefully: true))
+                .RunWith(Topics.TransactionalSink<Order>(system, transactionalId: service), system.Materializer());
         }
         catch (InvalidOperationException)
         {
             Interlocked.Increment(ref crashes);
-        }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
-        {
-            return; // The program ends.
         }
     }
 }

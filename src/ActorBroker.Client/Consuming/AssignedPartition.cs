@@ -20,6 +20,13 @@ internal sealed class AssignedPartition(TopicPartition id)
     private long _steps;
     private (Offset Position, Offset Committable, long Finished)? _progress;
     private long _progressAt;
+    private bool _isPausedByApplication;
+
+    /// <summary>The last record that could not be deserialized, or null if there was none since the last seek.</summary>
+    private (Offset Offset, RecordFailure Failure)? _unreadable;
+
+    /// <summary>Whether that record waits for its next attempt.</summary>
+    private bool _isBackingOff;
 
     public TopicPartition Id { get; } = id;
 
@@ -35,7 +42,13 @@ internal sealed class AssignedPartition(TopicPartition id)
     /// <summary>Whether the last position was outside the log. The lookup then ignores the committed offset.</summary>
     public bool WasOutOfRange { get; private set; }
 
-    public bool IsPaused { get; private set; }
+    public bool IsPaused => _isPausedByApplication || _isBackingOff;
+
+    /// <summary>Whether workers have paused the partition behind a failing key.</summary>
+    public bool IsBlockedByKey { get; set; }
+
+    /// <summary>Whether the partition makes no progress until a failing record succeeds.</summary>
+    public bool IsBlocked => IsBlockedByKey || (_unreadable is { } unreadable && Position <= unreadable.Offset);
 
     /// <summary>The application prepares to read the partition, and may still set its position.</summary>
     public bool IsStarting { get; set; }
@@ -100,11 +113,36 @@ internal sealed class AssignedPartition(TopicPartition id)
         FetchFrom(offset);
         (_position, _finished, Committed) = (offset, offset, Offset.None);
         (Error, Tracker, WasOutOfRange) = (null, null, false);
+        _unreadable = null;
+        _isBackingOff = false;
     }
 
     public void Pause(bool isPaused)
     {
-        IsPaused = isPaused;
+        _isPausedByApplication = isPaused;
+        StopReader();
+    }
+
+    /// <summary>Returns the failed attempts to deserialize a record, or null if there were none.</summary>
+    public RecordFailure? FailureAt(Offset record) =>
+        _unreadable is { } unreadable && unreadable.Offset == record ? unreadable.Failure : null;
+
+    /// <summary>Pauses the partition at a record that can't be deserialized, until <see cref="EndBackoff"/> or a seek.</summary>
+    /// <returns>False if a seek has dropped the fetched records.</returns>
+    public bool TryBackOff(FetchedRecords from, Offset record, RecordFailure failure)
+    {
+        if (!_fetched.TryPeek(out var reading) || reading != from) return false;
+        _unreadable = (record, failure);
+        _isBackingOff = true;
+        StopReader();
+        return true;
+    }
+
+    /// <summary>Does nothing if a seek has ended the backoff of this failure already.</summary>
+    public void EndBackoff(RecordFailure failure)
+    {
+        if (!ReferenceEquals(_unreadable?.Failure, failure)) return;
+        _isBackingOff = false;
         StopReader();
     }
 

@@ -17,17 +17,27 @@ internal static class ConsumerMetrics
         "messaging.process.duration", "s", "Time for which an application processes a record");
 
     private static readonly Counter<long> DeadLetters = ClientTelemetry.Meter.CreateCounter<long>(
-        "kafka.consumer.dead-letters", "{message}", "Records that workers could not process, and that are in the dead-letter topic");
+        "kafka.consumer.dead-letters", "{message}", "Records that the failure policy has copied to the dead-letter topic");
 
     private static readonly Counter<long> DeadLetterFailures = ClientTelemetry.Meter.CreateCounter<long>(
-        "kafka.consumer.dead-letter.failures", "{attempt}", "Attempts of workers to store a dead letter that failed and will be retried");
+        "kafka.consumer.dead-letter.failures", "{attempt}", "Failed attempts to store a dead letter, which are retried");
+
+    private static readonly Counter<long> Failures = ClientTelemetry.Meter.CreateCounter<long>(
+        "kafka.consumer.failures", "{attempt}",
+        "Failed attempts to deserialize or process a record. The tag failure.action is retry, dead-letter, skip or stop");
 
     private static readonly Counter<long> StuckMembers = ClientTelemetry.Meter.CreateCounter<long>(
         "kafka.consumer.stuck", "{member}",
         "Members that left their group because the application did not go on within max.poll.interval.ms");
 
-    static ConsumerMetrics() => ClientTelemetry.Meter.CreateObservableGauge(
-        "kafka.consumer.records-lag", Lags, "{record}", "Records of a partition that the consumer has not read yet");
+    static ConsumerMetrics()
+    {
+        ClientTelemetry.Meter.CreateObservableGauge(
+            "kafka.consumer.records-lag", Lags, "{record}", "Records of a partition that the consumer has not read yet");
+        ClientTelemetry.Meter.CreateObservableGauge(
+            "kafka.consumer.blocked-partitions", BlockedPartitions, "{partition}",
+            "1 for a partition that is paused behind a failing key or record, and 0 for the other assigned partitions");
+    }
 
     public static void Add(RecordConsumer consumer, string? group) => Consumers[consumer] = group;
 
@@ -46,7 +56,20 @@ internal static class ConsumerMetrics
 
     public static void DeadLetter(TopicPartition partition, string? group) => DeadLetters.Add(1, Tags(partition, group));
 
-    public static void DeadLetterFailed(TopicPartition partition, string group) => DeadLetterFailures.Add(1, Tags(partition, group));
+    public static void DeadLetterFailed(TopicPartition partition, string? group) => DeadLetterFailures.Add(1, Tags(partition, group));
+
+    public static void Failed(TopicPartition partition, string? group, FailureAction action)
+    {
+        var tags = Tags(partition, group);
+        tags.Add("failure.action", action switch
+        {
+            FailureAction.Retry => "retry",
+            FailureAction.DeadLetter => "dead-letter",
+            FailureAction.Skip => "skip",
+            _ => "stop",
+        });
+        Failures.Add(1, tags);
+    }
 
     public static void Stuck(string group) =>
         StuckMembers.Add(1, new KeyValuePair<string, object?>("messaging.consumer.group.name", group));
@@ -56,6 +79,13 @@ internal static class ConsumerMetrics
         foreach (var (consumer, group) in Consumers)
             foreach (var (partition, lag) in consumer.Lags())
                 yield return new(lag, Tags(partition, group));
+    }
+
+    private static IEnumerable<Measurement<long>> BlockedPartitions()
+    {
+        foreach (var (consumer, group) in Consumers)
+            foreach (var (partition, isBlocked) in consumer.Partitions.BlockedStates())
+                yield return new(isBlocked ? 1 : 0, Tags(partition, group));
     }
 
     private static TagList Tags(TopicPartition partition, string? group) => new()

@@ -185,6 +185,32 @@ internal sealed class ConsumerPartitions(ConsumerOptions options)
             if (_partitions.TryGetValue(from.Partition, out var found)) found.Track(from, record);
     }
 
+    /// <inheritdoc cref="AssignedPartition.FailureAt"/>
+    public RecordFailure? FailureAt(AssignedPartition partition, Offset record)
+    {
+        lock (_lock) return partition.FailureAt(record);
+    }
+
+    /// <inheritdoc cref="AssignedPartition.TryBackOff"/>
+    public bool TryBackOff(FetchedRecords from, Offset record, RecordFailure failure)
+    {
+        lock (_lock) return _partitions.TryGetValue(from.Partition, out var found) && found.TryBackOff(from, record, failure);
+    }
+
+    /// <inheritdoc cref="AssignedPartition.EndBackoff"/>
+    public void EndBackoff(AssignedPartition partition, RecordFailure failure)
+    {
+        lock (_lock) partition.EndBackoff(failure);
+        FetchIsDue.Set();
+        IsReadable.Set();
+    }
+
+    /// <summary>Returns each partition with its <see cref="AssignedPartition.IsBlocked"/>.</summary>
+    public (TopicPartition Partition, bool IsBlocked)[] BlockedStates()
+    {
+        lock (_lock) return Array.ConvertAll(_sorted, p => (p.Id, p.IsBlocked));
+    }
+
     /// <summary>Whether the consumer has kept this assignment without a break. Otherwise another member may have processed its
     /// records.</summary>
     public bool IsAssigned(AssignedPartition partition)

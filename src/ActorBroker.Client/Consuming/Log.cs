@@ -50,6 +50,37 @@ internal static partial class Log
     [LoggerMessage(12015, LogLevel.Warning, "{Group}: the member releases records that it can't read: {Reason}")]
     public static partial void Unreadable(ILogger logger, string group, string reason);
 
+    [LoggerMessage(12030, LogLevel.Warning,
+        "{Partition} at offset {Offset}, key {Key}: attempt {Attempt} failed; retrying in {Delay}: {Reason}")]
+    public static partial void Retrying(
+        ILogger logger, TopicPartition partition, long offset, RecordKey? key, int attempt, TimeSpan delay, string reason);
+
+    [LoggerMessage(12031, LogLevel.Warning,
+        "{Partition} at offset {Offset}, key {Key}: attempt {Attempt} failed; skipping the record: {Reason}")]
+    public static partial void Skipped(ILogger logger, TopicPartition partition, long offset, RecordKey? key, int attempt, string reason);
+
+    [LoggerMessage(12032, LogLevel.Error,
+        "{Partition} at offset {Offset}, key {Key}: attempt {Attempt} failed; stopping the consumer of group '{Group}'")]
+    public static partial void Stopping(
+        ILogger logger, Exception cause, TopicPartition partition, long offset, RecordKey? key, int attempt, string? group);
+
+    [LoggerMessage(12033, LogLevel.Error,
+        "{Partition} at offset {Offset}, key {Key}: attempt {Attempt} failed; copied the record to dead-letter topic '{Topic}': {Reason}")]
+    public static partial void DeadLettered(
+        ILogger logger, TopicPartition partition, long offset, RecordKey? key, int attempt, string topic, string reason);
+
+    [LoggerMessage(12034, LogLevel.Warning,
+        "{Partition} at offset {Offset}: dead-letter topic '{Topic}' is unavailable; keeping the record and retrying: {Reason}")]
+    public static partial void DeadLetterFailed(ILogger logger, TopicPartition partition, long offset, string topic, string reason);
+
+    [LoggerMessage(12035, LogLevel.Warning,
+        "{Partition} is paused in group '{Group}' behind the failing record at offset {Offset}, key {Key}. "
+        + "Fix the cause, or set a FailurePolicy that dead-letters or skips such records")]
+    public static partial void Blocked(ILogger logger, TopicPartition partition, string? group, long offset, RecordKey? key);
+
+    [LoggerMessage(12036, LogLevel.Information, "{Partition} is no longer paused behind a failing record in group '{Group}'")]
+    public static partial void Unblocked(ILogger logger, TopicPartition partition, string? group);
+
     [LoggerMessage(12014, LogLevel.Warning, "{Group}: a callback for the group's changes failed")]
     public static partial void CallbackFailed(ILogger logger, Exception cause, string group);
 

@@ -27,9 +27,7 @@ internal sealed class SystemClient : IExtension
         Client = new ActorBrokerClient(options with { Logging = LoggingOf(system) });
         var shutdown = CoordinatedShutdown.Get(system);
         var isUnreachable = false;
-        Add(
-            CoordinatedShutdown.PhaseServiceUnbind, "close-actorbroker-sources",
-            _ => Sources.CloseAsync(shutdown.Timeout(CoordinatedShutdown.PhaseServiceUnbind)));
+        Add(CoordinatedShutdown.PhaseServiceUnbind, "close-actorbroker-sources", _ => Sources.CloseAsync());
         Add(CoordinatedShutdown.PhaseServiceRequestsDone, "flush-actorbroker-client", async limit =>
         {
             await Client.FlushAsync(limit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -9,6 +9,9 @@ namespace ActorBroker.Client.Hosting;
 /// <summary>Writes the client's log to that of an actor system, for programs without a host.</summary>
 internal sealed class SystemLogging(ActorSystem system) : ILoggerFactory
 {
+    /// <summary>Returns a logger that writes to the log of an actor.</summary>
+    public static ILogger Wrap(ILoggingAdapter log) => new SystemLogger(log);
+
     public ILogger CreateLogger(string categoryName) => new SystemLogger(Logging.GetLogger(system, categoryName));
 
     /// <exception cref="NotSupportedException">The method always throws, because <c>akka.loggers</c> decides where the log

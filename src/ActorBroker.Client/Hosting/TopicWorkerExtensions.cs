@@ -1,4 +1,3 @@
-using ActorBroker.Client.Shares;
 using ActorBroker.Client.Workers;
 using Akka;
 using Akka.Actor;
@@ -17,7 +16,7 @@ public static class TopicWorkerExtensions
     /// <para>The worker of a key gets one record at a time as <see cref="Akka.Delivery.ConsumerController.Delivery{T}"/>, whose producer id
     /// is the partition (<c>orders-3</c>) and whose number is the offset. It answers
     /// <see cref="Akka.Delivery.ConsumerController.Confirmed"/> to <c>ConfirmTo</c>, or <see cref="Status.Failure"/>. If it fails or
-    /// throws, a new worker gets the record again after a time, see <see cref="WorkerOptions"/>. With
+    /// throws, the worker is replaced, and <see cref="DeliveryOptions.FailurePolicy"/> decides what happens to the record. With
     /// <see cref="DeliveryOptions.DeliversRecords"/> the worker also sees key, headers and timestamp.</para>
     /// <para>Keys are processed in parallel, also those of one partition. Records without a key are processed one after the other in each
     /// partition, by workers with an empty key. A key that is not UTF-8 has its own worker, which gets the key as in
@@ -46,17 +45,8 @@ public static class TopicWorkerExtensions
     public static AkkaConfigurationBuilder WithTopicWorkers<T>(
         this AkkaConfigurationBuilder builder, string topic, string group, Func<string, IDependencyResolver, Props> worker,
         WorkerOptions? options = null, IAsyncSerializer<T>? serializer = null) =>
-        Add(builder, topic, group, (key, services) => worker(key?.ToString() ?? "", services), options, serializer);
-
-    /// <summary>Processes the records of a topic with one actor for each key, where the keys are not text.</summary>
-    /// <param name="keys">Deserializes the keys. A record fails if its key is refused.</param>
-    /// <param name="worker">Creates the worker of a key. For records without a key it gets the default of the type.</param>
-    /// <inheritdoc path="/*[not(@name='worker')]"
-    /// cref="WithTopicWorkers{T}(AkkaConfigurationBuilder, string, string, Func{string, Props}, WorkerOptions?, IAsyncSerializer{T}?)"/>
-    public static AkkaConfigurationBuilder WithTopicWorkers<TKey, T>(
-        this AkkaConfigurationBuilder builder, string topic, string group, ISerializer<TKey> keys,
-        Func<TKey?, IDependencyResolver, Props> worker, WorkerOptions? options = null, IAsyncSerializer<T>? serializer = null) =>
-        Add(builder, topic, group, (key, services) => worker(key is null ? default : key.As(keys), services), options, serializer);
+        builder.WithActors((system, _, services) =>
+            Start(system, topic, group, key => worker(key?.ToString() ?? "", services), options ?? Defaults, serializer));
 
     /// <summary>Processes a topic as a queue. Each record goes to one worker of one program, in no particular order. There may be more
     /// workers than partitions, and a slow record does not delay the others.</summary>
@@ -64,8 +54,10 @@ public static class TopicWorkerExtensions
     /// <para>A worker gets one <see cref="Akka.Delivery.ConsumerController.Delivery{T}"/> at a time. It answers
     /// <see cref="Akka.Delivery.ConsumerController.Confirmed"/> to <c>ConfirmTo</c>, or <see cref="Rejected"/>, or
     /// <see cref="Status.Failure"/>. The lock of its record is renewed meanwhile.</para>
-    /// <para>If it fails or throws, the group delivers the record again. After <c>share.delivery.count.limit</c> deliveries the group gives
-    /// the record up, and keeps it only if it has <c>errors.deadletterqueue.topic.name</c>.</para>
+    /// <para>If it fails or throws, <see cref="DeliveryOptions.FailurePolicy"/> decides what happens to the record. Retries keep the
+    /// record's lock, so they don't count as deliveries, but restarts do. The workers therefore raise the group's
+    /// <c>share.delivery.count.limit</c> to its maximum, unless the policy skips records or the group has a dead-letter topic. They log a
+    /// warning if they can't, or if the group has a limit of its own.</para>
     /// </remarks>
     /// <param name="builder">The builder of the program's actor system.</param>
     /// <param name="topic">The topic to read. It may be created later.</param>
@@ -79,13 +71,11 @@ public static class TopicWorkerExtensions
         ShareWorkerOptions? options = null, IAsyncSerializer<T>? serializer = null) =>
         builder.WithActors((system, _, services) =>
         {
-            var (client, given) = (ActorBrokerClient.Get(system), options ?? new());
-            // The workers have their own time limit for a record, so the member needs none.
-            Func<ShareFlow> join = () => client.CreateShareFlow(
-                group, topic, given.Workers, TimeSpan.MaxValue, all => all with { OffsetReset = given.OffsetReset ?? all.OffsetReset },
-                given.MaxPrefetch);
+            var client = ActorBrokerClient.Get(system);
+            var given = options ?? new();
+            given.FailurePolicy.ThrowIfDeadLetterTopic(topic);
             Start(system, topic, group, Props.Create(
-                () => new ShareWorkers<T>(join, serializer ?? Serializers.Default<T>(), () => worker(services), given)));
+                () => new ShareWorkers<T>(client, topic, group, serializer ?? Serializers.Default<T>(), () => worker(services), given)));
         });
 
     /// <summary>Starts the workers of a consumer group.</summary>
@@ -93,18 +83,12 @@ public static class TopicWorkerExtensions
         ActorSystem system, string topic, string group, Func<RecordKey?, Props> worker, WorkerOptions options,
         IAsyncSerializer<T>? serializer)
     {
+        options.FailurePolicy.ThrowIfDeadLetterTopic(topic);
         var client = ActorBrokerClient.Get(system);
-        var deadLetters = client.CreateProducer<byte[]>();
         Start(system, topic, group, Props.Create(() => new TopicWorkers<T>(
             report => new ConsumedTopic(client, topic, group, options, report), serializer ?? Serializers.Default<T>(), worker, options,
-            record => deadLetters.SendAsync(record))));
+            record => client.SendDeadLetterAsync(record))));
     }
-
-    private static AkkaConfigurationBuilder Add<T>(
-        AkkaConfigurationBuilder builder, string topic, string group, Func<RecordKey?, IDependencyResolver, Props> worker,
-        WorkerOptions? options, IAsyncSerializer<T>? serializer) =>
-        builder.WithActors(
-            (system, _, services) => Start(system, topic, group, key => worker(key, services), options ?? Defaults, serializer));
 
     private static void Start(ActorSystem system, string topic, string group, Props props)
     {

@@ -20,8 +20,11 @@ internal sealed class AcquiredRange(TopicIdPartition partition, Offset first, Of
     /// <summary>The answer that the next acknowledgement sends, or null if there is none yet.</summary>
     public AcknowledgeType? Answer { get; set; }
 
-    /// <summary>The member has sent its final answer.</summary>
-    public bool IsSettled { get; set; }
+    /// <summary>Whether the lock could not be renewed, so that another member may have the record.</summary>
+    public bool HasRenewalFailed { get; set; }
+
+    /// <summary>The failed attempts of workers during this delivery, or null if there were none.</summary>
+    public RecordFailure? Failure { get; set; }
 
     /// <summary>Divides the acquired offsets of a response into records and gaps, in ascending order.</summary>
     /// <param name="damaged">Gets the error if a batch can't be read. Its offsets and all later ones are released, and never count as

@@ -62,17 +62,20 @@ internal sealed class LeaderSession(KafkaClient client, BrokerId leader, Consume
         var answered = Held.Values.Where(range => range.Answer is not null).OrderBy(range => range.First.Value).ToList();
         if (answered.Count == 0) return;
         foreach (var range in answered)
-        {
-            range.IsSettled = range.Answer != AcknowledgeType.Renew;
-            if (range.IsSettled) Held.Remove((range.Partition, range.First));
-        }
+            if (range.Answer != AcknowledgeType.Renew) Held.Remove((range.Partition, range.First));
+        var isStored = false;
         try
         {
             await SendAsync(answered, cancellation);
+            isStored = true;
         }
         finally
         {
-            foreach (var range in answered.Where(range => range.Answer == AcknowledgeType.Renew)) range.Answer = null;
+            foreach (var range in answered.Where(range => range.Answer == AcknowledgeType.Renew))
+            {
+                range.Answer = null;
+                range.HasRenewalFailed = !isStored;
+            }
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
 using System.Threading.Channels;
 using ActorBroker.Client.Connections;
 using ActorBroker.Protocol.Kafka;
@@ -7,6 +8,7 @@ namespace ActorBroker.Client.Shares;
 
 /// <summary>A member of a share group whose records are answered in any order, so that a slow record holds up no others. It fetches while
 /// fewer than a limit are open, and renews their locks. Any thread may read and answer.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "The token source has no timer or wait handle, and Close cancels it.")]
 internal sealed class ShareFlow
 {
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
@@ -17,33 +19,39 @@ internal sealed class ShareFlow
     private readonly KafkaClient _client;
     private readonly TimeProvider _time;
     private readonly ShareReader _reader;
-    private readonly int _maxOpen;
-    private readonly TimeSpan _maxOpenTime;
+    private readonly ShareWorkerOptions _workers;
+    private readonly ConcurrentQueue<(AcquiredRange Range, AcknowledgeType Answer)> _answers = [];
 
-    /// <summary>The pending answers. An entry without an answer means that the record was read.</summary>
-    private readonly ConcurrentQueue<(AcquiredRange Range, AcknowledgeType? Answer)> _answers = [];
+    /// <summary>The failed records whose backoff is over.</summary>
+    private readonly ConcurrentQueue<AcquiredRange> _retries = [];
+
+    /// <summary>Ends all backoffs when the flow closes or fails.</summary>
+    private readonly CancellationTokenSource _ending = new();
 
     /// <summary>The received records. The channel is bounded in effect, because each leader returns only as many as there was room
     /// for.</summary>
     private readonly Channel<AcquiredRange> _received = Channel.CreateUnbounded<AcquiredRange>();
 
-    /// <summary>The records without an answer. Only <see cref="RunAsync"/> uses this dictionary and changes its records.</summary>
-    private readonly Dictionary<AcquiredRange, (long? ReadAt, long RenewedAt)> _open = [];
+    /// <summary>The records without an answer, each with the time at which its lock was acquired or renewed. Only <see cref="RunAsync"/>
+    /// uses this dictionary.</summary>
+    private readonly Dictionary<AcquiredRange, long> _open = [];
 
-    /// <summary>The times at which the last records were accepted, for at most <see cref="_maxAhead"/> records.</summary>
+    /// <summary>The times at which the last records were accepted, for at most <see cref="ShareWorkerOptions.MaxPrefetch"/> records. So
+    /// many more records may be open, or else each round of the workers would wait for the replication of an acknowledgement.</summary>
     private readonly Queue<long> _acceptedAt = [];
-    private readonly int _maxAhead;
+
+    /// <summary>The number of open records that wait for their next attempt.</summary>
+    private int _backingOff;
     private volatile Task? _closing;
 
     /// <param name="client">The client, which the flow disposes.</param>
-    /// <param name="maxOpenTime">The flow fails if a record has no answer this long after it was read.</param>
-    /// <param name="maxAhead">While records are accepted quickly, up to this many more may be open. Otherwise each
-    /// <paramref name="maxOpen"/> records would wait for the replication of an acknowledgement.</param>
-    public ShareFlow(KafkaClient client, ConsumerOptions options, string topic, int maxOpen, TimeSpan maxOpenTime, int maxAhead)
+    public ShareFlow(KafkaClient client, ConsumerOptions options, string topic, ShareWorkerOptions workers)
     {
-        (_client, _time, _maxOpen, _maxOpenTime, _maxAhead) = (client, client.Options.Time, maxOpen, maxOpenTime, maxAhead);
+        _client = client;
+        _time = client.Options.Time;
+        _workers = workers;
         _reader = new(client, options, [topic]);
-        Group = options.GroupId!;
+        Group = options.GroupId!; // The reader has rejected options without a group.
         Ended = Task.Run(RunAsync);
     }
 
@@ -57,26 +65,39 @@ internal sealed class ShareFlow
     public async ValueTask<AcquiredRange?> ReadAsync(CancellationToken cancellation)
     {
         while (await _received.Reader.WaitToReadAsync(cancellation).ConfigureAwait(false))
-            if (_received.Reader.TryRead(out var range))
-            {
-                _answers.Enqueue((range, null));
-                return range;
-            }
+            if (_received.Reader.TryRead(out var range)) return range;
         return null;
     }
 
     /// <summary>Queues the answer for a record. Only the first answer counts.</summary>
     public void Answer(AcquiredRange range, AcknowledgeType answer)
     {
-        if (answer == AcknowledgeType.Renew || Ended.IsCompleted) return;
+        if (Ended.IsCompleted) return;
         _answers.Enqueue((range, answer));
         _reader.Wake();
+    }
+
+    /// <summary>Returns a failed record from <see cref="ReadAsync"/> again after a delay. The member keeps its lock, because a release
+    /// would count against the group's delivery limit.</summary>
+    public void Retry(AcquiredRange range, TimeSpan delay)
+    {
+        Interlocked.Increment(ref _backingOff);
+        _reader.Wake();
+        _ = BackOffAsync(range, delay); // It does not throw.
     }
 
     /// <summary>Releases the records that were not read, and leaves the group when the others have answers, or after the limit.</summary>
     public void Close(TimeSpan limit)
     {
         _closing ??= Task.Delay(limit, _time);
+        _ending.Cancel();
+        _reader.Wake();
+    }
+
+    private async Task BackOffAsync(AcquiredRange range, TimeSpan delay)
+    {
+        await Task.Delay(delay, _time, _ending.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _retries.Enqueue(range);
         _reader.Wake();
     }
 
@@ -92,19 +113,22 @@ internal sealed class ShareFlow
                 var closing = _closing;
                 if (closing is not null) ReleaseUnread();
                 while (_acceptedAt.TryPeek(out var accepted) && _time.GetElapsedTime(accepted) > AheadTime) _acceptedAt.Dequeue();
+                TakeRetries();
                 TakeAnswers();
                 if (closing is not null && (_open.Count == 0 || closing.IsCompleted)) return null;
                 if (_time.GetElapsedTime(checkedAt) >= CheckInterval / 2) Renew(checkedAt = _time.GetTimestamp());
-                var room = closing is null ? Math.Max(0, _maxOpen + _acceptedAt.Count - _open.Count) : 0;
+                var maxOpen = _workers.Workers + _acceptedAt.Count + Math.Min(Volatile.Read(ref _backingOff), _workers.MaxWaitingRecords);
+                var room = closing is null ? Math.Max(0, maxOpen - _open.Count) : 0;
                 foreach (var range in await _reader.PollAsync(room, CancellationToken.None).ConfigureAwait(false))
                 {
-                    _open[range] = (null, _time.GetTimestamp());
+                    _open[range] = _time.GetTimestamp();
                     if (!_received.Writer.TryWrite(range)) _answers.Enqueue((range, AcknowledgeType.Release));
                 }
             }
         }
         catch (Exception e) // The owner reports the error.
         {
+            await _ending.CancelAsync().ConfigureAwait(false);
             ReleaseUnread();
             TakeAnswers();
             return e;
@@ -117,31 +141,37 @@ internal sealed class ShareFlow
         while (_received.Reader.TryRead(out var range)) _answers.Enqueue((range, AcknowledgeType.Release));
     }
 
+    /// <summary>A record whose lock is lost is not retried here, because the group delivers it again.</summary>
+    private void TakeRetries()
+    {
+        while (_retries.TryDequeue(out var range))
+        {
+            Interlocked.Decrement(ref _backingOff);
+            var isQueued = !_ending.IsCancellationRequested && _reader.HoldsLock(range) && _received.Writer.TryWrite(range);
+            if (!isQueued) _answers.Enqueue((range, AcknowledgeType.Release));
+        }
+    }
+
     private void TakeAnswers()
     {
         while (_answers.TryDequeue(out var next))
         {
-            if (!_open.Remove(next.Range, out var times)) continue;
-            if (next.Answer is null) _open[next.Range] = times with { ReadAt = _time.GetTimestamp() };
-            else next.Range.Answer = next.Answer;
+            if (!_open.Remove(next.Range)) continue;
+            next.Range.Answer = next.Answer;
             if (next.Answer != AcknowledgeType.Accept) continue;
             _acceptedAt.Enqueue(_time.GetTimestamp());
-            if (_acceptedAt.Count > _maxAhead) _acceptedAt.Dequeue();
+            if (_acceptedAt.Count > _workers.MaxPrefetch) _acceptedAt.Dequeue();
         }
     }
 
     /// <summary>Renews a lock after a third of its time, so that a slow request does not let it expire.</summary>
     private void Renew(long now)
     {
-        foreach (var (range, (readAt, renewedAt)) in _open)
+        foreach (var (range, renewedAt) in _open)
         {
-            if (readAt is not null && _time.GetElapsedTime(readAt.Value, now) > _maxOpenTime)
-                throw new TimeoutException(
-                    $"The record of {range.Record!.Partition} at offset {range.First} has no answer after {_maxOpenTime}. "
-                    + "Accept, release or reject each record, also one that a stream drops");
             if (_time.GetElapsedTime(renewedAt, now) < _reader.LockDuration / 3) continue;
             range.Answer = AcknowledgeType.Renew;
-            _open[range] = (readAt, now);
+            _open[range] = now;
         }
     }
 }

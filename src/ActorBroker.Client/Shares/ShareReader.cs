@@ -44,6 +44,10 @@ internal sealed class ShareReader : IAsyncDisposable
     /// <summary>The records that the member has acquired and not settled.</summary>
     public IEnumerable<AcquiredRange> Held => _sessions.Values.SelectMany(session => session.Held.Values);
 
+    /// <summary>False if the member has lost the record's lock or may have lost it, for example with its connection.</summary>
+    public bool HoldsLock(AcquiredRange range) => !range.HasRenewalFailed
+        && _sessions.Values.Any(session => session.Held.GetValueOrDefault((range.Partition, range.First)) == range);
+
     /// <summary>Sends the answers for the last records, and waits for the next records. A cancellation loses none.</summary>
     /// <exception cref="InvalidOperationException">One of the last records has no answer.</exception>
     /// <exception cref="KafkaException">A broker returned an error that can't be retried.</exception>

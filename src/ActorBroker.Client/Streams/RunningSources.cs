@@ -5,12 +5,12 @@ namespace ActorBroker.Client.Streams;
 internal sealed class RunningSources
 {
     private readonly HashSet<IAsyncDisposable> _runs = [];
-    private TimeSpan? _closingLimit;
+    private bool _isClosing;
 
     /// <returns>False if the system is stopping, so that the run must not join its group.</returns>
     public bool TryAdd(IAsyncDisposable run)
     {
-        lock (_runs) return _closingLimit is null && _runs.Add(run);
+        lock (_runs) return !_isClosing && _runs.Add(run);
     }
 
     public void Remove(IAsyncDisposable run)
@@ -18,19 +18,15 @@ internal sealed class RunningSources
         lock (_runs) _runs.Remove(run);
     }
 
-    /// <summary>Returns how long an ending run may wait for the rest of its stream. During the shutdown, the run needs half of the time to
-    /// leave its group.</summary>
-    public TimeSpan Shorten(TimeSpan wait)
-    {
-        lock (_runs) return _closingLimit / 2 is { } half && half < wait ? half : wait;
-    }
-
     /// <summary>Closes all runs, and completes when they have committed and left their groups.</summary>
-    /// <param name="limit">The time after which the shutdown continues anyway.</param>
-    public Task CloseAsync(TimeSpan limit)
+    public Task CloseAsync()
     {
         IAsyncDisposable[] runs;
-        lock (_runs) (_closingLimit, runs) = (limit, [.. _runs]);
+        lock (_runs)
+        {
+            _isClosing = true;
+            runs = [.. _runs];
+        }
         return Task.WhenAll(runs.Select(run => run.DisposeAsync().AsTask()));
     }
 }

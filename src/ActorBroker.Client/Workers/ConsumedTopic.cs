@@ -20,8 +20,8 @@ internal sealed class ConsumedTopic : IWorkSource
             AutoCommit = true,
             OffsetReset = options.OffsetReset ?? settings.OffsetReset,
             // A worker may need all of its time for a record, and the record may then wait for the next attempt.
-            MaxPollInterval = TimeSpan.FromMilliseconds(
-                Math.Min(int.MaxValue, 2 * (options.ConfirmTimeout.TotalMilliseconds + options.MaxBackoff.TotalMilliseconds))),
+            MaxPollInterval = TimeSpan.FromMilliseconds(Math.Min(
+                int.MaxValue, 2 * (options.ConfirmTimeout.TotalMilliseconds + options.FailurePolicy.MaxBackoff.TotalMilliseconds))),
         });
         _consumer.OnAssigned = partitions => ReportAsync(partitions, PartitionChangeKind.Assigned);
         _consumer.OnRevoking = partitions => ReportAsync(partitions, PartitionChangeKind.Revoking);
@@ -35,6 +35,8 @@ internal sealed class ConsumedTopic : IWorkSource
         }
     }
 
+    public string Topic => _topic;
+
     public string Group => _group;
 
     public IAsyncEnumerable<Record<byte[]>> ReadAsync(CancellationToken cancellation) => _consumer.TrackAsync(cancellation);
@@ -46,25 +48,25 @@ internal sealed class ConsumedTopic : IWorkSource
 
     public void Drop(Record<byte[]> record) => _consumer.Begin(record);
 
-    public void Finish(Record<byte[]> record, long startedAt, bool isDeadLetter)
+    public void Finish(Record<byte[]> record, long startedAt, bool hasFailed)
     {
         _consumer.Finish(record);
-        var partition = Consumer<byte[]>.PartitionOf(record);
-        if (isDeadLetter) ConsumerMetrics.DeadLetter(partition, _group);
-        else ConsumerMetrics.Processed(partition, _group, startedAt);
+        if (!hasFailed) ConsumerMetrics.Processed(Consumer<byte[]>.PartitionOf(record), _group, startedAt);
     }
 
-    public void Pause(int partition) => Change(partition, _consumer.Pause);
+    public void Pause(int partition) => Change(partition, assigned => assigned.Pause(true));
 
-    public void Resume(int partition) => Change(partition, _consumer.Resume);
+    public void Resume(int partition) => Change(partition, assigned => assigned.Pause(false));
+
+    public void SetBlocked(int partition, bool isBlocked) => Change(partition, assigned => assigned.IsBlockedByKey = isBlocked);
 
     public ValueTask DisposeAsync() => _consumer.DisposeAsync();
 
-    private void Change(int partition, Action<IEnumerable<TopicPartition>> change)
+    private void Change(int partition, Action<AssignedPartition> change)
     {
         try
         {
-            change([new(_topic, partition)]);
+            _consumer.Records.Partitions.Change(new(_topic, partition), change);
         }
         catch (InvalidOperationException)
         {

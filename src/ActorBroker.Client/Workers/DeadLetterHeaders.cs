@@ -24,8 +24,8 @@ public static class DeadLetterHeaders
     /// <summary>The header with the timestamp of the original record, in Unix milliseconds.</summary>
     public const string Timestamp = DeadLetterNames.Timestamp;
 
-    /// <summary>Makes a worker's dead letter: the same key, value and headers, and the reason.</summary>
-    internal static Record<byte[]> LetterOf(Record<byte[]> record, string topic, string group, int attempts, Exception error)
+    /// <summary>Makes a consumer's dead letter: the same key, value and headers, and the reason.</summary>
+    internal static Record<byte[]> LetterOf(Record<byte[]> record, string topic, string? group, int attempts, Exception error)
     {
         var info = DeadLetterInfo.Of(error) with
         {

@@ -9,6 +9,11 @@ public abstract record DeliveryOptions
     {
     }
 
+    /// <summary>What happens to a record that can't be deserialized, or whose worker fails. By default, it is retried until it
+    /// succeeds.</summary>
+    public FailurePolicy FailurePolicy { get; init => field = value ?? throw new ArgumentNullException(nameof(value)); } =
+        FailurePolicy.Retry;
+
     /// <summary>If true, the actor gets <c>ConsumerController.Delivery&lt;Record&lt;T&gt;&gt;</c>, with key, headers and timestamp, instead
     /// of <c>ConsumerController.Delivery&lt;T&gt;</c>.</summary>
     public bool DeliversRecords { get; init; }

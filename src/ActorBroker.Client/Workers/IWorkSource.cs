@@ -5,6 +5,8 @@ namespace ActorBroker.Client.Workers;
 /// <summary>The records for the workers of a topic. Their consumer commits the offset of the first record that is not finished.</summary>
 internal interface IWorkSource : IAsyncDisposable
 {
+    string Topic { get; }
+
     /// <summary>The consumer group.</summary>
     string Group { get; }
 
@@ -23,12 +25,15 @@ internal interface IWorkSource : IAsyncDisposable
     /// <summary>Drops a record of a partition that is being revoked.</summary>
     void Drop(Record<byte[]> record);
 
-    /// <param name="record">A record that a worker has processed, or that is in the dead-letter topic.</param>
+    /// <param name="record">A record that a worker has processed, or that the failure policy has dead-lettered or skipped.</param>
     /// <param name="startedAt">The stopwatch timestamp at which the processing began.</param>
-    /// <param name="isDeadLetter">True if no worker could process the record.</param>
-    void Finish(Record<byte[]> record, long startedAt, bool isDeadLetter);
+    /// <param name="hasFailed">True if no worker could process the record.</param>
+    void Finish(Record<byte[]> record, long startedAt, bool hasFailed);
 
     void Pause(int partition);
 
     void Resume(int partition);
+
+    /// <summary>Sets the metric that shows whether a partition is paused behind a failing key.</summary>
+    void SetBlocked(int partition, bool isBlocked);
 }

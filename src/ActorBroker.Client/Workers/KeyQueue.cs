@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using ActorBroker.Client.Consuming;
 
 namespace ActorBroker.Client.Workers;
 
@@ -21,10 +22,11 @@ internal sealed class KeyQueue(RecordKey? key, int? partition)
     /// <summary>Counts the steps, so that a late confirmation does not count for the next record.</summary>
     public int Step { get; set; }
 
-    /// <summary>The number of failed attempts to process the first record.</summary>
-    public int Failures { get; set; }
+    /// <summary>The failed attempts to process the first record, or null if there were none.</summary>
+    public RecordFailure? Failure { get; set; }
 
-    public Exception? LastFailure { get; set; }
+    /// <summary>Whether the failure policy has ended the attempts to process the first record.</summary>
+    public bool IsOutOfAttempts => Failure is { Action: not FailureAction.Retry };
 
     /// <summary>The trace of the current attempt, which the actor owns.</summary>
     public Activity? Trace { get; set; }
@@ -50,7 +52,7 @@ internal enum QueueState
     /// <summary>A worker has the first record, or it is being stored in the dead-letter topic.</summary>
     Busy,
 
-    /// <summary>The first record has failed, and waits for its next attempt.</summary>
+    /// <summary>The first record has failed, and waits for its next attempt, or for the consumer to stop.</summary>
     BackingOff,
 }
 

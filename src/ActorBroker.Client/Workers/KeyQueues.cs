@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using ActorBroker.Client.Consuming;
 
 namespace ActorBroker.Client.Workers;
 
@@ -54,7 +55,7 @@ internal sealed class KeyQueues(WorkerOptions options)
         if (queue.State == QueueState.Empty) Continue(queue);
     }
 
-    /// <summary>The worker has processed the record of a step, or the dead-letter topic has it.</summary>
+    /// <summary>The worker has processed the record of a step, or the failure policy has dead-lettered or skipped it.</summary>
     /// <returns>The record, or null if the step has already ended, for example by its timeout.</returns>
     public Record<byte[]>? Finish(in KeyStep step)
     {
@@ -62,36 +63,48 @@ internal sealed class KeyQueues(WorkerOptions options)
         var queue = step.Queue!;
         var record = queue.Records.Dequeue();
         Release(record.Partition!.Value);
-        (queue.Failures, queue.LastFailure) = (0, null);
+        queue.Failure = null;
         Continue(queue);
         return record;
     }
 
-    /// <summary>The worker has failed to process the record of a step, or the dead-letter topic could not store it. The record is tried
-    /// again.</summary>
+    /// <summary>The worker has failed to process the record of a step, or the dead-letter topic could not store it. The failure policy
+    /// decides what follows.</summary>
     public void Fail(in KeyStep step, Exception error)
     {
         if (!IsCurrent(step)) return;
         var queue = step.Queue!;
-        if (step.Kind == StepKind.Process)
+        if (step.Kind == StepKind.StoreDeadLetter)
         {
-            queue.Failures++;
-            queue.LastFailure = error;
-            if (queue.Worker == WorkerState.Running) StopWorker(queue);
-            if (IsDeadLetter(queue))
-            {
-                Begin(queue, StepKind.StoreDeadLetter);
-                return;
-            }
+            BackOff(queue, queue.Failure!); // Only a record that has failed becomes a dead letter.
+            return;
         }
-        Enter(queue, QueueState.BackingOff);
-        _steps.Enqueue(new(StepKind.BackOff, queue, Delay: BackoffAfter(queue.Failures), Cause: error));
+        var failure = RecordFailure.After(queue.Failure, error, options.FailurePolicy);
+        queue.Failure = failure;
+        _steps.Enqueue(new(StepKind.ReportFailure, queue));
+        if (queue.Worker == WorkerState.Running) StopWorker(queue);
+        switch (failure.Action)
+        {
+            case FailureAction.Retry:
+                BackOff(queue, failure);
+                break;
+            case FailureAction.DeadLetter:
+                Begin(queue, StepKind.StoreDeadLetter);
+                break;
+            case FailureAction.Skip:
+                Begin(queue, StepKind.Skip);
+                break;
+            case FailureAction.Stop:
+                Enter(queue, QueueState.BackingOff);
+                _steps.Enqueue(new(StepKind.Stop, queue));
+                break;
+        }
     }
 
     /// <summary>The delay of a <see cref="StepKind.BackOff"/> is over.</summary>
     public void Retry(KeyQueue queue)
     {
-        if (queue.State == QueueState.BackingOff) Continue(queue);
+        if (queue is { State: QueueState.BackingOff, Failure.Action: not FailureAction.Stop }) Continue(queue);
     }
 
     /// <summary>The worker of a queue has stopped, whether by a <see cref="StepKind.StopWorker"/> or by itself.</summary>
@@ -103,7 +116,7 @@ internal sealed class KeyQueues(WorkerOptions options)
         _workers--;
         EndIdling(queue);
         if (queue.State is QueueState.Ready or QueueState.Empty) Continue(queue);
-        else if (queue.State == QueueState.Busy && !IsDeadLetter(queue))
+        else if (queue.State == QueueState.Busy && !queue.IsOutOfAttempts)
             Fail(Current(queue), cause ?? new InvalidOperationException("The worker stopped before it confirmed the record"));
         StartWorkers();
     }
@@ -134,7 +147,7 @@ internal sealed class KeyQueues(WorkerOptions options)
                 dropped(record);
             }
             if (!isFirstDropped) continue;
-            (queue.Failures, queue.LastFailure) = (0, null);
+            queue.Failure = null;
             if (queue.State == QueueState.BackingOff) Continue(queue);
         }
     }
@@ -147,32 +160,48 @@ internal sealed class KeyQueues(WorkerOptions options)
         foreach (var queue in _queues.Values)
             if (queue is { State: QueueState.Busy, Worker: WorkerState.Running } && _tick - queue.Since > _confirmTicks)
                 Fail(Current(queue), options.Timeout());
-        CompareOffsets();
+        CheckPartitions();
     }
 
     /// <summary>Returns a queue whose worker got its record exactly this many seconds ago, or null.</summary>
     public KeyQueue? BusyFor(int seconds) => _queues.Values.FirstOrDefault(
         queue => queue is { State: QueueState.Busy, Worker: WorkerState.Running } && _tick - queue.Since == seconds + 1);
 
-    /// <summary>True if the queue's first record has had all its attempts, and waits for the dead-letter topic.</summary>
-    public bool IsDeadLetter(KeyQueue queue) => options.DeadLetterTopic is not null && queue.Failures >= options.MaxAttempts;
-
     /// <summary>The step has neither finished nor failed.</summary>
     public static bool IsCurrent(in KeyStep step) => step.Queue is { State: QueueState.Busy } queue && queue.Step == step.Number;
 
-    /// <summary>Finds partitions whose first unfinished record is too far behind.</summary>
-    private void CompareOffsets()
+    /// <summary>Finds partitions whose first unfinished record is too far behind, and those that are paused behind a failing key.</summary>
+    private void CheckPartitions()
     {
-        var first = new Dictionary<int, long>();
+        var backlogs = new Dictionary<int, PartitionBacklog>();
+        foreach (var partition in _loads.Keys) backlogs[partition] = new();
         foreach (var queue in _queues.Values)
-            foreach (var record in queue.Records)
-                first[record.Partition!.Value] = Math.Min(first.GetValueOrDefault(record.Partition.Value, long.MaxValue), record.Offset);
-        foreach (var partition in _loads.Keys)
+            foreach (var record in queue.Records) backlogs[record.Partition!.Value].Add(queue, record.Offset);
+        foreach (var (partition, backlog) in backlogs)
         {
             ref var load = ref CollectionsMarshal.GetValueRefOrNullRef(_loads, partition);
-            load.IsAhead = load.LastReceived - first.GetValueOrDefault(partition, load.LastReceived) >= options.MaxOffsetsAhead;
+            load.IsAhead = load.LastReceived - (backlog.FirstOffset ?? load.LastReceived) >= options.MaxOffsetsAhead;
             PauseOrResume(partition, ref load);
+            // A pause that ends when the healthy keys catch up is ordinary back-pressure.
+            var isBlocked = load.IsPaused
+                && (backlog.FailingRecords > options.MaxWaitingRecords / 2 || (load.IsAhead && backlog.IsFirstFailing));
+            SetBlocked(partition, ref load, isBlocked ? backlog.Failing : null);
         }
+    }
+
+    /// <param name="failing">The key behind which the partition is paused, or null if there is none.</param>
+    private void SetBlocked(int partition, ref PartitionLoad load, KeyQueue? failing)
+    {
+        var isBlocked = failing is not null;
+        if (isBlocked == load.IsBlocked) return;
+        load.IsBlocked = isBlocked;
+        _steps.Enqueue(new(isBlocked ? StepKind.Block : StepKind.Unblock, failing, Partition: partition));
+    }
+
+    private void BackOff(KeyQueue queue, RecordFailure failure)
+    {
+        Enter(queue, QueueState.BackingOff);
+        _steps.Enqueue(new(StepKind.BackOff, queue, Delay: options.FailurePolicy.BackoffAfter(failure.Attempts)));
     }
 
     /// <summary>Continues with the first record of the queue.</summary>
@@ -187,7 +216,7 @@ internal sealed class KeyQueues(WorkerOptions options)
             _idle.AddLast(queue.Idle);
             StartWorkers();
         }
-        else if (IsDeadLetter(queue))
+        else if (queue.Failure is { Action: FailureAction.DeadLetter })
         {
             Begin(queue, StepKind.StoreDeadLetter);
         }
@@ -260,12 +289,10 @@ internal sealed class KeyQueues(WorkerOptions options)
         if (mustPause == load.IsPaused) return;
         load.IsPaused = mustPause;
         _steps.Enqueue(new(mustPause ? StepKind.Pause : StepKind.Resume, null, Partition: partition));
+        if (!mustPause) SetBlocked(partition, ref load, failing: null);
     }
 
     private void Enter(KeyQueue queue, QueueState state) => (queue.State, queue.Since) = (state, _tick);
-
-    private TimeSpan BackoffAfter(int failures) =>
-        TimeSpan.FromTicks((long)Math.Min(options.MaxBackoff.Ticks, options.Backoff.Ticks * Math.Pow(2, failures - 1)));
 
     private static KeyStep Current(KeyQueue queue) => new(StepKind.Process, queue, queue.Step);
 
@@ -275,5 +302,6 @@ internal sealed class KeyQueues(WorkerOptions options)
     /// <param name="LastReceived">The offset of the last record.</param>
     /// <param name="LastBegun">The highest offset that a worker has got.</param>
     /// <param name="IsAhead">See <see cref="WorkerOptions.MaxOffsetsAhead"/>.</param>
-    private record struct PartitionLoad(int Records, bool IsPaused, long LastReceived, long LastBegun, bool IsAhead);
+    /// <param name="IsBlocked">Whether the partition is paused behind a failing key. A tick sets it.</param>
+    private record struct PartitionLoad(int Records, bool IsPaused, long LastReceived, long LastBegun, bool IsAhead, bool IsBlocked);
 }

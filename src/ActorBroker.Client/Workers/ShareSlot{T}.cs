@@ -10,10 +10,14 @@ using Akka.Event;
 namespace ActorBroker.Client.Workers;
 
 /// <summary>Gives the records of a share group to one worker, its child, one after the other. A new worker follows each failure.</summary>
-internal sealed class ShareSlot<T>(ShareFlow flow, IAsyncSerializer<T> serializer, Func<Props> worker, ShareWorkerOptions options)
+internal sealed class ShareSlot<T>(
+    ShareFlow flow, IAsyncSerializer<T> serializer, Func<Props> worker, ShareWorkerOptions options, FailureHandler failures)
     : UntypedActor, IWithTimers
 {
     private static readonly TimeSpan Silence = TimeSpan.FromSeconds(Deliveries<T>.SilentSeconds);
+
+    /// <summary>When the failure policy stops the member, the other workers have this time to finish their records.</summary>
+    private static readonly TimeSpan MaxStop = TimeSpan.FromSeconds(10);
 
     private readonly Deliveries<T> _deliveries = new(options);
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -51,10 +55,10 @@ internal sealed class ShareSlot<T>(ShareFlow flow, IAsyncSerializer<T> serialize
                 Deliver(record);
                 break;
             case Adapted { Message: ConsumerController.Confirmed }:
-                Finish(AcknowledgeType.Accept);
+                Finish();
                 break;
             case Adapted { Message: Rejected }:
-                Finish(AcknowledgeType.Reject);
+                Fail(new RecordRejectedException());
                 break;
             case Adapted { Message: Status.Failure failure }:
                 Fail(failure.Cause);
@@ -71,8 +75,9 @@ internal sealed class ShareSlot<T>(ShareFlow flow, IAsyncSerializer<T> serialize
                 if (_current is not null)
                     Fail(thrown ?? new InvalidOperationException("The worker stopped before it confirmed the record"));
                 break;
-            case BackedOff(var failed):
-                flow.Answer(failed, AcknowledgeType.Release);
+            case DeadLetterResult(var failed, var error):
+                if (error is null) flow.Answer(failed, AcknowledgeType.Accept);
+                else RetryLater(failed);
                 Next();
                 break;
             default:
@@ -86,7 +91,13 @@ internal sealed class ShareSlot<T>(ShareFlow flow, IAsyncSerializer<T> serialize
 
     private void Begin(AcquiredRange range)
     {
-        (_current, _startedAt) = (range, Stopwatch.GetTimestamp());
+        if (range.Failure is { Action: FailureAction.DeadLetter } failure)
+        {
+            StoreDeadLetter(range, failure);
+            return;
+        }
+        _current = range;
+        _startedAt = Stopwatch.GetTimestamp();
         Timers.StartSingleTimer(Signal.Silent, Signal.Silent, Silence);
         Timers.StartSingleTimer(Signal.TimedOut, Signal.TimedOut, options.ConfirmTimeout);
         Serializers.ReadAsync(range.Record!.ToRecord(), serializer, _stopping.Token).AsTask().PipeTo(new MessageAdapter(Self, range));
@@ -109,10 +120,10 @@ internal sealed class ShareSlot<T>(ShareFlow flow, IAsyncSerializer<T> serialize
         Activity.Current = before; // The trace goes on, but this thread then works for other records.
     }
 
-    private void Finish(AcknowledgeType answer)
+    private void Finish()
     {
         var range = End(error: null);
-        flow.Answer(range, answer);
+        flow.Answer(range, AcknowledgeType.Accept);
         ConsumerMetrics.Processed(range.Record!.Partition, flow.Group, _startedAt);
         Next();
     }
@@ -120,13 +131,39 @@ internal sealed class ShareSlot<T>(ShareFlow flow, IAsyncSerializer<T> serialize
     private void Fail(Exception error)
     {
         var range = End(error);
-        _log.Warning(
-            "{0} at offset {1} is released in {2}, because delivery {3} failed: {4}",
-            range.Record!.Partition, range.First, options.Backoff, range.DeliveryCount, error.Message);
         if (_worker is not null) Context.Stop(Context.Unwatch(_worker));
-        (_worker, _thrown) = (null, null);
-        Timers.StartSingleTimer(range, new BackedOff(range), options.Backoff);
+        _worker = null;
+        _thrown = null;
+        var failure = RecordFailure.After(range.Failure, error, options.FailurePolicy);
+        range.Failure = failure;
+        failures.Report(range.Record!.ToRecord(), failure);
+        switch (failure.Action)
+        {
+            case FailureAction.Retry:
+                RetryLater(range);
+                Next();
+                break;
+            case FailureAction.DeadLetter:
+                StoreDeadLetter(range, failure);
+                break;
+            case FailureAction.Skip:
+                flow.Answer(range, AcknowledgeType.Reject);
+                Next();
+                break;
+            case FailureAction.Stop:
+                // The flow closes before the release, so that it does not acquire the record again.
+                flow.Close(MaxStop);
+                flow.Answer(range, AcknowledgeType.Release);
+                break;
+        }
     }
+
+    private void RetryLater(AcquiredRange range) =>
+        flow.Retry(range, options.FailurePolicy.BackoffAfter(range.Failure!.Attempts)); // Only a failed record is retried.
+
+    private void StoreDeadLetter(AcquiredRange range, RecordFailure failure) => failures
+        .TryDeadLetterAsync(range.Record!.ToRecord(), failure)
+        .PipeTo(Self, success: error => new DeadLetterResult(range, error));
 
     private AcquiredRange End(Exception? error)
     {
@@ -141,7 +178,8 @@ internal sealed class ShareSlot<T>(ShareFlow flow, IAsyncSerializer<T> serialize
     /// <param name="Range">The next record, or null if the member has no more records.</param>
     private sealed record Received(AcquiredRange? Range) : INoSerializationVerificationNeeded;
 
-    private sealed record BackedOff(AcquiredRange Range) : INoSerializationVerificationNeeded;
+    /// <param name="Error">The reason why the dead-letter topic has not stored the record, or null if it has.</param>
+    private sealed record DeadLetterResult(AcquiredRange Range, Exception? Error) : INoSerializationVerificationNeeded;
 
     private enum Signal
     {

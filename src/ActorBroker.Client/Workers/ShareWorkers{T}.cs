@@ -1,3 +1,5 @@
+using ActorBroker.Client.Consuming;
+using ActorBroker.Client.Hosting;
 using ActorBroker.Client.Shares;
 using Akka.Actor;
 using Akka.Event;
@@ -6,14 +8,15 @@ namespace ActorBroker.Client.Workers;
 
 /// <summary>A member of a share group, with a <see cref="ShareSlot{T}"/> for each worker. If the member fails, for example because it lacks
 /// a right, another one joins after a time.</summary>
-/// <param name="join">Creates a member.</param>
-internal sealed class ShareWorkers<T>(Func<ShareFlow> join, IAsyncSerializer<T> serializer, Func<Props> worker, ShareWorkerOptions options)
+internal sealed class ShareWorkers<T>(
+    ActorBrokerClient client, string topic, string group, IAsyncSerializer<T> serializer, Func<Props> worker, ShareWorkerOptions options)
     : UntypedActor, IWithTimers
 {
     private static readonly TimeSpan JoinDelay = TimeSpan.FromSeconds(5);
 
     private readonly Deliveries<T> _deliveries = new(options);
     private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly CancellationTokenSource _stopped = new();
     private ShareFlow? _flow;
     private bool _isStopping;
 
@@ -23,9 +26,14 @@ internal sealed class ShareWorkers<T>(Func<ShareFlow> join, IAsyncSerializer<T> 
     {
         Context.System.EventStream.Subscribe(Self, typeof(UnhandledMessage));
         Join();
+        if (options.FailurePolicy.Action != FailureAction.Skip) RaiseDeliveryLimit();
     }
 
-    protected override void PostStop() => _flow?.Close(TimeSpan.Zero);
+    protected override void PostStop()
+    {
+        _stopped.Cancel();
+        _flow?.Close(TimeSpan.Zero);
+    }
 
     protected override void OnReceive(object message)
     {
@@ -40,6 +48,7 @@ internal sealed class ShareWorkers<T>(Func<ShareFlow> join, IAsyncSerializer<T> 
                 break;
             case StopGracefully:
             case Ended when _isStopping:
+            case Ended { Error: null }: // The failure policy has closed the flow.
                 Context.Stop(Self);
                 break;
             case Ended(var error):
@@ -51,6 +60,16 @@ internal sealed class ShareWorkers<T>(Func<ShareFlow> join, IAsyncSerializer<T> 
             case JoinAgain:
                 Join();
                 break;
+            case LimitChecked(var warning):
+                if (warning is not null) _log.Warning("{0}", warning);
+                break;
+            case LimitCheckFailed(var error):
+                _log.Warning("Failed to check the delivery limit of share group '{0}'; retrying: {1}", group, error.Message);
+                Timers.StartSingleTimer(nameof(CheckLimitAgain), new CheckLimitAgain(), JoinDelay);
+                break;
+            case CheckLimitAgain:
+                RaiseDeliveryLimit();
+                break;
             default:
                 Unhandled(message);
                 break;
@@ -59,10 +78,22 @@ internal sealed class ShareWorkers<T>(Func<ShareFlow> join, IAsyncSerializer<T> 
 
     private void Join()
     {
-        var flow = _flow = join();
+        var flow = client.CreateShareFlow(group, topic, options);
+        _flow = flow;
         flow.Ended.PipeTo(Self, success: error => new Ended(error), failure: error => new Ended(error));
-        for (var i = 0; i < options.Workers; i++) Context.ActorOf(Props.Create(() => new ShareSlot<T>(flow, serializer, worker, options)));
+        var failures = new FailureHandler(options.FailurePolicy, group, SystemLogging.Wrap(_log), client.SendDeadLetterAsync);
+        for (var i = 0; i < options.Workers; i++)
+            Context.ActorOf(Props.Create(() => new ShareSlot<T>(flow, serializer, worker, options, failures)));
     }
+
+    private void RaiseDeliveryLimit() => DeliveryLimit.RaiseAsync(client.Admin, group, _stopped.Token)
+        .PipeTo(Self, success: warning => new LimitChecked(warning), failure: error => new LimitCheckFailed(error));
+
+    private sealed record LimitChecked(string? Warning) : INoSerializationVerificationNeeded;
+
+    private sealed record LimitCheckFailed(Exception Error) : INoSerializationVerificationNeeded;
+
+    private sealed record CheckLimitAgain : INoSerializationVerificationNeeded;
 
     private sealed record Ended(Exception? Error) : INoSerializationVerificationNeeded;
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using ActorBroker.Client.Consuming;
+using ActorBroker.Client.Hosting;
 using ActorBroker.Client.Producing;
 using Akka.Actor;
 using Akka.Delivery;
@@ -23,7 +24,7 @@ internal sealed class TopicWorkers<T> : UntypedActor, IWithTimers
     private readonly IAsyncSerializer<T> _serializer;
     private readonly Func<RecordKey?, Props> _worker;
     private readonly WorkerOptions _options;
-    private readonly Func<Record<byte[]>, Task<Stored>> _storeDeadLetter;
+    private readonly FailureHandler _failureHandler;
     private readonly KeyQueues _queues;
     private readonly Deliveries<T> _deliveries;
     private readonly Dictionary<KeyQueue, IActorRef> _workers = [];
@@ -35,9 +36,6 @@ internal sealed class TopicWorkers<T> : UntypedActor, IWithTimers
     private readonly CancellationTokenSource _stopReading = new();
     private readonly CancellationTokenSource _stopped = new();
     private readonly SemaphoreSlim _room = new(MaxReceived);
-
-    /// <summary>The time before which no further failure to store a dead letter is logged.</summary>
-    private TimeSpan _logsWaitingLetterAt = TimeSpan.MinValue;
     private bool _isStopping;
     private bool _isClosed;
 
@@ -51,10 +49,14 @@ internal sealed class TopicWorkers<T> : UntypedActor, IWithTimers
         Func<Action<PartitionChange>, IWorkSource> connect, IAsyncSerializer<T> serializer, Func<RecordKey?, Props> worker,
         WorkerOptions options, Func<Record<byte[]>, Task<Stored>> storeDeadLetter)
     {
-        (_serializer, _worker, _options, _storeDeadLetter) = (serializer, worker, options, storeDeadLetter);
-        (_queues, _deliveries) = (new(options), new(options));
+        _serializer = serializer;
+        _worker = worker;
+        _options = options;
+        _queues = new(options);
+        _deliveries = new(options);
         var self = Self;
         _source = connect(change => self.Tell(change));
+        _failureHandler = new(options.FailurePolicy, _source.Group, SystemLogging.Wrap(_log), storeDeadLetter);
     }
 
     public ITimerScheduler Timers { get; set; } = null!; // Akka sets it after the constructor.
@@ -92,10 +94,11 @@ internal sealed class TopicWorkers<T> : UntypedActor, IWithTimers
                 Finish(attempt);
                 break;
             case Adapted { About: Attempt attempt, Message: Status.Failure failure }:
+                if (KeyQueues.IsCurrent(attempt.Step)) EndTrace(attempt.Step.Queue!, failure.Cause);
                 _queues.Fail(attempt.Step, failure.Cause);
                 break;
             case Adapted { About: Attempt attempt, Message: Rejected }:
-                _queues.Fail(attempt.Step, new InvalidOperationException("The worker has rejected the record"));
+                _queues.Fail(attempt.Step, new RecordRejectedException());
                 break;
             case Deserialized(var attempt, var record):
                 if (KeyQueues.IsCurrent(attempt.Step)) Deliver(attempt, record);
@@ -121,10 +124,7 @@ internal sealed class TopicWorkers<T> : UntypedActor, IWithTimers
                     _deliveries.ReportSilence(NameOf(silent), silent.Offset, _log);
                 break;
             case StopGracefully stop:
-                _isStopping = true;
-                _stopReading.Cancel();
-                _queues.Drop(null, areGapsKept: true, _source.Drop);
-                Timers.StartSingleTimer(stop, Signal.Close, stop.Limit);
+                BeginStop(stop);
                 break;
             case Signal.Close:
                 CloseSource();
@@ -144,11 +144,20 @@ internal sealed class TopicWorkers<T> : UntypedActor, IWithTimers
     {
         switch (step.Kind)
         {
-            case StepKind.Process or StepKind.StoreDeadLetter when !TryBegin(step.Queue!.Records.Peek()):
+            case StepKind.Process or StepKind.StoreDeadLetter or StepKind.Skip when !TryBegin(step.Queue!.Records.Peek()):
                 _queues.Finish(step);
                 break;
             case StepKind.Process:
                 Process(step);
+                break;
+            case StepKind.ReportFailure:
+                ReportFailure(step.Queue!);
+                break;
+            case StepKind.Skip:
+                Finish(new(step, Stopwatch.GetTimestamp()));
+                break;
+            case StepKind.Stop:
+                BeginStop(new(MaxRelease));
                 break;
             case StepKind.StoreDeadLetter:
                 StoreDeadLetter(step);
@@ -166,7 +175,25 @@ internal sealed class TopicWorkers<T> : UntypedActor, IWithTimers
             case StepKind.Resume:
                 _source.Resume(step.Partition);
                 break;
+            case StepKind.Block:
+                _source.SetBlocked(step.Partition, isBlocked: true);
+                // An earlier step of the same tick may have dropped the record. The next tick then unblocks the partition.
+                if (step.Queue!.Records.TryPeek(out var failing))
+                    _failureHandler.ReportBlocked(new(_source.Topic, step.Partition), failing);
+                break;
+            case StepKind.Unblock:
+                _source.SetBlocked(step.Partition, isBlocked: false);
+                _failureHandler.ReportUnblocked(new(_source.Topic, step.Partition));
+                break;
         }
+    }
+
+    private void BeginStop(StopGracefully stop)
+    {
+        _isStopping = true;
+        _stopReading.Cancel();
+        _queues.Drop(null, areGapsKept: true, _source.Drop);
+        Timers.StartSingleTimer(stop, Signal.Close, stop.Limit);
     }
 
     private void Change(PartitionChange change)
@@ -188,9 +215,9 @@ internal sealed class TopicWorkers<T> : UntypedActor, IWithTimers
     /// <summary>Starts the trace of an attempt.</summary>
     /// <returns>A scope that restores the thread's activity after the send. The trace continues while the thread handles other
     /// records.</returns>
-    private TraceScope Trace(KeyQueue queue, Exception? lastFailure)
+    private TraceScope Trace(KeyQueue queue)
     {
-        EndTrace(queue, lastFailure);
+        EndTrace(queue, error: null);
         var scope = new TraceScope(Activity.Current);
         queue.Trace = _source.Trace(queue.Records.Peek());
         return scope;
@@ -206,7 +233,7 @@ internal sealed class TopicWorkers<T> : UntypedActor, IWithTimers
 
     private void Process(in KeyStep step)
     {
-        using var trace = Trace(step.Queue!, lastFailure: null);
+        using var trace = Trace(step.Queue!);
         var attempt = new Attempt(step, Stopwatch.GetTimestamp());
         var reading = Serializers.ReadAsync(step.Queue!.Records.Peek(), _serializer, _stopped.Token);
         if (reading.IsCompletedSuccessfully) Deliver(attempt, reading.Result);
@@ -236,43 +263,28 @@ internal sealed class TopicWorkers<T> : UntypedActor, IWithTimers
         return _workers[queue] = worker;
     }
 
+    private void ReportFailure(KeyQueue queue)
+    {
+        if (queue.Failure is not { } failure) return; // An earlier step has dropped the record.
+        EndTrace(queue, failure.Cause);
+        _failureHandler.Report(queue.Records.Peek(), failure);
+    }
+
     private void BackOff(in KeyStep step)
     {
         var queue = step.Queue!;
-        EndTrace(queue, step.Cause);
-        var record = queue.Records.Peek();
-        if (_isStopping || _revoked.Contains(record.Partition!.Value))
-        {
-            _queues.Drop(record.Partition, areGapsKept: true, _source.Drop);
-            return;
-        }
-        if (_queues.IsDeadLetter(queue)) ReportWaitingLetter(record, step.Cause!);
-        else
-            _log.Warning(
-                "{0} at offset {1}, key {2}: the next attempt follows in {3}, because attempt {4} failed: {5}",
-                NameOf(record), record.Offset, queue.Key, step.Delay, queue.Failures, step.Cause!.Message);
-        Timers.StartSingleTimer(queue, new Retry(queue), step.Delay);
-    }
-
-    /// <summary>All keys fail alike while the dead-letter topic is unavailable, so the log gets one line a minute.</summary>
-    private void ReportWaitingLetter(Record<byte[]> record, Exception cause)
-    {
-        ConsumerMetrics.DeadLetterFailed(Consumer<byte[]>.PartitionOf(record), _source.Group);
-        var now = Context.System.Scheduler.MonotonicClock;
-        if (now < _logsWaitingLetterAt) return;
-        _logsWaitingLetterAt = now + TimeSpan.FromMinutes(1);
-        _log.Warning(
-            "The dead letter of {0} at offset {1} can't be stored in topic '{2}', so its key waits and the worker retries: {3}",
-            NameOf(record), record.Offset, _options.DeadLetterTopic, cause.Message);
+        if (queue.State != QueueState.BackingOff) return; // An earlier step has dropped the record.
+        var partition = queue.Records.Peek().Partition!.Value;
+        if (_isStopping || _revoked.Contains(partition)) _queues.Drop(partition, areGapsKept: true, _source.Drop);
+        else Timers.StartSingleTimer(queue, new Retry(queue), step.Delay);
     }
 
     private void StoreDeadLetter(KeyStep step)
     {
         var queue = step.Queue!;
-        using var trace = Trace(queue, queue.LastFailure);
-        var record = DeadLetterHeaders.LetterOf(
-            queue.Records.Peek(), _options.DeadLetterTopic!, _source.Group, queue.Failures, queue.LastFailure!);
-        _storeDeadLetter(record).PipeTo(AnswersTo(step), Self, success: _ => ConsumerController.Confirmed.Instance);
+        using var trace = Trace(queue);
+        var storing = _failureHandler.TryDeadLetterAsync(queue.Records.Peek(), queue.Failure!); // Only a failed record gets this step.
+        storing.PipeTo(AnswersTo(step), Self, error => error is null ? ConsumerController.Confirmed.Instance : new Status.Failure(error));
     }
 
     private MessageAdapter AnswersTo(in KeyStep step) => new(Self, new Attempt(step, Stopwatch.GetTimestamp()));
@@ -281,12 +293,7 @@ internal sealed class TopicWorkers<T> : UntypedActor, IWithTimers
     {
         if (_queues.Finish(attempt.Step) is not { } record) return;
         EndTrace(attempt.Step.Queue!, error: null);
-        var isDeadLetter = attempt.Step.Kind == StepKind.StoreDeadLetter;
-        _source.Finish(record, attempt.StartedAt, isDeadLetter);
-        if (isDeadLetter)
-            _log.Error(
-                "{0} at offset {1} is in the topic {2} now, because no attempt succeeded", NameOf(record), record.Offset,
-                _options.DeadLetterTopic);
+        _source.Finish(record, attempt.StartedAt, hasFailed: attempt.Step.Kind != StepKind.Process);
     }
 
     /// <summary>Sends records to this actor, with at most <see cref="MaxReceived"/> in its mailbox.</summary>

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using ActorBroker.Client;
-using ActorBroker.Client.Connections;
 using ActorBroker.Tests.Benchmarks.Harness;
 using ActorBroker.Tests.Benchmarks.Sockets;
 using Confluent.Kafka;
@@ -36,9 +35,8 @@ internal static class Consumers
 
     private static async Task OursAsync(int port, int records)
     {
-        await using var consumer = new Consumer<byte[]>(
-            new KafkaClient(new([new("127.0.0.1", port)])), new() { OffsetReset = OffsetReset.Earliest },
-            Client.Serializers.Default<byte[]>());
+        await using var client = new ActorBrokerClient(new([new("127.0.0.1", port)]));
+        await using var consumer = client.CreateConsumer<byte[]>(group: null);
         await consumer.AssignAsync([new(Topic, 0)]);
         await foreach (var _ in consumer.ReadAsync())
             if (--records == 0) break;

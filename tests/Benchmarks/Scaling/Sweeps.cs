@@ -1,11 +1,12 @@
 using System.Diagnostics;
 using ActorBroker.Client;
-using ActorBroker.Client.Connections;
 using ActorBroker.Client.Producing;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Tests.Benchmarks.Sockets;
+using Akka.Actor;
+using Akka.Delivery;
 
 namespace ActorBroker.Tests.Benchmarks.Scaling;
 
@@ -117,11 +118,8 @@ internal sealed class Sweeps(Testbed brokers, int largest, Action<string, int, C
             n => new ProducerRecord(topic[0].Topic, BitConverter.GetBytes(n % 1000), new byte[100], n % topic.Length))));
         foreach (var count in UpTo(1, 2, 4, 8, 16))
         {
-            report("1 partition in order", count, await ProcessAsync([one], count, ProcessingOrder.Partition));
-            report("1 partition; each key in order", count, await ProcessAsync([one], count, ProcessingOrder.Key));
-            report("16 partitions; one consumer", count, await ProcessAsync([many], count, ProcessingOrder.Partition));
-            report("16 partitions; a consumer for each handler", count,
-                await ProcessAsync([.. many.Chunk(many.Length / count)], 1, ProcessingOrder.Partition));
+            report("1 partition; a worker for each key", count, await RunWorkersAsync(one[0].Topic, count));
+            report("16 partitions; a consumer for each handler", count, await RunLoopsAsync([.. many.Chunk(many.Length / count)]));
         }
     }
 
@@ -161,42 +159,78 @@ internal sealed class Sweeps(Testbed brokers, int largest, Action<string, int, C
         }
     }
 
-    /// <summary>Processes a backlog for a second. The handler waits for 1 ms, as for a database.</summary>
-    /// <param name="assignments">The partitions of each consumer.</param>
-    private async Task<Cost> ProcessAsync(Led[][] assignments, int concurrency, ProcessingOrder order)
+    private async Task<Cost> RunWorkersAsync(string topic, int workers)
     {
+        var handler = new SlowHandler();
+        var system = ActorSystem.Create("workers", $$"""
+            actorbroker.client.bootstrap.servers = "{{brokers.Cluster.Addresses[0]}}"
+            akka { loglevel = OFF, stdout-loglevel = OFF }
+            """);
+        TopicWorkerExtensions.Start<byte[]>(
+            system, topic, $"workers-{workers}", _ => Props.Create(() => new Worker(handler)), new() { MaxKeysAtOnce = workers }, null);
+        var cost = await MeasureAsync(handler);
+        await system.Terminate();
+        return cost;
+    }
+
+    /// <param name="assignments">The partitions of each consumer.</param>
+    private async Task<Cost> RunLoopsAsync(Led[][] assignments)
+    {
+        var handler = new SlowHandler();
+        await using var client = new ActorBrokerClient(brokers.Client.Options);
         using var end = new CancellationTokenSource();
-        var handled = 0L;
-        Task[] consumers = [.. assignments.Select(ConsumeAsync)];
-        await Task.Delay(TimeSpan.FromSeconds(0.3));
-        var (stop, before) = (brokers.Meter(), Volatile.Read(ref handled));
-        await Task.Delay(TimeSpan.FromSeconds(1));
-        var cost = stop(Volatile.Read(ref handled) - before);
+        Task[] consumers = [.. assignments.Select(partitions => Task.Run(() => ConsumeAsync(partitions)))];
+        var cost = await MeasureAsync(handler);
         await end.CancelAsync();
         await Task.WhenAll(consumers);
         return cost;
 
         async Task ConsumeAsync(Led[] partitions)
         {
-            await using var consumer = new Consumer<byte[]>(
-                new KafkaClient(brokers.Client.Options), new() { OffsetReset = OffsetReset.Earliest }, Serializers.Default<byte[]>());
+            await using var consumer = client.CreateConsumer<byte[]>(group: null);
             await consumer.AssignAsync(partitions.Select(led => new TopicPartition(led.Topic, led.Index)));
-            try
+            await foreach (var _ in consumer.ReadAsync())
             {
-                await consumer.ProcessAsync(Handle, concurrency, order, end.Token);
-            }
-            catch (OperationCanceledException)
-            {
-                // The time is over.
+                if (end.IsCancellationRequested) return;
+                handler.Handle();
             }
         }
+    }
 
-        // The timers of Task.Delay are too coarse for 1 ms.
-        Task Handle(Record<byte[]> record, CancellationToken cancellation)
+    /// <summary>Measures one second of work on a backlog.</summary>
+    private async Task<Cost> MeasureAsync(SlowHandler handler)
+    {
+        await handler.Started.WaitAsync(TimeSpan.FromMinutes(1));
+        await Task.Delay(TimeSpan.FromSeconds(0.3));
+        var stop = brokers.Meter();
+        var before = handler.Handled;
+        await Task.Delay(TimeSpan.FromSeconds(1));
+        return stop(handler.Handled - before);
+    }
+
+    /// <summary>Waits 1 ms for each record, as for a database.</summary>
+    private sealed class SlowHandler
+    {
+        private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private long _handled;
+
+        public Task Started => _started.Task;
+
+        public long Handled => Volatile.Read(ref _handled);
+
+        public void Handle()
         {
-            Thread.Sleep(1);
-            Interlocked.Increment(ref handled);
-            return Task.CompletedTask;
+            Thread.Sleep(1); // The timers of Task.Delay are too coarse for 1 ms.
+            if (Interlocked.Increment(ref _handled) == 1) _started.SetResult();
         }
+    }
+
+    private sealed class Worker : ReceiveActor
+    {
+        public Worker(SlowHandler handler) => Receive<ConsumerController.Delivery<byte[]>>(delivery =>
+        {
+            handler.Handle();
+            delivery.ConfirmTo.Tell(ConsumerController.Confirmed.Instance);
+        });
     }
 }

@@ -55,14 +55,16 @@ public sealed class RecordKeyTests(ConsumerBroker broker) : IClassFixture<Consum
             await broker.CreateTopicAsync("keys");
             await broker.CreateTopicAsync("copied-keys");
             foreach (var key in Keys) await LocalStore.Get(client).CreateProducer<string>().SendAsync(new("keys", key, "v"), _limit);
-            using var stop = new CancellationTokenSource();
-            var copying = client.TransformAsync<string>(
-                "keys", "copy", async (r, t) => await t.SendAsync(r.To("copied-keys", r.Key, r.Value)), "copy", cancellation: stop.Token);
+            await using var originals = client.CreateConsumer<string>("copy");
+            originals.Subscribe("keys");
+            await using var producer = client.CreateTransactionalProducer("copy");
+            await using var transaction = await producer.BeginAsync(_limit);
+            await foreach (var record in originals.ReadAsync(_limit).Take(Keys.Length))
+                await transaction.SendAsync(record.To("copied-keys", record.Key, record.Value), cancellation: _limit);
+            await transaction.CommitAsync(_limit);
             await using var consumer = client.CreateConsumer<string>("key-reader");
             consumer.Subscribe("copied-keys");
             Assert.Equal(Keys, await consumer.ReadAsync(_limit).Take(Keys.Length).Select(record => record.Key).ToListAsync(_limit));
-            await stop.CancelAsync();
-            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => copying);
         }
         Directory.Delete(folder, recursive: true);
     }
@@ -72,7 +74,7 @@ public sealed class RecordKeyTests(ConsumerBroker broker) : IClassFixture<Consum
     {
         await using var client = new ActorBrokerClient(broker.Options);
         await client.CreateProducer<int?>().SendAsync(new("tombstones", "k", null), _limit);
-        await using var consumer = client.CreateConsumer<int>("zero", options => options with { OffsetReset = OffsetReset.Earliest });
+        await using var consumer = client.CreateConsumer<int>("zero", options => options with { FailurePolicy = FailurePolicy.Stop() });
         consumer.Subscribe("tombstones");
         await Assert.ThrowsAsync<DeserializationException>(async () => await consumer.ReadAsync(_limit).FirstAsync(_limit));
     }

@@ -24,8 +24,15 @@ public sealed class OlderRuntimeTests(Xunit.Abstractions.ITestOutputHelper outpu
         await using var client = await ActorBrokerClient.ConnectAsync(args[0], new() { ["compression.type"] = "gzip" });
         await client.Admin.CreateTopicAsync("orders");
         await client.CreateProducer<Order>().SendAsync(new("orders", "17", new Order(17)));
-        await using (var queue = client.CreateShareConsumer<Order>("queue", ["orders"]))
-            Console.WriteLine($"queue {(await queue.ReceiveAsync())[0].Record.Value!.Id}");
+        await using (var queue = client.CreateConsumer<Order>("queue"))
+        {
+            queue.Subscribe("orders");
+            await foreach (var record in queue.ReadAsync())
+            {
+                Console.WriteLine($"queue {record.Value!.Id}");
+                break;
+            }
+        }
 
         var builder = Host.CreateEmptyApplicationBuilder(new());
         builder.Services.AddAkka("program", akka => akka

@@ -59,10 +59,7 @@ public sealed class DeliveryGuaranteeTests(ConsumerBroker broker) : IClassFixtur
     public async Task At_most_once_a_record_that_was_committed_on_receipt_is_lost_when_the_program_crashes_before_its_work()
     {
         await broker.ProduceAsync("once", [0]);
-        var options = ConsumerOptions.AtMostOnce;
-        await foreach (var record in Crashing(
-            "once", o => o with { CommitsOnReceipt = options.CommitsOnReceipt, AutoCommit = options.AutoCommit })
-            .ReadAsync(_limit))
+        await foreach (var record in Crashing("once", o => o with { CommitsOnReceipt = true, AutoCommit = false }).ReadAsync(_limit))
         {
             Assert.Equal("0", record.Value);
             _program.Crash();

@@ -61,17 +61,8 @@ public sealed class GroupConsumerTests(ConsumerBroker broker) : IClassFixture<Co
         await broker.ProduceAsync("moving", [0, 1], value => value);
         await using var old = broker.Consumer("moving");
         old.Subscribe("moving");
-        var finish = new TaskCompletionSource();
-        var started = new ConcurrentQueue<string?>();
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(_limit);
-        var processing = old.ProcessAsync(
-            (record, _) =>
-            {
-                started.Enqueue(record.Value);
-                return finish.Task;
-            },
-            concurrency: 8, ProcessingOrder.Partition, stop.Token);
-        await UntilAsync(() => started.Count == 2);
+        var started = await old.TrackAsync(_limit).Take(2).ToListAsync(_limit);
+        foreach (var record in started) Assert.True(old.Begin(record));
 
         await using var added = broker.Consumer("moving");
         var beats = 0;
@@ -85,7 +76,7 @@ public sealed class GroupConsumerTests(ConsumerBroker broker) : IClassFixture<Co
         Assert.Empty(added.Assigned);
         Assert.Equal(2, old.Assigned.Count);
 
-        finish.SetResult();
+        foreach (var record in started) old.Finish(record);
         await UntilAsync(() => added.Assigned.Count == 1 && old.Assigned.Count == 1);
         await broker.ProduceAsync("moving", [2, 3], value => value - 2);
         await foreach (var record in added.ReadAsync(_limit))
@@ -93,8 +84,6 @@ public sealed class GroupConsumerTests(ConsumerBroker broker) : IClassFixture<Co
             Assert.Equal(1, record.Offset);
             break;
         }
-        await stop.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => processing);
         Assert.Equal(1, beats);
     }
 

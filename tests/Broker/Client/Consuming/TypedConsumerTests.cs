@@ -1,7 +1,4 @@
-using System.Buffers;
-using System.Collections.Concurrent;
 using ActorBroker.Client;
-using ActorBroker.Client.Connections;
 using ActorBroker.Protocol;
 using ActorBroker.Tests.Broker.Client.Support;
 
@@ -86,75 +83,6 @@ public sealed class TypedConsumerTests(ConsumerBroker broker) : IClassFixture<Co
     }
 
     [Fact]
-    public async Task Records_are_processed_in_parallel_but_in_order_for_each_key_and_the_first_unfinished_one_is_committed()
-    {
-        var t0 = new TopicPartition("parallel", 0);
-        await using (var client = new ActorBrokerClient(broker.Options))
-            for (var i = 0; i < 100; i++) await client.CreateProducer<string>().SendAsync(new("parallel", $"{i % 10}", $"{i}"), _limit);
-        await using var consumer = broker.Consumer("parallel");
-        consumer.Subscribe("parallel");
-        var finish = new TaskCompletionSource();
-        var done = new ConcurrentQueue<Record<string>>();
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(_limit);
-        var processing = consumer.ProcessAsync(
-            async (record, _) =>
-            {
-                if (record.Value == "3") await finish.Task;
-                done.Enqueue(record);
-            },
-            concurrency: 50, cancellation: stop.Token);
-        // Other keys may wait behind the third one if their hashes share its lane.
-        await UntilAsync(async () => done.Count >= 10 && (await consumer.CommittedAsync([t0], _limit)).GetValueOrDefault(t0) == 3);
-        finish.SetResult();
-        await UntilAsync(async () => done.Count == 100 && (await consumer.CommittedAsync([t0], _limit))[t0] == 100);
-        foreach (var key in done.GroupBy(record => record.Key))
-            Assert.Equal(key.Select(record => record.Offset).Order(), key.Select(record => record.Offset));
-        await stop.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => processing);
-    }
-
-    [Fact]
-    public async Task A_handler_that_throws_ends_the_processing_and_its_record_is_read_again()
-    {
-        await broker.ProduceAsync("throws", [0, 1, 2]);
-        await using var consumer = broker.Consumer("throws");
-        consumer.Subscribe("throws");
-        var error = await Assert.ThrowsAsync<InvalidDataException>(() => consumer.ProcessAsync(
-            (record, _) => record.Value == "1" ? throw new InvalidDataException("bad") : Task.CompletedTask,
-            concurrency: 1, cancellation: _limit));
-        Assert.Equal("bad", error.Message);
-        Assert.Equal(["1", "2"], await TakeAsync(consumer, 2));
-    }
-
-    [Fact]
-    public async Task A_record_that_can_not_be_deserialized_is_named_and_can_be_skipped()
-    {
-        await broker.ProduceAsync("numbers", [0, 1, 2]);
-        await using var consumer = new Consumer<int>(
-            new KafkaClient(broker.Options), new() { GroupId = "numbers", OffsetReset = OffsetReset.Earliest }, new NotOne());
-        consumer.Subscribe("numbers");
-        var read = new List<int>();
-        while (read.Count < 2)
-        {
-            try
-            {
-                await foreach (var record in consumer.ReadAsync(_limit))
-                {
-                    read.Add(record.Value);
-                    if (read.Count == 2) break;
-                }
-            }
-            catch (DeserializationException e)
-            {
-                Assert.Equal((new TopicPartition("numbers", 0), 1), (e.Partition, e.Offset));
-                Assert.Equal("1"u8, e.Value);
-                consumer.Seek(e.Partition, e.Offset + 1);
-            }
-        }
-        Assert.Equal([0, 2], read);
-    }
-
-    [Fact]
     public async Task A_topic_that_is_created_later_is_read()
     {
         await using var consumer = broker.Consumer("later");
@@ -179,12 +107,5 @@ public sealed class TypedConsumerTests(ConsumerBroker broker) : IClassFixture<Co
     {
         await foreach (var record in consumer.ReadAsync(_limit)) return record;
         throw new InvalidOperationException();
-    }
-
-    private sealed class NotOne : ISerializer<int>
-    {
-        public void Serialize(int value, IBufferWriter<byte> output) => throw new NotSupportedException();
-
-        public int Deserialize(ReadOnlySpan<byte> bytes) => bytes[0] == '1' ? throw new InvalidDataException() : bytes[0] - '0';
     }
 }

@@ -64,7 +64,7 @@ public sealed class PreparedSendsTests(ConsumerBroker broker) : IClassFixture<Co
         }
         await _client.CreateProducer<string>().SendAsync(new(_name, "other", "no schema"), _limit);
 
-        await using var consumer = _client.CreateConsumer(_name, serializer: new Registry());
+        await using var consumer = _client.CreateConsumer(_name, StopsAtFailure, new Registry());
         consumer.Subscribe(_name);
         var values = new List<string?>();
         var error = await Assert.ThrowsAsync<DeserializationException>(async () =>
@@ -98,7 +98,7 @@ public sealed class PreparedSendsTests(ConsumerBroker broker) : IClassFixture<Co
         var named = new RecordHeader("message-type", Encoding.UTF8.GetBytes(typeof(Unlisted).AssemblyQualifiedName!));
         await _client.CreateProducer<string>().SendAsync(new(_name, "17", "{}") { Headers = [named] }, _limit);
 
-        await using var consumer = _client.CreateConsumer(_name, serializer: Types);
+        await using var consumer = _client.CreateConsumer(_name, StopsAtFailure, Types);
         consumer.Subscribe(_name);
         Assert.Equal(
             [new Paid(500), new Shipped("ship")], await consumer.ReadAsync(_limit).Take(2).Select(r => r.Value).ToListAsync(_limit));
@@ -144,6 +144,8 @@ public sealed class PreparedSendsTests(ConsumerBroker broker) : IClassFixture<Co
     public sealed record Unlisted : IEvent;
 
     /// <summary>Names the topic in a header, and reads only records that have this header.</summary>
+    private static ConsumerOptions StopsAtFailure(ConsumerOptions options) => options with { FailurePolicy = FailurePolicy.Stop() };
+
     private sealed class Registry(Func<string, Task>? lookUp = null) : IAsyncSerializer<string>
     {
         public async ValueTask SerializeAsync(

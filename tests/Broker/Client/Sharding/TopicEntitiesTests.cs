@@ -83,7 +83,7 @@ public sealed class TopicEntitiesTests(ConsumerBroker broker) : IClassFixture<Co
     public async Task A_late_second_answer_confirms_no_other_record_and_failures_become_dead_letters()
     {
         var deliveries = new ConcurrentQueue<ConsumerController.Delivery<int>>();
-        var options = new WorkerOptions { MaxAttempts = 1, DeadLetterTopic = $"{_name}-dead" };
+        var options = new WorkerOptions { FailurePolicy = FailurePolicy.DeadLetter($"{_name}-dead", maxAttempts: 1) };
         using var node = await StartNodeAsync<int, int>(options, (_, delivery) =>
         {
             deliveries.Enqueue(delivery);
@@ -102,7 +102,7 @@ public sealed class TopicEntitiesTests(ConsumerBroker broker) : IClassFixture<Co
         Assert.DoesNotContain(deliveries, each => each.Message == 3);
 
         await using var dead = broker.Consumer($"{_name}-readers");
-        dead.Subscribe(options.DeadLetterTopic);
+        dead.Subscribe($"{_name}-dead");
         Assert.Equal(["-1", "-2"], (await dead.ReadAsync(_limit).Take(2).ToListAsync(_limit)).Select(r => r.Value).Order());
         await node.StopAsync(_limit);
     }
@@ -111,7 +111,8 @@ public sealed class TopicEntitiesTests(ConsumerBroker broker) : IClassFixture<Co
     [Trait("Category", "Process")]
     public async Task An_entity_without_a_handler_for_its_deliveries_fails_at_once()
     {
-        using var node = await StartNodeAsync<int, string>(new() { MaxAttempts = 1, DeadLetterTopic = $"{_name}-dead" }, (_, _) => null);
+        var options = new WorkerOptions { FailurePolicy = FailurePolicy.DeadLetter($"{_name}-dead", maxAttempts: 1) };
+        using var node = await StartNodeAsync<int, string>(options, (_, _) => null);
         await JoinAsync(node, node);
         await broker.ProduceAsync(_name, [1]);
         await using var dead = broker.Consumer($"{_name}-readers");

@@ -6,16 +6,14 @@ using ActorBroker.Protocol.Kafka;
 using ActorBroker.Tests.Broker.Client.Support;
 using Akka.Actor;
 using Akka.Delivery;
-using Akka.Streams;
-using Akka.Streams.Dsl;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace ActorBroker.Tests.Broker.Client.Shares;
 
-/// <summary>Share groups as workers and as a stream. Each test sends its records before the group exists.</summary>
+/// <summary>The workers of share groups. Each test sends its records before the group exists.</summary>
 public sealed class ShareProgramTests(ConsumerBroker broker) : IClassFixture<ConsumerBroker>, IAsyncLifetime
 {
     private static readonly TimeSpan Soon = TimeSpan.FromMilliseconds(10);
+    private static readonly FailurePolicy RetrySoon = FailurePolicy.Retry with { Backoff = Soon, MaxBackoff = Soon };
 
     private readonly CancellationToken _limit = new CancellationTokenSource(TimeSpan.FromMinutes(2)).Token;
     private readonly string _name = $"{Guid.NewGuid()}";
@@ -46,7 +44,7 @@ public sealed class ShareProgramTests(ConsumerBroker broker) : IClassFixture<Con
         await broker.ProduceAsync(_name, Enumerable.Range(0, 100), partition: _ => 0);
         // On the real clock, two answers count as fast for only 100 ms.
         await using var client = new ActorBrokerClient(broker.Options with { Time = new StoppedTime() });
-        var flow = client.CreateShareFlow(_name, _name, maxOpen: 2, maxOpenTime: null, configure: null, maxAhead: 20);
+        var flow = client.CreateShareFlow(_name, _name, new() { Workers = 2, MaxPrefetch = 20 });
         List<AcquiredRange> open = [(await flow.ReadAsync(_limit))!, (await flow.ReadAsync(_limit))!];
         var next = flow.ReadAsync(_limit).AsTask();
         await Assert.ThrowsAsync<TimeoutException>(() => next.WaitAsync(TimeSpan.FromMilliseconds(200)));
@@ -62,24 +60,24 @@ public sealed class ShareProgramTests(ConsumerBroker broker) : IClassFixture<Con
     {
         await broker.ProduceAsync(_name, [0, 1], partition: value => value);
         await using (var client = new ActorBrokerClient(broker.Options with { Settings = new() { ["auto.offset.reset"] = "latest" } }))
-        await using (var first = client.CreateShareConsumer<int>(_name, [_name]))
+        await using (var first = new ShareReading(client.Options, _name, _name))
         {
             using var started = new CancellationTokenSource();
-            var receiving = first.ReceiveAsync(cancellation: started.Token);
+            var receiving = first.ReceiveAsync(started.Token);
             await FinishedAsync(2);
             await started.CancelAsync();
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => receiving);
         }
         await broker.ProduceAsync(_name, [2]);
-        await using var second = _client.CreateShareConsumer<int>(_name, [_name]);
-        Assert.Equal(2, Assert.Single(await second.ReceiveAsync(cancellation: _limit)).Record.Value);
+        await using var second = new ShareReading(broker.Options, _name, _name);
+        Assert.Equal(2, ShareReading.NumberOf(Assert.Single(await second.ReceiveAsync(_limit))));
     }
 
     [Fact]
     public async Task Records_that_fail_or_are_rejected_or_expire_become_dead_letters()
     {
         await _client.Admin.CreateTopicAsync($"{_name}-dead", new() { Configs = { ["errors.deadletterqueue.group.enable"] = "true" } });
-        await ConfigureAsync(("errors.deadletterqueue.topic.name", $"{_name}-dead"), ("share.delivery.count.limit", "2"));
+        await ConfigureAsync(("errors.deadletterqueue.topic.name", $"{_name}-dead"));
         await broker.ProduceAsync(_name, [0, 1, 2, 3]);
         await _client.CreateProducer<string>().SendAsync(new(_name, "text", "no number"), _limit);
         await _client.CreateProducer<int>().SendAsync(new(_name, "old", 5) { TimeToLive = TimeSpan.Zero }, _limit);
@@ -92,7 +90,7 @@ public sealed class ShareProgramTests(ConsumerBroker broker) : IClassFixture<Con
                 2 => new Status.Failure(new FormatException()),
                 _ => throw new FormatException(),
             })),
-            new() { Workers = 2, Backoff = Soon }));
+            new() { Workers = 2, FailurePolicy = FailurePolicy.DeadLetter($"{_name}-dead", maxAttempts: 2) with { Backoff = Soon } }));
         await using var dead = broker.Consumer($"{_name}-readers");
         dead.Subscribe($"{_name}-dead");
         var keys = await dead.ReadAsync(_limit).Take(5).Select(letter => letter.Key!.Text).ToListAsync(_limit);
@@ -119,49 +117,107 @@ public sealed class ShareProgramTests(ConsumerBroker broker) : IClassFixture<Con
                     delivery.ConfirmTo.Tell(ConsumerController.Confirmed.Instance);
                 }),
             },
-            new() { Workers = 1, Backoff = Soon, DeliversRecords = true, ConfirmTimeout = TimeSpan.FromMilliseconds(500) }));
+            new() { Workers = 1, FailurePolicy = RetrySoon, DeliversRecords = true, ConfirmTimeout = TimeSpan.FromMilliseconds(500) }));
         var record = await got.Task.WaitAsync(_limit);
         Assert.Equal(("key", 7, "test"), (record.Key!.Text, record.Value, Encoding.UTF8.GetString(Assert.Single(record.Headers).Value!)));
         await program.StopAsync(_limit);
     }
 
     [Fact]
-    public async Task A_stream_answers_in_any_order_also_after_it_has_cancelled_the_source()
+    public async Task By_default_a_record_is_retried_beyond_the_delivery_limit_and_occupies_no_worker_meanwhile()
     {
-        await broker.ProduceAsync(_name, Enumerable.Range(0, 50));
-        using var program = await broker.StartAsync(_ => { });
-        var system = program.Services.GetRequiredService<ActorSystem>();
-        var values = await ActorBroker.Client.Topics.ShareSource<int>(system, _name, _name, maxOpenRecords: 10).Take(50).Grouped(5)
-            .SelectMany(records => records.Reverse()).Select(record =>
-            {
-                record.Accept();
-                return record.Record.Value;
-            })
-            .RunWith(Sink.Seq<int>(), system.Materializer()).WaitAsync(_limit);
-        Assert.Equal(Enumerable.Range(0, 50), values.Order());
-        await FinishedAsync(50);
+        await ConfigureAsync(("share.delivery.count.limit", "2"));
+        await broker.ProduceAsync(_name, [0, 1], partition: _ => 0);
+        using var program = await broker.StartAsync(akka => akka.WithShareWorkers<int>(
+            _name, _name, _ => FailingWorker(value => value == 0 && (!_seen.Contains(1) || _seen.Count < 10)),
+            new() { Workers = 1, FailurePolicy = RetrySoon }));
+        await FinishedAsync(2);
+        Assert.InRange(_seen.Count, 10, int.MaxValue);
+        await program.StopAsync(_limit);
+    }
+
+    [Fact]
+    public async Task Restarts_do_not_use_up_the_deliveries_of_a_failing_record()
+    {
+        await broker.ProduceAsync(_name, [0]);
+        using (var program = await broker.StartAsync(akka => akka.WithShareWorkers<int>(_name, _name, _ => FailingWorker(_ => true))))
+        {
+            await UntilAsync(async () => !_seen.IsEmpty && await DeliveryLimitAsync() != "5");
+            await program.StopAsync(_limit);
+        }
+        await using var member = new ShareReading(broker.Options, _name, _name);
+        for (var delivery = 2; delivery < 8; delivery++)
+        {
+            var record = Assert.Single(await member.ReceiveAsync(_limit));
+            Assert.Equal(delivery, record.DeliveryCount);
+            record.Answer = AcknowledgeType.Release;
+        }
+    }
+
+    [Fact]
+    public async Task A_delivery_limit_that_an_operator_has_set_is_kept_and_causes_a_warning_unless_the_group_has_dead_letters()
+    {
+        await ConfigureAsync(("share.delivery.count.limit", "3"));
+        Assert.Contains("share.delivery.count.limit=3", await DeliveryLimit.RaiseAsync(_client.Admin, _name, _limit));
+        await _client.Admin.CreateTopicAsync($"{_name}-dead", new() { Configs = { ["errors.deadletterqueue.group.enable"] = "true" } });
+        await ConfigureAsync(("errors.deadletterqueue.topic.name", $"{_name}-dead"));
+        Assert.Null(await DeliveryLimit.RaiseAsync(_client.Admin, _name, _limit));
+        Assert.Equal("3", await DeliveryLimitAsync());
+    }
+
+    [Fact]
+    public async Task A_member_acquires_only_a_limited_number_of_failing_records()
+    {
+        await broker.ProduceAsync(_name, Enumerable.Range(0, 10), partition: _ => 0);
+        var flow = _client.CreateShareFlow(_name, _name, new() { Workers = 1, MaxWaitingRecords = 2 });
+        for (var i = 0; i < 3; i++) flow.Retry((await flow.ReadAsync(_limit))!, TimeSpan.FromHours(1));
+        await using var other = new ShareReading(broker.Options, _name, _name);
+        Assert.Equal(Enumerable.Range(3, 7), (await other.ReceiveAsync(_limit)).Select(ShareReading.NumberOf));
+        flow.Close(TimeSpan.FromHours(1)); // It does not wait for the backoffs.
+        Assert.Null(await flow.Ended.WaitAsync(_limit));
+    }
+
+    [Fact]
+    public async Task The_skip_policy_finishes_a_record_after_its_last_attempt()
+    {
+        await broker.ProduceAsync(_name, [0]);
+        using var program = await broker.StartAsync(akka => akka.WithShareWorkers<int>(
+            _name, _name, _ => FailingWorker(_ => true), new() { FailurePolicy = FailurePolicy.Skip(2) with { Backoff = Soon } }));
+        await FinishedAsync(1);
+        Assert.Equal([0, 0], _seen);
+        await program.StopAsync(_limit);
+    }
+
+    [Fact]
+    public async Task The_stop_policy_releases_the_record_and_leaves_the_group()
+    {
+        await broker.ProduceAsync(_name, [0]);
+        using var program = await broker.StartAsync(akka => akka.WithShareWorkers<int>(
+            _name, _name, _ => FailingWorker(_ => true), new() { FailurePolicy = FailurePolicy.Stop() }));
+        await UntilAsync(async () => !_seen.IsEmpty && (await _client.Admin.DescribeGroupAsync(_name, _limit)).Members.Count == 0);
+        await using var next = new ShareReading(broker.Options, _name, _name);
+        Assert.Equal(0, ShareReading.NumberOf(Assert.Single(await next.ReceiveAsync(_limit))));
+        Assert.Equal([0], _seen);
         await program.StopAsync(_limit);
     }
 
     [Fact]
     [Trait("Category", "Process")]
-    public async Task A_stream_keeps_a_record_for_longer_than_its_lock_and_fails_if_it_never_answers()
+    public async Task A_record_keeps_its_lock_during_a_backoff_that_is_longer_than_the_lock()
     {
         await ConfigureAsync(("share.record.lock.duration.ms", "3000"));
         await broker.ProduceAsync(_name, [0]);
-        using var program = await broker.StartAsync(_ => { });
-        var system = program.Services.GetRequiredService<ActorSystem>();
-        var error = await Assert.ThrowsAsync<TimeoutException>(() => ActorBroker.Client.Topics
-            .ShareSource<int>(system, _name, _name, configure: options => options with { MaxPollInterval = TimeSpan.FromSeconds(5) })
-            .RunForeach(record => _seen.Enqueue(record.DeliveryCount), system.Materializer()).WaitAsync(_limit));
-        Assert.Contains("Accept, release or reject", error.Message);
-        Assert.Equal([1], _seen);
-        await program.StopAsync(_limit);
+        var flow = _client.CreateShareFlow(_name, _name, new());
+        var record = await flow.ReadAsync(_limit);
+        flow.Retry(record!, TimeSpan.FromSeconds(5));
+        Assert.Same(record, await flow.ReadAsync(_limit));
+        flow.Close(TimeSpan.Zero);
+        Assert.Null(await flow.Ended);
     }
 
     [Fact]
     [Trait("Category", "Process")]
-    public async Task Without_a_right_a_stream_fails_and_workers_wait_until_they_have_it()
+    public async Task Without_a_permission_a_member_fails_and_workers_wait_until_they_have_it()
     {
         await using var secured = await EmbeddedBroker.StartAsync(
             new() { Configs = { ["authorizer.class.name"] = "acls", ["allow.everyone.if.no.acl.found"] = "true" } });
@@ -171,9 +227,8 @@ public sealed class ShareProgramTests(ConsumerBroker broker) : IClassFixture<Con
             [new(AclResourceType.Group, "workers", AclPatternType.Literal, "User:*", "*", AclOperation.Read, AclPermission.Deny)]);
         using var program = await Programs.StartAsync(secured.BootstrapServers, akka => akka.WithShareWorkers<int>(
             "jobs", "workers", _ => Worker(delivery => delivery.ConfirmTo.Tell(ConsumerController.Confirmed.Instance))));
-        var system = program.Services.GetRequiredService<ActorSystem>();
-        var error = await Assert.ThrowsAsync<KafkaException>(() => ActorBroker.Client.Topics.ShareSource<int>(system, "jobs", "workers")
-            .RunForeach(record => record.Accept(), system.Materializer()).WaitAsync(_limit));
+        Assert.Contains("could not be checked or raised", await DeliveryLimit.RaiseAsync(client.Admin, "workers", _limit));
+        var error = Assert.IsType<KafkaException>(await client.CreateShareFlow("workers", "jobs", new()).Ended.WaitAsync(_limit));
         Assert.Equal(Protocol.ErrorCode.GroupAuthorizationFailed, error.Code);
         await client.Admin.DeleteAclsAsync(AclFilter.All);
         await UntilAsync(() => _seen.Contains(7));
@@ -188,11 +243,11 @@ public sealed class ShareProgramTests(ConsumerBroker broker) : IClassFixture<Con
         await broker.ProduceAsync(_name, [0, 1], partition: value => value);
         await ConfigureAsync(("share.auto.offset.reset", ofGroup));
         await using var client = new ActorBrokerClient(broker.Options with { Settings = new() { ["auto.offset.reset"] = ofClient } });
-        await using var consumer = client.CreateShareConsumer<int>(_name, [_name]);
-        var receiving = consumer.ReceiveAsync(cancellation: _limit);
+        await using var consumer = new ShareReading(client.Options, _name, _name);
+        var receiving = consumer.ReceiveAsync(_limit);
         await FinishedAsync(2);
         await broker.ProduceAsync(_name, [2]);
-        Assert.Equal(2, Assert.Single(await receiving).Record.Value);
+        Assert.Equal(2, ShareReading.NumberOf(Assert.Single(await receiving)));
     }
 
     public Task InitializeAsync() => broker.CreateTopicAsync(_name, partitions: 2);
@@ -204,6 +259,12 @@ public sealed class ShareProgramTests(ConsumerBroker broker) : IClassFixture<Con
 
     private Task FinishedAsync(long records) =>
         UntilAsync(async () => (await _client.Admin.ListGroupOffsetsAsync(_name, _limit)).Values.Sum() == records);
+
+    private async Task<string?> DeliveryLimitAsync() =>
+        (await _client.Admin.DescribeConfigsAsync(ConfigResourceType.Group, _name, _limit))["share.delivery.count.limit"].Value;
+
+    private Props FailingWorker(Predicate<int> fails) => Worker(delivery => delivery.ConfirmTo.Tell(
+        fails(delivery.Message) ? new Status.Failure(new FormatException()) : ConsumerController.Confirmed.Instance));
 
     private Props Worker(Action<ConsumerController.Delivery<int>> handle) => Handler<ConsumerController.Delivery<int>>.Props(delivery =>
     {

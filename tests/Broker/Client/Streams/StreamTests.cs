@@ -20,15 +20,15 @@ public sealed class StreamTests : IAsyncLifetime
     public async Task Records_flow_from_one_topic_to_another()
     {
         await SendAsync(100);
-        var (stop, done) = Topics.Source<Order>(_system, "orders", group: "billing", FromStart)
+        var (stop, done) = Topics.CommittableSource<Order>(_system, "orders", group: "billing", FromStart)
             .SelectAsync(16, async record =>
             {
                 await Task.Yield();
                 return record;
             })
-            .Select(record => record.To("invoices", record.Key, $"invoice {record.Value!.Id}"))
-            .ViaMaterialized(KillSwitches.Single<Record<string>>(), Keep.Right)
-            .ToMaterialized(Topics.Sink<string>(_system), Keep.Both)
+            .Select(record => record.To("invoices", record.Record.Key, $"invoice {record.Record.Value!.Id}"))
+            .ViaMaterialized(KillSwitches.Single<CommittableRecord<string>>(), Keep.Right)
+            .ToMaterialized(Topics.CommittableSink<string>(_system), Keep.Both)
             .Run(_materializer);
         await UntilAsync(async () => (await ValuesAsync("invoices")).Count == 100);
         stop.Shutdown();
@@ -62,7 +62,7 @@ public sealed class StreamTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_next_stream_of_a_group_continues_after_the_committed_records()
+    public async Task The_next_member_of_a_group_continues_after_the_committed_records()
     {
         await SendAsync(10);
         var first = await Topics.CommittableSource<Order>(_system, "orders", group: "billing", FromStart)
@@ -73,18 +73,24 @@ public sealed class StreamTests : IAsyncLifetime
             })
             .Take(10).RunWith(Sink.Seq<int>(), _materializer).WaitAsync(Patience);
         Assert.Equal(Enumerable.Range(0, 10), first);
-        var second = await Topics.Source<Order>(_system, "orders", group: "billing", FromStart)
-            .Select(record => record.Value!.Id).Take(3).RunWith(Sink.Seq<int>(), _materializer).WaitAsync(Patience);
+        await using var next = ActorBrokerClient.Get(_system).CreateConsumer<Order>("billing");
+        next.Subscribe("orders");
+        var second = await next.ReadAsync().Select(record => record.Value!.Id).Take(3).ToListAsync().AsTask().WaitAsync(Patience);
         Assert.Equal([7, 8, 9], second);
     }
 
     [Fact]
-    public async Task A_plain_source_commits_no_record_that_may_still_be_in_the_stream()
+    public async Task A_source_applies_its_failure_policy_to_unreadable_records_and_commits_past_them()
     {
-        await SendAsync(10);
-        for (var run = 0; run < 2; run++)
-            Assert.Equal(0, await Topics.Source<Order>(_system, "orders", group: "cache").Select(record => record.Value!.Id)
-                .Grouped(5).Select(ids => ids.First()).RunWith(Sink.First<int>(), _materializer).WaitAsync(Patience));
+        await SendAsync(1);
+        var client = ActorBrokerClient.Get(_system);
+        await client.CreateProducer<string>().SendAsync(new("orders", "k", "not JSON"));
+        await SendAsync(1);
+        await Topics.CommittableSource<Order>(
+                _system, "orders", "billing", all => all with { FailurePolicy = FailurePolicy.DeadLetter("dead", maxAttempts: 1) })
+            .Take(2).RunForeach(record => record.Commit(), _materializer).WaitAsync(Patience);
+        Assert.Equal(["not JSON"], await ValuesAsync("dead"));
+        await UntilAsync(async () => (await client.Admin.ListGroupOffsetsAsync("billing")).Values.Sum() == 3);
     }
 
     [Fact]
@@ -97,7 +103,8 @@ public sealed class StreamTests : IAsyncLifetime
     [Fact]
     public async Task A_stream_ends_with_its_actor_system()
     {
-        var reading = Topics.Source<Order>(_system, "orders", group: "billing").RunWith(Sink.Ignore<Record<Order>>(), _materializer);
+        var reading = Topics.CommittableSource<Order>(_system, "orders", group: "billing")
+            .RunWith(Sink.Ignore<CommittableRecord<Order>>(), _materializer);
         await _system.Terminate();
         await Assert.ThrowsAnyAsync<Exception>(() => reading.WaitAsync(Patience));
         Assert.True(reading.IsFaulted);
@@ -112,7 +119,7 @@ public sealed class StreamTests : IAsyncLifetime
         [
             Topics.CommittableSource<Order>(_system, "orders", "billing", all => all with { AutoCommitInterval = TimeSpan.FromHours(1) })
                 .RunForeach(record => Count(record.Commit), _materializer),
-            Topics.ShareSource<Order>(_system, "orders", "mail").RunForeach(record => Count(record.Accept), _materializer),
+            Topics.CommittableSource<Order>(_system, "orders", "mail").RunForeach(record => Count(record.Commit), _materializer),
         ];
         await UntilAsync(() => Volatile.Read(ref processed) == 20);
         await using var other = await ActorBrokerClient.ConnectAsync(_broker.BootstrapServers);
@@ -134,16 +141,6 @@ public sealed class StreamTests : IAsyncLifetime
             answer();
             Interlocked.Increment(ref processed);
         }
-    }
-
-    /// <summary>By default the wait for answers is as long as the phase, so a member with an open record would not leave in time.</summary>
-    [Fact]
-    public async Task At_the_shutdown_a_source_waits_for_its_stream_for_at_most_half_of_the_phase()
-    {
-        var (sources, phase) = (new ActorBroker.Client.Streams.RunningSources(), TimeSpan.FromSeconds(5));
-        Assert.Equal(phase, sources.Shorten(phase));
-        await sources.CloseAsync(phase);
-        Assert.Equal((phase / 2, phase / 5), (sources.Shorten(phase), sources.Shorten(phase / 5)));
     }
 
     public async Task InitializeAsync()

@@ -68,7 +68,7 @@ public sealed class ConsumerBroker : IAsyncLifetime
         };
         return new(
             new KafkaClient(Options with { Connect = connect ?? TcpTransport.ConnectAsync }), configure?.Invoke(options) ?? options,
-            Serializers.Default<string>());
+            Serializers.Default<string>(), _client.SendDeadLetterAsync);
     }
 }
 

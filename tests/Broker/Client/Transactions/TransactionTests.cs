@@ -146,73 +146,35 @@ public sealed class TransactionTests(TransactionTests.Broker broker) : IClassFix
     }
 
     [Fact]
-    public async Task Each_record_is_transformed_once_although_the_program_fails_at_each_step()
-    {
-        const int Count = 200;
-        var orders = Client.CreateProducer<int>();
-        await Task.WhenAll(Enumerable.Range(0, Count).Select(i => orders.SendAsync(new("numbers", $"{i}", i), _limit)));
-
-        var failures = 0;
-        using var stopping = CancellationTokenSource.CreateLinkedTokenSource(_limit);
-        var transforming = Task.WhenAll(Enumerable.Range(0, 2).Select(instance => Task.Run(async () =>
-        {
-            while (!stopping.IsCancellationRequested)
-            {
-                try
-                {
-                    await Client.TransformAsync<int>(
-                        "numbers", "squares", TransformAsync, $"squares-{instance}", cancellation: stopping.Token);
-                }
-                catch (Exception e) when (e is InvalidOperationException or OperationCanceledException)
-                {
-                    // The service starts again.
-                }
-            }
-        })));
-
-        Assert.Equal(Enumerable.Range(0, Count).Select(i => (long)i * i), (await ReadAsync<long>("squares", Count)).Order());
-        await stopping.CancelAsync();
-        await transforming;
-        await using var producer = Client.CreateTransactionalProducer("last square");
-        await using (var last = await producer.BeginAsync(_limit))
-        {
-            await last.SendAsync(new Record<long>("squares", "k", -1), cancellation: _limit);
-            await last.CommitAsync(_limit);
-        }
-        Assert.Equal(Count + 1, (await ReadAsync<long>("squares", Count + 1)).Distinct().Count()); // There are no others.
-
-        async Task TransformAsync(Record<int> record, Transaction transaction)
-        {
-            if (record.Value % 50 == 7 && Interlocked.Increment(ref failures) <= 6)
-                throw new InvalidOperationException("before it is sent");
-            await transaction.SendAsync(record.To("squares", record.Key, (long)record.Value * record.Value), cancellation: _limit);
-            if (record.Value % 50 == 9 && Interlocked.Increment(ref failures) <= 6) throw new InvalidOperationException("after it is sent");
-        }
-    }
-
-    [Fact]
-    public async Task A_handler_that_was_too_slow_for_its_group_gets_the_record_again_and_stores_one_result()
+    public async Task A_stream_that_was_too_slow_for_its_group_gets_the_record_again_and_stores_one_result()
     {
         var numbers = Client.CreateProducer<int>();
         for (var i = 0; i < 3; i++) await numbers.SendAsync(new("slow", "k", i), _limit);
-        await using var connection = new KafkaClient(new([HostAndPort.TryParse(broker.Address, out var address) ? address : default]));
-        var groups = new GroupAdmin(connection);
+        var system = ActorSystem.Create("shop", $"actorbroker.client.bootstrap.servers = \"kafka://{broker.Address}\"");
         var calls = 0;
         using var stopping = CancellationTokenSource.CreateLinkedTokenSource(_limit);
-        var transforming = Client.TransformAsync<int>(
-            "slow", "slow",
-            async (record, transaction) =>
+        var running = Task.Run(async () =>
+        {
+            while (!stopping.IsCancellationRequested)
             {
-                await transaction.SendAsync(record.To("slow-results", "k", record.Value), cancellation: _limit);
-                if (record.Value == 1 && Interlocked.Increment(ref calls) == 1)
-                    await UntilAsync(async () => (await groups.DescribeAsync("slow", _limit)).Group.Members.Length == 0);
-            },
-            "slow", options => options with { MaxPollInterval = TimeSpan.FromSeconds(3) }, cancellation: stopping.Token);
+                Task run = Topics.CommittableSource<int>(system, "slow", "slow", o => o with { MaxPollInterval = TimeSpan.FromSeconds(3) })
+                    .SelectAsync(1, async input =>
+                    {
+                        if (input.Record.Value == 1 && Interlocked.Increment(ref calls) == 1)
+                            await UntilAsync(async () => (await Client.Admin.DescribeGroupAsync("slow", _limit)).Members.Count == 0);
+                        return input.To("slow-results", "k", input.Record.Value);
+                    })
+                    .Via(stopping.Token.AsFlow<CommittableRecord<int>>(cancelGracefully: true))
+                    .RunWith(Topics.TransactionalSink<int>(system, "slow"), system.Materializer());
+                await run.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // The stream fails when it loses its partition.
+            }
+        });
 
         Assert.Equal([0, 1, 2], await ReadAsync<int>("slow-results", 3));
         Assert.InRange(calls, 2, int.MaxValue);
         await stopping.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => transforming);
+        await running;
+        await system.Terminate();
     }
 
     [Fact]

@@ -25,7 +25,7 @@ public sealed class ConsumedTopicTests(ConsumerBroker broker) : IClassFixture<Co
         foreach (var later in records.Where(record => record.Offset == 1))
         {
             Assert.True(source.Begin(later));
-            source.Finish(later, startedAt: 0, isDeadLetter: false);
+            source.Finish(later, startedAt: 0, hasFailed: false);
         }
 
         await using var next = broker.Consumer("gaps");
@@ -33,7 +33,7 @@ public sealed class ConsumedTopicTests(ConsumerBroker broker) : IClassFixture<Co
         var partition = await revoking.Task.WaitAsync(_limit);
         var gap = records.Single(record => record.Partition == partition && record.Offset == 0);
         Assert.True(source.Begin(gap));
-        source.Finish(gap, startedAt: 0, isDeadLetter: false);
+        source.Finish(gap, startedAt: 0, hasFailed: false);
 
         await UntilAsync(() => next.Assigned.Count == 1);
         Assert.Equal(2, Assert.Single(await next.CommittedAsync(next.Assigned, _limit)).Value);

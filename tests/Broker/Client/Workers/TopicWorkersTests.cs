@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text;
+using System.Text.RegularExpressions;
 using System.Threading.Channels;
 using ActorBroker.Client;
 using ActorBroker.Client.Consuming;
@@ -59,7 +60,7 @@ public sealed class TopicWorkersTests()
     public async Task A_record_that_fails_too_often_goes_to_the_dead_letter_topic_with_the_reason()
     {
         _storeFails = new KafkaException(Protocol.ErrorCode.NotEnoughReplicas);
-        Start(new() { MaxAttempts = 2, DeadLetterTopic = "dead" });
+        Start(new() { FailurePolicy = FailurePolicy.DeadLetter("dead", maxAttempts: 2) });
         _source.Send("a", "a1");
         _source.Send("a", "a2");
         (await DeliveryAsync("a1")).ConfirmTo.Tell(new Status.Failure(new FormatException("busy")));
@@ -75,6 +76,86 @@ public sealed class TopicWorkersTests()
         Assert.Equal(
             ["orders", "0", "0", "workers", "2", "no address", "failed", "System.FormatException", "dead"],
             dead.Headers.Select(header => Encoding.UTF8.GetString(header.Value!)));
+    }
+
+    [Fact]
+    public async Task By_default_a_record_is_never_dropped_even_if_it_is_rejected()
+    {
+        Start();
+        _source.Send("a", "a1");
+        for (var i = 0; i < 6; i++) (await LaterAsync("a1")).ConfirmTo.Tell(Rejected.Instance);
+        var last = await LaterAsync("a1");
+        Assert.Empty(_source.Finished);
+        Confirm(last);
+        await UntilAsync(() => _source.Finished.Count == 1);
+    }
+
+    [Fact]
+    public async Task The_skip_policy_logs_the_record_after_its_last_attempt_and_continues()
+    {
+        Start(new() { FailurePolicy = FailurePolicy.Skip(maxAttempts: 2) });
+        _source.Send("a", "a1");
+        _source.Send("a", "a2");
+        Fail(await DeliveryAsync("a1"));
+        await EventFilter.Warning(contains: "attempt 2 failed; skipping")
+            .ExpectOneAsync(Patience, async () => Fail(await LaterAsync("a1")));
+        await DeliveryAsync("a2");
+        Assert.Equal([0L], _source.Finished);
+    }
+
+    [Fact]
+    public async Task A_rejected_record_has_no_further_attempts()
+    {
+        Start(new() { FailurePolicy = FailurePolicy.DeadLetter("dead") });
+        _source.Send("a", "a1");
+        (await DeliveryAsync("a1")).ConfirmTo.Tell(Rejected.Instance);
+        await UntilAsync(() => _source.Finished.Count == 1);
+        Assert.Single(_deadLetters);
+    }
+
+    [Fact]
+    public async Task The_stop_policy_lets_other_keys_finish_and_never_finishes_the_failed_record()
+    {
+        var workers = Start(new() { FailurePolicy = FailurePolicy.Stop() });
+        await WatchAsync(workers);
+        _source.Send("a", "a1");
+        var a1 = await DeliveryAsync("a1");
+        _source.Send("b", "b1");
+        var b1 = await DeliveryAsync("b1");
+        await EventFilter.Error(contains: "stopping the consumer").ExpectOneAsync(Patience, () =>
+        {
+            Fail(b1);
+            return Task.CompletedTask;
+        });
+        Assert.False(_source.IsDisposed);
+        Confirm(a1);
+        await ExpectTerminatedAsync(workers, Patience);
+        Assert.Equal([0L], _source.Finished);
+        Assert.True(_source.IsDisposed);
+    }
+
+    [Theory]
+    [InlineData(2, 1000)]
+    [InlineData(1000, 1)]
+    public async Task A_partition_that_is_paused_behind_a_failing_key_is_reported_until_the_key_succeeds(int maxWaiting, int maxAhead)
+    {
+        var workers = Start(new() { MaxWaitingRecords = maxWaiting, MaxOffsetsAhead = maxAhead });
+        _source.Send("a", "a1");
+        _source.Send("a", "a2");
+        var a1 = await DeliveryAsync("a1");
+        await LaterAsync(() => _source.IsPaused);
+        Scheduler.Advance(TimeSpan.FromSeconds(1));
+        await workers.Ask<ActorIdentity>(new Identify(null), Patience);
+        Assert.False(_source.IsBlocked); // So far the key is only slow.
+
+        await EventFilter.Warning(contains: "orders-0 is paused in group 'workers' behind the failing record at offset 0, key a")
+            .ExpectOneAsync(Patience, () =>
+            {
+                Fail(a1);
+                return LaterAsync(() => _source.IsBlocked);
+            });
+        Confirm(await LaterAsync("a1"));
+        await LaterAsync(() => !_source.IsBlocked);
     }
 
     [Fact]
@@ -139,7 +220,9 @@ public sealed class TopicWorkersTests()
     [Fact]
     public async Task Values_that_the_serializer_refuses_go_to_the_dead_letter_topic()
     {
-        Start(new() { MaxAttempts = 1, DeadLetterTopic = "dead" }, new JsonSerializer<string>(System.Text.Json.JsonSerializerOptions.Web));
+        Start(
+            new() { FailurePolicy = FailurePolicy.DeadLetter("dead", maxAttempts: 1) },
+            new JsonSerializer<string>(System.Text.Json.JsonSerializerOptions.Web));
         _source.Send("a", "{");
         await UntilAsync(() => _deadLetters.Count == 1);
     }
@@ -228,8 +311,10 @@ public sealed class TopicWorkersTests()
     [Fact]
     public async Task A_worker_without_a_handler_for_its_deliveries_is_reported_and_fails_at_once()
     {
-        Start(new() { DeliversRecords = true, MaxAttempts = 1, DeadLetterTopic = "dead" });
-        await EventFilter.Error(contains: "no handler for ConsumerController.Delivery<Record<String>>").ExpectOneAsync(Patience, () =>
+        Start(new() { DeliversRecords = true, FailurePolicy = FailurePolicy.DeadLetter("dead", maxAttempts: 1) });
+        // The log line about the dead letter repeats this text after its own.
+        var report = new Regex("^akka://.* no handler for ConsumerController.Delivery<Record<String>>");
+        await EventFilter.Error(report).ExpectOneAsync(Patience, () =>
         {
             _source.Send("a", "a1");
             return UntilAsync(() => !_deadLetters.IsEmpty);
@@ -273,6 +358,9 @@ public sealed class TopicWorkersTests()
     private static void Confirm(ConsumerController.Delivery<string> delivery) =>
         delivery.ConfirmTo.Tell(ConsumerController.Confirmed.Instance);
 
+    private static void Fail(ConsumerController.Delivery<string> delivery) =>
+        delivery.ConfirmTo.Tell(new Status.Failure(new FormatException("no address")));
+
     private async Task<ConsumerController.Delivery<string>> LaterAsync(string message)
     {
         await LaterAsync(() => HasMessages);
@@ -312,6 +400,8 @@ public sealed class TopicWorkersTests()
 
         public bool IsPaused { get; private set; }
 
+        public bool IsBlocked { get; private set; }
+
         public bool IsDisposed { get; private set; }
 
         public Source For(Action<PartitionChange> report)
@@ -337,13 +427,17 @@ public sealed class TopicWorkersTests()
 
         public void Drop(Record<byte[]> record) => Dropped.Enqueue(record.Offset);
 
+        public string Topic => "orders";
+
         public string Group => "workers";
 
-        public void Finish(Record<byte[]> record, long startedAt, bool isDeadLetter) => Finished.Enqueue(record.Offset);
+        public void Finish(Record<byte[]> record, long startedAt, bool hasFailed) => Finished.Enqueue(record.Offset);
 
         public void Pause(int partition) => IsPaused = true;
 
         public void Resume(int partition) => IsPaused = false;
+
+        public void SetBlocked(int partition, bool isBlocked) => IsBlocked = isBlocked;
 
         public ValueTask DisposeAsync()
         {

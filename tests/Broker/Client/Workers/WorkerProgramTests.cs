@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text;
 using ActorBroker.Client;
+using ActorBroker.Tests.Broker.Client.Support;
 using Akka.Actor;
 using Akka.Delivery;
 using Akka.Hosting;
@@ -13,6 +14,8 @@ namespace ActorBroker.Tests.Broker.Client.Workers;
 public sealed class WorkerProgramTests : IAsyncLifetime
 {
     private const string Poison = "poison";
+
+    private static readonly TimeSpan Soon = TimeSpan.FromMilliseconds(50);
 
     private readonly CancellationToken _limit = new CancellationTokenSource(TimeSpan.FromMinutes(3)).Token;
 
@@ -46,6 +49,31 @@ public sealed class WorkerProgramTests : IAsyncLifetime
         Assert.Equal(("System.FormatException", "below zero"),
             (reasons[DeadLetterHeaders.ExceptionType], reasons[DeadLetterHeaders.ExceptionMessage]));
         await program.StopAsync(_limit);
+    }
+
+    [Fact]
+    public async Task A_partition_behind_a_failing_key_has_a_metric_and_its_offset_stays_before_the_record()
+    {
+        var group = $"{Guid.NewGuid()}";
+        foreach (var value in new[] { 0, -1, 2, 3 }) await SendAsync(Poison, value);
+        using var program = await StartAsync("a", new() { MaxWaitingRecords = 2 }, group);
+        await UntilAsync(() => BlockedPartitions.Of(group) == 1);
+        await program.StopAsync(_limit);
+        Assert.Equal([0], Values(Poison));
+        Assert.Equal(1, (await _client.Admin.ListGroupOffsetsAsync(group, _limit)).Values.Sum());
+        Assert.Null(BlockedPartitions.Of(group));
+    }
+
+    [Fact]
+    public async Task The_stop_policy_commits_the_records_before_the_failed_one_and_leaves_the_group()
+    {
+        foreach (var value in new[] { 0, -1, 2 }) await SendAsync(Poison, value);
+        using var program = await StartAsync("a", new() { FailurePolicy = FailurePolicy.Stop() });
+        await UntilAsync(() => !_processed.IsEmpty);
+        await UntilAsync(async () => (await _client.Admin.DescribeGroupAsync("workers", _limit)).Members.Count == 0);
+        Assert.Equal(1, (await _client.Admin.ListGroupOffsetsAsync("workers", _limit)).Values.Sum());
+        await program.StopAsync(_limit);
+        Assert.Equal([0], Values(Poison));
     }
 
     [Fact]
@@ -96,7 +124,7 @@ public sealed class WorkerProgramTests : IAsyncLifetime
 
     private IEnumerable<int> Values(string key) => _processed.Where(p => p.Key == key).Select(p => p.Value);
 
-    private async Task<IHost> StartAsync(string name)
+    private async Task<IHost> StartAsync(string name, WorkerOptions? options = null, string group = "workers")
     {
         var builder = Host.CreateApplicationBuilder();
         builder.Logging.ClearProviders();
@@ -104,8 +132,8 @@ public sealed class WorkerProgramTests : IAsyncLifetime
             .AddHocon("akka.coordinated-shutdown.default-phase-timeout = 1m", HoconAddMode.Prepend)
             .WithActorBroker(_ => _broker.Gateway)
             .WithTopicWorkers<int>(
-                "numbers", group: "workers", worker: (key, services) => services.Props<Worker>(name, key, _processed),
-                new() { MaxAttempts = 3, Backoff = TimeSpan.FromMilliseconds(50), DeadLetterTopic = "dead" }));
+                "numbers", group, worker: (key, services) => services.Props<Worker>(name, key, _processed),
+                options ?? new() { FailurePolicy = FailurePolicy.DeadLetter("dead", maxAttempts: 3) with { Backoff = Soon } }));
         var host = builder.Build();
         await host.StartAsync(_limit);
         return host;

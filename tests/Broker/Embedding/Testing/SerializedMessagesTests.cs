@@ -47,8 +47,9 @@ public sealed class SerializedMessagesTests() : Akka.TestKit.Xunit2.TestKit($"{S
     {
         var broker = TestBroker.Start(Sys);
         await broker.CreateProbe<string>("in").SendAsync(null, "a");
-        await Topics.Source<string>(Sys, "in", "g").Take(1).Select(record => record.To("out", record.Key, record.Value))
-            .RunWith(Topics.Sink<string>(Sys), Sys.Materializer()).WaitAsync(Clients.Patience);
+        await Topics.CommittableSource<string>(Sys, "in", "g").Take(1)
+            .Select(input => input.To("out", input.Record.Key, input.Record.Value))
+            .RunWith(Topics.CommittableSink<string>(Sys), Sys.Materializer()).WaitAsync(Clients.Patience);
         await broker.CreateProbe<string>("out").ExpectRecordAsync("a");
     }
 
@@ -61,15 +62,15 @@ public sealed class SerializedMessagesTests() : Akka.TestKit.Xunit2.TestKit($"{S
         await orders.SendAsync("ada", new("ada", 2));
         await jobs.SendAsync(null, new("bob", 3));
         var (ofOrders, ofJobs, errors) = (CreateTestProbe(), CreateTestProbe(), CreateTestProbe());
-        var backoff = TimeSpan.FromMilliseconds(10);
+        var policy = FailurePolicy.Skip() with { Backoff = TimeSpan.FromMilliseconds(10) };
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddAkka("shop", akka => akka
             .AddHocon(Serializes, HoconAddMode.Prepend)
             .WithTestBroker(broker)
             .WithActors((system, _) => system.EventStream.Subscribe(system.ActorOf(Reporter.Props(errors)), typeof(Error)))
-            .WithTopicWorkers<Order>("orders", "billing", _ => Reporter.Props(ofOrders), new() { Backoff = backoff })
+            .WithTopicWorkers<Order>("orders", "billing", _ => Reporter.Props(ofOrders), new() { FailurePolicy = policy })
             .WithShareWorkers<Order>(
-                "jobs", "mail", _ => Reporter.Props(ofJobs), new() { DeliversRecords = true, Backoff = backoff }));
+                "jobs", "mail", _ => Reporter.Props(ofJobs), new() { DeliversRecords = true, FailurePolicy = policy }));
         using var host = builder.Build();
         await host.StartAsync();
 

@@ -2,6 +2,7 @@ using ActorBroker.Client;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Protocol;
 using ActorBroker.TestKit;
+using ActorBroker.Tests.Broker.Client.Support;
 
 namespace ActorBroker.Tests.Broker.Embedding.Testing;
 
@@ -153,11 +154,11 @@ public sealed class TestBrokerTests(TestBrokerTests.Shared shared) : IClassFixtu
         await using var broker = await TestBroker.StartAsync(options => options.Configs["group.share.auto.offset.reset"] = "earliest");
         await broker.CreateProbe<string>("t").SendAsync(null, "job");
         using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(25)); // Less than the lock's 30 seconds.
-        await using var silent = broker.Client.CreateShareConsumer<string>("g", ["t"]);
-        Assert.Single(await silent.ReceiveAsync(cancellation: patience.Token));
+        await using var silent = new ShareReading(broker.Client.Options, "g", "t");
+        Assert.Single(await silent.ReceiveAsync(patience.Token));
         broker.Clock.Advance(TimeSpan.FromMinutes(1));
-        await using var other = broker.Client.CreateShareConsumer<string>("g", ["t"]);
-        Assert.Equal(2, Assert.Single(await other.ReceiveAsync(cancellation: patience.Token)).DeliveryCount);
+        await using var other = new ShareReading(broker.Client.Options, "g", "t");
+        Assert.Equal(2, Assert.Single(await other.ReceiveAsync(patience.Token)).DeliveryCount);
 
         broker.Clock.Advance(TimeSpan.FromDays(400));
         await using var reader = broker.Client.CreateConsumer<string>(new ConsumerOptions());

@@ -1,6 +1,9 @@
 using ActorBroker.Client;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Tests.Broker.Server.Support;
+using Akka.Actor;
+using Akka.Streams;
+using Akka.Streams.Dsl;
 
 namespace ActorBroker.Tests.Broker.Server.EndToEnd;
 
@@ -47,22 +50,22 @@ public sealed class SecureClusterTests : IAsyncLifetime
         foreach (var topic in new[] { "words", "lengths" })
             await RunAsync(1, "alice", $"topics create {topic} --partitions 4 --replication-factor 2 --config min.insync.replicas=2");
         await RunAsync(0, "alice", "produce words --acks all", "a\nbb\nccc\n");
-        await using var client = await ActorBrokerClient.ConnectAsync($"kafka://{_brokers[0].BootstrapServers}", new()
-        {
-            ["security.protocol"] = "SASL_SSL",
-            ["ssl.truststore.location"] = _certificates.Issuer,
-            ["sasl.username"] = "alice",
-            ["sasl.password"] = "secret",
-            ["auto.offset.reset"] = "earliest",
-        });
-        using var stopping = new CancellationTokenSource(TimeSpan.FromSeconds(90));
-        var transforming = client.TransformAsync<string>(
-            "words", "counter", (word, transaction) => transaction.SendAsync(word.To("lengths", null, $"{word.Value!.Length}")).AsTask(),
-            "counter", cancellation: stopping.Token);
+        using var system = ActorSystem.Create("counter", $$"""
+            actorbroker.client {
+              bootstrap.servers = "kafka://{{_brokers[0].BootstrapServers}}"
+              security.protocol = SASL_SSL
+              ssl.truststore.location = {{System.Text.Json.JsonSerializer.Serialize(_certificates.Issuer)}}
+              sasl.username = alice
+              sasl.password = secret
+            }
+            """);
+        await ActorBroker.Client.Topics.CommittableSource<string>(system, "words", "counter")
+            .Take(3)
+            .Select(word => word.To("lengths", null, $"{word.Record.Value!.Length}"))
+            .RunWith(ActorBroker.Client.Topics.TransactionalSink<string>(system, "counter"), system.Materializer())
+            .WaitAsync(TimeSpan.FromSeconds(90));
         var lengths = await RunAsync(1, "alice", "consume lengths --from-beginning --isolation-level read_committed --max-messages 3");
         Assert.Equal(["1", "2", "3"], lengths.Lines.Order());
-        await stopping.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => transforming);
     }
 
     private string Write(int id)

@@ -6,25 +6,31 @@ using FsCheck.Fluent;
 namespace ActorBroker.Tests.Unit.Client.Workers;
 
 /// <summary>Whatever happens in whatever order: records of a key are processed in order and one at a time, there are not too many workers,
-/// and in the end each record is processed or in the dead-letter topic.</summary>
+/// and in the end each record is processed, or the failure policy has handled it.</summary>
 public sealed class KeyQueuesProperties
 {
     [Theory]
-    [InlineData(1, null)]
-    [InlineData(2, "dead")]
-    [InlineData(5, "dead")]
-    [InlineData(100, null)]
-    public void Each_record_is_finished_in_the_order_of_its_key(int maxKeys, string? deadLetters)
+    [InlineData(1, FailureAction.Retry)]
+    [InlineData(2, FailureAction.DeadLetter)]
+    [InlineData(5, FailureAction.DeadLetter)]
+    [InlineData(3, FailureAction.Skip)]
+    [InlineData(100, FailureAction.Retry)]
+    public void Each_record_is_finished_in_the_order_of_its_key(int maxKeys, FailureAction action)
     {
+        var policy = action switch
+        {
+            FailureAction.DeadLetter => FailurePolicy.DeadLetter("dead", maxAttempts: 3),
+            FailureAction.Skip => FailurePolicy.Skip(maxAttempts: 3),
+            _ => FailurePolicy.Retry,
+        };
         var events = Arb.From(Gen.ListOf(Gen.Choose(0, 9_999), 300).Select(each => each.ToList()));
         Check.One(Runs.Of(300), Prop.ForAll(events, list =>
         {
             var program = new Program(new()
             {
                 MaxKeysAtOnce = maxKeys,
-                MaxAttempts = 3,
+                FailurePolicy = policy,
                 MaxWaitingRecords = 20,
-                DeadLetterTopic = deadLetters,
                 ConfirmTimeout = TimeSpan.FromSeconds(5),
                 IdleTimeout = TimeSpan.FromSeconds(3),
                 MaxOffsetsAhead = 30,
@@ -43,6 +49,7 @@ public sealed class KeyQueuesProperties
         private readonly HashSet<KeyQueue> _workers = [];
         private readonly List<KeyQueue> _stopping = [];
         private readonly HashSet<int> _paused = [];
+        private readonly HashSet<int> _blocked = [];
         private readonly long[] _next = new long[3];
         private readonly Dictionary<(RecordKey? Key, int Partition), long> _finished = [];
         private int _unfinished;
@@ -94,6 +101,7 @@ public sealed class KeyQueuesProperties
             _queues.Tick();
             CarryOut();
             Assert.Empty(_paused);
+            Assert.Empty(_blocked);
         }
 
         private void Receive(int key, int partition)
@@ -136,12 +144,24 @@ public sealed class KeyQueuesProperties
                 {
                     case StepKind.Process:
                         Assert.DoesNotContain(queue, _stopping);
-                        Assert.True(queue.Failures < options.MaxAttempts || options.DeadLetterTopic is null);
+                        Assert.False(queue.Failure?.Attempts >= options.FailurePolicy.MaxAttempts);
                         _workers.Add(queue);
                         goto case StepKind.StoreDeadLetter;
                     case StepKind.StoreDeadLetter:
                         Assert.DoesNotContain(_inProgress, s => s.Queue == queue);
                         _inProgress.Add(step);
+                        break;
+                    case StepKind.Skip:
+                        Assert.Equal(FailureAction.Skip, options.FailurePolicy.Action);
+                        Assert.Equal(options.FailurePolicy.MaxAttempts, queue.Failure?.Attempts);
+                        Finish(step);
+                        break;
+                    case StepKind.Block:
+                        Assert.Contains(step.Partition, _paused);
+                        Assert.True(_blocked.Add(step.Partition));
+                        break;
+                    case StepKind.Unblock:
+                        Assert.True(_blocked.Remove(step.Partition));
                         break;
                     case StepKind.BackOff:
                         if (!_backingOff.Contains(queue)) _backingOff.Add(queue);

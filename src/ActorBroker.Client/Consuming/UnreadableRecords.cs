@@ -1,0 +1,46 @@
+namespace ActorBroker.Client.Consuming;
+
+/// <summary>Applies a consumer's <see cref="FailurePolicy"/> to records that can't be deserialized. While a record waits for its next
+/// attempt, its partition is paused, and the consumer reads the other partitions.</summary>
+internal sealed class UnreadableRecords(ConsumerPartitions partitions, FailureHandler failures, TimeProvider time) : IDisposable
+{
+    private readonly CancellationTokenSource _closed = new();
+
+    /// <summary>Handles a failed attempt to deserialize the current record. Afterwards the reader is past the record, or stopped until the
+    /// next attempt. The application must have finished the earlier records, unless the consumer tracks them.</summary>
+    /// <exception cref="DeserializationException">The policy stops the consumer, which stays at the record.</exception>
+    public async Task HandleAsync(FetchedRecords from, Exception cause, CancellationToken cancellation)
+    {
+        var bytes = ConsumedRecord.Copy(from);
+        var record = bytes.ToRecord();
+        var partition = from.Owner!; // Only share groups read records without an owner.
+        var earlier = partitions.FailureAt(partition, bytes.Offset);
+        var failure = RecordFailure.After(earlier, cause, failures.Policy);
+        failures.Report(record, failure);
+        if (failure.Action == FailureAction.Stop)
+            throw new DeserializationException(from.Partition, record.Offset, bytes.Key, bytes.Value ?? [], cause);
+
+        var isHandled = failure.Action == FailureAction.Skip;
+        if (failure.Action == FailureAction.DeadLetter)
+            isHandled = await failures.TryDeadLetterAsync(record, failure).WaitAsync(cancellation).ConfigureAwait(false) is null;
+        if (isHandled)
+        {
+            from.Accept(bytes.Offset);
+            from.Finish();
+            return;
+        }
+        if (!partitions.TryBackOff(from, bytes.Offset, failure)) return;
+        if (earlier is null) failures.ReportBlocked(from.Partition, record);
+        _ = EndBackoffAsync(partition, failure); // It does not throw.
+    }
+
+    /// <summary>Cancels the backoff timers.</summary>
+    public void Dispose() => _closed.Cancel();
+
+    private async Task EndBackoffAsync(AssignedPartition partition, RecordFailure failure)
+    {
+        var delay = Task.Delay(failures.Policy.BackoffAfter(failure.Attempts), time, _closed.Token);
+        await delay.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (delay.IsCompletedSuccessfully) partitions.EndBackoff(partition, failure);
+    }
+}
