@@ -39,6 +39,9 @@ internal sealed class ConsumerPartitions(ConsumerOptions options)
         }
     }
 
+    /// <summary>The limit that <see cref="FindStuck"/> applies.</summary>
+    public TimeSpan MaxPollInterval => options.MaxPollInterval;
+
     /// <summary>Signals that there may be something to fetch or to look up.</summary>
     public Signal FetchIsDue { get; } = new();
 

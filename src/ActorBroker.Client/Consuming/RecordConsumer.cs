@@ -24,7 +24,7 @@ internal sealed class RecordConsumer : IAssignmentListener, IAsyncDisposable
     private readonly SemaphoreSlim _callbacks = new(1, 1);
     private readonly CancellationTokenSource _closeLimit; // This limits the wait for callbacks while the consumer is being closed.
     private readonly Task _background;
-    private IGroupMembership? _membership;
+    private GroupMembership? _membership;
     private FetchedRecords? _reading;
 
     public RecordConsumer(KafkaClient client, ConsumerOptions options)
@@ -74,9 +74,10 @@ internal sealed class RecordConsumer : IAssignmentListener, IAsyncDisposable
         if (_coordinator is null) throw new InvalidOperationException("Only a consumer with a group can subscribe");
         if (_membership is not null || Assigned.Count > 0)
             throw new InvalidOperationException("The consumer has partitions or a subscription already. Use another one.");
-        _membership = _options.IsClassic
-            ? new ClassicGroupMembership(_coordinator, _options, subscription, Partitions, this)
-            : new GroupMembership(_coordinator, _options, subscription, Partitions, this);
+        GroupProtocol protocol = _options.IsClassic
+            ? new ClassicGroupProtocol(_coordinator, _options, subscription, Partitions, this)
+            : new ConsumerGroupProtocol(_coordinator, _options, subscription, this);
+        _membership = new(protocol, Partitions);
     }
 
     public void Subscribe(IReadOnlyCollection<string> topics) => Subscribe(new Subscription(topics, null));

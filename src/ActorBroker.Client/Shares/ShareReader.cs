@@ -15,7 +15,8 @@ internal sealed class ShareReader : IAsyncDisposable
     private readonly ConsumerOptions _options;
     private readonly string[] _topics;
     private readonly ILogger _log;
-    private readonly ShareMembership _membership;
+    private readonly ShareGroupProtocol _protocol;
+    private readonly GroupMembership _membership;
     private readonly Dictionary<BrokerId, LeaderSession> _sessions = [];
     private readonly Signal _changed = new();
     private readonly CancellationTokenSource _stop = new();
@@ -29,11 +30,13 @@ internal sealed class ShareReader : IAsyncDisposable
         (_client, _options, _topics) = (client, options, [.. topics]);
         _log = client.Options.Logging.CreateLogger<ShareReader>();
         var group = options.GroupId ?? throw new ClientConfigException("A share consumer needs a group.id");
-        _membership = new(new(client, group), _topics, _log, _changed.Set);
+        _protocol = new(new(client, group), _topics, _changed.Set);
+        _membership = new(_protocol, partitions: null);
+        Watch(_membership.Running);
     }
 
-    /// <inheritdoc cref="ShareMembership.Joined"/>
-    public Task Joined => _membership.Joined;
+    /// <summary>Completes when the group has first accepted the member. Fails if the group rejects it, or the reader is disposed.</summary>
+    public Task Joined => Task.WhenAny(_membership.Joined, _membership.Running).Unwrap();
 
     /// <summary>Whether a fetch was answered, so that an empty result means that the group has no records.</summary>
     public bool HasFetched { get; private set; }
@@ -146,12 +149,12 @@ internal sealed class ShareReader : IAsyncDisposable
             foreach (var session in _sessions.Values) session.HasFailed = false;
             await refreshed;
         }
-        foreach (var partitions in _membership.Assigned.GroupBy(LeaderOf))
+        foreach (var partitions in _protocol.Assigned.GroupBy(LeaderOf))
         {
             _isStale |= partitions.Key.IsNone;
             if (partitions.Key.IsNone) continue;
             if (!_sessions.TryGetValue(partitions.Key, out var session))
-                _sessions[partitions.Key] = session = new(_client, partitions.Key, _options, _membership.Id);
+                _sessions[partitions.Key] = session = new(_client, partitions.Key, _options, _protocol.MemberId);
             if (!session.HasFailed) session.Fetch ??= Watch(session.FetchAsync([.. partitions], maxRecords, _stop.Token));
         }
         if (_isStale) _refreshing ??= Watch(RefreshAsync());
