@@ -10,6 +10,7 @@
     - href: workers.md
     - href: streams.md
     - href: stateful-streams.md
+    - href: changing-a-topology.md
     - href: transactions.md
     - href: persistence.md
     - href: store-and-forward.md

@@ -1,4 +1,5 @@
 using ActorBroker.Client.Admin;
+using ActorBroker.Client.Admin.Applications;
 using ActorBroker.Protocol;
 
 namespace ActorBroker.Client;
@@ -52,4 +53,24 @@ public sealed partial class AdminClient
     /// <summary>Deletes a group with its offsets.</summary>
     /// <exception cref="KafkaException">The group has members (NON_EMPTY_GROUP), or does not exist (GROUP_ID_NOT_FOUND).</exception>
     public Task DeleteGroupAsync(string group, CancellationToken cancellation = default) => _groups.DeleteAsync(group, cancellation);
+
+    /// <summary>Returns the ids of the streams applications that the user may describe, sorted.</summary>
+    public async Task<IReadOnlyList<string>> ListStreamsApplicationsAsync(CancellationToken cancellation = default) =>
+        await new ApplicationAdmin(_client).ListAsync(cancellation).ConfigureAwait(false);
+
+    /// <summary>Returns the steps of a streams application, with their lag and their internal topics.</summary>
+    /// <exception cref="ArgumentException">There is no such application.</exception>
+    public async Task<IReadOnlyList<StreamsStepInfo>> DescribeStreamsApplicationAsync(
+        string application, CancellationToken cancellation = default) =>
+        await new ApplicationAdmin(_client).DescribeAsync(application, cancellation).ConfigureAwait(false);
+
+    /// <summary>Deletes the state of steps and of all steps downstream of them, so that the next start rebuilds them from their inputs.
+    /// If the call fails midway, the application can't start until another reset has completed the work.</summary>
+    /// <param name="options">The steps and the mode, or null to reset the whole application.</param>
+    /// <exception cref="ArgumentException">There is no such application or step.</exception>
+    /// <exception cref="InvalidOperationException">The application is running, or an input no longer has the records that a rebuild
+    /// needs. Nothing was changed.</exception>
+    public Task<StreamsResetPlan> ResetStreamsApplicationAsync(
+        string application, StreamsResetOptions? options = null, CancellationToken cancellation = default) =>
+        new ApplicationAdmin(_client).ResetAsync(application, options ?? new(), cancellation);
 }

@@ -14,6 +14,9 @@ public static class Serializers
 
     private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web) { IncludeFields = true };
 
+    /// <summary>The contracts of the default JSON serializer.</summary>
+    internal static JsonSerializerOptions DefaultJson => JsonContracts.Lossless(Json);
+
     /// <summary>Writes four bytes, as Kafka's <c>IntegerSerializer</c> does.</summary>
     public static ISerializer<int> BigEndianInt32 { get; } = new BigEndianSerializer<int>();
 
@@ -82,16 +85,16 @@ public static class Serializers
 /// <param name="options">The options, for example with a source-generated context.</param>
 public sealed class JsonSerializer<T>(JsonSerializerOptions options) : ISerializer<T>
 {
-    private readonly JsonSerializerOptions _options = JsonContracts.Lossless(options);
+    internal JsonSerializerOptions Options { get; } = JsonContracts.Lossless(options);
 
     /// <exception cref="NotSupportedException">Data of the value would be lost. The message names the remedy.</exception>
     public void Serialize(T value, IBufferWriter<byte> output)
     {
         using var json = new Utf8JsonWriter(output);
-        JsonSerializer.Serialize(json, value, _options);
+        JsonSerializer.Serialize(json, value, Options);
     }
 
     /// <exception cref="JsonException">The bytes are not JSON of this type, or are the JSON value null.</exception>
     public T Deserialize(ReadOnlySpan<byte> bytes) =>
-        JsonSerializer.Deserialize<T>(bytes, _options) ?? throw new JsonException($"null is not a {typeof(T).Name}");
+        JsonSerializer.Deserialize<T>(bytes, Options) ?? throw new JsonException($"null is not a {typeof(T).Name}");
 }

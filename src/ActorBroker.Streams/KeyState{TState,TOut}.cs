@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using ActorBroker.Client;
+using ActorBroker.Streams.Serialization;
 using ActorBroker.Streams.Stores;
 using ActorBroker.Streams.Tasks;
 
@@ -20,9 +21,9 @@ public delegate void TimerHandler<TState, TOut>(KeyState<TState, TOut> key, long
 public readonly ref struct KeyState<TState, TOut>
 {
     private readonly ISerializer<TState> _states;
-    private readonly ISerializer<TOut> _results;
+    private readonly ValueCodec<TOut> _results;
 
-    internal KeyState(KeyChanges changes, ISerializer<TState> states, ISerializer<TOut> results) =>
+    internal KeyState(KeyChanges changes, ISerializer<TState> states, ValueCodec<TOut> results) =>
         (Changes, _states, _results) = (changes, states, results);
 
     public RecordKey Key => Changes.Key;

@@ -1,6 +1,7 @@
 using ActorBroker.Client;
 using ActorBroker.Client.Connections;
 using ActorBroker.Client.Hosting;
+using ActorBroker.Streams.Deployment;
 using ActorBroker.Streams.Running;
 using Akka.Actor;
 using Microsoft.Extensions.Logging;
@@ -77,7 +78,7 @@ public sealed class RunningTopology : IAsyncDisposable
     internal static async Task<RunningTopology> StartAsync(
         Topology topology, ActorSystem system, StreamsOptions options, CancellationToken cancellation)
     {
-        if (topology.Steps.Count == 0) throw new TopologyException("The topology has no step.");
+        topology.Validate(options);
         options = options with { StateDirectory = Directory.CreateDirectory(options.StateDirectory).FullName };
         var client = ActorBrokerClient.Get(system).Options;
         var log = client.Logging.CreateLogger<RunningTopology>();
@@ -86,17 +87,8 @@ public sealed class RunningTopology : IAsyncDisposable
         var member = client with { MemberClientId = QueryRouter.ClientIdOf(client.ClientId, queries) };
         var connections = new KafkaClient(client);
         await using var disconnecting = connections.ConfigureAwait(false);
-        var runners = new Dictionary<string, StepRunner>();
-        foreach (var step in topology.Steps)
-            try
-            {
-                runners[step.Name] = new(
-                    step, options, member, await new TopicSetup(connections).PrepareAsync(step, cancellation).ConfigureAwait(false), log);
-            }
-            catch (KafkaException e) when (StepRights.Explain(step, e) is { } refused)
-            {
-                throw refused;
-            }
+        var deployed = await new StepDeployer(connections, topology.Steps, options, log).DeployAsync(cancellation).ConfigureAwait(false);
+        var runners = topology.Steps.ToDictionary(step => step.Name, step => new StepRunner(step, options, member, deployed[step.Name], log));
         return new(topology, system, options, name, runners, log);
     }
 

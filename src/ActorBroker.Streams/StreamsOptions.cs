@@ -1,3 +1,5 @@
+using ActorBroker.Client;
+
 namespace ActorBroker.Streams;
 
 /// <summary>The options of one instance of a <see cref="Topology"/>. Connections and groups use the settings of the client.</summary>
@@ -23,11 +25,16 @@ public sealed record StreamsOptions(string StateDirectory)
     /// and timers fire without further records, but records that an outage has delayed are late. The default is false.</summary>
     public bool AdvancesWhenIdle { get; init; }
 
-    /// <summary>A record whose event time is further ahead of the clock is a dead letter. The default is 30 minutes.</summary>
+    /// <summary>A record whose event time is further ahead of the clock fails. The default is 30 minutes.</summary>
     public TimeSpan MaxTimestampAhead { get; init => field = Spans.Checked(value, minMs: 0); } = TimeSpan.FromMinutes(30);
 
-    /// <summary>If true, a record that can't be read or processed stops the instance instead of becoming a dead letter.</summary>
-    public bool StopsOnError { get; init; }
+    /// <summary>What happens to a record that can't be deserialized or processed, and to a timer whose handler throws. While a record is
+    /// retried, its partition waits. The default is <see cref="FailurePolicy.Retry"/>.</summary>
+    public FailurePolicy FailurePolicy { get; init => field = value ?? throw new ArgumentNullException(nameof(value)); } = FailurePolicy.Retry;
+
+    /// <summary>Whether the instance stops when records that a step needs are gone, because retention or compaction has removed them, or
+    /// their topic was deleted. If false, the step logs a warning and continues with the remaining records. The default is true.</summary>
+    public bool FailOnDataLoss { get; init; } = true;
 
     /// <summary>How long a query waits for the owner of its key. The default is 30 seconds.</summary>
     public TimeSpan QueryTimeout { get; init => field = Spans.Checked(value, minMs: 1); } = TimeSpan.FromSeconds(30);
@@ -51,6 +58,15 @@ internal static class Spans
         span.Ticks >= minMs * TimeSpan.TicksPerMillisecond && span <= Longest
             ? span
             : throw new ArgumentOutOfRangeException(name, span, $"The time must be from {minMs} ms to 100 years.");
+
+    /// <summary>Formats whole milliseconds in the largest unit that divides them, such as <c>90s</c>. The result is stored.</summary>
+    public static string Text(long ms) => ms switch
+    {
+        _ when ms == 0 || ms % 1000 != 0 => $"{ms}ms",
+        _ when ms % 60_000 != 0 => $"{ms / 1000}s",
+        _ when ms % 3_600_000 != 0 => $"{ms / 60_000}m",
+        _ => $"{ms / 3_600_000}h",
+    };
 
     public static long Ms(this TimeSpan span) => span.Ticks / TimeSpan.TicksPerMillisecond;
 }

@@ -2,6 +2,7 @@ using System.Collections;
 using System.Diagnostics.CodeAnalysis;
 using ActorBroker.Client;
 using ActorBroker.Streams.Running;
+using ActorBroker.Streams.Serialization;
 
 namespace ActorBroker.Streams;
 
@@ -14,18 +15,19 @@ public static class Tables
     /// <exception cref="TopologyException">The topic is not compacted.</exception>
     /// <exception cref="TimeoutException">The table has made no progress for <c>default.api.timeout.ms</c>.</exception>
     public static async Task<Table<T>> OpenTableAsync<T>(
-        this ActorBrokerClient client, string topic, ISerializer<T>? serializer = null, CancellationToken cancellation = default)
+        this ActorBrokerClient client, string topic, IAsyncSerializer<T>? serializer = null, CancellationToken cancellation = default)
     {
-        serializer ??= Serializers.Default<T>();
-        var reader = await TableReader<T>.OpenAsync(client.Options, topic, serializer, cancellation).ConfigureAwait(false);
+        var codec = new ValueCodec<T>(serializer, topic);
+        var reader = await TableReader<T>.OpenAsync(client.Options, topic, codec, cancellation).ConfigureAwait(false);
         return new(topic, reader, client.CreateProducer(serializer), client.CreateProducer<byte[]>());
     }
 }
 
 /// <summary>A compacted topic as a dictionary in memory, which follows the topic's committed records. Each table has all partitions. Any
 /// number of threads may use it, and they must not change its values.</summary>
-/// <remarks>Reading a key whose latest value can't be deserialized throws a <see cref="DeserializationException"/>. While no broker
-/// answers, the table keeps its last values.</remarks>
+/// <remarks>Reading a key whose latest value can't be deserialized throws a <see cref="DeserializationException"/>. If a key
+/// has records in several partitions, the newest timestamp wins; reading a key for which that is ambiguous throws a
+/// <see cref="TopologyException"/>. While no broker responds, the table keeps its last values.</remarks>
 [SuppressMessage("Naming", "CA1710", Justification = "Table is the name in Kafka Streams and Pulsar.")]
 public sealed class Table<T> : IReadOnlyDictionary<RecordKey, T>, IAsyncDisposable
 {
@@ -40,19 +42,19 @@ public sealed class Table<T> : IReadOnlyDictionary<RecordKey, T>, IAsyncDisposab
 
     public string Topic { get; }
 
-    public int Count => _reader.Rows.Count;
+    public int Count => _reader.Rows.Current.Count;
 
-    public IEnumerable<RecordKey> Keys => _reader.Rows.Select(row => row.Key);
+    public IEnumerable<RecordKey> Keys => _reader.Rows.Current.Select(row => row.Key);
 
-    public IEnumerable<T> Values => _reader.Rows.Select(row => row.Value.Value);
+    public IEnumerable<T> Values => _reader.Rows.Current.Select(row => row.Value.Value);
 
-    public T this[RecordKey key] => _reader.Rows[key].Value;
+    public T this[RecordKey key] => _reader.Rows.Current[key].Value;
 
-    public bool ContainsKey(RecordKey key) => _reader.Rows.ContainsKey(key);
+    public bool ContainsKey(RecordKey key) => _reader.Rows.Current.ContainsKey(key);
 
     public bool TryGetValue(RecordKey key, [MaybeNullWhen(false)] out T value)
     {
-        var isFound = _reader.Rows.TryGetValue(key, out var row);
+        var isFound = _reader.Rows.Current.TryGetValue(key, out var row);
         value = isFound ? row.Value : default;
         return isFound;
     }
@@ -78,7 +80,7 @@ public sealed class Table<T> : IReadOnlyDictionary<RecordKey, T>, IAsyncDisposab
     public Task CatchUpAsync(CancellationToken cancellation = default) => _reader.CatchUpAsync(cancellation);
 
     public IEnumerator<KeyValuePair<RecordKey, T>> GetEnumerator() =>
-        _reader.Rows.Select(row => KeyValuePair.Create(row.Key, row.Value.Value)).GetEnumerator();
+        _reader.Rows.Current.Select(row => KeyValuePair.Create(row.Key, row.Value.Value)).GetEnumerator();
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
@@ -88,7 +90,14 @@ public sealed class Table<T> : IReadOnlyDictionary<RecordKey, T>, IAsyncDisposab
     private async Task WriteAsync<TValue>(Producer<TValue> producer, RecordKey key, TValue? value, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(key);
-        await WaitForAsync(await producer.SendAsync(new(Topic, key, value), cancellation).ConfigureAwait(false), cancellation)
-            .ConfigureAwait(false);
+        var record = new Record<TValue>(Topic, key, value);
+        var stored = await producer.SendAsync(record, cancellation).ConfigureAwait(false);
+        await WaitForAsync(stored, cancellation).ConfigureAwait(false);
+        // An old value in another partition might have a later timestamp, or outlive the tombstone.
+        foreach (var partition in _reader.Rows.ScatteredIn(key).Where(partition => partition != stored.Partition))
+        {
+            var copy = await producer.SendAsync(record with { Partition = partition }, cancellation).ConfigureAwait(false);
+            await WaitForAsync(copy, cancellation).ConfigureAwait(false);
+        }
     }
 }

@@ -1,5 +1,9 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
 using ActorBroker.Client;
+using ActorBroker.Client.Admin.Applications;
 using ActorBroker.Protocol;
+using ActorBroker.Streams.Serialization;
 using ActorBroker.Streams.Tasks;
 using Akka.Actor;
 
@@ -10,6 +14,8 @@ namespace ActorBroker.Streams;
 /// <remarks>A step commits its results, the changes of its state and its offsets in one transaction (KIP-447).</remarks>
 public sealed class Topology
 {
+    private static readonly JsonSerializerOptions Indented = new() { WriteIndented = true };
+
     private readonly List<Step> _steps = [];
 
     /// <param name="applicationId">The prefix of the application's groups, transactional ids and internal topics, as Kafka's
@@ -19,6 +25,7 @@ public sealed class Topology
     {
         ApplicationId = CheckedTopic(applicationId);
         (LateTopic, DeadLetterTopic) = (CheckedTopic($"{applicationId}-late"), CheckedTopic($"{applicationId}-dead-letters"));
+        CheckedTopic(ApplicationNames.Metadata(applicationId));
     }
 
     public string ApplicationId { get; }
@@ -26,7 +33,8 @@ public sealed class Topology
     /// <summary>The topic for records whose window had closed. They have the <see cref="DeadLetterHeaders"/>.</summary>
     public string LateTopic { get; }
 
-    /// <summary>The topic for records that a step can't read or process. They have the <see cref="DeadLetterHeaders"/>.</summary>
+    /// <summary>The conventional topic for <see cref="FailurePolicy.DeadLetter"/>. It has the application's prefix, so the
+    /// application's ACLs cover it.</summary>
     public string DeadLetterTopic { get; }
 
     /// <summary>The steps, each after those whose results it reads.</summary>
@@ -35,12 +43,21 @@ public sealed class Topology
     /// <summary>Declares a topic that steps read. It must exist when the topology starts.</summary>
     /// <param name="serializer">The serializer of the values, or null for <see cref="Serializers.Default"/>.</param>
     /// <param name="timestamp">Returns the event time of a value. With null, the record's timestamp is the event time.</param>
-    public TopicStream<T> Stream<T>(string topic, ISerializer<T>? serializer = null, Func<T, DateTimeOffset>? timestamp = null) =>
-        new(this, CheckedTopic(topic), serializer ?? Serializers.Default<T>()) { Timestamp = timestamp };
+    public TopicStream<T> Stream<T>(string topic, IAsyncSerializer<T>? serializer = null, Func<T, DateTimeOffset>? timestamp = null) =>
+        new(this, CheckedTopic(topic), new ValueCodec<T>(serializer, topic)) { Timestamp = timestamp };
+
+    /// <summary>Returns the structure of the steps as JSON: their inputs, operators, and the shapes of their state and results. Store it
+    /// with a release, so that <c>TopologyAssert.CanUpgrade</c> can test later versions against it.</summary>
+    public string Describe()
+    {
+        var steps = JsonNode.Parse(MetadataTopic.ToJson(_steps.ToDictionary(step => step.Name, step => step.Declare())));
+        return JsonSerializer.Serialize(steps, Indented);
+    }
 
     /// <summary>Creates the missing topics of the steps, and starts an instance with the client of the actor system. The instance stops
     /// with the system.</summary>
-    /// <exception cref="TopologyException">An input does not exist, or the topics do not fit together.</exception>
+    /// <exception cref="TopologyException">An input does not exist, the topics do not fit together, or a step has changed
+    /// in a way that its stored state does not allow. The message names the remedies.</exception>
     /// <exception cref="IOException">No broker answers, or the state directory can't be created.</exception>
     /// <exception cref="KafkaException">The broker refused a request, for example because the user lacks a right.</exception>
     /// <exception cref="ClientConfigException">The client's settings exclude transactions.</exception>
@@ -48,10 +65,13 @@ public sealed class Topology
         RunningTopology.StartAsync(this, system, options, cancellation);
 
     /// <summary>Adds a step that writes to a topic of the step's name, or to an internal topic if it repartitions.</summary>
-    internal Step Add(string name, StepInput[] inputs, Action<KeyChanges, long>? onTimer = null, bool repartitions = false)
+    /// <param name="operation">The operator and all settings that affect its results. The text is stored, so it must never change.</param>
+    internal Step Add(
+        string name, string operation, StepInput[] inputs, IValueCodec results, Action<KeyChanges, long>? onTimer = null,
+        bool repartitions = false)
     {
-        var group = $"{ApplicationId}-{CheckedTopic(name)}";
-        var output = repartitions ? CheckedTopic($"{group}-repartition") : name;
+        var group = ApplicationNames.Group(ApplicationId, CheckedTopic(name));
+        var output = repartitions ? CheckedTopic(ApplicationNames.Repartition(ApplicationId, name)) : name;
         if (_steps.Exists(step => step.Name == name))
             throw new ArgumentException($"The topology has a step {name} already.", nameof(name));
         if (_steps.SelectMany(step => step.Inputs).Concat(inputs).Any(input => input.Topic == output))
@@ -60,8 +80,18 @@ public sealed class Topology
             throw new ArgumentException("A step that fails would get its own letters. Read them in another topology.", nameof(inputs));
         if (Array.Exists(inputs, input => input.Topology != this) || inputs.DistinctBy(input => input.Topic).Count() < inputs.Length)
             throw new ArgumentException("A join needs two different topics of the same topology.", nameof(inputs));
-        _steps.Add(new(this, name, group, CheckedTopic($"{group}-changelog"), output, inputs, onTimer, repartitions));
+        var changelog = CheckedTopic(ApplicationNames.Changelog(ApplicationId, name));
+        _steps.Add(new(this, name, group, changelog, output, inputs, onTimer, repartitions) { Operator = operation, Results = results });
         return _steps[^1];
+    }
+
+    /// <exception cref="TopologyException">The topology has no step, or its dead letters would reach one of its steps.</exception>
+    internal void Validate(StreamsOptions options)
+    {
+        if (_steps.Count == 0) throw new TopologyException("The topology has no step.");
+        var topic = options.FailurePolicy.DeadLetterTopic;
+        if (_steps.Find(step => step.Output == topic || Array.Exists(step.Inputs, input => input.Topic == topic)) is { } user)
+            throw new TopologyException($"Topic '{topic}' can't be the dead-letter topic, because step '{user.Name}' reads or writes it.");
     }
 
     private static string CheckedTopic(string name) =>

@@ -2,6 +2,7 @@ using System.Buffers;
 using ActorBroker.Client;
 using ActorBroker.Client.Consuming;
 using ActorBroker.Client.Producing;
+using ActorBroker.Protocol.Records;
 using ActorBroker.Streams;
 using ActorBroker.Streams.Stores;
 using ActorBroker.Streams.Tasks;
@@ -10,28 +11,29 @@ namespace ActorBroker.TestKit;
 
 /// <summary>Runs the steps of a topology on the test's thread, without a broker, and with a clock that only the test advances. Each topic
 /// has one partition. When a method returns, all steps have processed its effects.</summary>
-/// <remarks>The steps are those of a real instance, with their serializers, timers, late records and dead letters.</remarks>
+/// <remarks>The steps are those of a real instance, with their serializers, timers, late records and failure policy. Retries don't wait
+/// for their backoff, and a record that would be retried forever throws a <see cref="TopologyException"/> instead.</remarks>
 public sealed class TestTopology
 {
-    private readonly Topology _topology;
+    private readonly StreamsOptions _options;
+    private readonly MemoryCluster _cluster;
     private readonly List<(Step Step, StreamTask Task)> _tasks = [];
-    private readonly Dictionary<string, List<ConsumedRecord>> _topics = [];
 
     /// <summary>The number of records of each topic that <see cref="Read"/> has returned.</summary>
     private readonly Dictionary<string, int> _read = [];
+    private Topology _topology;
 
     /// <param name="start">The first time of the clock, or null for the machine's time.</param>
     /// <param name="configure">Changes the options. Those about commits, memory, the folder and the clock have no effect.</param>
     public TestTopology(Topology topology, DateTimeOffset? start = null, Func<StreamsOptions, StreamsOptions>? configure = null)
     {
-        (_topology, Now) = (topology, start ?? DateTimeOffset.UtcNow);
         var options = new StreamsOptions(StateDirectory: "");
         options = configure?.Invoke(options) ?? options;
-        foreach (var step in topology.Steps)
-        {
-            var settings = new TaskSettings(options, Partitions: 1, new int[step.Inputs.Length], new ProducerOptions().MaxRequestBytes);
-            _tasks.Add((step, new(step, partition: 0, settings, new(new MemoryStore()), NowMs)));
-        }
+        _options = options.FailurePolicy.MaxAttempts is null ? options with { FailurePolicy = FailurePolicy.Stop() } : options;
+        _topology = topology;
+        _cluster = new(topology.ApplicationId);
+        Now = start ?? DateTimeOffset.UtcNow;
+        Redeploy(topology);
     }
 
     /// <summary>The time of the clock. Event time never passes it.</summary>
@@ -40,10 +42,49 @@ public sealed class TestTopology
     /// <summary>All records of <see cref="Topology.LateTopic"/>.</summary>
     public IReadOnlyList<Record<byte[]>> LateRecords => RecordsOf(_topology.LateTopic).ConvertAll(record => record.ToRecord());
 
-    /// <summary>All records of <see cref="Topology.DeadLetterTopic"/>.</summary>
-    public IReadOnlyList<Record<byte[]>> DeadLetters => RecordsOf(_topology.DeadLetterTopic).ConvertAll(record => record.ToRecord());
+    /// <summary>All records of the failure policy's dead-letter topic.</summary>
+    public IReadOnlyList<Record<byte[]>> DeadLetters =>
+        _options.FailurePolicy.DeadLetterTopic is { } topic ? RecordsOf(topic).ConvertAll(record => record.ToRecord()) : [];
+
+    /// <summary>The number of records that table joins have dropped, because the table had no row for their key.</summary>
+    public long UnmatchedRecords { get; private set; }
 
     private long NowMs => Now.ToUnixTimeMilliseconds();
+
+    /// <summary>Starts another version of the topology on the current topics and state. Migrations run, and new steps process the records
+    /// that were sent earlier.</summary>
+    /// <exception cref="TopologyException">A real instance would not start. The previous version then remains deployed.</exception>
+    /// <exception cref="ArgumentException">The topology has another application id.</exception>
+    public void Redeploy(Topology topology)
+    {
+        if (topology.ApplicationId != _topology.ApplicationId)
+            throw new ArgumentException("The topologies have different application ids, so they share no state.", nameof(topology));
+        _cluster.Deploy(topology, _options);
+        _topology = topology;
+        _tasks.Clear();
+        foreach (var step in topology.Steps)
+        {
+            var record = _cluster.Steps[step.Name];
+            var settings = new TaskSettings(_options, Partitions: 1, new int[step.Inputs.Length], new ProducerOptions().MaxRequestBytes);
+            var task = new StreamTask(step, partition: 0, settings with { States = record.States }, _cluster.StateOf(step.Name), NowMs);
+            foreach (var (input, recorded) in task.Inputs.Zip(record.Inputs)) input.Next = _cluster.PositionOf(step.Name, recorded);
+            _tasks.Add((step, task));
+        }
+        Run();
+    }
+
+    /// <summary>Stops the topology and resets steps, as <c>actorbroker streams reset</c> does. Call <see cref="Redeploy"/> next.</summary>
+    /// <param name="steps">The steps to reset together with all steps downstream of them, or none for all steps.</param>
+    /// <returns>The steps that were reset.</returns>
+    /// <exception cref="InvalidOperationException">An input no longer has the records that a rebuild needs.</exception>
+    /// <exception cref="ArgumentException">There is no such step.</exception>
+    public IReadOnlyList<string> Reset(params string[] steps)
+    {
+        var reset = _cluster.Reset(steps);
+        _tasks.Clear();
+        foreach (var emptied in _read.Keys.Where(topic => RecordsOf(topic).Count == 0).ToList()) _read.Remove(emptied);
+        return reset;
+    }
 
     /// <summary>Advances the clock. As in a real instance, windows close with the next record, or at once if the options have
     /// <see cref="StreamsOptions.AdvancesWhenIdle"/> and the idle timeout has passed.</summary>
@@ -57,29 +98,25 @@ public sealed class TestTopology
 
     /// <summary>Appends a record to a topic.</summary>
     /// <param name="timestamp">The record's timestamp, or null for <see cref="Now"/>.</param>
-    /// <exception cref="TopologyException">A step has failed, and <see cref="StreamsOptions.StopsOnError"/> is set.</exception>
+    /// <exception cref="TopologyException">A step has failed, and the failure policy neither dead-letters nor skips.</exception>
     public void Send<T>(TopicStream<T> stream, RecordKey? key, T? value, DateTimeOffset? timestamp = null)
     {
         var bytes = new ArrayBufferWriter<byte>();
-        if (value is not null) stream.Serializer.Serialize(value, bytes);
-        SendBytes(stream.Topic, key, value is null ? null : bytes.WrittenSpan.ToArray(), timestamp);
+        var headers = value is null ? null : stream.Serializer.Write(value, bytes);
+        Send(stream.Topic, key, value is null ? null : bytes.WrittenSpan.ToArray(), headers, timestamp);
     }
 
     /// <summary>Appends a record without a serializer, such as a damaged record, or a tombstone for a value type.</summary>
-    /// <inheritdoc cref="Send"/>
+    /// <inheritdoc cref="Send{T}"/>
     /// <exception cref="ArgumentException">No step reads the topic.</exception>
-    public void SendBytes(string topic, RecordKey? key, byte[]? value, DateTimeOffset? timestamp = null)
-    {
-        if (!_tasks.Exists(each => Array.Exists(each.Step.Inputs, input => input.Topic == topic)))
-            throw new ArgumentException($"No step reads {topic}. Add all steps before you create the TestTopology.", nameof(topic));
-        Append(new(topic, key?.Bytes, ConsumedRecord.Optional(value), TimestampMs: timestamp?.ToUnixTimeMilliseconds()));
-        Run();
-    }
+    public void SendBytes(string topic, RecordKey? key, byte[]? value, DateTimeOffset? timestamp = null) =>
+        Send(topic, key, value, headers: null, timestamp);
 
     /// <summary>Returns the records that a topic has got since the last call.</summary>
     public IReadOnlyList<Record<T>> Read<T>(TopicStream<T> stream)
     {
-        var (records, first) = (RecordsOf(stream.Topic), _read.GetValueOrDefault(stream.Topic));
+        var records = RecordsOf(stream.Topic);
+        var first = _read.GetValueOrDefault(stream.Topic);
         var reader = new StepInput<T>(stream, (_, _) => { });
         _read[stream.Topic] = records.Count;
         return records[first..].ConvertAll(record => (Record<T>)reader.Read(record, out _));
@@ -91,7 +128,15 @@ public sealed class TestTopology
         (_tasks.Find(each => each.Step == step.Step).Task ?? throw new ArgumentException("The step is not in the topology.", nameof(step)))
         .State.Query(key));
 
-    private List<ConsumedRecord> RecordsOf(string topic) => _topics.TryGetValue(topic, out var found) ? found : _topics[topic] = [];
+    private List<ConsumedRecord> RecordsOf(string topic) => _cluster.RecordsOf(topic);
+
+    private void Send(string topic, RecordKey? key, byte[]? value, RecordHeader[]? headers, DateTimeOffset? timestamp)
+    {
+        if (!_tasks.Exists(each => Array.Exists(each.Step.Inputs, input => input.Topic == topic)))
+            throw new ArgumentException($"No step reads {topic}. Add all steps before you create the TestTopology.", nameof(topic));
+        Append(new(topic, key?.Bytes, ConsumedRecord.Optional(value), Headers: headers, TimestampMs: timestamp?.ToUnixTimeMilliseconds()));
+        Run();
+    }
 
     private void Append(ProducerRecord record)
     {
@@ -108,13 +153,16 @@ public sealed class TestTopology
     {
         foreach (var input in task.Inputs)
         {
-            foreach (var record in RecordsOf(input.Partition.Topic).Skip((int)input.Next.Value)) input.Add(record);
+            // After a failure, the input still holds the records that an earlier call has added.
+            foreach (var record in RecordsOf(input.Partition.Topic).Skip((int)input.Next.Value + input.Count)) input.Add(record);
             input.IsCaughtUp = true;
         }
-        while (task.TryStep(NowMs)) continue;
-        task.State.Apply(task.TakeChanges([]), new Checkpoint("", Offset: 0, NowMs));
+        while (task.TryStep(NowMs, skipsBackoff: true)) continue;
+        var offsets = task.Inputs.ToDictionary(input => input.Partition.Topic, input => input.Next.Value);
+        task.State.Apply(task.TakeChanges(offsets), new Checkpoint("", Offset: 0, NowMs));
         task.ClearCache();
         task.Results.Records.ForEach(Append);
+        UnmatchedRecords += task.Results.Unmatched;
         task.Results.Clear();
     }
 }

@@ -50,6 +50,12 @@ internal sealed class AssignedPartition(TopicPartition id)
     /// <summary>Whether the partition makes no progress until a failing record succeeds.</summary>
     public bool IsBlocked => IsBlockedByKey || (_unreadable is { } unreadable && Position <= unreadable.Offset);
 
+    /// <summary>Whether a position outside the log is an error, whatever <c>auto.offset.reset</c> says.</summary>
+    public bool FailsOutOfRange { get; set; }
+
+    /// <summary>Whether offsets that compaction has removed cause an <see cref="OffsetGapException"/>.</summary>
+    public bool FailsAtGaps { get; set; }
+
     /// <summary>The application prepares to read the partition, and may still set its position.</summary>
     public bool IsStarting { get; set; }
 
@@ -237,7 +243,7 @@ internal sealed class AssignedPartition(TopicPartition id)
             case ErrorCode.None:
                 if (!answer.Records.IsEmpty) Add(from, answer, options);
                 return FetchResult.Ok;
-            case ErrorCode.OffsetOutOfRange when options.OffsetReset != OffsetReset.None:
+            case ErrorCode.OffsetOutOfRange when options.OffsetReset != OffsetReset.None && !FailsOutOfRange:
                 Seek(Offset.None);
                 WasOutOfRange = true;
                 return FetchResult.OutOfRange;
@@ -261,6 +267,11 @@ internal sealed class AssignedPartition(TopicPartition id)
         while (_epochs.Count > 1 && _epochs[1].First < Committable) _epochs.RemoveAt(0);
         foreach (var batch in new RecordBatches(answer.Records.Span))
         {
+            if (FailsAtGaps && (batch.Header.BaseOffset > next || batch.Header.RecordCount <= batch.Header.LastOffsetDelta))
+            {
+                Error = new OffsetGapException(Id, next);
+                return;
+            }
             next = batch.Header.NextOffset;
             if (batch.Header.LeaderEpoch != LastEpoch) _epochs.Add((batch.Header.BaseOffset, batch.Header.LeaderEpoch));
         }
@@ -287,6 +298,13 @@ internal sealed class AssignedPartition(TopicPartition id)
     {
         if (_fetched.TryPeek(out var reading)) reading.IsStopped = IsPaused || IsRevoking;
     }
+}
+
+/// <summary>A partition lacks records that the consumer needs.</summary>
+internal sealed class OffsetGapException(TopicPartition partition, Offset offset)
+    : Exception($"Records of partition '{partition}' at or after offset {offset} were removed, probably by compaction.")
+{
+    public TopicPartition Partition => partition;
 }
 
 internal enum FetchResult

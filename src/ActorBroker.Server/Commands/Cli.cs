@@ -114,6 +114,10 @@ internal static class Cli
             SinksCommands.Create(io), SinksCommands.List(io), SinksCommands.Describe(io), SinksCommands.Alter(io),
             SinksCommands.ResetOffsets(io), SinksCommands.Delete(io),
         },
+        new("streams", "List, describe and reset applications that use ActorBroker.Streams")
+        {
+            StreamsCommands.List(io), StreamsCommands.Describe(io), StreamsCommands.Reset(io),
+        },
         new("positions", "Show how far queues, exchanges and sinks have consumed their topics") { PositionsCommands.List(io) },
         new("configs",
             "Describe and alter the configs of topics, brokers and groups") { ConfigsDescribe.Create(io), ConfigsAlter.Create(io) },

@@ -86,6 +86,9 @@ internal static class Examples
         ["sinks reset-offsets"] =
             ["sinks reset-offsets billing --topic orders:0 --shift-by 1 --execute", "sinks reset-offsets archive --to-earliest"],
         ["sinks delete"] = ["sinks delete billing"],
+        ["streams list"] = ["streams list"],
+        ["streams describe"] = ["streams describe shop"],
+        ["streams reset"] = ["streams reset shop --step totals", "streams reset shop --step totals --execute", "streams reset shop --execute"],
         ["positions list"] = ["positions list", "positions list --topic orders"],
         ["configs describe"] = ["configs describe topic orders", "configs describe broker 1 --all", "configs describe groups --json"],
         ["configs alter"] =

@@ -7,18 +7,21 @@ namespace ActorBroker.Streams;
 public static class Joins
 {
     /// <summary>Adds a step that combines each value with the latest value of its key in a table. A value whose key is not in the table
-    /// has no result.</summary>
+    /// has no result, and is counted in the metric <c>kafka.streams.unmatched-records</c>.</summary>
     /// <param name="output">The topic for the results, which also names the step. The topology creates it if it is missing.</param>
     /// <param name="table">The topic whose records replace the value of their key. A tombstone removes the key.</param>
     /// <param name="serializer">The serializer of the results, or null for <see cref="Serializers.Default"/>.</param>
+    /// <param name="waitForTable">If true, the step loads all rows that the table has before it joins a value, so even old values see the
+    /// current rows. If false, a value sees only the rows whose event time is not after its own.</param>
     /// <returns>The results. A query returns the key's value in the table, or the default of its type.</returns>
     public static StatefulStream<TOut, TRow?> JoinTable<T, TRow, TOut>(
         this TopicStream<T> stream, string output, TopicStream<TRow> table, Func<T, TRow, TOut> join,
-        ISerializer<TOut>? serializer = null) =>
-        WithTable<T, TRow, TOut>(stream, output, table, serializer, (key, record) =>
+        IAsyncSerializer<TOut>? serializer = null, bool waitForTable = false) =>
+        new TableJoin<TRow>(table, "table join", waitForTable).AddTo<T, TOut>(stream, output, serializer, (key, record) =>
         {
             var value = TopicStream<T>.ValueOf(record);
             if (key.TryGet(out var row)) key.Emit(join(value, row));
+            else key.Changes.MarkUnmatched();
         });
 
     /// <summary>Works like <see cref="JoinTable"/>, but combines a value whose key is not in the table with null, or the default of a
@@ -26,9 +29,9 @@ public static class Joins
     /// <inheritdoc cref="JoinTable"/>
     public static StatefulStream<TOut, TRow?> LeftJoinTable<T, TRow, TOut>(
         this TopicStream<T> stream, string output, TopicStream<TRow> table, Func<T, TRow?, TOut> join,
-        ISerializer<TOut>? serializer = null) =>
-        WithTable<T, TRow, TOut>(
-            stream, output, table, serializer, (key, record) => key.Emit(join(TopicStream<T>.ValueOf(record), key.Get())));
+        IAsyncSerializer<TOut>? serializer = null, bool waitForTable = false) =>
+        new TableJoin<TRow>(table, "left table join", waitForTable).AddTo<T, TOut>(
+            stream, output, serializer, (key, record) => key.Emit(join(TopicStream<T>.ValueOf(record), key.Get())));
 
     /// <summary>Adds a step that combines each pair of values whose event times differ by at most <paramref name="within"/>.</summary>
     /// <param name="output">The topic for the results, which also names the step. The topology creates it if it is missing.</param>
@@ -37,7 +40,7 @@ public static class Joins
     /// <param name="serializer">The serializer of the results, or null for <see cref="Serializers.Default"/>.</param>
     public static TopicStream<TOut> Join<TLeft, TRight, TOut>(
         this TopicStream<TLeft> left, string output, TopicStream<TRight> right, TimeSpan within, TimeSpan grace,
-        Func<TLeft, TRight, TOut> join, ISerializer<TOut>? serializer = null) =>
+        Func<TLeft, TRight, TOut> join, IAsyncSerializer<TOut>? serializer = null) =>
         new StreamJoin<TLeft, TRight, TOut>(left, right, within, grace, join, alone: null).AddTo(output, serializer);
 
     /// <summary>Works like <see cref="Join"/>. A left value without a partner is combined with null, or the default of a value type, when
@@ -45,20 +48,6 @@ public static class Joins
     /// <inheritdoc cref="Join"/>
     public static TopicStream<TOut> LeftJoin<TLeft, TRight, TOut>(
         this TopicStream<TLeft> left, string output, TopicStream<TRight> right, TimeSpan within, TimeSpan grace,
-        Func<TLeft, TRight?, TOut> join, ISerializer<TOut>? serializer = null) =>
+        Func<TLeft, TRight?, TOut> join, IAsyncSerializer<TOut>? serializer = null) =>
         new StreamJoin<TLeft, TRight, TOut>(left, right, within, grace, join, value => join(value, default)).AddTo(output, serializer);
-
-    private static StatefulStream<TOut, TRow?> WithTable<T, TRow, TOut>(
-        TopicStream<T> stream, string output, TopicStream<TRow> table, ISerializer<TOut>? serializer,
-        RecordHandler<T, TRow, TOut> onRecord) =>
-        stream.Add(
-            output, onRecord, onTimer: null, serializer, table.Serializer,
-            slots => slots is [var only] ? table.Serializer.Deserialize(only.Value) : default,
-            results => table.ToInput(
-                (key, _) =>
-                {
-                    if (key.Changes.Record!.Value is { } bytes) key.Changes.Set(slot: 0, bytes, Stores.Cell.NoTimer);
-                    else key.Remove();
-                },
-                table.Serializer, results, isTable: true));
 }

@@ -1,4 +1,5 @@
 using ActorBroker.Client;
+using ActorBroker.Streams.Serialization;
 
 namespace ActorBroker.Streams;
 
@@ -15,28 +16,28 @@ public sealed class SessionStream<T>
     /// <summary>Adds a step that counts the records of each key and session.</summary>
     /// <inheritdoc cref="TimeWindowedStream{T}.Count" path="/param"/>
     public StatefulStream<Windowed<long>, IReadOnlyList<Windowed<long>>> Count(
-        string output, bool finalOnly = false, ISerializer<Windowed<long>>? serializer = null) =>
+        string output, bool finalOnly = false, IAsyncSerializer<Windowed<long>>? serializer = null) =>
         Fold(_stream.Counted, output, () => 0, (count, _) => count + 1, (a, b) => a + b, finalOnly, serializer, Serializers.BigEndianInt64);
 
-    /// <summary>Adds a step that folds the values of each key and session. A record without a value is a dead letter.</summary>
+    /// <summary>Adds a step that folds the values of each key and session. A record without a value fails.</summary>
     /// <param name="merge">Returns the aggregate of an earlier and a later session that a record connects.</param>
     /// <inheritdoc cref="TimeWindowedStream{T}.Aggregate" path="/param"/>
     public StatefulStream<Windowed<TState>, IReadOnlyList<Windowed<TState>>> Aggregate<TState>(
         string output, Func<TState> initial, Func<TState, T, TState> add, Func<TState, TState, TState> merge, bool finalOnly = false,
-        ISerializer<Windowed<TState>>? serializer = null, ISerializer<TState>? stateSerializer = null) =>
+        IAsyncSerializer<Windowed<TState>>? serializer = null, IAsyncSerializer<TState>? stateSerializer = null) =>
         Fold(
             _stream, output, initial, (state, record) => add(state, TopicStream<T>.ValueOf(record)), merge, finalOnly, serializer,
-            stateSerializer ?? Serializers.Default<TState>());
+            _stream.StateOf(output, stateSerializer));
 
     /// <summary>The slot of a session is its start, the number in its value is its end, and its timer closes it.</summary>
     private StatefulStream<Windowed<TState>, IReadOnlyList<Windowed<TState>>> Fold<TState>(
         TopicStream<T> stream, string output, Func<TState> initial, Func<TState, Record<T>, TState> add, Func<TState, TState, TState> merge,
-        bool finalOnly, ISerializer<Windowed<TState>>? serializer, ISerializer<TState> aggregates)
+        bool finalOnly, IAsyncSerializer<Windowed<TState>>? serializer, ISerializer<TState> aggregates)
     {
         var (gap, states) = (_gapMs, new NumberedSerializer<TState>(aggregates));
         var openMs = gap + _graceMs + 1;
-        return stream.Add<(long End, TState Value), Windowed<TState>, IReadOnlyList<Windowed<TState>>>(
-            output,
+        var results = stream.Add<(long End, TState Value), Windowed<TState>, IReadOnlyList<Windowed<TState>>>(
+            output, Windowing.OperatorOf(stream.IsCounted, $"sessions with a gap of {Spans.Text(gap)}", _graceMs, finalOnly),
             (key, record) =>
             {
                 var at = key.Changes.TimestampMs;
@@ -71,5 +72,8 @@ public sealed class SessionStream<T>
                 return Windowed<TState>.Of(slot.Slot, end, value);
             }),
             holdBackMs: finalOnly ? openMs : 0);
+        results.Step.State = aggregates as StateSerializer<TState>;
+        results.Step.StatePrefixBytes = sizeof(long);
+        return results;
     }
 }

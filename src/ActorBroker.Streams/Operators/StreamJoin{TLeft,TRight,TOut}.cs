@@ -17,14 +17,21 @@ internal sealed class StreamJoin<TLeft, TRight, TOut>(
 
     private readonly long _withinMs = Spans.Checked(within, minMs: 0).Ms(), _graceMs = Spans.Checked(grace, minMs: 0).Ms();
 
-    public TopicStream<TOut> AddTo(string output, ISerializer<TOut>? serializer) => left.Add<(long, byte[]), TOut, bool>(
-        output, (key, _) => OnRecord(key, Left), OnTimer, serializer, States, _ => false,
-        results => right.ToInput((key, _) => OnRecord(key, Right), States, results), holdBackMs: alone is null ? 0 : ExpiryOf(0));
+    public TopicStream<TOut> AddTo(string output, IAsyncSerializer<TOut>? serializer)
+    {
+        var operation = $"{(alone is null ? "join" : "left join")} within {Spans.Text(_withinMs)}, grace {Spans.Text(_graceMs)}"
+            + (left.Serializer.UsesHeaders ? ", storing left headers" : "") + (right.Serializer.UsesHeaders ? ", storing right headers" : "");
+        return left.Add<(long, byte[]), TOut, bool>(
+            output, operation, (key, _) => OnRecord(key, Left), OnTimer, serializer, States, _ => false,
+            results => right.ToInput((key, _) => OnRecord(key, Right), States, results), holdBackMs: alone is null ? 0 : ExpiryOf(0));
+    }
 
     private void OnRecord(KeyState<(long IsMatched, byte[] Value), TOut> key, int side)
     {
         var at = key.Changes.TimestampMs;
-        var value = key.Changes.Record!.Value ?? throw new InvalidDataException("The record has no value.");
+        var record = key.Changes.Record!; // Only a timer has no record.
+        var value = (side == Left ? left.Serializer.ToState(record) : right.Serializer.ToState(record))
+            ?? throw new InvalidDataException("The record has no value.");
         if (at + _withinMs + _graceMs < key.Changes.TimeMs)
         {
             key.MarkLate();

@@ -1,4 +1,5 @@
 using ActorBroker.Client;
+using ActorBroker.Streams.Serialization;
 
 namespace ActorBroker.Streams;
 
@@ -17,29 +18,32 @@ public sealed class TimeWindowedStream<T>
     /// <param name="finalOnly">True writes one result when a window closes. False writes a result after each record.</param>
     /// <param name="serializer">The serializer of the results, or null for JSON.</param>
     public StatefulStream<Windowed<long>, IReadOnlyList<Windowed<long>>> Count(
-        string output, bool finalOnly = false, ISerializer<Windowed<long>>? serializer = null) =>
+        string output, bool finalOnly = false, IAsyncSerializer<Windowed<long>>? serializer = null) =>
         Fold(_stream.Counted, output, () => 0, (count, _) => count + 1, finalOnly, serializer, Serializers.BigEndianInt64);
 
-    /// <summary>Adds a step that folds the values of each key and window. A record without a value is a dead letter.</summary>
+    /// <summary>Adds a step that folds the values of each key and window. A record without a value fails.</summary>
     /// <param name="initial">Creates the aggregate of a window without records.</param>
     /// <param name="add">Returns the aggregate with one more value.</param>
     /// <param name="stateSerializer">The serializer of the aggregate, or null for <see cref="Serializers.Default"/>.</param>
     /// <inheritdoc cref="Count"/>
     public StatefulStream<Windowed<TState>, IReadOnlyList<Windowed<TState>>> Aggregate<TState>(
         string output, Func<TState> initial, Func<TState, T, TState> add, bool finalOnly = false,
-        ISerializer<Windowed<TState>>? serializer = null, ISerializer<TState>? stateSerializer = null) =>
+        IAsyncSerializer<Windowed<TState>>? serializer = null, IAsyncSerializer<TState>? stateSerializer = null) =>
         Fold(
             _stream, output, initial, (state, record) => add(state, TopicStream<T>.ValueOf(record)), finalOnly, serializer,
-            stateSerializer ?? Serializers.Default<TState>());
+            _stream.StateOf(output, stateSerializer));
 
     /// <summary>The slot of a window is its start, and its timer closes it.</summary>
     private StatefulStream<Windowed<TState>, IReadOnlyList<Windowed<TState>>> Fold<TState>(
         TopicStream<T> stream, string output, Func<TState> initial, Func<TState, Record<T>, TState> add, bool finalOnly,
-        ISerializer<Windowed<TState>>? serializer, ISerializer<TState> states)
+        IAsyncSerializer<Windowed<TState>>? serializer, ISerializer<TState> states)
     {
         var (size, advance, grace) = _windows;
-        return stream.Add<TState, Windowed<TState>, IReadOnlyList<Windowed<TState>>>(
-            output,
+        var windows = size == advance
+            ? $"tumbling windows of {Spans.Text(size)}"
+            : $"hopping windows of {Spans.Text(size)} every {Spans.Text(advance)}";
+        var results = stream.Add<TState, Windowed<TState>, IReadOnlyList<Windowed<TState>>>(
+            output, Windowing.OperatorOf(stream.IsCounted, windows, grace, finalOnly),
             (key, record) =>
             {
                 var at = key.Changes.TimestampMs;
@@ -63,5 +67,7 @@ public sealed class TimeWindowedStream<T>
             serializer, states,
             slots => Array.ConvertAll(slots, slot => Windowed<TState>.Of(slot.Slot, slot.Slot + size, states.Deserialize(slot.Value))),
             holdBackMs: finalOnly ? grace + 1 : 0);
+        results.Step.State = states as StateSerializer<TState>;
+        return results;
     }
 }

@@ -27,6 +27,10 @@ public static class Windowing
     /// <param name="grace">How long a session accepts records after its gap, in event time.</param>
     public static SessionStream<T> Sessions<T>(this TopicStream<T> stream, TimeSpan gap, TimeSpan grace) =>
         new(stream, Spans.Checked(gap, minMs: 1).Ms(), Spans.Checked(grace, minMs: 0).Ms());
+
+    /// <inheritdoc cref="Tasks.Step.Operator"/>
+    internal static string OperatorOf(bool counts, string windows, long graceMs, bool finalOnly) =>
+        $"{(counts ? "count" : "aggregate")} in {windows}, grace {Spans.Text(graceMs)}{(finalOnly ? ", final results only" : "")}";
 }
 
 /// <summary>The aggregate of a key in a window.</summary>

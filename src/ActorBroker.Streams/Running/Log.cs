@@ -18,7 +18,7 @@ internal static partial class Log
     public static partial void Stopped(ILogger logger, Exception error, string application, string why);
 
     [LoggerMessage(18005, LogLevel.Warning, "The step {Group} has written {Count} dead letters to {Topic}")]
-    public static partial void DeadLetters(ILogger logger, Exception? first, string group, long count, string topic);
+    public static partial void DeadLetters(ILogger logger, Exception? first, string group, long count, string? topic);
 
     [LoggerMessage(
         18006, LogLevel.Warning, "The step {Group} has written {Count} late records to {Topic}. A longer grace period counts them")]
@@ -32,12 +32,6 @@ internal static partial class Log
 
     [LoggerMessage(18008, LogLevel.Warning, "Partition {Partition} of the step {Group} has waited for {Waited} for {What}")]
     public static partial void Waits(ILogger logger, int partition, string group, TimeSpan waited, string what);
-
-    [LoggerMessage(
-        18009, LogLevel.Warning,
-        "{Input} has keys that murmur2 assigns to other partitions, so queries and joins of the step {Group} can miss them. "
-        + "Repartition the topic first, or give librdkafka's producers partitioner=murmur2_random")]
-    public static partial void Misplaced(ILogger logger, TopicPartition input, string group);
 
     [LoggerMessage(
         18010, LogLevel.Warning,
@@ -61,4 +55,31 @@ internal static partial class Log
 
     [LoggerMessage(18016, LogLevel.Warning, "The join {Group} waits until the step {Earlier} has reached offset {Offset} of {Input}")]
     public static partial void JoinWaits(ILogger logger, string group, string earlier, Offset offset, TopicPartition input);
+
+    [LoggerMessage(18017, LogLevel.Warning, "Application '{Application}': {Note}")]
+    public static partial void DeploymentNote(ILogger logger, string application, string note);
+
+    [LoggerMessage(
+        18018, LogLevel.Warning,
+        "Partition {Partition} of step '{Group}' is blocked at {Position} after {Attempts} failed attempts, and will retry: {Why}")]
+    public static partial void Blocked(
+        ILogger logger, Exception error, int partition, string group, string position, int attempts, string why);
+
+    [LoggerMessage(18019, LogLevel.Warning, "Step '{Group}' skipped {Count} failed records or timers")]
+    public static partial void Skipped(ILogger logger, Exception? first, string group, long count);
+
+    [LoggerMessage(
+        18020, LogLevel.Warning,
+        "Join '{Group}' dropped {Count} records whose key was not in the table. To keep them, use LeftJoinTable. If the rows are newer "
+        + "than the records, set waitForTable")]
+    public static partial void Unmatched(ILogger logger, string group, long count);
+
+    [LoggerMessage(18021, LogLevel.Warning, "Step '{Group}' skips {Input} from offset {From} to {To}, because its group's offset was moved")]
+    public static partial void SkipsOffsets(ILogger logger, string group, TopicPartition input, Offset from, Offset to);
+
+    [LoggerMessage(
+        18022, LogLevel.Warning,
+        "Table '{Topic}' has keys with records in several partitions, and uses the newest timestamp of each. Set and remove such keys "
+        + "through a table, which updates all of their partitions, or an old value may return when a tombstone expires")]
+    public static partial void ScatteredKeys(ILogger logger, string topic);
 }

@@ -21,7 +21,10 @@ internal sealed class OwnedTask : IAsyncDisposable
     private readonly Task<JoinBarrier.Pass>?[] _passes = new Task<JoinBarrier.Pass>?[2];
     private Offset[] _committed = [];
     private long _waitsSince;
-    private bool _hasWarnedOfKeys, _hasWarnedOfTime;
+    private bool _hasWarnedOfTime;
+
+    /// <summary>The failure that was last logged, while the task still retries.</summary>
+    private BlockingFailure? _reported;
 
     /// <summary>The group assigns only the first input. The other input of a join follows it, whatever assignor the group has.</summary>
     public OwnedTask(StepContext context, RecordConsumer consumer, int partition)
@@ -96,7 +99,7 @@ internal sealed class OwnedTask : IAsyncDisposable
         return Task.TakeChanges(inputs.ToDictionary(input => _context.IdOf(input.Partition.Topic), input => input.Next.Value));
     }
 
-    /// <summary>Logs why the task makes no progress, or can't be trusted.</summary>
+    /// <summary>Logs why the task makes no progress.</summary>
     public void Warn(TimeSpan patience)
     {
         var (group, waited) = (_context.Step.Group, _context.Time.GetElapsedTime(_waitsSince));
@@ -104,8 +107,7 @@ internal sealed class OwnedTask : IAsyncDisposable
         if (awaited is not null && waited > patience) Log.Waits(_context.Log, Partition, group, waited, awaited);
         if (awaited is null || waited > patience) _waitsSince = _context.Time.GetTimestamp();
         if (Task is null) return;
-        if (!_hasWarnedOfKeys && Task.Misplaced is { } input) Log.Misplaced(_context.Log, input, group);
-        _hasWarnedOfKeys = Task.Misplaced is not null;
+        Report(Task.Blocking);
         var holdsTimers = Task.HoldsTimers(_context.NowMs);
         if (holdsTimers && !_hasWarnedOfTime)
             Log.TimeStands(_context.Log, Partition, group, DateTimeOffset.FromUnixTimeMilliseconds(Task.TimeMs));
@@ -115,6 +117,7 @@ internal sealed class OwnedTask : IAsyncDisposable
     /// <summary>Ends the restore or closes the store. The consumer removes the first input itself.</summary>
     public async ValueTask DisposeAsync()
     {
+        Report(null);
         _partitions.Remove(_assigned.Skip(1).Where(_partitions.IsAssigned).Select(input => input.Id).ToList());
         await _stop.CancelAsync().ConfigureAwait(false);
         await ((Task)_restoring).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // A failed restore has closed its store.
@@ -122,9 +125,25 @@ internal sealed class OwnedTask : IAsyncDisposable
         if (_restoring.IsCompletedSuccessfully) _restoring.Result.Store.Dispose();
     }
 
+    private void Report(BlockingFailure? failure)
+    {
+        var group = _context.Step.Group;
+        if (failure is not null && !ReferenceEquals(failure, _reported))
+            Log.Blocked(_context.Log, failure.Error, Partition, group, failure.Position, failure.Attempts, failure.Error.Message);
+        if (failure is null != _reported is null) StreamsMetrics.Blocked(group, failure is null ? -1 : 1);
+        _reported = failure;
+    }
+
     private void Start(StreamTask task)
     {
-        foreach (var input in task.Inputs) _partitions.Change(input.Partition, p => p.Seek(input.Next));
+        foreach (var input in task.Inputs)
+            _partitions.Change(input.Partition, p =>
+            {
+                p.Seek(input.Next);
+                // The next run finds out which records are gone. A table needs only the latest record of a key, so it may have gaps.
+                p.FailsOutOfRange = true;
+                p.FailsAtGaps = _context.Options.FailOnDataLoss && input.Input is { IsTable: false, Writer: not null };
+            });
         foreach (var input in task.Inputs)
             if (task.Inputs.Length > 1 && task.PartnerOf(input).Input.Writer is not null) input.Barrier = Offset.Zero;
         _partitions.Start(task.Inputs.Select(input => input.Partition));

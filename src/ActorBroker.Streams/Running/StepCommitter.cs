@@ -13,8 +13,16 @@ internal sealed class StepCommitter(StepContext context, RecordConsumer consumer
 {
     private const long SmallestBytes = 64 << 10, LargestBytes = 8 << 20;
 
+    /// <summary>Some joins drop records by design, so their warning is rare.</summary>
+    private static readonly TimeSpan UnmatchedWarnInterval = TimeSpan.FromMinutes(10);
+
     private readonly TransactionalProducer _producer = new(context.Client, context.Producing);
     private long _late, _deadLetters;
+    private long _skipped;
+    private long _unmatched;
+
+    /// <summary>The timestamp of the last warning about unmatched records, or null.</summary>
+    private long? _unmatchedWarnedAt;
     private Exception? _firstError;
 
     public bool HasCommitted { get; private set; }
@@ -66,8 +74,14 @@ internal sealed class StepCommitter(StepContext context, RecordConsumer consumer
     {
         var (group, topology) = (context.Step.Group, context.Step.Topology);
         if (_late > 0) Log.Late(context.Log, group, _late, topology.LateTopic);
-        if (_deadLetters > 0) Log.DeadLetters(context.Log, _firstError, group, _deadLetters, topology.DeadLetterTopic);
+        if (_deadLetters > 0) Log.DeadLetters(context.Log, _firstError, group, _deadLetters, context.Options.FailurePolicy.DeadLetterTopic);
+        if (_skipped > 0) Log.Skipped(context.Log, _firstError, group, _skipped);
         (_late, _deadLetters, _firstError) = (0, 0, null);
+        _skipped = 0;
+        if (_unmatched == 0 || (_unmatchedWarnedAt is { } at && context.Time.GetElapsedTime(at) < UnmatchedWarnInterval)) return;
+        Log.Unmatched(context.Log, group, _unmatched);
+        _unmatched = 0;
+        _unmatchedWarnedAt = context.Time.GetTimestamp();
     }
 
     /// <summary>Makes a waiting commit fail, by closing the producer and all connections of the run. Any thread may call it.</summary>
@@ -88,6 +102,8 @@ internal sealed class StepCommitter(StepContext context, RecordConsumer consumer
         var results = task.Results;
         HasCommitted |= results.Records.Count > 0;
         (_late, _deadLetters, _firstError) = (_late + results.Late, _deadLetters + results.DeadLetters, _firstError ?? results.FirstError);
+        _skipped += results.Skipped;
+        _unmatched += results.Unmatched;
         StreamsMetrics.Committed(context.Step.Group, results);
     }
 }

@@ -1,3 +1,4 @@
+using ActorBroker.Client.Admin.Applications;
 using ActorBroker.Client.Connections;
 using ActorBroker.Client.Producing;
 using ActorBroker.Streams.Tasks;
@@ -6,9 +7,10 @@ using Microsoft.Extensions.Logging;
 namespace ActorBroker.Streams.Running;
 
 /// <summary>What the parts of one run of a step share.</summary>
+/// <param name="Record">The step's entry in the application's metadata topic.</param>
 /// <param name="Client">The connections of the run.</param>
 internal sealed record StepContext(
-    Step Step, StreamsOptions Options, StepTopics Topics, KafkaClient Client, ProducerOptions Producing, ILogger Log)
+    Step Step, StreamsOptions Options, StepTopics Topics, StepRecord Record, KafkaClient Client, ProducerOptions Producing, ILogger Log)
 {
     /// <summary>Each restore has connections and buffers of its own, so only some run at a time.</summary>
     public SemaphoreSlim Restores { get; } = new(4);

@@ -1,4 +1,5 @@
 using ActorBroker.Client;
+using ActorBroker.Client.Admin.Applications;
 using ActorBroker.Protocol;
 using ActorBroker.Streams.Tasks;
 
@@ -11,6 +12,7 @@ internal static class StepRights
     public static KafkaException? Explain(Step step, Exception? error) => error switch
     {
         null => null,
+        KafkaException explained when explained.Data.Contains(nameof(StepRights)) => explained,
         KafkaException
         {
             Code: ErrorCode.TopicAuthorizationFailed or ErrorCode.GroupAuthorizationFailed or ErrorCode.TransactionalIdAuthorizationFailed,
@@ -18,10 +20,13 @@ internal static class StepRights
             refused.Code,
             $"The step {step.Name} lacks a right. It needs Read for {string.Join(" and ", step.Inputs.Select(input => input.Topic))}; "
             + (step.HasNextStep ? $"DescribeConfigs for {step.Output}; " : "")
-            + $"Read, Write and DescribeConfigs for {step.Changelog}; Write for {step.Output}, {step.Topology.LateTopic} and "
-            + $"{step.Topology.DeadLetterTopic}; Create for those that are missing; Read for the group {step.Group}; "
-            + $"and Write for the transactional ids that begin with {step.Group}-.",
-            refused),
+            + $"Read, Write and DescribeConfigs for {step.Changelog} and {ApplicationNames.Metadata(step.Topology.ApplicationId)}; "
+            + $"Write for {step.Output}, {step.Topology.LateTopic} and any dead-letter topic; Create for those that are missing; "
+            + $"Read for the group {step.Group}; and Write for the transactional ids that begin with {step.Topology.ApplicationId}-.",
+            refused)
+        {
+            Data = { [nameof(StepRights)] = step.Name },
+        },
         _ => Explain(step, error.InnerException),
     };
 }

@@ -80,7 +80,7 @@ internal sealed class StepRun : IAsyncDisposable
         await _turn.WaitAsync(cancellation).ConfigureAwait(false);
         try
         {
-            return _failure is null ? Find(partition)?.Task?.State.Query(key) : null;
+            return _failure is null && Find(partition)?.Task is { IsMigrated: true } task ? task.State.Query(key) : null;
         }
         catch (IOException e) // The loop ends with this failure, and the next run restores the store.
         {

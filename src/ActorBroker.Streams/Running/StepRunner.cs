@@ -1,7 +1,9 @@
 using ActorBroker.Client;
 using ActorBroker.Client.Connections;
+using ActorBroker.Client.Consuming;
 using ActorBroker.Client.Producing;
 using ActorBroker.Protocol;
+using ActorBroker.Streams.Deployment;
 using ActorBroker.Streams.Tasks;
 using Microsoft.Extensions.Logging;
 
@@ -9,8 +11,8 @@ namespace ActorBroker.Streams.Running;
 
 /// <summary>Runs a step on this instance, and starts a new run after each failure that time can mend.</summary>
 /// <param name="client">The options of the step's connections, whose client id for coordinators names the instance.</param>
-/// <param name="topics">The topics that the start of the topology has prepared.</param>
-internal sealed class StepRunner(Step step, StreamsOptions options, ClientOptions client, StepTopics topics, ILogger log)
+/// <param name="deployed">What the start of the topology has prepared.</param>
+internal sealed class StepRunner(Step step, StreamsOptions options, ClientOptions client, DeployedStep deployed, ILogger log)
 {
     private static readonly TimeSpan MinBackoff = TimeSpan.FromMilliseconds(200), MaxBackoff = TimeSpan.FromSeconds(30);
 
@@ -24,14 +26,14 @@ internal sealed class StepRunner(Step step, StreamsOptions options, ClientOption
     public Step Step => step;
 
     /// <summary>The number of the step's tasks. It never changes for a step with state by key.</summary>
-    public int Partitions { get; } = topics.Partitions;
+    public int Partitions { get; } = deployed.Topics.Partitions;
 
     /// <summary>Runs until the cancellation.</summary>
     /// <exception cref="Exception">A failure needs a person, such as a <see cref="TopologyException"/> or a missing right.</exception>
     public async Task RunAsync(CancellationToken stop)
     {
         var backoff = MinBackoff;
-        for (var prepared = topics; !stop.IsCancellationRequested; prepared = null)
+        for (var prepared = deployed; !stop.IsCancellationRequested; prepared = null)
             try
             {
                 _run = null;
@@ -41,11 +43,18 @@ internal sealed class StepRunner(Step step, StreamsOptions options, ClientOption
             {
                 throw refused;
             }
+            catch (OffsetGapException e)
+            {
+                var writer = Array.Find(step.Inputs, input => input.Topic == e.Partition.Topic)?.Writer ?? step;
+                throw new TopologyException(
+                    $"Step '{step.Name}' can't continue. {e.Message} Raise the topic's min.compaction.lag.ms, and produce the records again "
+                    + $"with {writer.ResetCommand}. To accept the loss instead, start with StreamsOptions.FailOnDataLoss = false.", e);
+            }
             catch (Exception e) when (RefusedRecord(e) is { } refusal)
             {
                 throw new TopologyException(
                     $"A topic refuses the records of the step {step.Name}. Change its configs, or lower max.request.size if a record is "
-                    + $"too large, which then becomes a dead letter. {refusal.Message}", refusal);
+                    + $"too large, so that the failure policy applies to it. {refusal.Message}", refusal);
             }
             catch (Exception e) when (!IsFatal(e)) // The next run, or the next owner, continues after the last commit.
             {
@@ -62,12 +71,13 @@ internal sealed class StepRunner(Step step, StreamsOptions options, ClientOption
     public Task<StoredSlot[]?> QueryAsync(int partition, RecordKey key, CancellationToken cancellation) =>
         _run?.QueryAsync(partition, key, cancellation) ?? Task.FromResult<StoredSlot[]?>(null);
 
-    private async Task RunOnceAsync(StepTopics? prepared, CancellationToken stop)
+    private async Task RunOnceAsync(DeployedStep? prepared, CancellationToken stop)
     {
         var connections = new KafkaClient(client);
         await using var disconnecting = connections.ConfigureAwait(false);
-        prepared ??= await new TopicSetup(connections).PrepareAsync(step, stop).ConfigureAwait(false);
-        var run = new StepRun(new(step, options, prepared, connections, _producing, log));
+        var deployer = new StepDeployer(connections, [.. step.Earlier(), step], options, log);
+        prepared ??= (await deployer.DeployAsync(stop).ConfigureAwait(false))[step.Name];
+        var run = new StepRun(new(step, options, prepared.Topics, prepared.Record, connections, _producing, log));
         await using var leaving = run.ConfigureAwait(false);
         _run = run;
         await run.RunAsync(stop).ConfigureAwait(false);

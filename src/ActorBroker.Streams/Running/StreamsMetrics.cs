@@ -17,10 +17,23 @@ internal static class StreamsMetrics
     private static readonly Counter<long> Restarts = ClientTelemetry.Meter.CreateCounter<long>(
         "kafka.streams.restarts", "{restart}", "Failures after which a step has returned to its last commit");
 
+    private static readonly Counter<long> Skipped = ClientTelemetry.Meter.CreateCounter<long>(
+        "kafka.streams.skipped-records", "{record}", "Failed records and timers that the failure policy has skipped");
+
+    private static readonly Counter<long> Unmatched = ClientTelemetry.Meter.CreateCounter<long>(
+        "kafka.streams.unmatched-records", "{record}", "Records that a table join has dropped, because the table had no row for their key");
+
+    private static readonly UpDownCounter<long> BlockedPartitions = ClientTelemetry.Meter.CreateUpDownCounter<long>(
+        "kafka.streams.blocked-partitions", "{partition}", "Partitions of a step that wait while a failed record or timer is retried");
+
+    public static void Blocked(string group, int change) => BlockedPartitions.Add(change, Tag(group));
+
     public static void Committed(string group, TaskResults results)
     {
         if (results.Late > 0) Late.Add(results.Late, Tag(group));
         if (results.DeadLetters > 0) DeadLetters.Add(results.DeadLetters, Tag(group));
+        if (results.Skipped > 0) Skipped.Add(results.Skipped, Tag(group));
+        if (results.Unmatched > 0) Unmatched.Add(results.Unmatched, Tag(group));
     }
 
     public static void Restarted(string group) => Restarts.Add(1, Tag(group));

@@ -4,6 +4,7 @@ using ActorBroker.Client.Connections;
 using ActorBroker.Client.Consuming;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Streams.Serialization;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Streams.Running;
@@ -16,11 +17,11 @@ internal sealed class TableReader<T> : IAsyncDisposable
 
     private readonly KafkaClient _client;
     private readonly string _topic;
-    private readonly ISerializer<T> _serializer;
+    private readonly ValueCodec<T> _serializer;
     private readonly ILogger _log;
     private readonly CancellationTokenSource _stop = new();
     private Task _running = Task.CompletedTask;
-    private volatile Content _content = new(new(), new());
+    private volatile Content _content = new(new(""), new());
     private volatile Exception? _failure;
 
     /// <summary>The number of responses that were read into dictionaries before these were complete.</summary>
@@ -29,14 +30,14 @@ internal sealed class TableReader<T> : IAsyncDisposable
     /// <summary>This task completes when the reader has made progress, and a new one replaces it.</summary>
     private TaskCompletionSource _progress = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    private TableReader(ClientOptions options, string topic, ISerializer<T> serializer) =>
+    private TableReader(ClientOptions options, string topic, ValueCodec<T> serializer) =>
         (_client, _topic, _serializer, _log) = (new(options), topic, serializer, options.Logging.CreateLogger<Table<T>>());
 
-    public ConcurrentDictionary<RecordKey, Row> Rows =>
+    public TableRows<T> Rows =>
         _stop.IsCancellationRequested ? throw new ObjectDisposedException($"The table {_topic}") : _content.Rows;
 
     public static async Task<TableReader<T>> OpenAsync(
-        ClientOptions options, string topic, ISerializer<T> serializer, CancellationToken cancellation)
+        ClientOptions options, string topic, ValueCodec<T> serializer, CancellationToken cancellation)
     {
         var reader = new TableReader<T>(options, topic, serializer);
         try
@@ -121,8 +122,9 @@ internal sealed class TableReader<T> : IAsyncDisposable
     {
         var reader = await CommittedReader.OpenAsync(_client.Options, new(_topic) { IsLive = true }, _stop.Token).ConfigureAwait(false);
         await using var closing = reader.ConfigureAwait(false);
-        var content = new Content(new(), new(reader.Starts)) { Id = reader.TopicId };
+        var content = new Content(new(_topic), new(reader.Starts)) { Id = reader.TopicId };
         var time = _client.Options.Time;
+        var ends = reader.Ends;
         for (var checkedAt = time.GetTimestamp(); ; _stop.Token.ThrowIfCancellationRequested())
         {
             if (_content != content && content.Has(reader.Ends)) (_content, _failure) = (content, null);
@@ -132,6 +134,11 @@ internal sealed class TableReader<T> : IAsyncDisposable
                 var now = await reader.CheckTopicAsync(_stop.Token).ConfigureAwait(false);
                 if (now.Partitions.Length > reader.Starts.Count) return;
                 checkedAt = time.GetTimestamp();
+                if (content.Rows.HasTombstones && content.Has(ends))
+                {
+                    content.Rows.ExpireTombstones();
+                    ends = await CommittedReader.EndsAsync(_client, ends.Keys, _stop.Token).ConfigureAwait(false);
+                }
             }
             if (await reader.NextAsync(CheckInterval, _stop.Token).ConfigureAwait(false) is { } records) Apply(content, records);
         }
@@ -139,46 +146,51 @@ internal sealed class TableReader<T> : IAsyncDisposable
 
     private void Apply(Content content, FetchedRecords records)
     {
+        var hadScatteredKeys = content.Rows.HasScatteredKeys;
         while (records.MoveNext())
         {
             var record = records.Current;
             // A compacted topic refuses records without a key, but may have some from before it was compacted.
             if (!record.HasKey) Log.Unreadable(_log, records.Partition, record.Offset.Value, "It has no key.");
-            else if (!record.HasValue) content.Rows.TryRemove(new RecordKey(record.Key), out _);
-            else content.Rows[new RecordKey(record.Key)] = Read(records);
+            else content.Rows.Apply(new RecordKey(record.Key), Read(records));
             records.Accept(record.Offset);
         }
+        if (content.Rows.HasScatteredKeys && !hadScatteredKeys) Log.ScatteredKeys(_log, _topic);
         content.Positions[records.Partition] = records.Accepted;
         if (_content != content) Interlocked.Increment(ref _loaded);
     }
 
-    private Row Read(FetchedRecords records)
+    private Row<T> Read(FetchedRecords records)
     {
         var record = records.Current;
+        var row = new Row<T>(records.Partition.Partition, record.TimestampMs, Hash: null, Content: default);
+        if (!record.HasValue) return row;
+        var hash = new HashCode();
+        hash.AddBytes(record.Value);
+        row = row with { Hash = hash.ToHashCode() };
         try
         {
-            return new(_serializer.Deserialize(record.Value), null);
+            var value = _serializer.UsesHeaders
+                ? _serializer.Read(record.Value.ToArray(), ConsumedRecord.HeadersOf(record))
+                : _serializer.Deserialize(record.Value);
+            return row with { Content = value };
         }
         catch (Exception e) // The user's serializer may throw anything. The key's previous value is outdated, so it must not stay.
         {
             Log.Unreadable(_log, records.Partition, record.Offset.Value, e.Message);
-            return new(default!, new(records.Partition, record.Offset.Value, record.Key.ToArray(), record.Value.ToArray(), e));
+            var error = new DeserializationException(records.Partition, record.Offset.Value, record.Key.ToArray(), record.Value.ToArray(), e);
+            return row with { Error = error };
         }
     }
 
     private void Pulse() =>
         Interlocked.Exchange(ref _progress, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
 
-    internal readonly struct Row(T value, DeserializationException? error)
-    {
-        public T Value => error is null ? value : throw error;
-    }
-
-    private sealed class Content(ConcurrentDictionary<RecordKey, Row> rows, ConcurrentDictionary<TopicPartition, Offset> positions)
+    private sealed class Content(TableRows<T> rows, ConcurrentDictionary<TopicPartition, Offset> positions)
     {
         public TopicId Id { get; init; }
 
-        public ConcurrentDictionary<RecordKey, Row> Rows => rows;
+        public TableRows<T> Rows => rows;
 
         /// <summary>The offset after the applied records of each partition.</summary>
         public ConcurrentDictionary<TopicPartition, Offset> Positions => positions;

@@ -15,7 +15,7 @@ internal sealed class TaskRestore(StepContext context, RecordConsumer member, in
     private readonly TopicPartition _changelog = new(context.Step.Changelog, partition);
 
     /// <returns>The task with the positions of its inputs, and its store, which the caller disposes.</returns>
-    /// <exception cref="TopologyException">Another program has written to the changelog.</exception>
+    /// <exception cref="TopologyException">The changelog has foreign records, or the task would miss or repeat records.</exception>
     public async Task<(StreamTask, RocksStore)> RunAsync(TopicPartition[] inputs, CancellationToken cancellation)
     {
         await context.Restores.WaitAsync(cancellation).ConfigureAwait(false);
@@ -26,7 +26,8 @@ internal sealed class TaskRestore(StepContext context, RecordConsumer member, in
             // changelog must be requested afterwards.
             var committed = await member.CommittedAsync(inputs, cancellation).ConfigureAwait(false);
             var starts = await CommittedReader.StartsAsync(context.Client, [.. inputs, _changelog], cancellation).ConfigureAwait(false);
-            var end = (await CommittedReader.EndsAsync(context.Client, [_changelog], cancellation).ConfigureAwait(false))[_changelog];
+            var ends = await CommittedReader.EndsAsync(context.Client, [.. inputs, _changelog], cancellation).ConfigureAwait(false);
+            var end = ends[_changelog];
             store = new(Path.Combine(context.Options.StateDirectory, context.Step.Group, partition.ToString(CultureInfo.InvariantCulture)));
             var state = new StateTable(store);
             await ReadAsync(state, FirstMissing(store, state, starts[_changelog], end), end, cancellation).ConfigureAwait(false);
@@ -35,33 +36,33 @@ internal sealed class TaskRestore(StepContext context, RecordConsumer member, in
             if (progress is null && committed.Count > 0 && !context.Step.Repartitions)
                 Log.NoState(context.Log, context.Step.Group, _changelog);
             var settings = new TaskSettings(
-                context.Options, context.Topics.Partitions, context.Topics.Sources, context.Producing.MaxRequestBytes);
+                context.Options, context.Topics.Partitions, context.Topics.Sources, context.Producing.MaxRequestBytes)
+            {
+                States = context.Record.States,
+            };
             var task = new StreamTask(context.Step, partition, settings, state, context.NowMs);
-            // The group's offsets come first, so that an operator can change them.
-            foreach (var input in task.Inputs)
-                if (committed.TryGetValue(input.Partition, out var offset) && !IsOfDeletedTopic(input.Partition.Topic, offset, progress))
-                    input.Next = offset;
-                else if (progress is not null && progress.Offsets.TryGetValue(context.IdOf(input.Partition.Topic), out var stored))
-                    input.Next = new(stored);
-                else input.Next = starts[input.Partition];
+            // The offsets were requested by topic name, so they may be those of a re-created topic.
+            if (context.Topics.ChangedIn(context.Client.Metadata) is { } changed)
+                throw new IOException($"Topic '{changed}' has gained partitions or was re-created.");
+            var positions = new InputPositions(context, progress);
+            foreach (var (input, recorded) in task.Inputs.Zip(context.Record.Inputs))
+            {
+                var id = input.Partition;
+                input.Next = positions.Choose(recorded, new(id, committed.TryGetValue(id, out var at) ? at : null, starts[id], ends[id]));
+            }
             return (task, store);
         }
         catch (Exception e) // The caller gets no store to dispose. Foreign records would fail each restore, so they stop the instance.
         {
             store?.Dispose();
             if (e is not (InvalidDataException or JsonException)) throw;
-            throw new TopologyException($"{_changelog} has a record that the step has not written. Give the step a new name.", e);
+            throw new TopologyException($"{_changelog} has a record that the step has not written. Run {context.Step.ResetCommand}.", e);
         }
         finally
         {
             context.Restores.Release();
         }
     }
-
-    /// <summary>A transaction commits offsets by the topic's name, so its retry can reach a topic that was created again. The progress of
-    /// the same transaction has that offset under the old id.</summary>
-    private bool IsOfDeletedTopic(string topic, Offset committed, Progress? progress) =>
-        progress is not null && !progress.Offsets.ContainsKey(context.IdOf(topic)) && progress.Offsets.ContainsValue(committed.Value);
 
     private Offset FirstMissing(RocksStore store, StateTable state, Offset start, Offset end)
     {

@@ -1,6 +1,7 @@
 using System.Globalization;
 using ActorBroker.Client;
 using ActorBroker.Client.Admin;
+using ActorBroker.Client.Admin.Applications;
 using ActorBroker.Client.Connections;
 using ActorBroker.Client.Producing;
 using ActorBroker.Protocol;
@@ -41,6 +42,11 @@ internal sealed class TopicSetup(KafkaClient client)
         ("message.timestamp.before.max.ms", $"{long.MaxValue}"), ("message.timestamp.after.max.ms", $"{long.MaxValue}"),
     ];
 
+    /// <summary>The latest aggregate of each key stays, so that the topic is a table. All updates stay for seven days, Kafka's default
+    /// retention, for the steps and consumers that need each of them.</summary>
+    private static readonly (string, string)[] OfAggregates =
+        [.. OfResults, ("cleanup.policy", "compact"), ("min.compaction.lag.ms", "604800000"), ("segment.bytes", SegmentBytes)];
+
     /// <summary>Only the <see cref="RepartitionPurger"/> knows which of these records the next steps have read.</summary>
     private static readonly (string, string)[] OfRepartitions =
         [.. OfResults, ("cleanup.policy", "delete"), ("retention.ms", "-1"), ("retention.bytes", "-1"), ("segment.bytes", SegmentBytes)];
@@ -51,8 +57,18 @@ internal sealed class TopicSetup(KafkaClient client)
     public static TopicOptions Compacted(int? partitions) =>
         new() { Partitions = partitions, Configs = { ["cleanup.policy"] = "compact", ["segment.bytes"] = SegmentBytes } };
 
+    /// <summary>Creates the application's metadata topic unless it exists.</summary>
+    /// <exception cref="TopologyException">The topic has another owner, or is not compacted.</exception>
+    public async Task<MetadataResponse.Topic> EnsureMetadataAsync(Step step, string topic, CancellationToken cancellation)
+    {
+        var found = await EnsureOwnedAsync(step, topic, TopicKind.Changelog, Compacted(1), cancellation, step.Topology.ApplicationId)
+            .ConfigureAwait(false);
+        await RequireCompactedAsync(topic, cancellation).ConfigureAwait(false);
+        return found;
+    }
+
     /// <exception cref="TopologyException">An input does not exist, or the topics do not fit together.</exception>
-    public async Task<StepTopics> PrepareAsync(Step step, CancellationToken cancellation)
+    public async Task<StepTopics> PrepareAsync(Step step, StreamsOptions options, CancellationToken cancellation)
     {
         var inputs = await Task.WhenAll(step.Inputs.Select(input => InputAsync(input.Topic, cancellation))).ConfigureAwait(false);
         var count = inputs[0].Partitions.Length;
@@ -62,15 +78,18 @@ internal sealed class TopicSetup(KafkaClient client)
                 + $"{inputs[^1].Partitions.Length}. Repartition one of them to the other's number.");
         var changelog = await EnsureOwnedAsync(step, step.Changelog, TopicKind.Changelog, Compacted(count), cancellation)
             .ConfigureAwait(false);
-        if (step.Repartitions && changelog.Partitions.Length < count)
+        if (changelog.Partitions.Length < count
+            && (step.Repartitions || await new OwnedTopics(client).IsEmptyAsync(changelog, cancellation).ConfigureAwait(false)))
             await _topics.AddPartitionsAsync(step.Changelog, count, cancellation, asOwner: true).ConfigureAwait(false);
         else if (changelog.Partitions.Length != count)
             throw new TopologyException(
-                $"{inputs[0].Name} has {count} partitions, but the state of the step {step.Name} is divided into "
-                + $"{changelog.Partitions.Length}. To process the topic again, delete the group {step.Group} and {step.Changelog}, after "
-                + $"'actorbroker topics remove-kind {step.Changelog}'.");
+                $"Topic '{inputs[0].Name}' has {count} partitions, but the state of step '{step.Name}' is divided into "
+                + $"{changelog.Partitions.Length}, so keys would move away from their state. Insert .Repartition(\"{inputs[0].Name}-by-key\") "
+                + $"after the input, and run {step.ResetCommand}. From then on, the topic can gain partitions at any time.");
         var tombstoneMs = await RequireCompactedAsync(step.Changelog, cancellation).ConfigureAwait(false);
-        await PrepareOutputsAsync(step, count, cancellation).ConfigureAwait(false);
+        await PrepareOutputAsync(step, count, cancellation).ConfigureAwait(false);
+        foreach (var topic in new[] { step.Topology.LateTopic, options.FailurePolicy.DeadLetterTopic }.OfType<string>())
+            await EnsureOutputAsync(step, topic, new() { Configs = { ["cleanup.policy"] = "delete" } }, cancellation).ConfigureAwait(false);
         var sources = await Task.WhenAll(step.Inputs.Select(async input => input.Writer is { Repartitions: true } source
             ? (await InputAsync(source.Inputs[0].Topic, cancellation).ConfigureAwait(false)).Partitions.Length
             : input.IsMixed ? 1 : 0)).ConfigureAwait(false);
@@ -93,7 +112,9 @@ internal sealed class TopicSetup(KafkaClient client)
         var configs = await ConfigsAsync(topic, cancellation).ConfigureAwait(false);
         return configs["cleanup.policy"].Value == "compact"
             ? long.Parse(configs["delete.retention.ms"].Value!, CultureInfo.InvariantCulture)
-            : throw new TopologyException($"{topic} needs cleanup.policy=compact, or retention deletes the values of its keys.");
+            : throw new TopologyException(
+                $"Topic '{topic}' needs cleanup.policy=compact, or retention deletes the values of its keys. "
+                + $"Run 'actorbroker topics alter {topic} --config cleanup.policy=compact'.");
     }
 
     /// <summary>Waits for a topic that another broker may know earlier.</summary>
@@ -101,11 +122,11 @@ internal sealed class TopicSetup(KafkaClient client)
         Retry.RunAsync(client.Options, token => _topics.RequireAsync(topic, token), cancellation);
 
     private async Task<MetadataResponse.Topic> EnsureOwnedAsync(
-        Step step, string topic, TopicKind kind, TopicOptions options, CancellationToken cancellation)
+        Step step, string topic, TopicKind kind, TopicOptions options, CancellationToken cancellation, string? owner = null)
     {
         AllowLargestRecords(options);
         var request = Task.FromResult(options.RequestFor(topic));
-        await new OwnedTopics(client).EnsureAsync(topic, kind, step.Group, () => request, cancellation).ConfigureAwait(false);
+        await new OwnedTopics(client).EnsureAsync(topic, kind, owner ?? step.Group, () => request, cancellation).ConfigureAwait(false);
         var found = await DescribeAsync(topic, cancellation).ConfigureAwait(false);
         return found.Kind == TopicKind.Plain || IsOwn(step, found, kind) ? found : throw Foreign(step, found);
     }
@@ -135,27 +156,26 @@ internal sealed class TopicSetup(KafkaClient client)
             options.Configs["max.message.bytes"] = maxBytes.ToString(CultureInfo.InvariantCulture);
     }
 
-    private async Task PrepareOutputsAsync(Step step, int count, CancellationToken cancellation)
+    private async Task PrepareOutputAsync(Step step, int count, CancellationToken cancellation)
     {
         var options = new TopicOptions { Partitions = step.OutputPartitions ?? count };
         var isPrivate = step is { Repartitions: true, HasNextStep: true };
-        foreach (var (key, value) in isPrivate ? OfRepartitions : OfResults) options.Configs[key] = value;
+        foreach (var (key, value) in isPrivate ? OfRepartitions : step.IsTable ? OfAggregates : OfResults) options.Configs[key] = value;
         var output = isPrivate
             ? await EnsureOwnedAsync(step, step.Output, TopicKind.Repartition, options, cancellation).ConfigureAwait(false)
             : await EnsureOutputAsync(step, step.Output, options, cancellation).ConfigureAwait(false);
         if (isPrivate && output.IsAutoCreated) await RequireNoExpiryAsync(step.Output, cancellation).ConfigureAwait(false);
         if (step.OutputPartitions is { } wanted && output.Partitions.Length != wanted)
             throw new TopologyException(
-                $"{step.Output} has {output.Partitions.Length} partitions, not {wanted}. Give this step and the following ones new names.");
+                $"{step.Output} has {output.Partitions.Length} partitions, not {wanted}. Undo the change, or run {step.ResetCommand}.");
         // The next step would follow the event time of the fastest task that writes to its partition.
         if (step is { Repartitions: false, HasNextStep: true } && output.Partitions.Length != count)
             throw new TopologyException(
-                $"{step.Output} has {output.Partitions.Length} partitions. Another step reads it, so it needs the {count} of its input.");
+                $"{step.Output} has {output.Partitions.Length} partitions. Another step reads it, so it needs the {count} of its input. "
+                + $"Add partitions with 'actorbroker topics alter', or delete the topic. If the step has state, also run {step.ResetCommand}.");
         if (step.HasNextStep
             && (await ConfigsAsync(step.Output, cancellation).ConfigureAwait(false))["message.timestamp.type"].Value != "CreateTime")
             throw new TopologyException($"{step.Output} needs message.timestamp.type=CreateTime, or the next step loses the event time.");
-        foreach (var topic in (string[])[step.Topology.LateTopic, step.Topology.DeadLetterTopic])
-            await EnsureOutputAsync(step, topic, new() { Configs = { ["cleanup.policy"] = "delete" } }, cancellation).ConfigureAwait(false);
     }
 
     private async Task RequireNoExpiryAsync(string topic, CancellationToken cancellation)

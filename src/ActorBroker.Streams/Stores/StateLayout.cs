@@ -17,8 +17,14 @@ internal readonly record struct Cell(byte[] Value, long TimerMs)
 /// <param name="Offsets">The next offset of each input, by the id of its topic. The group's offsets can expire, unlike these.</param>
 /// <param name="LatestMs">The newest timestamp of all records.</param>
 /// <param name="SilentSinceMs">The clock's time at the last record, or null before the first record.</param>
+/// <param name="Versions">The state versions of consecutive key ranges, or null if all keys have version 0.</param>
 internal sealed record Progress(
-    long TimeMs, long[] NewestMs, Dictionary<string, long> Offsets, long LatestMs = 0, long? SilentSinceMs = null);
+    long TimeMs, long[] NewestMs, Dictionary<string, long> Offsets, long LatestMs = 0, long? SilentSinceMs = null,
+    VersionRange[]? Versions = null);
+
+/// <summary>The keys after the previous range have this version of the state.</summary>
+/// <param name="Through">The last store key of the range, or null for the last range.</param>
+internal sealed record VersionRange(int Version, byte[]? Through);
 
 /// <summary>A record of a changelog. A null value is a tombstone.</summary>
 internal readonly record struct Change(byte[] Key, byte[]? Value);
@@ -35,6 +41,8 @@ internal static class StateLayout
 
     public static readonly byte[] ProgressKey = [.. "task"u8], StoredProgressKey = [.. "p"u8], CheckpointKey = [.. "c"u8];
     public static readonly byte[] FirstTimer = [.. "t"u8], AfterTimers = [.. "u"u8];
+    public static readonly byte[] FirstSlot = [.. "v"u8];
+    public static readonly byte[] AfterSlots = [.. "w"u8];
 
     public static Change ChangeOf(Progress progress) => new(ProgressKey, JsonSerializer.SerializeToUtf8Bytes(progress));
 
@@ -55,6 +63,8 @@ internal static class StateLayout
         BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(^Number), slot ^ long.MinValue);
         return bytes;
     }
+
+    public static RecordKey KeyOf(byte[] slotKey) => new(slotKey.AsSpan((1 + sizeof(int))..^Number));
 
     public static long SlotOf(byte[] slotKey) => NumberAt(slotKey.AsSpan(^Number)) ^ long.MinValue;
 

@@ -40,6 +40,12 @@ internal sealed class StateTable(IStateStore store)
         return cells;
     }
 
+    /// <summary>Returns the key of the first slot after a store key, or of the first slot of all. It is null at the end.</summary>
+    public RecordKey? KeyAfter(byte[]? slotKey) =>
+        store.Scan(slotKey is null ? StateLayout.FirstSlot : [.. slotKey, 0], StateLayout.AfterSlots, 1) is [var next]
+            ? StateLayout.KeyOf(next.Key)
+            : null;
+
     public StoredSlot[] Query(RecordKey key) => [.. Load(key).Select(cell => new StoredSlot(cell.Key, cell.Value.Value))];
 
     public List<SlotTimer> TimersFrom(byte[] indexKey, int count) =>

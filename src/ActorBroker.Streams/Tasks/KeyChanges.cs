@@ -1,6 +1,8 @@
 using System.Buffers;
 using ActorBroker.Client;
 using ActorBroker.Client.Consuming;
+using ActorBroker.Protocol.Records;
+using ActorBroker.Streams.Serialization;
 using ActorBroker.Streams.Stores;
 
 namespace ActorBroker.Streams.Tasks;
@@ -27,10 +29,14 @@ internal sealed class KeyChanges(Step step, StateCache cache, TaskResults result
 
     public bool IsLate { get; private set; }
 
+    /// <summary>Whether a join has dropped the record, because its table has no row for the key.</summary>
+    public bool IsUnmatched { get; private set; }
+
     /// <param name="key">The slots of the key, or null in a step that repartitions.</param>
     public void Begin(KeySlots? key, ConsumedRecord? record, long timestampMs, long timeMs)
     {
         (_key, Record, TimestampMs, TimeMs, IsLate, _firstResult) = (key, record, timestampMs, timeMs, false, results.Records.Count);
+        IsUnmatched = false;
         _changes.Clear();
     }
 
@@ -59,6 +65,13 @@ internal sealed class KeyChanges(Step step, StateCache cache, TaskResults result
         Change(slot, new(value, timerMs));
     }
 
+    /// <summary>Replaces a slot without restrictions on its timer.</summary>
+    public void Replace(long slot, Cell cell)
+    {
+        results.CheckSize(Key, cell.Value);
+        Change(slot, cell);
+    }
+
     public void Remove(long slot)
     {
         if (_key!.Cells.ContainsKey(slot)) Change(slot, null);
@@ -72,8 +85,29 @@ internal sealed class KeyChanges(Step step, StateCache cache, TaskResults result
         return slots;
     }
 
-    public void Emit<T>(RecordKey key, T? value, ISerializer<T> serializer, long timestampMs) =>
-        results.Add(key, value is null ? null : Serialize(value, serializer), timestampMs, TimeMs);
+    public void Emit<T>(RecordKey key, T? value, ValueCodec<T> codec, long timestampMs)
+    {
+        RecordHeader[]? headers = null;
+        var bytes = value is null ? null : Write(value, codec, out headers);
+        results.Add(key, bytes, headers, timestampMs, TimeMs);
+    }
+
+    /// <summary>Writes a result that only tables apply. See <see cref="TaskResults.MigratedHeader"/>.</summary>
+    public void Republish<T>(T value, ValueCodec<T> codec)
+    {
+        var bytes = Write(value, codec, out var headers);
+        results.Add(Key, bytes, [new(TaskResults.MigratedHeader, null), .. headers ?? []], TimestampMs, TimeMs);
+    }
+
+    /// <summary>Writes the record that is being handled as a result.</summary>
+    public void Forward()
+    {
+        var key = Record?.Key ?? throw new InvalidDataException("The record has no key.");
+        var headers = Array.FindAll(Record.Headers, header => !header.Key.StartsWith(TaskResults.HeaderPrefix, StringComparison.Ordinal));
+        results.Add(new(key), Record.Value, headers, TimestampMs, TimeMs);
+    }
+
+    public void MarkUnmatched() => IsUnmatched = true;
 
     public void MarkLate() => IsLate = Record is not null ? true : throw new InvalidOperationException("Only a record can be late.");
 
@@ -81,6 +115,13 @@ internal sealed class KeyChanges(Step step, StateCache cache, TaskResults result
     {
         _buffer.ResetWrittenCount();
         serializer.Serialize(value, _buffer);
+        return _buffer.WrittenSpan.ToArray();
+    }
+
+    private byte[] Write<T>(T value, ValueCodec<T> codec, out RecordHeader[]? headers)
+    {
+        _buffer.ResetWrittenCount();
+        headers = codec.Write(value, _buffer);
         return _buffer.WrittenSpan.ToArray();
     }
 

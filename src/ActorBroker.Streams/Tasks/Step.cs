@@ -1,6 +1,8 @@
 using ActorBroker.Client;
+using ActorBroker.Client.Admin.Applications;
 using ActorBroker.Client.Consuming;
 using ActorBroker.Protocol.Records;
+using ActorBroker.Streams.Serialization;
 
 namespace ActorBroker.Streams.Tasks;
 
@@ -11,6 +13,31 @@ internal sealed record Step(
     Topology Topology, string Name, string Group, string Changelog, string Output, StepInput[] Inputs, Action<KeyChanges, long>? OnTimer,
     bool Repartitions)
 {
+    /// <summary>The operator and all settings that affect its results. It is stored, and compared at each start.</summary>
+    public required string Operator { get; init; }
+
+    public required IValueCodec Results { get; init; }
+
+    /// <summary>The serializer of the user's state type, or null if the operator defines the state.</summary>
+    public IValueCodec? State { get; set; }
+
+    /// <summary>The number of bytes that the operator stores in front of the user's state.</summary>
+    public int StatePrefixBytes { get; set; }
+
+    public List<Migration> Migrations { get; } = [];
+
+    /// <summary>Writes the result of a migrated key again, so that a table gets it in the new shape.</summary>
+    public Action<KeyChanges>? Republish { get; set; }
+
+    /// <inheritdoc cref="StepRecord.IsTable"/>
+    public bool IsTable { get; set; }
+
+    /// <summary>Whether a join handles all available rows of its table first, whatever their event times.</summary>
+    public bool WaitsForTable { get; set; }
+
+    /// <summary>The command that rebuilds this step. It covers the repartitions before it, whose records are deleted once read.</summary>
+    public string ResetCommand => ApplicationNames.ResetCommand(Topology.ApplicationId, WithRepartitions().Select(step => step.Name));
+
     /// <summary>The number of partitions that the output must have, or null if the program has not chosen one.</summary>
     public int? OutputPartitions { get; set; }
 
@@ -32,6 +59,31 @@ internal sealed record Step(
     public IEnumerable<Step> Earlier() =>
         Inputs.Select(input => input.Writer).OfType<Step>().SelectMany(writer => writer.Earlier().Append(writer)).Distinct();
 
+    /// <summary>Returns the part of the step's record that the application's code determines.</summary>
+    public StepRecord Declare()
+    {
+        var inputs = Array.ConvertAll(Inputs, input => new InputRecord(input.Topic, input.Writer?.Name, input.ExtractsTime)
+        {
+            IsStored = input.IsTable || JoinsStreams,
+        });
+        return new(Operator, inputs, Output, Results.Shape, State is null ? [] : [State.Shape])
+        {
+            Repartitions = Repartitions,
+            IsTable = IsTable,
+        };
+    }
+
+    /// <summary>Returns the migration for stored state. It is null if the state needs none, or if the step has none for it.</summary>
+    public Migration? MigrationFrom(ValueShape stored)
+    {
+        if (Migrations.Find(migration => ShapeChanges.AreEqual(stored, migration.From)) is { } exact) return exact;
+        if (State is null || ShapeChanges.Incompatibility(stored, State.Shape) is null) return null;
+        return Migrations.Find(migration => ShapeChanges.Incompatibility(stored, migration.From) is null);
+    }
+
+    private IEnumerable<Step> WithRepartitions() => Inputs.Select(input => input.Writer).OfType<Step>()
+        .Where(writer => writer.Repartitions).SelectMany(writer => writer.WithRepartitions()).Append(this);
+
     private long MaxOfWriters(Func<Step, long> time) => Inputs.Max(input => input is { IsTable: false, Writer: { } step } ? time(step) : 0);
 }
 
@@ -51,6 +103,9 @@ internal abstract class StepInput(Topology topology, string topic)
     /// <summary>Whether a repartition has mixed the records of several partitions, so that they are not in the order of time.</summary>
     public bool IsMixed => Writer is { } writer && (writer.Repartitions || writer.Inputs.Any(input => !input.IsTable && input.IsMixed));
 
+    /// <inheritdoc cref="InputRecord.ExtractsTime"/>
+    public abstract bool ExtractsTime { get; }
+
     /// <summary>Deserializes a record for <see cref="Handle"/>. The user's code may throw any exception.</summary>
     public abstract object Read(ConsumedRecord record, out long eventTimeMs);
 
@@ -59,9 +114,11 @@ internal abstract class StepInput(Topology topology, string topic)
 
 internal sealed class StepInput<T>(TopicStream<T> stream, Action<KeyChanges, Record<T>> handle) : StepInput(stream.Topology, stream.Topic)
 {
+    public override bool ExtractsTime => stream.Timestamp is not null;
+
     public override object Read(ConsumedRecord record, out long eventTimeMs)
     {
-        var value = record.Value is { } bytes ? stream.Serializer.Deserialize(bytes)
+        var value = record.Value is { } bytes ? stream.Serializer.Read(bytes, record.Headers)
             : IsTable || stream.IsCounted ? default
             : Serializers.Tombstone<T>();
         eventTimeMs = record.Value is not null && stream.Timestamp is { } timestamp

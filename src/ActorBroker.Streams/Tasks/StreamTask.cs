@@ -1,4 +1,5 @@
 using ActorBroker.Client;
+using ActorBroker.Client.Admin.Applications;
 using ActorBroker.Client.Consuming;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Partitioning;
@@ -10,7 +11,11 @@ namespace ActorBroker.Streams.Tasks;
 /// <param name="Partitions">The number of partitions of the step's inputs.</param>
 /// <param name="Sources">For each input, the number of partitions from which it was repartitioned; 1 if a step lies between the
 /// repartition and this step; or else 0.</param>
-internal sealed record TaskSettings(StreamsOptions Options, int Partitions, int[] Sources, int MaxRequestBytes);
+internal sealed record TaskSettings(StreamsOptions Options, int Partitions, int[] Sources, int MaxRequestBytes)
+{
+    /// <inheritdoc cref="StepRecord.States"/>
+    public ValueShape[] States { get; init; } = [];
+}
 
 /// <summary>Runs a step for one partition number. It handles records and timers in the order of event time, and collects their results
 /// and changes until the caller commits them. It has no clock and sends nothing.</summary>
@@ -22,6 +27,8 @@ internal sealed class StreamTask
     private readonly StateCache _cache;
     private readonly EventClock _clock;
     private readonly KeyChanges _changes;
+    private readonly TaskFailures _failures;
+    private readonly StateMigration _migration;
     private readonly long _maxAheadMs;
 
     public StreamTask(Step step, int partition, TaskSettings settings, StateTable state, long nowMs)
@@ -39,6 +46,9 @@ internal sealed class StreamTask
             origins += own;
         }
         var stored = state.Progress;
+        _failures = new(step, settings.Options.FailurePolicy, Results);
+        _migration = new(step, settings.States, state, stored);
+        IsMigrated = _migration.IsDone;
         // Earlier steps may have been down too, so their silence before this start says nothing about their inputs.
         if (stored is { SilentSinceMs: not null } && step.Earlier().Any()) stored = stored with { SilentSinceMs = nowMs };
         _clock = new(origins, settings.Options, stored, nowMs) { LagMs = step.LagMs };
@@ -54,10 +64,13 @@ internal sealed class StreamTask
 
     public long TimeMs => _clock.TimeMs;
 
-    /// <summary>The first input with a key that Kafka's default partitioner would send to another partition, or null.</summary>
-    public TopicPartition? Misplaced { get; private set; }
+    /// <summary>Whether all committed state has the current version, so that queries can read it.</summary>
+    public bool IsMigrated { get; private set; }
 
-    public bool HasChanges => _cache.HasChanges || Results.Records.Count > 0;
+    /// <summary>The record or timer that the task is retrying, or null.</summary>
+    public BlockingFailure? Blocking => _failures.Blocking;
+
+    public bool HasChanges => _cache.HasChanges || Results.Records.Count + Results.Skipped > 0 || !IsMigrated;
 
     public long CacheBytes => _cache.SizeBytes;
 
@@ -78,30 +91,37 @@ internal sealed class StreamTask
     }
 
     /// <summary>Handles one timer or one record.</summary>
-    /// <returns>False if the task waits for records.</returns>
-    /// <exception cref="TopologyException">A record has failed, and <see cref="StreamsOptions.StopsOnError"/> is set.</exception>
+    /// <param name="skipsBackoff">True to retry a failed record at once.</param>
+    /// <returns>False if the task waits for records, or for the next attempt of a failed one.</returns>
+    /// <exception cref="TopologyException">The failure policy stops the instance, or the task can't compute correct results.</exception>
     /// <exception cref="IOException">The store can't be read.</exception>
-    public bool TryStep(long nowMs)
+    public bool TryStep(long nowMs, bool skipsBackoff = false)
     {
+        if (!_migration.IsDone)
+        {
+            _migration.Advance(_cache, _changes, _clock.TimeMs);
+            return true;
+        }
+        if (nowMs < Blocking?.RetryAtMs && !skipsBackoff) return false;
         TaskInput? next = null;
         foreach (var input in Inputs)
             if (input.IsEmpty)
             {
-                if (!input.IsCaughtUp) return TryFire(); // The input's next record may be the earliest.
+                if (!input.IsCaughtUp) return TryFire(nowMs); // The input's next record may be the earliest.
             }
             else if (input.Read is null && !TryRead(input, nowMs)) return true;
             else if (next is null || Precedes(input, next)) next = input;
         if (next is { IsAtBarrier: true } && PartnerOf(next) is var partner)
         {
-            if (partner.IsEmpty) return TryFire();
+            if (partner.IsEmpty) return TryFire(nowMs);
             if (partner.IsMixedTable) next = partner; // Older rows may follow its first row.
         }
         if (next is null) _clock.Tick(nowMs);
         else if (!next.Input.IsTable)
             _clock.Observe(next.OriginOfFirst, next.Read!.Value.EventTimeMs, nowMs, TaskResults.TimeOfWriter(next.First));
-        if (TryFire()) return true;
+        if (TryFire(nowMs)) return true;
         if (next is null) return false;
-        Handle(next);
+        Handle(next, nowMs);
         return true;
     }
 
@@ -111,20 +131,27 @@ internal sealed class StreamTask
     public StateChanges TakeChanges(Dictionary<string, long> offsets)
     {
         var changes = _cache.TakeChanges();
-        changes.Records.Add(
-            StateLayout.ChangeOf(new Progress(_clock.TimeMs, [.. _clock.NewestMs], offsets, _clock.LatestMs, _clock.SilentSinceMs)));
+        changes.Records.Add(StateLayout.ChangeOf(
+            new Progress(_clock.TimeMs, [.. _clock.NewestMs], offsets, _clock.LatestMs, _clock.SilentSinceMs, _migration.Position)));
+        IsMigrated = _migration.IsDone;
         return changes;
     }
 
     /// <inheritdoc cref="StateCache.Clear"/>
     public void ClearCache() => _cache.Clear();
 
-    private static bool Precedes(TaskInput input, TaskInput other) =>
-        input.Read!.Value.EventTimeMs - other.Read!.Value.EventTimeMs < (input.Input.IsTable ? 1 : 0);
+    private bool Precedes(TaskInput input, TaskInput other) => _step.WaitsForTable
+        ? input.Input.IsTable
+        : input.Read!.Value.EventTimeMs - other.Read!.Value.EventTimeMs < (input.Input.IsTable ? 1 : 0);
 
-    /// <returns>False if the first record has become a dead letter.</returns>
+    /// <returns>False if the first record has failed, or does not concern this step.</returns>
     private bool TryRead(TaskInput input, long nowMs)
     {
+        if (!input.Input.IsTable && TaskResults.IsMigrated(input.First))
+        {
+            input.RemoveFirst();
+            return false;
+        }
         try
         {
             if (input.First.Key is null && !_step.Repartitions) throw new InvalidDataException("The record has no key.");
@@ -137,20 +164,19 @@ internal sealed class StreamTask
         }
         catch (Exception e) // The user's serializer may throw anything.
         {
-            Fail(input.First, e);
-            input.RemoveFirst();
+            if (_failures.Failed(input.First, e, nowMs)) input.RemoveFirst();
             return false;
         }
     }
 
-    private void Handle(TaskInput input)
+    private void Handle(TaskInput input, long nowMs)
     {
         var (raw, (record, atMs)) = (input.First, input.Read!.Value);
         KeySlots? key = null;
         if (!_step.Repartitions)
         {
             key = _cache.Load(new RecordKey(raw.Key!), out var isNew);
-            if (isNew && Misplaced is null && Murmur2.PartitionOf(raw.Key, _settings.Partitions) != Partition) Misplaced = input.Partition;
+            if (isNew && Murmur2.PartitionOf(raw.Key, _settings.Partitions) != Partition) throw Misplaced(raw);
         }
         _changes.Begin(key, raw, atMs, _clock.TimeMs);
         try
@@ -158,16 +184,19 @@ internal sealed class StreamTask
             input.Input.Handle(_changes, record);
             _changes.Keep();
             if (_changes.IsLate) Results.AddLate(raw, atMs, _clock.TimeMs);
+            if (_changes.IsUnmatched) Results.Unmatched++;
+            _failures.Succeeded();
         }
         catch (Exception e) // The user's handler may throw anything.
         {
             _changes.Undo();
-            Fail(raw, e);
+            if (e is TopologyException) throw;
+            if (!_failures.Failed(raw, e, nowMs)) return;
         }
         input.RemoveFirst();
     }
 
-    private bool TryFire()
+    private bool TryFire(long nowMs)
     {
         if (_cache.Timers.FirstMs > _clock.TimeMs) return false;
         var timer = _cache.Timers.Take();
@@ -177,29 +206,32 @@ internal sealed class StreamTask
             if (timer.IsStored) _cache.Outdated(timer);
             return true;
         }
-        // The timer ends even if its handler fails.
-        _cache.Changed(key, timer.Slot, cell, key.Cells[timer.Slot] = cell with { TimerMs = Cell.NoTimer });
+        var fired = cell with { TimerMs = Cell.NoTimer };
+        _cache.Changed(key, timer.Slot, cell, key.Cells[timer.Slot] = fired);
         _changes.Begin(key, record: null, timer.AtMs, _clock.TimeMs);
         try
         {
             if (_step.OnTimer is null) throw new InvalidOperationException("The step has no handler for the timers in its state.");
             _step.OnTimer(_changes, timer.Slot);
             _changes.Keep();
+            _failures.Succeeded();
         }
         catch (Exception e) // The user's handler may throw anything.
         {
             _changes.Undo();
-            Fail(new(new(_step.Changelog, Partition), Offset.None, timer.AtMs, default, key.Key.Bytes.ToArray(), cell.Value, []), e);
+            if (e is TopologyException) throw;
+            var failed = new ConsumedRecord(
+                new(_step.Changelog, Partition), Offset.None, timer.AtMs, default, key.Key.Bytes.ToArray(), cell.Value, []);
+            // A timer that is retried stays in the state, so that it also survives a restart.
+            if (!_failures.Failed(failed, e, nowMs)) _cache.Changed(key, timer.Slot, fired, key.Cells[timer.Slot] = cell);
         }
         return true;
     }
 
-    private void Fail(ConsumedRecord record, Exception error)
-    {
-        if (_settings.Options.StopsOnError)
-            throw new TopologyException(
-                $"The step {_step.Name} has failed at "
-                + $"{(record.Offset.IsNone ? "a timer" : $"offset {record.Offset}")} of {record.Partition}: {error.Message}", error);
-        Results.AddDeadLetter(record, error);
-    }
+    /// <summary>The key may have state in another partition too, where joins and queries would look for it.</summary>
+    private TopologyException Misplaced(ConsumedRecord record) => new(
+        $"Step '{_step.Name}' needs all records of a key in one partition, but the record at offset {record.Offset} of {record.Partition} "
+        + $"belongs in partition {Murmur2.PartitionOf(record.Key, _settings.Partitions)}. Either its producer does not partition by "
+        + "murmur2, which Confluent.Kafka and librdkafka don't by default, or the topic has gained partitions. Insert "
+        + $".Repartition(\"{record.Partition.Topic}-by-key\") after the input, and run {_step.ResetCommand}.");
 }

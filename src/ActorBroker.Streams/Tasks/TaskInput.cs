@@ -33,6 +33,8 @@ internal sealed class TaskInput(StepInput input, int partition, int firstOrigin,
 
     public bool IsMixedTable { get; } = input.IsTable && input.IsMixed;
 
+    public int Count => _records.Count;
+
     public bool IsEmpty => _records.Count == 0;
 
     public bool IsFull => _records.Count >= MaxRecords || _bytes >= MaxBytes;

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Text;
 using ActorBroker.Client;
 using ActorBroker.Client.Consuming;
 using ActorBroker.Client.Producing;
@@ -10,6 +11,12 @@ namespace ActorBroker.Streams.Tasks;
 /// <remarks>A record that the producer refuses would fail each transaction, so sizes are checked while they concern one input.</remarks>
 internal sealed class TaskResults(Step step, int partition, int maxRequestBytes)
 {
+    public const string HeaderPrefix = "__streams.";
+
+    /// <summary>This first header marks an aggregate that a migration has written again. It is no new event, so only tables apply
+    /// it.</summary>
+    public const string MigratedHeader = "__streams.migrated";
+
     /// <summary>In a repartitioned record, this header has the number of its source partition as four bytes.</summary>
     public const string OriginHeader = "__streams.origin";
 
@@ -18,6 +25,9 @@ internal sealed class TaskResults(Step step, int partition, int maxRequestBytes)
     public const string TimeHeader = "__streams.time";
 
     private const int RecordBytes = 128, MarginBytes = 256;
+
+    /// <summary>The most that the two lengths of a header can take.</summary>
+    private const int HeaderBytes = 10;
 
     private readonly RecordHeader[]? _headers = step.Repartitions ? [new(OriginHeader, Int32(partition))] : null;
     private readonly bool _hasNextStep = step.HasNextStep;
@@ -32,7 +42,12 @@ internal sealed class TaskResults(Step step, int partition, int maxRequestBytes)
 
     public int DeadLetters { get; private set; }
 
-    /// <summary>The cause of the first dead letter, or null.</summary>
+    public int Skipped { get; private set; }
+
+    /// <summary>The number of records that a join has dropped, because its table had no row for them.</summary>
+    public int Unmatched { get; set; }
+
+    /// <summary>The cause of the first dead letter or skipped record, or null.</summary>
     public Exception? FirstError { get; private set; }
 
     /// <summary>Returns the source partition of a repartitioned record, or 0 if another producer has written the record.</summary>
@@ -44,18 +59,24 @@ internal sealed class TaskResults(Step step, int partition, int maxRequestBytes)
         ? BinaryPrimitives.ReadInt64BigEndian(time)
         : long.MaxValue;
 
-    public void CheckSize(RecordKey key, byte[]? value)
+    public static bool IsMigrated(ConsumedRecord record) => record.Headers is [(MigratedHeader, _), ..];
+
+    public void CheckSize(RecordKey key, byte[]? value, RecordHeader[]? headers = null)
     {
-        if (key.Bytes.Length + (value?.Length ?? 0) is var size && size > maxRequestBytes - MarginBytes)
+        long size = key.Bytes.Length + (value?.Length ?? 0);
+        foreach (var header in headers ?? []) size += HeaderBytes + Encoding.UTF8.GetByteCount(header.Key) + (header.Value?.Length ?? 0);
+        if (size > maxRequestBytes - MarginBytes)
             throw new InvalidDataException($"The key and the value have {size} bytes, and max.request.size is {maxRequestBytes}.");
     }
 
     /// <param name="timeMs">The event time of the task.</param>
-    public void Add(RecordKey key, byte[]? value, long timestampMs, long timeMs)
+    /// <param name="own">The headers of the value, or null.</param>
+    public void Add(RecordKey key, byte[]? value, RecordHeader[]? own, long timestampMs, long timeMs)
     {
-        CheckSize(key, value);
+        CheckSize(key, value, own);
         timeMs += _lagMs; // The next step subtracts the whole lag itself.
-        var headers = _hasNextStep && timestampMs > timeMs ? [.. _headers ?? [], new(TimeHeader, Int64(timeMs))] : _headers;
+        var headers = own is { Length: > 0 } ? [.. _headers ?? [], .. own] : _headers;
+        if (_hasNextStep && timestampMs > timeMs) headers = [.. headers ?? [], new(TimeHeader, Int64(timeMs))];
         Add(new(step.Output, key.Bytes, ConsumedRecord.Optional(value), Headers: headers, TimestampMs: timestampMs));
     }
 
@@ -67,14 +88,20 @@ internal sealed class TaskResults(Step step, int partition, int maxRequestBytes)
     }
 
     /// <param name="record">The input, or without an offset the key and the state of a timer.</param>
-    public void AddDeadLetter(ConsumedRecord record, Exception error)
+    public void AddDeadLetter(string topic, ConsumedRecord record, Exception error, int attempts)
     {
         DeadLetters++;
         FirstError ??= error;
-        var info = DeadLetterInfo.Of(error);
+        var info = DeadLetterInfo.Of(error) with { DeliveryCount = attempts };
         // A timer has no input record. Its letter names no topic, so that no tool sends it into the changelog.
         info = record.Offset.IsNone ? info with { Reason = DeadLetterReason.TimerFailed } : FromOrigin(info, record);
-        AddLetter(step.Topology.DeadLetterTopic, record, info);
+        AddLetter(topic, record, info);
+    }
+
+    public void AddSkipped(Exception error)
+    {
+        Skipped++;
+        FirstError ??= error;
     }
 
     public void Truncate(int count) => Records.RemoveRange(count, Records.Count - count);
@@ -83,6 +110,8 @@ internal sealed class TaskResults(Step step, int partition, int maxRequestBytes)
     {
         Records.Clear();
         (SizeBytes, Late, DeadLetters, FirstError) = (0, 0, 0, null);
+        Skipped = 0;
+        Unmatched = 0;
     }
 
     /// <summary>A letter gets the producer's time, because the broker may refuse the original timestamp, or delete the record at once for

@@ -91,21 +91,25 @@ public sealed class StreamFaultTests : StreamsKit
         await UntilAsync(async () => (await Admin.ListGroupOffsetsAsync("shop-counts")).Count == 0);
         await SendAsync(Views(4, keys: 1));
         await Admin.AlterGroupOffsetsAsync("shop-counts", new Dictionary<TopicPartition, long> { [new("views", 0)] = 3 });
-        await CountAsync(counts, records: 1, expected: 8);
+        Assert.Contains("'views' was deleted", (await Assert.ThrowsAsync<TopologyException>(() => StartAsync("state"))).Message);
+        await CountAsync(counts, records: 1, expected: 8, failsOnDataLoss: false);
     }
 
-    [Fact]
-    public async Task An_input_that_is_created_again_under_a_running_step_is_read_from_its_start()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_input_that_is_created_again_stops_a_running_step_or_is_read_from_its_start(bool failsOnDataLoss)
     {
         var counts = (await CreateAsync<string>("views", 1)).Count("counts");
-        await using var instance = await StartAsync("state");
+        await using var instance = await Topology.StartAsync(NewSystem(), OptionsIn("state") with { FailOnDataLoss = failsOnDataLoss });
         await SendAsync(Views(3, keys: 1));
         await UntilAsync(async () => await instance.AskAsync(counts, "0") == 3);
         await Admin.DeleteTopicAsync("views");
         await LoggedAsync("views was deleted");
         await CreateAsync<string>("views", 1);
         await SendAsync(Views(5, keys: 1));
-        await UntilAsync(async () => await instance.AskAsync(counts, "0") == 8);
+        if (failsOnDataLoss) await Assert.ThrowsAsync<TopologyException>(() => instance.Completion.WaitAsync(Patience));
+        else await UntilAsync(async () => await instance.AskAsync(counts, "0") == 8);
     }
 
     [Fact]
@@ -232,11 +236,11 @@ public sealed class StreamFaultTests : StreamsKit
     }
 
     /// <summary>Sends records of one key, and runs an instance until it has processed the whole topic.</summary>
-    private async Task CountAsync(StatefulStream<long, long> counts, int records, long expected)
+    private async Task CountAsync(StatefulStream<long, long> counts, int records, long expected, bool failsOnDataLoss = true)
     {
         await SendAsync(Views(records - 1, keys: 1));
         var last = await Broker.Client.CreateProducer<string>().SendAsync(new("views", "0", "/"));
-        await using var instance = await StartAsync("state");
+        await using var instance = await Topology.StartAsync(NewSystem(), OptionsIn("state") with { FailOnDataLoss = failsOnDataLoss });
         await UntilAsync(async () => (await Admin.ListGroupOffsetsAsync("shop-counts")).Values.Sum() == last.Offset + 1);
         Assert.Equal(expected, await instance.AskAsync(counts, "0"));
     }

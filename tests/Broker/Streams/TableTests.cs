@@ -65,6 +65,22 @@ public sealed class TableTests : StreamsKit
     }
 
     [Fact]
+    public async Task Writes_replace_the_values_that_a_key_has_in_other_partitions()
+    {
+        await Broker.Client.Admin.CreateTopicAsync("prices", new() { Partitions = 3, Configs = { ["cleanup.policy"] = "compact" } });
+        var ahead = DateTimeOffset.UtcNow.AddMinutes(10);
+        await SendAsync(Enumerable.Range(0, 12).Select(key => new Record<int>("prices", $"{key}", 1) { Partition = 0, Timestamp = ahead }));
+        await using var table = await Broker.Client.OpenTableAsync<int>("prices");
+        for (var key = 0; key < 12; key++) await (key < 6 ? table.SetAsync($"{key}", 2) : table.RemoveAsync($"{key}"));
+        await using var later = await Broker.Client.OpenTableAsync<int>("prices");
+        Assert.All([table, later], each => Assert.Equal(Enumerable.Repeat(2, 6), each.Values));
+        // After the tombstones have expired, no partition may still have a removed key's value.
+        var probe = Broker.CreateProbe<byte[]>("prices");
+        for (var removed = 0; removed < 6;)
+            if (await probe.ExpectRecordAsync() is { Partition: 0, Value: null }) removed++;
+    }
+
+    [Fact]
     public async Task A_topic_that_is_not_compacted_is_no_table()
     {
         await CreateAsync<int>("prices", 1);

@@ -141,16 +141,22 @@ public sealed class TopologyTests : StreamsKit
     }
 
     [Fact]
-    public async Task A_record_that_cannot_be_read_is_a_dead_letter_and_a_misplaced_key_causes_a_warning()
+    public async Task A_record_that_cannot_be_read_blocks_its_partition_until_a_policy_makes_it_a_dead_letter()
     {
         var counts = (await CreateAsync<int>("amounts", 2)).Count("counts");
-        await SendAsync<string>([new("amounts", "ada", "one"), new("amounts", "ada", "1") { Partition = 0 }]);
-        await SendAsync<string>([new("amounts", "ada", "1") { Partition = 1 }]);
-        await using var instance = await StartAsync("state");
+        await SendAsync<string>([new("amounts", "ada", "one"), new("amounts", "ada", "1")]);
+        var backoff = TimeSpan.FromMilliseconds(10);
+        var retrying = OptionsIn("state") with { FailurePolicy = FailurePolicy.Retry with { Backoff = backoff } };
+        await using (var blocked = await Topology.StartAsync(NewSystem(), retrying))
+        {
+            await LoggedAsync("is blocked at offset 0 of amounts-");
+            Assert.Equal(0, await blocked.AskAsync(counts, "ada"));
+        }
+        var policy = FailurePolicy.DeadLetter(Topology.DeadLetterTopic) with { Backoff = backoff };
+        await using var instance = await Topology.StartAsync(NewSystem(), retrying with { FailurePolicy = policy });
         await Broker.CreateProbe<string>(Topology.DeadLetterTopic).ExpectRecordAsync("one", Patience);
         await LoggedAsync("1 dead letters");
-        await LoggedAsync("murmur2");
-        Assert.Equal(1, await instance.AskAsync(counts, "ada"));
+        await UntilAsync(async () => await instance.AskAsync(counts, "ada") == 1);
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using ActorBroker.Client;
 using ActorBroker.Streams;
 using Akka.Actor;
 
@@ -30,6 +31,7 @@ internal static class Counting
         // No source partition becomes idle, so a fault can't make a record late.
         var running = await topology.StartAsync(system, new(options["state"])
         {
+            FailurePolicy = FailurePolicy.DeadLetter(topology.DeadLetterTopic, maxAttempts: 1),
             IdleTimeout = TimeSpan.FromHours(1),
             CommitInterval = TimeSpan.FromMilliseconds(200),
             PurgeInterval = TimeSpan.FromSeconds(2),

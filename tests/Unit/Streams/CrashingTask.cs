@@ -78,7 +78,7 @@ internal sealed class CrashingTask
         for (var count = _random.Next(3); count > 0 && _fetched[number] < _inputs[number].Length; count--)
             _task.Inputs[number].Add(_inputs[number][_fetched[number]++]);
         _task.Inputs[number].IsCaughtUp = _fetched[number] == _inputs[number].Length;
-        return _task.TryStep(NowMs) || !Array.TrueForAll(_task.Inputs, input => input.IsCaughtUp);
+        return _task.TryStep(NowMs, skipsBackoff: true) || !Array.TrueForAll(_task.Inputs, input => input.IsCaughtUp);
     }
 
     private void Commit(bool crashesBeforeStore)
@@ -99,7 +99,8 @@ internal sealed class CrashingTask
         if (_random.Next(2) == 0) missing = [.. missing.AsEnumerable().Reverse().DistinctBy(change => Convert.ToHexString(change.Key))];
         var state = new StateTable(_store);
         state.Apply(new(missing, []), new("", _stored = _changelog.Count, NowMs));
-        _task = new(_step, 0, new(new(""), Partitions: 1, new int[_inputs.Length], MaxRequestBytes: 1 << 20), state, NowMs);
+        var policy = FailurePolicy.DeadLetter(_step.Topology.DeadLetterTopic, maxAttempts: 3);
+        _task = new(_step, 0, new(new("") { FailurePolicy = policy }, Partitions: 1, new int[_inputs.Length], MaxRequestBytes: 1 << 20), state, NowMs);
         foreach (var input in _task.Inputs) input.Next = new(state.Progress?.Offsets[input.Partition.Topic] ?? 0);
         _fetched = Array.ConvertAll(_task.Inputs, input => input.Next.Value);
     }

@@ -122,6 +122,29 @@ public sealed class OperatorProperties
     });
 
     [Fact]
+    public void A_join_that_waits_for_its_table_sees_the_last_rows() => ForAll(test =>
+    {
+        test.Left.LeftJoinTable("out", test.Right, (left, right) => $"{left} {right}", waitForTable: true);
+        var events = Events(test.Random, inputs: 2);
+        var expected = events.Where(each => each.Input == 0)
+            .Select(each => (each.Key, $"{each.Number} {events.FindLast(row => row.Input == 1 && row.Key == each.Key)?.Number ?? 0}"));
+        Assert.Equal(expected, CrashingTask.Run(test.Topology, events, test.Seed).Results<string>());
+    });
+
+    [Fact]
+    public void A_timer_whose_handler_fails_at_first_is_retried_until_it_has_fired_once() => ForAll(test =>
+    {
+        var failed = new HashSet<long>();
+        test.Left.Process<long, long>(
+            "out",
+            (key, record) => key.Set(1, record.Timestamp, slot: record.Value),
+            (key, slot) => key.Emit(failed.Add(slot) ? throw new IOException("An outage") : slot));
+        List<Event> events = [.. Enumerable.Range(1, 30).Select(number => new Event(0, $"{number % 3}", number, number))];
+        var run = CrashingTask.Run(test.Topology, events, test.Seed);
+        Assert.Equal(events.Select(each => (long)each.Number), run.Results<long>().Select(result => result.Value));
+    });
+
+    [Fact]
     public void Each_timer_fires_once_and_in_order_also_if_many_have_the_same_time() => ForAll(
         test =>
         {

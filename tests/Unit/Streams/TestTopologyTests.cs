@@ -111,7 +111,7 @@ public sealed class TestTopologyTests
     {
         var views = _topology.Stream<DateTimeOffset>("views", timestamp: at => at);
         var counts = views.Tumbling(Minute, TimeSpan.Zero).Count("counts");
-        var test = new TestTopology(_topology, Noon);
+        var test = new TestTopology(_topology, Noon, configure: DeadLettering);
         DateTimeOffset[] times = [Noon + (20 * Minute), DateTimeOffset.MaxValue, DateTimeOffset.MinValue, Noon.AddYears(-1), Noon];
         foreach (var at in times)
             test.Send(views, "ada", at);
@@ -125,7 +125,7 @@ public sealed class TestTopologyTests
     {
         var amounts = _topology.Stream<int>("amounts");
         var texts = amounts.Aggregate("texts", () => "", (all, length) => all + new string('x', length));
-        var test = new TestTopology(_topology);
+        var test = new TestTopology(_topology, configure: DeadLettering);
         test.Send(amounts, "ada", 1);
         test.Send(amounts, null, 1);
         test.SendBytes("amounts", "ada", [.. "one"u8]);
@@ -147,7 +147,7 @@ public sealed class TestTopologyTests
         var views = _topology.Stream<string>("views");
         var state = views.Process<string, string>(
             "alarms", (key, view) => key.Set(view.Value!, timer: view.Timestamp), (key, _) => key.Set("again", timer: key.Time));
-        var test = new TestTopology(_topology, Noon);
+        var test = new TestTopology(_topology, Noon, configure: DeadLettering);
         test.Send(views, "ada", "/");
         Assert.Contains("later", Header(Assert.Single(test.DeadLetters), DeadLetterHeaders.ExceptionMessage), StringComparison.Ordinal);
         Assert.Equal("timer-failed", Header(test.DeadLetters[0], DeadLetterHeaders.Reason));
@@ -156,10 +156,35 @@ public sealed class TestTopologyTests
     }
 
     [Fact]
-    public void With_StopsOnError_the_error_names_the_record()
+    public void A_join_counts_the_records_that_it_drops()
+    {
+        var (orders, users) = (_topology.Stream<int>("orders"), _topology.Stream<string>("users"));
+        orders.JoinTable("joined", users, (_, user) => user);
+        var test = new TestTopology(_topology);
+        test.Send(users, "ada", "Ada");
+        foreach (var user in (string[])["ada", "bob"]) test.Send(orders, user, 1);
+        Assert.Equal(1, test.UnmatchedRecords);
+    }
+
+    [Fact]
+    public void Skipping_drops_a_record_only_after_its_last_attempt()
+    {
+        var attempts = 0;
+        var amounts = _topology.Stream<int>("amounts");
+        var sums = amounts.Aggregate("sums", () => 0, (sum, amount) => ++attempts <= 3 ? throw new IOException("An outage") : sum + amount);
+        var test = new TestTopology(_topology, configure: options => options with { FailurePolicy = FailurePolicy.Skip(maxAttempts: 2) });
+        foreach (var amount in (int[])[1, 10]) test.Send(amounts, "ada", amount);
+        Assert.Equal(10, test.Ask(sums, "ada"));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_record_that_stops_or_blocks_a_step_is_named_in_the_error(bool stops)
     {
         _topology.Stream<int>("amounts").Count("counts");
-        var test = new TestTopology(_topology, configure: options => options with { StopsOnError = true });
+        var policy = stops ? FailurePolicy.Stop(maxAttempts: 2) : FailurePolicy.Retry;
+        var test = new TestTopology(_topology, configure: options => options with { FailurePolicy = policy });
         var error = Assert.Throws<TopologyException>(() => test.SendBytes("amounts", "ada", [.. "one"u8]));
         Assert.Contains("offset 0 of amounts-0", error.Message, StringComparison.Ordinal);
     }
@@ -178,6 +203,9 @@ public sealed class TestTopologyTests
         Assert.Throws<ArgumentOutOfRangeException>(() => views.Hopping(Minute, 2 * Minute, Minute));
         Assert.Throws<ArgumentOutOfRangeException>(() => views.Sessions(Minute, TimeSpan.MaxValue));
     }
+
+    private StreamsOptions DeadLettering(StreamsOptions options) =>
+        options with { FailurePolicy = FailurePolicy.DeadLetter(_topology.DeadLetterTopic) };
 
     private static string Header(Record<byte[]> letter, string name) =>
         Encoding.UTF8.GetString(letter.Headers.Single(header => header.Key == name).Value!);

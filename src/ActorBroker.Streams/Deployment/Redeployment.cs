@@ -1,0 +1,220 @@
+using ActorBroker.Client.Admin.Applications;
+using ActorBroker.Streams.Serialization;
+using ActorBroker.Streams.Tasks;
+
+namespace ActorBroker.Streams.Deployment;
+
+/// <summary>What the cluster holds for an application.</summary>
+/// <param name="Steps">The stored records, by step name.</param>
+/// <param name="Topics">The existing inputs, outputs and changelogs of the steps that are starting.</param>
+/// <param name="Groups">The groups of the stored steps, by step name. They are needed only if a shape has changed.</param>
+internal sealed record DeployedState(
+    IReadOnlyDictionary<string, StepRecord> Steps, IReadOnlyDictionary<string, TopicExtent> Topics,
+    IReadOnlyDictionary<string, GroupProgress> Groups);
+
+/// <summary>Decides whether steps can start on the state that earlier deployments have left. It rejects each change after which the
+/// results could differ from a fresh computation over the whole input.</summary>
+internal sealed class Redeployment
+{
+    private const string AcceptLoss = "start once with StreamsOptions.FailOnDataLoss = false";
+
+    private readonly Topology _topology;
+    private readonly DeployedState _deployed;
+    private readonly bool _failsOnDataLoss;
+    private readonly List<string> _problems = [];
+
+    private Redeployment(Topology topology, DeployedState deployed, bool failsOnDataLoss)
+    {
+        _topology = topology;
+        _deployed = deployed;
+        _failsOnDataLoss = failsOnDataLoss;
+    }
+
+    /// <summary>The record that each step has from now on.</summary>
+    public Dictionary<string, StepRecord> Records { get; } = [];
+
+    /// <summary>What an operator should know about this start.</summary>
+    public List<string> Notes { get; } = [];
+
+    /// <param name="steps">Steps of one topology, each after those whose results it reads.</param>
+    /// <exception cref="TopologyException">The steps can't start. The message names each change and its remedies.</exception>
+    public static Redeployment Plan(IReadOnlyList<Step> steps, DeployedState deployed, bool failsOnDataLoss)
+    {
+        var plan = new Redeployment(steps[0].Topology, deployed, failsOnDataLoss);
+        var resetting = deployed.Steps.Where(step => step.Value.Status == StepStatus.Resetting).Select(step => step.Key).Order().ToList();
+        if (resetting.Count > 0)
+            throw new TopologyException($"A reset of this application has not finished. Wait for it, or run {plan.Command(resetting)}.");
+        foreach (var step in steps) plan.Records[step.Name] = plan.Active(step.Name) is { } old ? plan.Continue(step, old) : plan.Create(step);
+        return plan._problems.Count == 0 ? plan : throw new TopologyException(string.Join(Environment.NewLine, plan._problems));
+    }
+
+    /// <summary>Returns the records that differ from the stored ones. Null deletes a reset step that the topology no longer has.</summary>
+    public Dictionary<string, StepRecord?> Changes()
+    {
+        var changes = Records
+            .Where(step => MetadataTopic.ToJson(step.Value) != MetadataTopic.ToJson(_deployed.Steps.GetValueOrDefault(step.Key)))
+            .ToDictionary(step => step.Key, StepRecord? (step) => step.Value);
+        foreach (var (name, record) in _deployed.Steps)
+            if (record.Status == StepStatus.Reset && !_topology.Steps.Any(step => step.Name == name)) changes[name] = null;
+        return changes;
+    }
+
+    private StepRecord Continue(Step step, StepRecord old)
+    {
+        var declared = step.Declare();
+        if (StructuralChange(step, old, declared) is { } change)
+        {
+            Reject(step, change, $"Undo the change, or {Rebuild(step)}.");
+            return old;
+        }
+        var record = old with { Inputs = Array.ConvertAll(old.Inputs, input => ContinueInput(step, input)), Results = declared.Results };
+        if (TopicOf(step.Output)?.Id is var outputId && outputId != old.OutputId)
+            record = record with { OutputId = outputId, FirstResults = [], HasIncompleteResults = true };
+        if (step.State is { } state && !TryContinueState(step, state.Shape, ref record)) return old;
+        if (ShapeChanges.Incompatibility(old.Results, declared.Results) is not { } resultChange) return record;
+        RequireDrainedReaders(step, resultChange);
+        return record with { HasIncompleteResults = true };
+    }
+
+    private string? StructuralChange(Step step, StepRecord old, StepRecord declared)
+    {
+        if (old.Operator != declared.Operator) return $"its operator changed from '{old.Operator}' to '{declared.Operator}'";
+        foreach (var (before, after) in old.Inputs.Zip(declared.Inputs))
+        {
+            if (before.Topic != after.Topic) return $"its input changed from topic '{before.Topic}' to topic '{after.Topic}'";
+            if (before.Writer != after.Writer)
+                return $"its input '{after.Topic}' was produced by {WriterOf(before)}, and is now produced by {WriterOf(after)}";
+            if (before.ExtractsTime != after.ExtractsTime) return $"the source of event time for its input '{after.Topic}' changed";
+            if (after.Writer is { } writer && Active(writer) is null) return $"its upstream step '{writer}' starts from the beginning";
+        }
+        return TopicOf(step.Changelog)?.Id != old.ChangelogId ? $"its changelog '{step.Changelog}' was deleted" : null;
+
+        static string WriterOf(InputRecord input) => input.Writer is null ? "other applications" : $"step '{input.Writer}'";
+    }
+
+    private InputRecord ContinueInput(Step step, InputRecord input)
+    {
+        var topic = TopicOf(input.Topic);
+        if (topic?.Id == input.TopicId) return input;
+        // A missing external input has an error of its own.
+        if (topic is not null || input.Writer is not null)
+            LoseData(
+                step, $"its input '{input.Topic}' was deleted after the state had been computed from it",
+                $"To keep the state and add the records of the new topic, {AcceptLoss}. Otherwise {Rebuild(step, input.Writer)}.");
+        return input with { TopicId = topic?.Id, FirstOffsets = topic?.Starts ?? [] };
+    }
+
+    private bool TryContinueState(Step step, ValueShape shape, ref StepRecord record)
+    {
+        var stored = record.States[^1];
+        if (step.MigrationFrom(stored) is not null)
+        {
+            if (IsRunning(step.Name)) Reject(step, "its state can't be migrated while other instances run", "Stop them first.");
+            Notes.Add($"Step '{step.Name}' migrates its state from {stored.Type} to {shape.Type}. No older instance may be running.");
+            record = record with { States = [.. record.States, shape] };
+            return true;
+        }
+        if (ShapeChanges.Incompatibility(stored, shape) is { } change)
+        {
+            Reject(
+                step, $"its state was stored as {stored.Type}, and {change}",
+                $"Undo the change, convert the state with MigrateState, or {Rebuild(step)}.");
+            return false;
+        }
+        record = record with { States = [.. record.States[..^1], shape] };
+        return true;
+    }
+
+    /// <summary>The results may get another shape only if no step has old ones left to read, in its input or in its state.</summary>
+    private void RequireDrainedReaders(Step step, string change)
+    {
+        foreach (var (name, reader) in _deployed.Steps.Where(each => each.Value.Status == StepStatus.Active))
+        {
+            if (Array.Find(reader.Inputs, input => input.Writer == step.Name) is not { } input) continue;
+            var problem = $"the type of its results changed ({change}), and step '{name}'";
+            if (input.IsStored) Reject(step, $"{problem} has old results in its state", $"Undo the change, or {Rebuild(step)}.");
+            else if (IsRunning(step.Name) || (TopicOf(step.Output) is { } topic && _deployed.Groups[name].LagIn(input, topic) > 0))
+                Reject(
+                    step, $"{problem} may have old results left to read",
+                    $"Run the previous version until '{name}' has no lag and stop all its instances, or {Rebuild(step)}.");
+            else Notes.Add($"The results of step '{step.Name}' get a new type. Step '{name}' must have processed all earlier ones.");
+        }
+    }
+
+    private StepRecord Create(Step step)
+    {
+        var declared = step.Declare();
+        var changelog = TopicOf(step.Changelog);
+        var output = TopicOf(step.Output);
+        var hasState = changelog is { IsUnused: false };
+        if (hasState) Notes.Add($"Step '{step.Name}' has state without a record of its origin, and assumes that it is compatible.");
+        return declared with
+        {
+            Inputs = Array.ConvertAll(declared.Inputs, input => CreateInput(step, input, isVerified: !hasState)),
+            ChangelogId = changelog?.Id,
+            OutputId = output?.Id,
+            FirstResults = hasState ? [] : output?.Ends ?? [],
+        };
+    }
+
+    private InputRecord CreateInput(Step step, InputRecord input, bool isVerified)
+    {
+        if (TopicOf(input.Topic) is not { } topic) return input;
+        var writer = input.Writer is null ? null : Records[input.Writer];
+        input = input with { TopicId = topic.Id, FirstOffsets = writer?.FirstResults ?? [] };
+        if (isVerified && writer is { HasIncompleteResults: true })
+            Reject(step, $"it is new, and the older results of step '{input.Writer}' are unreadable or gone", Regenerate(step, input));
+        else if (isVerified && input.LacksRecords(topic.Starts)) ReportPurged(step, input, topic);
+        var first = topic.Starts.Select((start, partition) => Math.Max(start, input.FirstOffsets.ElementAtOrDefault(partition)));
+        return input with { FirstOffsets = [.. first] };
+    }
+
+    /// <summary>An application that begins to read a topic starts at its oldest record, as any consumer does. But a step that starts
+    /// later than the application's earlier steps would contradict their results.</summary>
+    private void ReportPurged(Step step, InputRecord input, TopicExtent topic)
+    {
+        var wasProcessed = input.Writer is not null || _deployed.Steps.Values.Where(each => !each.AcceptsDataLoss)
+            .SelectMany(each => each.Inputs).Any(each => each.TopicId == topic.Id && each.LacksRecords(topic.Starts));
+        var problem = $"it starts from the beginning, but the oldest records of its input '{input.Topic}' have been deleted";
+        if (!wasProcessed || _deployed.Steps.GetValueOrDefault(step.Name) is { AcceptsDataLoss: true })
+            Notes.Add($"The results of step '{step.Name}' are partial: {problem}.");
+        else
+            LoseData(
+                step, problem,
+                (input.Writer is null ? "If the step was renamed, restore its name to keep its state." : Regenerate(step, input))
+                + $" To compute the step from the remaining records, {AcceptLoss}.");
+    }
+
+    private string Regenerate(Step step, InputRecord input) => $"To produce them again, {Rebuild(step, input.Writer)}.";
+
+    private void LoseData(Step step, string problem, string remedies)
+    {
+        if (_failsOnDataLoss) Reject(step, problem, remedies);
+        else Notes.Add($"Step '{step.Name}' continues although {problem}.");
+    }
+
+    private void Reject(Step step, string problem, string remedies) => _problems.Add($"Step '{step.Name}' can't start: {problem}. {remedies}");
+
+    /// <summary>Repartitioned records are deleted once they are read, so a rebuild has to begin before the repartition.</summary>
+    private string Rebuild(Step step, string? upstream = null)
+    {
+        var names = new List<string> { step.Name };
+        names.AddRange(step.Inputs.Select(input => input.Writer).Where(writer => writer is { Repartitions: true }).Select(NameOf));
+        if (upstream is not null) names.Add(upstream);
+        for (var i = 0; i < names.Count; i++)
+            foreach (var input in Active(names[i])?.Inputs ?? [])
+                if (input.Writer is { } writer && Active(writer) is { } record && (record.Repartitions || record.HasIncompleteResults))
+                    names.Add(writer);
+        return $"rebuild from the inputs with {Command(names.Where(name => Active(name) is not null).Reverse())}";
+
+        static string NameOf(Step? writer) => writer?.Name ?? "";
+    }
+
+    private string Command(IEnumerable<string> steps) => ApplicationNames.ResetCommand(_topology.ApplicationId, steps);
+
+    private bool IsRunning(string step) => _deployed.Groups[step].Members > 0;
+
+    private StepRecord? Active(string step) => _deployed.Steps.GetValueOrDefault(step) is { Status: StepStatus.Active } found ? found : null;
+
+    private TopicExtent? TopicOf(string name) => _deployed.Topics.GetValueOrDefault(name);
+}

@@ -1,0 +1,58 @@
+using ActorBroker.Client.Admin.Applications;
+
+namespace ActorBroker.Streams.Serialization;
+
+/// <summary>Decides whether values that were written with one shape keep their meaning when they are read with another.</summary>
+internal static class ShapeChanges
+{
+    private static readonly string[] Integers = ["Byte", "Int16", "Int32", "Int64"];
+
+    public static bool AreEqual(ValueShape first, ValueShape second) =>
+        first.Format == second.Format && first.Members.Count == second.Members.Count && !first.Members.Except(second.Members).Any();
+
+    /// <summary>Describes the first incompatible change.</summary>
+    /// <remarks>Removing an optional property is compatible, so that a deployment which has added one can be rolled back.</remarks>
+    /// <returns>The change, or null if <paramref name="current"/> can read all values of <paramref name="stored"/>.</returns>
+    public static string? Incompatibility(ValueShape stored, ValueShape current)
+    {
+        if (stored.Format != current.Format) return $"the serializer changed from '{stored.Format}' to '{current.Format}'";
+        foreach (var (path, before) in stored.Members)
+        {
+            if (!current.Members.TryGetValue(path, out var after)) continue;
+            if (!CanRead(KindOf(before), KindOf(after), current.Format))
+                return $"{(path == "$" ? "the value" : $"'{path}'")} changed from {KindOf(before)} to {KindOf(after)}";
+            if (IsOptional(before) && !IsOptional(after)) return $"'{path}' is no longer optional";
+        }
+        var removed = OnlyIn(stored, current);
+        var added = OnlyIn(current, stored).FindAll(path => !IsVariant(path));
+        if (removed.Count > 0 && added.Count > 0) return $"'{removed[0]}' was removed and '{added[0]}' was added, as in a rename";
+        if (removed.Find(path => !IsOptional(stored.Members[path])) is { } lost) return $"'{lost}' was removed";
+        return added.Find(path => !IsOptional(current.Members[path])) is { } missing
+            ? $"'{missing}' was added, and is neither nullable nor has a default value"
+            : null;
+    }
+
+    /// <summary>Returns the paths that only the first shape has, without their children.</summary>
+    private static List<string> OnlyIn(ValueShape shape, ValueShape other)
+    {
+        var paths = shape.Members.Keys.Except(other.Members.Keys).ToHashSet();
+        return [.. paths.Where(path => !paths.Contains(path[..Math.Max(0, LastSeparator(path))])).Order(StringComparer.Ordinal)];
+    }
+
+    private static int LastSeparator(string path) => path.LastIndexOfAny(['.', '[', Shapes.Variant]);
+
+    private static bool IsVariant(string path) => LastSeparator(path) is >= 0 and var at && path[at] == Shapes.Variant;
+
+    private static bool IsOptional(string member) => member.EndsWith(Shapes.Optional);
+
+    private static string KindOf(string member) => member.TrimEnd(Shapes.Optional);
+
+    /// <summary>JSON writes all integers alike, so a wider type reads them exactly.</summary>
+    private static bool CanRead(string stored, string current, string format)
+    {
+        if (stored == current) return true;
+        var width = Array.IndexOf(Integers, stored);
+        return format == "json" && width >= 0
+            && (Array.IndexOf(Integers, current) > width || current == "Decimal" || (current == "Double" && stored != "Int64"));
+    }
+}

@@ -1,0 +1,116 @@
+using System.Collections.Immutable;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using ActorBroker.Client;
+using ActorBroker.Client.Admin.Applications;
+
+namespace ActorBroker.Streams.Serialization;
+
+/// <summary>Derives the <see cref="ValueShape"/> of a type from its JSON contract. For any other serializer, the default contract
+/// approximates what the serializer writes.</summary>
+internal sealed class Shapes
+{
+    /// <summary>In a path, this character precedes a member of an enum or the name of a derived type.</summary>
+    public const char Variant = '#';
+
+    public const char Optional = '?';
+
+    /// <summary>The number of paths can grow exponentially with the number of types, so deeper members are left out.</summary>
+    private const int MaxDepth = 8;
+
+    private readonly Dictionary<string, string> _members = [];
+    private readonly Stack<Type> _parents = new();
+    private readonly JsonSerializerOptions _options;
+
+    private Shapes(JsonSerializerOptions options) => _options = options;
+
+    public static ValueShape Of<T>(IAsyncSerializer<T> serializer)
+    {
+        var json = serializer as JsonSerializer<T>;
+        var shapes = new Shapes(json?.Options ?? Serializers.DefaultJson);
+        shapes.Add("$", typeof(T), isOptional: false);
+        return new(NameOf(typeof(T)), json is null ? serializer.GetType().Name.Split('`')[0] : "json", shapes._members);
+    }
+
+    public static bool IsSet(Type type) => type.GetInterfaces().Append(type).Any(each => each.IsGenericType
+        && each.GetGenericTypeDefinition() is var open
+        && (open == typeof(ISet<>) || open == typeof(IReadOnlySet<>) || open == typeof(IImmutableSet<>)));
+
+    private static string NameOf(Type type) => type.IsGenericType
+        ? $"{type.Name.Split('`')[0]}<{string.Join(", ", type.GenericTypeArguments.Select(NameOf))}>"
+        : type.Name;
+
+    /// <summary>A property is optional if its absence from stored JSON gives a value that the developer has allowed or chosen.</summary>
+    private static bool IsOptional(JsonPropertyInfo property, object? blank)
+    {
+        if (property.IsRequired) return false;
+        if (property.IsGetNullable || property.AssociatedParameter is { HasDefaultValue: true, IsMemberInitializer: false }) return true;
+        var initial = blank is null ? null : property.Get?.Invoke(blank);
+        return initial is not null && !(property.PropertyType.IsValueType && initial.Equals(Activator.CreateInstance(property.PropertyType)));
+    }
+
+    /// <summary>Returns the object that an empty JSON object gives, which has the values of all initializers, or null.</summary>
+    private static object? BlankOf(JsonTypeInfo contract)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize("{}"u8, contract);
+        }
+        catch (Exception) // The type is abstract or has required members, or its constructor rejects default arguments.
+        {
+            return null;
+        }
+    }
+
+    private void Add(string path, Type declared, bool isOptional)
+    {
+        var type = Nullable.GetUnderlyingType(declared) ?? declared;
+        var suffix = isOptional ? $"{Optional}" : "";
+        var contract = ContractOf(type);
+        _members[path] = KindOf(type, contract) + suffix;
+        if (contract is null || _parents.Contains(type) || _parents.Count == MaxDepth) return;
+        _parents.Push(type);
+        if (type.IsEnum) AddEnumMembers(path, contract);
+        if (contract.KeyType is { } key) Add($"{path}[key]", key, isOptional: false);
+        if (contract.ElementType is { } item) Add($"{path}[]", item, isOptional: false);
+        if (contract.Kind == JsonTypeInfoKind.Object) AddProperties(path, contract);
+        foreach (var derived in contract.PolymorphismOptions?.DerivedTypes ?? [])
+            Add($"{path}{Variant}{derived.TypeDiscriminator}", derived.DerivedType, isOptional: false);
+        _parents.Pop();
+    }
+
+    private static string KindOf(Type type, JsonTypeInfo? contract) => contract?.Kind switch
+    {
+        JsonTypeInfoKind.Object => "object",
+        JsonTypeInfoKind.Dictionary => "dictionary",
+        JsonTypeInfoKind.Enumerable => IsSet(type) ? "set" : "list",
+        _ => type.IsEnum ? "enum" : NameOf(type),
+    };
+
+    /// <summary>The kind of an enum member is its serialized value, so reordering the members is a change.</summary>
+    private void AddEnumMembers(string path, JsonTypeInfo contract)
+    {
+        foreach (var name in Enum.GetNames(contract.Type))
+            _members[$"{path}{Variant}{name}"] = JsonSerializer.Serialize(Enum.Parse(contract.Type, name), contract);
+    }
+
+    private void AddProperties(string path, JsonTypeInfo contract)
+    {
+        var blank = BlankOf(contract);
+        // A computed property is never read back.
+        foreach (var property in contract.Properties.Where(each => each.Get is not null && (each.Set ?? (object?)each.AssociatedParameter) is not null))
+            Add($"{path}.{property.Name}", property.PropertyType, IsOptional(property, blank));
+    }
+
+    private JsonTypeInfo? ContractOf(Type type)
+    {
+        try
+        {
+            return _options.GetTypeInfo(type);
+        }
+        catch (Exception e) when (e is NotSupportedException or InvalidOperationException or ArgumentException)
+        {
+            return null; // Only a custom serializer can write this type, so its name has to stand for its structure.
+        }
+    }
+}

@@ -1,0 +1,207 @@
+using System.Text.Json.Serialization;
+using ActorBroker.Client;
+using ActorBroker.Streams;
+using ActorBroker.Streams.Stores;
+using ActorBroker.Streams.Tasks;
+using ActorBroker.TestKit;
+
+namespace ActorBroker.Tests.Unit.Streams;
+
+/// <summary>Which changes a topology can start with, what a rejection says, and how state is migrated.</summary>
+public sealed class UpgradeTests
+{
+    private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);
+
+    [Fact]
+    public void Changes_that_keep_the_meaning_of_stored_values_are_compatible()
+    {
+        Compatible<Total, SameAsTotal>();
+        Compatible<Total, WithNullable>();
+        Compatible<WithNullable, Total>();
+        Compatible<Total, WithDefault>();
+        Compatible<Total, WithInitializer>();
+        Compatible<Total, WithComputed>();
+        Compatible<Total, Wide>();
+        Compatible<Total[], List<WithNullable>>();
+        Compatible<Dictionary<string, Total>, Dictionary<string, Wide>>();
+        Compatible<Size, MoreSizes>();
+        Compatible<Tree, Tree>();
+        Compatible<IShape, IMoreShapes>();
+
+        static void Compatible<TOld, TNew>() => Assert.Empty(TopologyAssert.CanUpgrade(Keeping<TOld>().Describe(), Keeping<TNew>()));
+    }
+
+    [Fact]
+    public void A_change_that_would_misread_stored_values_is_rejected_by_name()
+    {
+        Rejected<Total, Renamed>("'$.amount' was removed and '$.sum' was added");
+        Rejected<WithNullable, WithDefault>("'$.note' was removed and '$.count' was added");
+        Rejected<Total, WithRequired>("'$.count' was added");
+        Rejected<WithRequired, Total>("'$.count' was removed");
+        Rejected<WithDefault, WithRequired>("'$.count' is no longer optional");
+        Rejected<Wide, Total>("'$.amount' changed from Int64 to Int32");
+        Rejected<List<Total>, List<Renamed>>("'$[].amount' was removed");
+        Rejected<List<int>, HashSet<int>>("changed from list to set");
+        Rejected<(int, int), (int, string)>("'$.item2' changed");
+        Rejected<Size, ReorderedSizes>("'$#Small' changed from 0 to 1");
+        Rejected<IMoreShapes, IShape>("'$#square' was removed");
+        Rejected<string, int>("the serializer changed");
+
+        static void Rejected<TOld, TNew>(string reason) => Assert.Contains(reason, Rejection(Keeping<TOld>(), Keeping<TNew>()));
+    }
+
+    [Fact]
+    public void A_rejection_names_the_change_and_the_steps_to_reset()
+    {
+        var message = Rejection(Windows(60 * Minute), Windows(Minute));
+        Assert.Contains("from 'count in tumbling windows of 1h, grace 0ms' to 'count in tumbling windows of 1m, grace 0ms'", message);
+        Assert.Contains("'actorbroker streams reset shop --step by-city --step counts --execute'", message);
+        Assert.Contains("'shop-by-city-repartition' have been deleted", Rejection(Windows(Minute), Windows(Minute, "counts-2")));
+
+        static Topology Windows(TimeSpan size, string name = "counts") =>
+            Shop(orders => orders.Repartition("by-city", _ => "Oslo").Tumbling(size, TimeSpan.Zero).Count(name));
+    }
+
+    [Fact]
+    public void Renaming_a_step_does_not_make_the_next_one_count_twice() => Assert.Contains(
+        "input changed from topic 'first' to topic 'renamed'",
+        Rejection(Shop(orders => orders.Count("first").Count("second")), Shop(orders => orders.Count("renamed").Count("second"))));
+
+    [Fact]
+    public void A_join_that_stores_results_prevents_a_change_of_their_type()
+    {
+        var before = Shop(orders => Join(orders.Aggregate("sums", () => new Total(0), (sum, _) => sum)));
+        var after = Shop(orders => Join(
+            orders.Aggregate("sums", () => new Renamed(0), (sum, _) => sum).MigrateState((Total old) => new Renamed(old.Amount))));
+        Assert.Contains("step 'joined' has old results in its state", Rejection(before, after));
+
+        static object Join<T>(TopicStream<T> table) => table.Topology.Stream<int>("clicks").JoinTable("joined", table, (click, _) => click);
+    }
+
+    [Fact]
+    public void The_description_of_a_topology_is_a_stable_format()
+    {
+        var description = Shop(orders => orders.Repartition("by-key").Sessions(Minute, Minute / 2).Count("visits", true)).Describe();
+        Assert.Contains("\"operator\": \"repartition by the same key\"", description);
+        Assert.Contains("\"operator\": \"count in sessions with a gap of 1m, grace 30s, final results only\"", description);
+        Assert.Contains("\"format\": \"Utf8Serializer\"", Keeping<string>().Describe());
+        Assert.Contains("\"format\": \"BytesSerializer\"", Keeping<byte[]>().Describe());
+    }
+
+    [Fact]
+    public void A_migration_that_cannot_work_is_rejected_while_the_topology_is_built()
+    {
+        var orders = new Topology("shop").Stream<int>("orders");
+        var sums = orders.Aggregate("sums", () => new Total(0), (sum, _) => sum);
+        Assert.Throws<ArgumentException>(() => sums.MigrateState((Total old) => new Renamed(old.Amount)));
+        Assert.Throws<ArgumentException>(() => sums.MigrateState((SameAsTotal old) => new Total(100 * old.Amount)));
+        Assert.Throws<ArgumentException>(() => orders.Count("counts").MigrateState((int old) => (long)old));
+    }
+
+    [Fact]
+    public void Each_key_is_migrated_once_even_if_a_second_migration_begins_before_the_first_has_finished()
+    {
+        var state = new StateTable(new MemoryStore());
+        var first = StepOf(orders => orders.Process<Total, int>("sums", (_, _) => { }));
+        var second = StepOf(orders => orders.Process<Renamed, int>("sums", (_, _) => { })
+            .MigrateState((Total old) => new Renamed(old.Amount * 10)));
+        var third = StepOf(orders => orders.Process<Cents, int>("sums", (_, _) => { })
+            .MigrateState((Total old) => new Cents(old.Amount * 1000)).MigrateState((Renamed old) => new Cents(old.Sum * 100)));
+        string[] keys = ["", "a", "b", "aa", "ab"];
+        state.Apply(new([.. keys.Select(key => StateLayout.ChangeOf(key, 7, new([.. "{\"amount\":1}"u8], Cell.NoTimer)))], []), new("", 0, 0));
+        Commit(Start(first));
+
+        var interrupted = Start(first, second);
+        for (var key = 0; key < 3; key++) interrupted.TryStep(0);
+        Commit(interrupted);
+        Assert.False(interrupted.IsMigrated);
+        Assert.Contains("newer version", Assert.Throws<TopologyException>(() => Start(first)).Message);
+        var forgetful = StepOf(orders => orders.Process<Cents, int>("sums", (_, _) => { }));
+        Assert.Contains("has not finished", Assert.Throws<TopologyException>(() => Start(first, second, forgetful).TryStep(0)).Message);
+
+        // Each run converts one key and commits, and then loses the work for a second key.
+        for (var task = Start(first, second, third); !task.IsMigrated; task = Start(first, second, third))
+        {
+            task.TryStep(0);
+            Commit(task);
+            task.TryStep(0);
+        }
+        Assert.All(keys, key => Assert.Equal("{\"value\":1000}"u8, Assert.Single(state.Query(key)).Value));
+
+        StreamTask Start(params Step[] versions) => new(
+            versions[^1], 0, new(new(""), 1, [0], 1 << 20) { States = [.. versions.Select(step => step.State!.Shape)] }, state, 0);
+
+        void Commit(StreamTask task) => state.Apply(task.TakeChanges([]), new("", 0, 0));
+
+        static Step StepOf(Func<TopicStream<int>, object> build) => Shop(build).Steps.Single();
+    }
+
+    [Fact]
+    public void A_migration_that_throws_stops_the_step_whatever_the_failure_policy()
+    {
+        var test = new TestTopology(
+            Shop(orders => orders.Aggregate("sums", () => new Total(0), (sum, _) => sum)),
+            configure: options => options with { FailurePolicy = FailurePolicy.Skip() });
+        test.SendBytes("orders", "ada", [.. "1"u8]);
+        var next = Shop(orders => orders.Aggregate("sums", () => new Renamed(0), (sum, _) => sum)
+            .MigrateState((Total old) => new Renamed(1 / old.Amount)));
+        Assert.Contains("failed for key 'ada'", Assert.Throws<TopologyException>(() => test.Redeploy(next)).Message);
+    }
+
+    private static string Rejection(Topology before, Topology after) =>
+        Assert.Throws<TopologyException>(() => TopologyAssert.CanUpgrade(before, after)).Message;
+
+    private static Topology Keeping<TState>() => Shop(orders => orders.Process<TState, int>("step", (_, _) => { }));
+
+    private static Topology Shop(Func<TopicStream<int>, object> build)
+    {
+        var topology = new Topology("shop");
+        build(topology.Stream<int>("orders"));
+        return topology;
+    }
+
+    private enum Size { Small, Large }
+
+    private enum MoreSizes { Small, Large, Huge }
+
+    private enum ReorderedSizes { Tiny, Small, Large }
+
+    [JsonDerivedType(typeof(Circle), "circle")]
+    private interface IShape;
+
+    [JsonDerivedType(typeof(Circle), "circle")]
+    [JsonDerivedType(typeof(Square), "square")]
+    private interface IMoreShapes;
+
+    private sealed record Circle(int Radius) : IShape, IMoreShapes;
+
+    private sealed record Square(int Side) : IMoreShapes;
+
+    private sealed record Total(int Amount);
+
+    private sealed record SameAsTotal(int Amount);
+
+    private sealed record Renamed(int Sum);
+
+    private sealed record Cents(int Value);
+
+    private sealed record Wide(long Amount);
+
+    private sealed record WithNullable(int Amount, string? Note);
+
+    private sealed record WithDefault(int Amount, int Count = 0);
+
+    private sealed record WithRequired(int Amount, int Count);
+
+    private sealed record Tree(int Amount, Tree[] Children);
+
+    private sealed record WithInitializer(int Amount)
+    {
+        public List<Total> History { get; init; } = [];
+    }
+
+    private sealed record WithComputed(int Amount)
+    {
+        public int Twice => 2 * Amount;
+    }
+}
