@@ -44,7 +44,7 @@ internal sealed class AssignedPartition(TopicPartition id)
 
     public bool IsPaused => _isPausedByApplication || _isBackingOff;
 
-    /// <summary>Whether workers have paused the partition behind a failing key.</summary>
+    /// <summary>Whether workers or a stream step have paused the partition behind a failing key.</summary>
     public bool IsBlockedByKey { get; set; }
 
     /// <summary>Whether the partition makes no progress until a failing record succeeds.</summary>

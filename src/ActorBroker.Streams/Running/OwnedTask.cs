@@ -117,7 +117,6 @@ internal sealed class OwnedTask : IAsyncDisposable
     /// <summary>Ends the restore or closes the store. The consumer removes the first input itself.</summary>
     public async ValueTask DisposeAsync()
     {
-        Report(null);
         _partitions.Remove(_assigned.Skip(1).Where(_partitions.IsAssigned).Select(input => input.Id).ToList());
         await _stop.CancelAsync().ConfigureAwait(false);
         await ((Task)_restoring).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // A failed restore has closed its store.
@@ -130,7 +129,7 @@ internal sealed class OwnedTask : IAsyncDisposable
         var group = _context.Step.Group;
         if (failure is not null && !ReferenceEquals(failure, _reported))
             Log.Blocked(_context.Log, failure.Error, Partition, group, failure.Position, failure.Attempts, failure.Error.Message);
-        if (failure is null != _reported is null) StreamsMetrics.Blocked(group, failure is null ? -1 : 1);
+        if (failure is null != _reported is null) _partitions.Change(_assigned[0].Id, p => p.IsBlockedByKey = failure is not null);
         _reported = failure;
     }
 

@@ -23,11 +23,6 @@ internal static class StreamsMetrics
     private static readonly Counter<long> Unmatched = ClientTelemetry.Meter.CreateCounter<long>(
         "kafka.streams.unmatched-records", "{record}", "Records that a table join has dropped, because the table had no row for their key");
 
-    private static readonly UpDownCounter<long> BlockedPartitions = ClientTelemetry.Meter.CreateUpDownCounter<long>(
-        "kafka.streams.blocked-partitions", "{partition}", "Partitions of a step that wait while a failed record or timer is retried");
-
-    public static void Blocked(string group, int change) => BlockedPartitions.Add(change, Tag(group));
-
     public static void Committed(string group, TaskResults results)
     {
         if (results.Late > 0) Late.Add(results.Late, Tag(group));

@@ -1,4 +1,5 @@
 using ActorBroker.Client;
+using ActorBroker.Client.Admin;
 using ActorBroker.Client.Admin.Applications;
 using ActorBroker.Client.Connections;
 using ActorBroker.Protocol;

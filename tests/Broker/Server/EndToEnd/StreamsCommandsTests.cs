@@ -12,11 +12,11 @@ public sealed class StreamsCommandsTests(RunningBroker broker) : IClassFixture<R
         await broker.RunAsync("produce orders --key-separator :", "ada:1\n");
         var topology = new Topology("shop");
         var updates = topology.Stream<string>("orders").Count("counts").Count("updates");
-        using var folder = new TempFolder();
+        var folder = Directory.CreateTempSubdirectory("streams-");
         var system = ActorSystem.Create("shop", $"akka.loglevel = OFF, actorbroker.client.bootstrap.servers = \"{broker.Servers}\"");
         try
         {
-            await using var running = await topology.StartAsync(system, new(folder["state"]));
+            await using var running = await topology.StartAsync(system, new(folder.FullName));
             await UntilAsync(async () => await running.AskAsync(updates, "ada") == 1);
             Assert.StartsWith("shop        running 2", (await broker.RunAsync("streams list")).Lines[1]);
             Assert.Contains("is running", await broker.FailAsync("streams reset shop --execute"));
@@ -24,6 +24,7 @@ public sealed class StreamsCommandsTests(RunningBroker broker) : IClassFixture<R
         finally
         {
             await system.Terminate();
+            folder.Delete(recursive: true);
         }
         await broker.RunAsync("produce orders --key-separator :", "ada:2\nada:3\n");
         var counts = (await broker.RunAsync("streams describe shop --json")).Json[0];
