@@ -88,7 +88,8 @@ public sealed class RunningTopology : IAsyncDisposable
         var connections = new KafkaClient(client);
         await using var disconnecting = connections.ConfigureAwait(false);
         var deployed = await new StepDeployer(connections, topology.Steps, options, log).DeployAsync(cancellation).ConfigureAwait(false);
-        var runners = topology.Steps.ToDictionary(step => step.Name, step => new StepRunner(step, options, member, deployed[step.Name], log));
+        var runners = topology.Steps.ToDictionary(
+            step => step.Name, step => new StepRunner(step, options, member, deployed[step.Name], log));
         return new(topology, system, options, name, runners, log);
     }
 

@@ -30,7 +30,8 @@ public sealed record StreamsOptions(string StateDirectory)
 
     /// <summary>What happens to a record that can't be deserialized or processed, and to a timer whose handler throws. While a record is
     /// retried, its partition waits. The default is <see cref="FailurePolicy.Retry"/>.</summary>
-    public FailurePolicy FailurePolicy { get; init => field = value ?? throw new ArgumentNullException(nameof(value)); } = FailurePolicy.Retry;
+    public FailurePolicy FailurePolicy { get; init => field = value ?? throw new ArgumentNullException(nameof(value)); } =
+        FailurePolicy.Retry;
 
     /// <summary>Whether the instance stops when records that a step needs are gone, because retention or compaction has removed them, or
     /// their topic was deleted. If false, the step logs a warning and continues with the remaining records. The default is true.</summary>

@@ -43,7 +43,7 @@ internal sealed class MemoryCluster(string application)
     {
         var selected = ResetPlanner.Select(Steps, steps);
         var topics = _topics.Keys.ToList().ToDictionary(topic => topic, ExtentOf);
-        if (ResetPlanner.Obstacles(Steps, selected, topics, acceptsDataLoss: false).ToList() is [_, ..] obstacles)
+        if (ResetPlanner.Obstacles(Steps, selected, topics, compacted: []).ToList() is [_, ..] obstacles)
             throw new InvalidOperationException(string.Join(' ', obstacles));
         foreach (var name in selected)
         {
@@ -58,7 +58,8 @@ internal sealed class MemoryCluster(string application)
     private TopicExtent ExtentOf(string topic)
     {
         var positions = Steps.Where(step => step.Value.Status == StepStatus.Active).SelectMany(
-            step => step.Value.Inputs.Where(input => input.Topic == topic && Steps.GetValueOrDefault(input.Writer ?? "")?.Repartitions == true),
+            step => step.Value.Inputs.Where(
+                input => input.Topic == topic && Steps.GetValueOrDefault(input.Writer ?? "")?.Repartitions == true),
             (step, input) => PositionOf(step.Key, input).Value);
         return new(topic, [positions.DefaultIfEmpty(0).Min()], [RecordsOf(topic).Count]);
     }

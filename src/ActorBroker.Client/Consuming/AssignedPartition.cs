@@ -53,8 +53,9 @@ internal sealed class AssignedPartition(TopicPartition id)
     /// <summary>Whether a position outside the log is an error, whatever <c>auto.offset.reset</c> says.</summary>
     public bool FailsOutOfRange { get; set; }
 
-    /// <summary>Whether offsets that compaction has removed cause an <see cref="OffsetGapException"/>.</summary>
-    public bool FailsAtGaps { get; set; }
+    /// <summary>From this offset on, records that compaction has removed cause an <see cref="OffsetGapException"/>. With null, they are
+    /// skipped.</summary>
+    public Offset? FailsAtGapsFrom { get; set; }
 
     /// <summary>The application prepares to read the partition, and may still set its position.</summary>
     public bool IsStarting { get; set; }
@@ -267,7 +268,7 @@ internal sealed class AssignedPartition(TopicPartition id)
         while (_epochs.Count > 1 && _epochs[1].First < Committable) _epochs.RemoveAt(0);
         foreach (var batch in new RecordBatches(answer.Records.Span))
         {
-            if (FailsAtGaps && (batch.Header.BaseOffset > next || batch.Header.RecordCount <= batch.Header.LastOffsetDelta))
+            if (next >= FailsAtGapsFrom && (batch.Header.BaseOffset > next || batch.Header.RecordCount <= batch.Header.LastOffsetDelta))
             {
                 Error = new OffsetGapException(Id, next);
                 return;

@@ -17,6 +17,9 @@ internal sealed record ReadRange(string Topic, IReadOnlyDictionary<TopicPartitio
     /// <summary>Whether the reader continues past the ends and waits for new records.</summary>
     public bool IsLive { get; init; }
 
+    /// <summary>Whether records that compaction has removed cause an <see cref="OffsetGapException"/>.</summary>
+    public bool FailsAtGaps { get; init; }
+
     /// <summary>The id of the topic that the offsets refer to, or None for the id that the topic has when the reader opens.</summary>
     public TopicId TopicId { get; init; }
 }
@@ -130,6 +133,13 @@ internal sealed class PartitionReader : IAsyncDisposable
         Ends = _range.Ends?.ToDictionary() ?? await ListAsync(Starts.Keys, OffsetQueries.Latest).ConfigureAwait(false);
         var unread = Starts.Where(start => _range.IsLive || start.Value < Ends[start.Key]).ToDictionary();
         await _consumer.AssignAsync(unread, cancellation).ConfigureAwait(false);
+        if (_range.FailsAtGaps)
+            foreach (var (partition, start) in unread)
+                _consumer.Partitions.Change(partition, assigned =>
+                {
+                    assigned.FailsAtGapsFrom = start;
+                    assigned.Seek(start); // This drops any records that were fetched without the check.
+                });
 
         Task<Dictionary<TopicPartition, Offset>> ListAsync(IEnumerable<TopicPartition> partitions, long timestamp) =>
             OffsetQueries.ListAsync(_client, partitions.ToDictionary(partition => partition, _ => timestamp), cancellation);

@@ -88,7 +88,8 @@ internal static class Examples
         ["sinks delete"] = ["sinks delete billing"],
         ["streams list"] = ["streams list"],
         ["streams describe"] = ["streams describe shop"],
-        ["streams reset"] = ["streams reset shop --step totals", "streams reset shop --step totals --execute", "streams reset shop --execute"],
+        ["streams reset"] =
+            ["streams reset shop --step totals", "streams reset shop --step totals --execute", "streams reset shop --execute"],
         ["positions list"] = ["positions list", "positions list --topic orders"],
         ["configs describe"] = ["configs describe topic orders", "configs describe broker 1 --all", "configs describe groups --json"],
         ["configs alter"] =

@@ -44,7 +44,8 @@ internal sealed class Redeployment
         var resetting = deployed.Steps.Where(step => step.Value.Status == StepStatus.Resetting).Select(step => step.Key).Order().ToList();
         if (resetting.Count > 0)
             throw new TopologyException($"A reset of this application has not finished. Wait for it, or run {plan.Command(resetting)}.");
-        foreach (var step in steps) plan.Records[step.Name] = plan.Active(step.Name) is { } old ? plan.Continue(step, old) : plan.Create(step);
+        foreach (var step in steps)
+            plan.Records[step.Name] = plan.Active(step.Name) is { } old ? plan.Continue(step, old) : plan.Create(step);
         return plan._problems.Count == 0 ? plan : throw new TopologyException(string.Join(Environment.NewLine, plan._problems));
     }
 
@@ -73,7 +74,7 @@ internal sealed class Redeployment
         if (step.State is { } state && !TryContinueState(step, state.Shape, ref record)) return old;
         if (ShapeChanges.Incompatibility(old.Results, declared.Results) is not { } resultChange) return record;
         RequireDrainedReaders(step, resultChange);
-        return record with { HasIncompleteResults = true };
+        return record with { FirstResults = TopicOf(step.Output)?.Ends ?? [], HasIncompleteResults = true };
     }
 
     private string? StructuralChange(Step step, StepRecord old, StepRecord declared)
@@ -111,18 +112,28 @@ internal sealed class Redeployment
         {
             if (IsRunning(step.Name)) Reject(step, "its state can't be migrated while other instances run", "Stop them first.");
             Notes.Add($"Step '{step.Name}' migrates its state from {stored.Type} to {shape.Type}. No older instance may be running.");
-            record = record with { States = [.. record.States, shape] };
+            record = record with { States = [.. record.States, shape], RemovedMembers = [] };
             return true;
         }
-        if (ShapeChanges.Incompatibility(stored, shape) is { } change)
+        if (StateChange(record, shape) is { } change)
         {
             Reject(
                 step, $"its state was stored as {stored.Type}, and {change}",
                 $"Undo the change, convert the state with MigrateState, or {Rebuild(step)}.");
             return false;
         }
-        record = record with { States = [.. record.States[..^1], shape] };
+        var removed = stored.Members.UnionBy(record.RemovedMembers, member => member.Key)
+            .ExceptBy(shape.Members.Keys, member => member.Key);
+        record = record with { States = [.. record.States[..^1], shape], RemovedMembers = removed.ToDictionary() };
         return true;
+    }
+
+    private static string? StateChange(StepRecord record, ValueShape shape)
+    {
+        if (ShapeChanges.AreEqual(record.States[^1], shape)) return null;
+        // The migration may have changed what the values mean, and the next deployment would apply it again.
+        if (Array.Exists(record.States, earlier => ShapeChanges.AreEqual(earlier, shape))) return $"it was migrated from {shape.Type}";
+        return ShapeChanges.Incompatibility(record.States[^1], shape) ?? ShapeChanges.Reuse(record.RemovedMembers, shape);
     }
 
     /// <summary>The results may get another shape only if no step has old ones left to read, in its input or in its state.</summary>
@@ -132,11 +143,13 @@ internal sealed class Redeployment
         {
             if (Array.Find(reader.Inputs, input => input.Writer == step.Name) is not { } input) continue;
             var problem = $"the type of its results changed ({change}), and step '{name}'";
-            if (input.IsStored) Reject(step, $"{problem} has old results in its state", $"Undo the change, or {Rebuild(step)}.");
+            var isRemoved = !_topology.Steps.Any(each => each.Name == name);
+            var remedy = isRemoved ? $"That step was removed, so delete its state with {Command([name])} and --accept-data-loss." : null;
+            if (input.IsStored) Reject(step, $"{problem} has old results in its state", remedy ?? $"Undo the change, or {Rebuild(step)}.");
             else if (IsRunning(step.Name) || (TopicOf(step.Output) is { } topic && _deployed.Groups[name].LagIn(input, topic) > 0))
                 Reject(
                     step, $"{problem} may have old results left to read",
-                    $"Run the previous version until '{name}' has no lag and stop all its instances, or {Rebuild(step)}.");
+                    remedy ?? $"Run the previous version until '{name}' has no lag and stop all its instances, or {Rebuild(step)}.");
             else Notes.Add($"The results of step '{step.Name}' get a new type. Step '{name}' must have processed all earlier ones.");
         }
     }
@@ -162,12 +175,19 @@ internal sealed class Redeployment
         if (TopicOf(input.Topic) is not { } topic) return input;
         var writer = input.Writer is null ? null : Records[input.Writer];
         input = input with { TopicId = topic.Id, FirstOffsets = writer?.FirstResults ?? [] };
-        if (isVerified && writer is { HasIncompleteResults: true })
-            Reject(step, $"it is new, and the older results of step '{input.Writer}' are unreadable or gone", Regenerate(step, input));
+        if (AcceptsLoss(step)) input = input with { AcceptedGaps = topic.Ends };
+        if (isVerified && writer is { HasIncompleteResults: true } && !IsRepublished(input, writer))
+            LoseData(
+                step, $"it starts from the beginning, but the older results of step '{input.Writer}' have another type or are gone",
+                $"{Regenerate(step, input)} To compute the step from the newer results, {AcceptLoss}.");
         else if (isVerified && input.LacksRecords(topic.Starts)) ReportPurged(step, input, topic);
         var first = topic.Starts.Select((start, partition) => Math.Max(start, input.FirstOffsets.ElementAtOrDefault(partition)));
         return input with { FirstOffsets = [.. first] };
     }
+
+    /// <summary>A migrated aggregate has written all its keys again, which is all that a table needs.</summary>
+    private static bool IsRepublished(InputRecord input, StepRecord writer) =>
+        input.IsTable && writer is { IsTable: true, States.Length: > 1, FirstResults.Length: > 0 };
 
     /// <summary>An application that begins to read a topic starts at its oldest record, as any consumer does. But a step that starts
     /// later than the application's earlier steps would contradict their results.</summary>
@@ -176,8 +196,7 @@ internal sealed class Redeployment
         var wasProcessed = input.Writer is not null || _deployed.Steps.Values.Where(each => !each.AcceptsDataLoss)
             .SelectMany(each => each.Inputs).Any(each => each.TopicId == topic.Id && each.LacksRecords(topic.Starts));
         var problem = $"it starts from the beginning, but the oldest records of its input '{input.Topic}' have been deleted";
-        if (!wasProcessed || _deployed.Steps.GetValueOrDefault(step.Name) is { AcceptsDataLoss: true })
-            Notes.Add($"The results of step '{step.Name}' are partial: {problem}.");
+        if (!wasProcessed) Notes.Add($"The results of step '{step.Name}' are partial: {problem}.");
         else
             LoseData(
                 step, problem,
@@ -187,13 +206,16 @@ internal sealed class Redeployment
 
     private string Regenerate(Step step, InputRecord input) => $"To produce them again, {Rebuild(step, input.Writer)}.";
 
+    private bool AcceptsLoss(Step step) => !_failsOnDataLoss || _deployed.Steps.GetValueOrDefault(step.Name) is { AcceptsDataLoss: true };
+
     private void LoseData(Step step, string problem, string remedies)
     {
-        if (_failsOnDataLoss) Reject(step, problem, remedies);
+        if (!AcceptsLoss(step)) Reject(step, problem, remedies);
         else Notes.Add($"Step '{step.Name}' continues although {problem}.");
     }
 
-    private void Reject(Step step, string problem, string remedies) => _problems.Add($"Step '{step.Name}' can't start: {problem}. {remedies}");
+    private void Reject(Step step, string problem, string remedies) =>
+        _problems.Add($"Step '{step.Name}' can't start: {problem}. {remedies}");
 
     /// <summary>Repartitioned records are deleted once they are read, so a rebuild has to begin before the repartition.</summary>
     private string Rebuild(Step step, string? upstream = null)
@@ -214,7 +236,8 @@ internal sealed class Redeployment
 
     private bool IsRunning(string step) => _deployed.Groups[step].Members > 0;
 
-    private StepRecord? Active(string step) => _deployed.Steps.GetValueOrDefault(step) is { Status: StepStatus.Active } found ? found : null;
+    private StepRecord? Active(string step) =>
+        _deployed.Steps.GetValueOrDefault(step) is { Status: StepStatus.Active } found ? found : null;
 
     private TopicExtent? TopicOf(string name) => _deployed.Topics.GetValueOrDefault(name);
 }

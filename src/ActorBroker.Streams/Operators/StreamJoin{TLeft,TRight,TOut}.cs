@@ -20,7 +20,8 @@ internal sealed class StreamJoin<TLeft, TRight, TOut>(
     public TopicStream<TOut> AddTo(string output, IAsyncSerializer<TOut>? serializer)
     {
         var operation = $"{(alone is null ? "join" : "left join")} within {Spans.Text(_withinMs)}, grace {Spans.Text(_graceMs)}"
-            + (left.Serializer.UsesHeaders ? ", storing left headers" : "") + (right.Serializer.UsesHeaders ? ", storing right headers" : "");
+            + (left.Serializer.UsesHeaders ? ", storing left headers" : "")
+            + (right.Serializer.UsesHeaders ? ", storing right headers" : "");
         return left.Add<(long, byte[]), TOut, bool>(
             output, operation, (key, _) => OnRecord(key, Left), OnTimer, serializer, States, _ => false,
             results => right.ToInput((key, _) => OnRecord(key, Right), States, results), holdBackMs: alone is null ? 0 : ExpiryOf(0));

@@ -74,7 +74,8 @@ internal static partial class Log
         + "than the records, set waitForTable")]
     public static partial void Unmatched(ILogger logger, string group, long count);
 
-    [LoggerMessage(18021, LogLevel.Warning, "Step '{Group}' skips {Input} from offset {From} to {To}, because its group's offset was moved")]
+    [LoggerMessage(
+        18021, LogLevel.Warning, "Step '{Group}' skips {Input} from offset {From} to {To}, because its group's offset was moved")]
     public static partial void SkipsOffsets(ILogger logger, string group, TopicPartition input, Offset from, Offset to);
 
     [LoggerMessage(

@@ -135,13 +135,14 @@ internal sealed class OwnedTask : IAsyncDisposable
 
     private void Start(StreamTask task)
     {
-        foreach (var input in task.Inputs)
+        foreach (var (input, recorded) in task.Inputs.Zip(_context.Record.Inputs))
             _partitions.Change(input.Partition, p =>
             {
                 p.Seek(input.Next);
                 // The next run finds out which records are gone. A table needs only the latest record of a key, so it may have gaps.
                 p.FailsOutOfRange = true;
-                p.FailsAtGaps = _context.Options.FailOnDataLoss && input.Input is { IsTable: false, Writer: not null };
+                if (_context.Options.FailOnDataLoss && recorded is { IsTable: false, Writer: not null })
+                    p.FailsAtGapsFrom = new(recorded.AcceptedGaps.ElementAtOrDefault(Partition));
             });
         foreach (var input in task.Inputs)
             if (task.Inputs.Length > 1 && task.PartnerOf(input).Input.Writer is not null) input.Barrier = Offset.Zero;

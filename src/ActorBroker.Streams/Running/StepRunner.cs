@@ -21,6 +21,9 @@ internal sealed class StepRunner(Step step, StreamsOptions options, ClientOption
 
     /// <summary>All runs have one id, so that each aborts the open transaction of the previous run at once.</summary>
     private readonly ProducerOptions _producing = ProducerOptionsOf(client.Settings, $"{step.Group}-{Guid.NewGuid():N}");
+
+    /// <summary>For each input, the least number of source partitions that its records have shown.</summary>
+    private readonly int[] _seenSources = new int[step.Inputs.Length];
     private volatile StepRun? _run;
 
     public Step Step => step;
@@ -47,8 +50,9 @@ internal sealed class StepRunner(Step step, StreamsOptions options, ClientOption
             {
                 var writer = Array.Find(step.Inputs, input => input.Topic == e.Partition.Topic)?.Writer ?? step;
                 throw new TopologyException(
-                    $"Step '{step.Name}' can't continue. {e.Message} Raise the topic's min.compaction.lag.ms, and produce the records again "
-                    + $"with {writer.ResetCommand}. To accept the loss instead, start with StreamsOptions.FailOnDataLoss = false.", e);
+                    $"Step '{step.Name}' can't continue. {e.Message} Raise the topic's min.compaction.lag.ms, "
+                    + $"and produce the records again with {writer.ResetCommand}. "
+                    + "To accept the loss instead, start with StreamsOptions.FailOnDataLoss = false.", e);
             }
             catch (Exception e) when (RefusedRecord(e) is { } refusal)
             {
@@ -59,6 +63,7 @@ internal sealed class StepRunner(Step step, StreamsOptions options, ClientOption
             catch (Exception e) when (!IsFatal(e)) // The next run, or the next owner, continues after the last commit.
             {
                 if (e is OperationCanceledException && stop.IsCancellationRequested) return;
+                if (e is NewOriginException found) _seenSources[Array.IndexOf(step.Inputs, found.Input)] = found.Origin + 1;
                 if (_run is { HasCommitted: true }) backoff = MinBackoff;
                 Log.Restarts(log, e, step.Group, backoff, e.Message);
                 StreamsMetrics.Restarted(step.Group);
@@ -77,7 +82,8 @@ internal sealed class StepRunner(Step step, StreamsOptions options, ClientOption
         await using var disconnecting = connections.ConfigureAwait(false);
         var deployer = new StepDeployer(connections, [.. step.Earlier(), step], options, log);
         prepared ??= (await deployer.DeployAsync(stop).ConfigureAwait(false))[step.Name];
-        var run = new StepRun(new(step, options, prepared.Topics, prepared.Record, connections, _producing, log));
+        var topics = prepared.Topics with { Sources = [.. prepared.Topics.Sources.Zip(_seenSources, Math.Max)] };
+        var run = new StepRun(new(step, options, topics, prepared.Record, connections, _producing, log));
         await using var leaving = run.ConfigureAwait(false);
         _run = run;
         await run.RunAsync(stop).ConfigureAwait(false);

@@ -178,7 +178,8 @@ internal sealed class TableReader<T> : IAsyncDisposable
         catch (Exception e) // The user's serializer may throw anything. The key's previous value is outdated, so it must not stay.
         {
             Log.Unreadable(_log, records.Partition, record.Offset.Value, e.Message);
-            var error = new DeserializationException(records.Partition, record.Offset.Value, record.Key.ToArray(), record.Value.ToArray(), e);
+            var error = new DeserializationException(
+                records.Partition, record.Offset.Value, record.Key.ToArray(), record.Value.ToArray(), e);
             return row with { Error = error };
         }
     }

@@ -84,7 +84,8 @@ internal sealed class TopicSetup(KafkaClient client)
         else if (changelog.Partitions.Length != count)
             throw new TopologyException(
                 $"Topic '{inputs[0].Name}' has {count} partitions, but the state of step '{step.Name}' is divided into "
-                + $"{changelog.Partitions.Length}, so keys would move away from their state. Insert .Repartition(\"{inputs[0].Name}-by-key\") "
+                + $"{changelog.Partitions.Length}, so keys would move away from their state. "
+                + $"Insert .Repartition(\"{inputs[0].Name}-by-key\") "
                 + $"after the input, and run {step.ResetCommand}. From then on, the topic can gain partitions at any time.");
         var tombstoneMs = await RequireCompactedAsync(step.Changelog, cancellation).ConfigureAwait(false);
         await PrepareOutputAsync(step, count, cancellation).ConfigureAwait(false);
@@ -172,7 +173,8 @@ internal sealed class TopicSetup(KafkaClient client)
         if (step is { Repartitions: false, HasNextStep: true } && output.Partitions.Length != count)
             throw new TopologyException(
                 $"{step.Output} has {output.Partitions.Length} partitions. Another step reads it, so it needs the {count} of its input. "
-                + $"Add partitions with 'actorbroker topics alter', or delete the topic. If the step has state, also run {step.ResetCommand}.");
+                + "Add partitions with 'actorbroker topics alter', or delete the topic. "
+                + $"If the step has state, also run {step.ResetCommand}.");
         if (step.HasNextStep
             && (await ConfigsAsync(step.Output, cancellation).ConfigureAwait(false))["message.timestamp.type"].Value != "CreateTime")
             throw new TopologyException($"{step.Output} needs message.timestamp.type=CreateTime, or the next step loses the event time.");

@@ -6,6 +6,7 @@ namespace ActorBroker.Streams.Serialization;
 internal static class ShapeChanges
 {
     private static readonly string[] Integers = ["Byte", "Int16", "Int32", "Int64"];
+    private static readonly string[] References = ["String", "Byte[]", "object", "list", "set", "dictionary"];
 
     public static bool AreEqual(ValueShape first, ValueShape second) =>
         first.Format == second.Format && first.Members.Count == second.Members.Count && !first.Members.Except(second.Members).Any();
@@ -21,16 +22,22 @@ internal static class ShapeChanges
             if (!current.Members.TryGetValue(path, out var after)) continue;
             if (!CanRead(KindOf(before), KindOf(after), current.Format))
                 return $"{(path == "$" ? "the value" : $"'{path}'")} changed from {KindOf(before)} to {KindOf(after)}";
-            if (IsOptional(before) && !IsOptional(after)) return $"'{path}' is no longer optional";
+            // Turning on nullable reference types changes no stored value, and a missing reference fails loudly when it is used.
+            if (IsOptional(before) && !IsOptional(after) && !References.Contains(after)) return $"'{path}' is no longer optional";
         }
         var removed = OnlyIn(stored, current);
         var added = OnlyIn(current, stored).FindAll(path => !IsVariant(path));
         if (removed.Count > 0 && added.Count > 0) return $"'{removed[0]}' was removed and '{added[0]}' was added, as in a rename";
         if (removed.Find(path => !IsOptional(stored.Members[path])) is { } lost) return $"'{lost}' was removed";
         return added.Find(path => !IsOptional(current.Members[path])) is { } missing
-            ? $"'{missing}' was added, and is neither nullable nor has a default value"
+            ? $"'{missing}' was added, and is not optional (nullable, or a constructor parameter with a default value)"
             : null;
     }
+
+    /// <summary>Describes a member that has the name of a removed one but another type, or returns null.</summary>
+    public static string? Reuse(Dictionary<string, string> removed, ValueShape current) => removed
+        .Where(old => current.Members.TryGetValue(old.Key, out var now) && !CanRead(KindOf(old.Value), KindOf(now), current.Format))
+        .Select(old => $"stored values may still have '{old.Key}' as {KindOf(old.Value)}").FirstOrDefault();
 
     /// <summary>Returns the paths that only the first shape has, without their children.</summary>
     private static List<string> OnlyIn(ValueShape shape, ValueShape other)

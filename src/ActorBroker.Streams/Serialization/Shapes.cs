@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using ActorBroker.Client;
@@ -21,13 +22,19 @@ internal sealed class Shapes
     private readonly Dictionary<string, string> _members = [];
     private readonly Stack<Type> _parents = new();
     private readonly JsonSerializerOptions _options;
+    private readonly bool _isJson;
 
-    private Shapes(JsonSerializerOptions options) => _options = options;
+    /// <param name="json">The options of a JSON serializer, or null for any other serializer.</param>
+    private Shapes(JsonSerializerOptions? json)
+    {
+        _options = json ?? Serializers.DefaultJson;
+        _isJson = json is not null;
+    }
 
     public static ValueShape Of<T>(IAsyncSerializer<T> serializer)
     {
         var json = serializer as JsonSerializer<T>;
-        var shapes = new Shapes(json?.Options ?? Serializers.DefaultJson);
+        var shapes = new Shapes(json?.Options);
         shapes.Add("$", typeof(T), isOptional: false);
         return new(NameOf(typeof(T)), json is null ? serializer.GetType().Name.Split('`')[0] : "json", shapes._members);
     }
@@ -46,7 +53,8 @@ internal sealed class Shapes
         if (property.IsRequired) return false;
         if (property.IsGetNullable || property.AssociatedParameter is { HasDefaultValue: true, IsMemberInitializer: false }) return true;
         var initial = blank is null ? null : property.Get?.Invoke(blank);
-        return initial is not null && !(property.PropertyType.IsValueType && initial.Equals(Activator.CreateInstance(property.PropertyType)));
+        return initial is not null
+            && !(property.PropertyType.IsValueType && initial.Equals(Activator.CreateInstance(property.PropertyType)));
     }
 
     /// <summary>Returns the object that an empty JSON object gives, which has the values of all initializers, or null.</summary>
@@ -97,10 +105,18 @@ internal sealed class Shapes
     private void AddProperties(string path, JsonTypeInfo contract)
     {
         var blank = BlankOf(contract);
-        // A computed property is never read back.
-        foreach (var property in contract.Properties.Where(each => each.Get is not null && (each.Set ?? (object?)each.AssociatedParameter) is not null))
-            Add($"{path}.{property.Name}", property.PropertyType, IsOptional(property, blank));
+        foreach (var property in contract.Properties)
+            if (!_isJson && FieldNumberOf(contract.Type, property) is { } number)
+                Add($"{path}.{number}", property.PropertyType, isOptional: true);
+            else if (property is { Get: not null } and ({ Set: not null } or { AssociatedParameter: not null })) // Others are computed.
+                Add($"{path}.{property.Name}", property.PropertyType, IsOptional(property, blank));
     }
+
+    /// <summary>In a class that protoc has generated, a constant has the number that identifies a field.</summary>
+    private static object? FieldNumberOf(Type type, JsonPropertyInfo property) =>
+        property.AttributeProvider is MemberInfo member && type.GetField($"{member.Name}FieldNumber") is { IsLiteral: true } constant
+            ? constant.GetRawConstantValue()
+            : null;
 
     private JsonTypeInfo? ContractOf(Type type)
     {

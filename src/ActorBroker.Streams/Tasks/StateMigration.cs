@@ -33,7 +33,8 @@ internal sealed class StateMigration
         _current = Math.Max(0, shapes.Length - 1);
         _ranges = [.. progress?.Versions ?? [new(progress is null ? _current : 0, Through: null)]];
         if (_ranges.Exists(range => range.Version > _current))
-            throw new TopologyException($"A newer version of the application has migrated the state of step '{step.Name}'. Deploy it here too.");
+            throw new TopologyException(
+                $"A newer version of the application has migrated the state of step '{step.Name}'. Deploy it here too.");
     }
 
     public bool IsDone => _ranges is [var only] && only.Version == _current;

@@ -65,6 +65,7 @@ internal sealed record Step(
         var inputs = Array.ConvertAll(Inputs, input => new InputRecord(input.Topic, input.Writer?.Name, input.ExtractsTime)
         {
             IsStored = input.IsTable || JoinsStreams,
+            IsTable = input.IsTable,
         });
         return new(Operator, inputs, Output, Results.Shape, State is null ? [] : [State.Shape])
         {

@@ -23,7 +23,9 @@ internal sealed class TaskFailures(Step step, FailurePolicy policy, TaskResults 
     public bool Failed(ConsumedRecord record, Exception error, long nowMs)
     {
         var attempts = (Blocking?.Attempts ?? 0) + 1;
-        var position = record.Offset.IsNone ? $"a timer of key '{(RecordKey?)record.Key}'" : $"offset {record.Offset} of {record.Partition}";
+        var position = record.Offset.IsNone
+            ? $"a timer of key '{(RecordKey?)record.Key}'"
+            : $"offset {record.Offset} of {record.Partition}";
         Blocking = null;
         switch (policy.ActionAfter(attempts))
         {

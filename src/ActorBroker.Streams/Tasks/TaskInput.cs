@@ -9,6 +9,10 @@ internal sealed class TaskInput(StepInput input, int partition, int firstOrigin,
 {
     private const int MaxRecords = 1000, MaxBytes = 1 << 20;
 
+    /// <summary>No topic has this many partitions, so a larger origin is not from a repartition.</summary>
+    private const uint MaxOrigins = 100_000;
+
+    private readonly bool _tracksOrigins = input is { IsTable: false, Writer.Repartitions: true };
     private readonly Queue<ConsumedRecord> _records = new();
     private long _bytes, _readUntilMs;
 
@@ -57,8 +61,11 @@ internal sealed class TaskInput(StepInput input, int partition, int firstOrigin,
         return _readUntilMs;
     }
 
+    /// <exception cref="NewOriginException">The record is from a source partition that the task's clock does not know.</exception>
     public void Add(ConsumedRecord record)
     {
+        if (_tracksOrigins && TaskResults.OriginOf(record) is < MaxOrigins and var origin && origin >= origins)
+            throw new NewOriginException(input, (int)origin);
         _records.Enqueue(record);
         _bytes += SizeOf(record);
     }
@@ -75,4 +82,13 @@ internal sealed class TaskInput(StepInput input, int partition, int firstOrigin,
         foreach (var header in record.Headers) size += header.Key.Length + (header.Value?.Length ?? 0);
         return size;
     }
+}
+
+/// <summary>The source of a repartition has gained partitions. The step restarts, so that its event time waits for them too.</summary>
+internal sealed class NewOriginException(StepInput input, int origin)
+    : Exception($"The source of topic '{input.Topic}' has gained partition {origin}.")
+{
+    public StepInput Input => input;
+
+    public int Origin => origin;
 }

@@ -30,7 +30,9 @@ internal sealed class TaskResults(Step step, int partition, int maxRequestBytes)
     private const int HeaderBytes = 10;
 
     private readonly RecordHeader[]? _headers = step.Repartitions ? [new(OriginHeader, Int32(partition))] : null;
-    private readonly bool _hasNextStep = step.HasNextStep;
+
+    /// <summary>After a repartition, the results are out of order, so a next step that is added later needs the header too.</summary>
+    private readonly bool _writesTime = step.HasNextStep || Array.Exists(step.Inputs, input => !input.IsTable && input.IsMixed);
     private readonly long _lagMs = step.LagMs;
 
     public List<ProducerRecord> Records { get; } = [];
@@ -76,7 +78,7 @@ internal sealed class TaskResults(Step step, int partition, int maxRequestBytes)
         CheckSize(key, value, own);
         timeMs += _lagMs; // The next step subtracts the whole lag itself.
         var headers = own is { Length: > 0 } ? [.. _headers ?? [], .. own] : _headers;
-        if (_hasNextStep && timestampMs > timeMs) headers = [.. headers ?? [], new(TimeHeader, Int64(timeMs))];
+        if (_writesTime && timestampMs > timeMs) headers = [.. headers ?? [], new(TimeHeader, Int64(timeMs))];
         Add(new(step.Output, key.Bytes, ConsumedRecord.Optional(value), Headers: headers, TimestampMs: timestampMs));
     }
 

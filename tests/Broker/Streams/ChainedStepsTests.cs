@@ -82,6 +82,41 @@ public sealed class ChainedStepsTests : StreamsKit
     }
 
     [Fact]
+    public async Task Windows_that_are_added_later_do_not_take_the_results_of_a_slower_source_for_late()
+    {
+        var counts = (await CreateAsync<string>("views", 2)).Repartition("all", _ => "all", partitions: 1).Count("counts");
+        await using (var first = await Topology.StartAsync(NewSystem(), OptionsIn("state") with { IdleTimeout = Patience }))
+            for (var partition = 0; partition < 2; partition++)
+            {
+                await SendAsync(Backlog("views").Select(view => view with { Partition = partition }));
+                await UntilAsync(async () => await first.AskAsync(counts, "all") == (partition + 1) * Keys);
+            }
+        counts.Tumbling(Second, TimeSpan.Zero).Count("windows");
+        await using var second = await StartAsync("state");
+        await UntilAsync(async () => await Broker.Client.Admin.DescribeStreamsApplicationAsync("shop") is [.., { Lag: 0 }]);
+        await Broker.CreateProbe<string>(Topology.LateTopic).ExpectNoRecordAsync();
+    }
+
+    [Fact]
+    public async Task Event_time_waits_for_a_source_partition_that_was_added_while_the_steps_ran()
+    {
+        var all = (await CreateAsync<string>("views", 1)).Repartition("all", _ => "all");
+        all.Process<long, DateTimeOffset>("times", (key, _) => key.Emit(key.Time));
+        await using var instance = await Topology.StartAsync(NewSystem(), OptionsIn("state") with { IdleTimeout = Patience });
+        var probe = Broker.CreateProbe<DateTimeOffset>("times");
+        await SendAtAsync(partition: 0, Start);
+        await Broker.Client.Admin.CreatePartitionsAsync("views", 2);
+        await SendAtAsync(partition: 1, Start + Second);
+        Assert.InRange(await SendAtAsync(partition: 0, Start + (100 * Second)), Start, Start + Second);
+
+        async Task<DateTimeOffset> SendAtAsync(int partition, DateTimeOffset time)
+        {
+            await SendAsync([new Record<string>("views", null, "/") { Partition = partition, Timestamp = time }]);
+            return (await probe.ExpectRecordAsync(Patience)).Value;
+        }
+    }
+
+    [Fact]
     public async Task A_join_names_the_step_that_an_open_transaction_holds_up()
     {
         var users = (await CreateAsync<string>("users", 1)).Repartition("by-id", id => id);

@@ -139,7 +139,14 @@ public sealed class RedeploymentTests : StreamsKit
                 await SendAsync([new Record<int>("orders", "0", 1)]);
                 return (await Broker.CreateProbe<long>("counts").ExpectRecordAsync(Patience)).Value > 1;
             });
-        Assert.Contains("compaction", await FailureAsync(Orders().Count("counts").Count("updates")));
+        var updates = Orders().Count("counts").Count("updates");
+        Assert.Contains("compaction", await FailureAsync(updates));
+        var plan = await Admin.ResetStreamsApplicationAsync("shop", new() { Steps = ["updates"], DryRun = true });
+        Assert.Contains("Reset step 'counts' too", Assert.Single(plan.Obstacles));
+        await Admin.ResetStreamsApplicationAsync("shop", new() { Steps = ["updates"], AcceptDataLoss = true });
+        await Admin.AlterConfigsAsync(ConfigResourceType.Topic, "counts", new() { ["min.compaction.lag.ms"] = "3600000" });
+        await using var running = await StartAsync(updates);
+        await UntilAsync(async () => await running.AskAsync(updates, "0") > 0);
     }
 
     [Fact]
@@ -191,7 +198,8 @@ public sealed class RedeploymentTests : StreamsKit
         await using var running = await StartAsync(joined);
         foreach (var age in (int[])[0, 1])
         {
-            await SendAsync([new Record<int>("rates", "tea", age + 1) { Partition = age, Timestamp = DateTimeOffset.UtcNow.AddHours(-age) }]);
+            await SendAsync(
+                [new Record<int>("rates", "tea", age + 1) { Partition = age, Timestamp = DateTimeOffset.UtcNow.AddHours(-age) }]);
             await ProcessedAsync();
         }
         Assert.Equal(1, await running.AskAsync(joined, "tea"));

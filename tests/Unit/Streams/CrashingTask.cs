@@ -100,7 +100,8 @@ internal sealed class CrashingTask
         var state = new StateTable(_store);
         state.Apply(new(missing, []), new("", _stored = _changelog.Count, NowMs));
         var policy = FailurePolicy.DeadLetter(_step.Topology.DeadLetterTopic, maxAttempts: 3);
-        _task = new(_step, 0, new(new("") { FailurePolicy = policy }, Partitions: 1, new int[_inputs.Length], MaxRequestBytes: 1 << 20), state, NowMs);
+        var settings = new TaskSettings(new("") { FailurePolicy = policy }, Partitions: 1, new int[_inputs.Length], 1 << 20);
+        _task = new(_step, 0, settings, state, NowMs);
         foreach (var input in _task.Inputs) input.Next = new(state.Progress?.Offsets[input.Partition.Topic] ?? 0);
         _fetched = Array.ConvertAll(_task.Inputs, input => input.Next.Value);
     }

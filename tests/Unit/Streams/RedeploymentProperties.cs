@@ -16,6 +16,9 @@ public sealed partial class RedeploymentProperties
     [GeneratedRegex(@"--step (\S+)")]
     private static partial Regex StepFlag();
 
+    [GeneratedRegex(@"Reset step '(\S+)' too")]
+    private static partial Regex UpstreamStep();
+
     private sealed class Run(int seed)
     {
         private static readonly DateTimeOffset Now = DateTimeOffset.UnixEpoch.AddDays(1);
@@ -64,8 +67,20 @@ public sealed partial class RedeploymentProperties
                     string[] named = [.. StepFlag().Matches(e.Message).Select(match => match.Groups[1].Value)];
                     Assert.NotEmpty(named);
                     _history.Add(e.Message);
-                    foreach (var step in test.Reset(named)) _results.Remove(step);
+                    Reset(test, named);
                 }
+        }
+
+        private void Reset(TestTopology test, string[] steps)
+        {
+            try
+            {
+                foreach (var step in test.Reset(steps)) _results.Remove(step);
+            }
+            catch (InvalidOperationException e) when (UpstreamStep().Match(e.Message) is { Success: true } upstream)
+            {
+                Reset(test, [.. steps, upstream.Groups[1].Value]);
+            }
         }
 
         /// <returns>Whether the change is compatible.</returns>

@@ -29,7 +29,8 @@ public sealed class TableRowsProperties
                 var (key, row) = unread[random.Next(unread.Length)].Dequeue();
                 rows.Apply(key, row);
             }
-            Assert.Equal(expected, new SortedDictionary<string, int>(rows.Current.ToDictionary(row => row.Key.Text, row => row.Value.Value)));
+            Assert.Equal(
+                expected, new SortedDictionary<string, int>(rows.Current.ToDictionary(row => row.Key.Text, row => row.Value.Value)));
         }).Check(Runs.Of(300));
 
     [Fact]

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text.Json.Serialization;
 using ActorBroker.Client;
 using ActorBroker.Streams;
@@ -48,6 +49,47 @@ public sealed class UpgradeTests
         Rejected<string, int>("the serializer changed");
 
         static void Rejected<TOld, TNew>(string reason) => Assert.Contains(reason, Rejection(Keeping<TOld>(), Keeping<TNew>()));
+    }
+
+    [Fact]
+    public void Protobuf_fields_are_compared_by_number()
+    {
+        Assert.Empty(TopologyAssert.CanUpgrade(Keeping(new Opaque<Message>()), Keeping(new Opaque<RenamedAndExtended>())));
+        Assert.Contains("'$.1' was removed", Rejection(Keeping(new Opaque<Message>()), Keeping(new Opaque<Renumbered>())));
+    }
+
+    [Fact]
+    public void The_name_of_a_removed_property_cannot_return_with_another_type()
+    {
+        var test = new TestTopology(Keeping<WithNullable>());
+        test.Redeploy(Keeping<Total>());
+        Assert.Contains("'$.note' as String", Assert.Throws<TopologyException>(() => test.Redeploy(Keeping<WithNumberedNote>())).Message);
+        test.Redeploy(Keeping<WithNullable>());
+    }
+
+    [Fact]
+    public void A_rollback_does_not_make_a_migration_run_twice()
+    {
+        var test = new TestTopology(Keeping<Total>());
+        test.Redeploy(Shop(orders => orders.Process<WithNullable, int>("step", (_, _) => { })
+            .MigrateState((Total old) => new WithNullable(100 * old.Amount, "cents"))));
+        Assert.Contains("it was migrated from Total", Assert.Throws<TopologyException>(() => test.Redeploy(Keeping<Total>())).Message);
+    }
+
+    [Fact]
+    public void After_a_migration_a_new_step_can_use_the_aggregate_as_a_table_but_not_as_a_stream()
+    {
+        var test = new TestTopology(Shop(orders => orders.Aggregate("sums", () => new Total(0), (sum, n) => new Total(sum.Amount + n))));
+        test.SendBytes("orders", "ada", [.. "5"u8]);
+        test.Redeploy(Shop(Migrated));
+        Assert.Throws<TopologyException>(() => test.Redeploy(Shop(orders => Migrated(orders).Count("updates"))));
+        var clicks = new Topology("shop").Stream<int>("clicks");
+        var joined = clicks.JoinTable("joined", Migrated(clicks.Topology.Stream<int>("orders")), (_, sum) => sum.Sum);
+        test.Redeploy(clicks.Topology);
+        Assert.Equal(new Renamed(5), test.Ask(joined, "ada"));
+
+        static TopicStream<Renamed> Migrated(TopicStream<int> orders) =>
+            orders.Aggregate("sums", () => new Renamed(0), (sum, _) => sum).MigrateState((Total old) => new Renamed(old.Amount));
     }
 
     [Fact]
@@ -108,7 +150,8 @@ public sealed class UpgradeTests
         var third = StepOf(orders => orders.Process<Cents, int>("sums", (_, _) => { })
             .MigrateState((Total old) => new Cents(old.Amount * 1000)).MigrateState((Renamed old) => new Cents(old.Sum * 100)));
         string[] keys = ["", "a", "b", "aa", "ab"];
-        state.Apply(new([.. keys.Select(key => StateLayout.ChangeOf(key, 7, new([.. "{\"amount\":1}"u8], Cell.NoTimer)))], []), new("", 0, 0));
+        state.Apply(
+            new([.. keys.Select(key => StateLayout.ChangeOf(key, 7, new([.. "{\"amount\":1}"u8], Cell.NoTimer)))], []), new("", 0, 0));
         Commit(Start(first));
 
         var interrupted = Start(first, second);
@@ -151,7 +194,8 @@ public sealed class UpgradeTests
     private static string Rejection(Topology before, Topology after) =>
         Assert.Throws<TopologyException>(() => TopologyAssert.CanUpgrade(before, after)).Message;
 
-    private static Topology Keeping<TState>() => Shop(orders => orders.Process<TState, int>("step", (_, _) => { }));
+    private static Topology Keeping<TState>(ISerializer<TState>? serializer = null) =>
+        Shop(orders => orders.Process<TState, int>("step", (_, _) => { }, stateSerializer: serializer));
 
     private static Topology Shop(Func<TopicStream<int>, object> build)
     {
@@ -188,6 +232,32 @@ public sealed class UpgradeTests
     private sealed record Wide(long Amount);
 
     private sealed record WithNullable(int Amount, string? Note);
+
+    private sealed record WithNumberedNote(int Amount, int? Note);
+
+    private sealed record Message(int Amount)
+    {
+        public const int AmountFieldNumber = 1;
+    }
+
+    private sealed record RenamedAndExtended(int Sum, bool Vip)
+    {
+        public const int SumFieldNumber = 1;
+        public const int VipFieldNumber = 2;
+    }
+
+    private sealed record Renumbered(int Amount)
+    {
+        public const int AmountFieldNumber = 2;
+    }
+
+    /// <summary>A serializer whose format the check does not know.</summary>
+    private sealed class Opaque<T> : ISerializer<T>
+    {
+        public void Serialize(T value, IBufferWriter<byte> output) => Serializers.Default<T>().Serialize(value, output);
+
+        public T Deserialize(ReadOnlySpan<byte> bytes) => Serializers.Default<T>().Deserialize(bytes);
+    }
 
     private sealed record WithDefault(int Amount, int Count = 0);
 

@@ -56,7 +56,7 @@ internal sealed class ApplicationAdmin(KafkaClient client)
         foreach (var group in plan.DeletedGroups) await DeleteGroupAsync(group, cancellation).ConfigureAwait(false);
         foreach (var topic in plan.DeletedTopics) await DeleteTopicAsync(topic, cancellation).ConfigureAwait(false);
         foreach (var step in plan.Steps.Select(name => stored[name]).Where(step => step.IsTable))
-            await AggregateTombstones.WriteAsync(client, step, cancellation).ConfigureAwait(false);
+            await CompactedTopics.RemoveAllKeysAsync(client, step.Output, cancellation).ConfigureAwait(false);
         await metadata.UpdateAsync(steps => Task.FromResult(Finish(steps)), cancellation).ConfigureAwait(false);
         return plan;
 
@@ -93,8 +93,7 @@ internal sealed class ApplicationAdmin(KafkaClient client)
         string application, Dictionary<string, StepRecord> steps, StreamsResetOptions options, CancellationToken cancellation)
     {
         var selected = ResetPlanner.Select(steps, options.Steps);
-        var inputs = await InputsAsync(selected.Select(name => steps[name]), cancellation).ConfigureAwait(false);
-        var obstacles = ResetPlanner.Obstacles(steps, selected, inputs, options.AcceptDataLoss).ToList();
+        var obstacles = options.AcceptDataLoss ? [] : await LossesAsync(steps, selected, cancellation).ConfigureAwait(false);
         foreach (var group in steps.Keys.Select(name => ApplicationNames.Group(application, name)))
         {
             if ((await GroupProgress.ReadAsync(client, group, cancellation).ConfigureAwait(false)).Members == 0) continue;
@@ -109,6 +108,18 @@ internal sealed class ApplicationAdmin(KafkaClient client)
             DeletedTopics: [.. selected.SelectMany(name => OwnedBy(application, name, steps[name]))],
             ResultTopics: [.. selected.Select(name => steps[name]).Where(step => !step.Repartitions).Select(step => step.Output)],
             obstacles);
+    }
+
+    private async Task<List<string>> LossesAsync(
+        Dictionary<string, StepRecord> steps, List<string> selected, CancellationToken cancellation)
+    {
+        var topics = await InputsAsync(selected.Select(name => steps[name]), cancellation).ConfigureAwait(false);
+        var compacted = new List<string>();
+        foreach (var (_, input) in ResetPlanner.KeptInputs(steps, selected))
+            if (!input.IsTable && topics.TryGetValue(input.Topic, out var topic) && topic.Id == input.TopicId
+                && await CompactedTopics.HasGapsAsync(client, input, topic, cancellation).ConfigureAwait(false))
+                compacted.Add(input.Topic);
+        return [.. ResetPlanner.Obstacles(steps, selected, topics, compacted)];
     }
 
     private async Task<Dictionary<string, TopicExtent>> InputsAsync(IEnumerable<StepRecord> steps, CancellationToken cancellation)

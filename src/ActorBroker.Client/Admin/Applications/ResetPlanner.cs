@@ -21,24 +21,27 @@ internal static class ResetPlanner
         return [.. selected];
     }
 
-    /// <summary>Returns the reasons why the selected steps can't be rebuilt, each with its remedy.</summary>
+    /// <summary>Returns the reasons why a rebuild of the selected steps would lose data, each with its remedy.</summary>
     /// <param name="topics">The existing inputs of the selected steps.</param>
+    /// <param name="compacted">The inputs from which compaction has removed records.</param>
     public static IEnumerable<string> Obstacles(
         IReadOnlyDictionary<string, StepRecord> steps, List<string> selected, IReadOnlyDictionary<string, TopicExtent> topics,
-        bool acceptsDataLoss)
+        IReadOnlyCollection<string> compacted)
     {
-        foreach (var name in selected.Where(name => steps[name].Status == StepStatus.Active))
-            foreach (var input in steps[name].Inputs.Where(input => !selected.Contains(input.Writer ?? "")))
-            {
-                var writer = input.Writer is null ? null : steps.GetValueOrDefault(input.Writer);
-                var isPurged = topics.TryGetValue(input.Topic, out var topic) && topic.Id == input.TopicId && input.LacksRecords(topic.Starts);
-                if (writer is { HasIncompleteResults: true })
-                    yield return $"Step '{name}' needs the older results in topic '{input.Topic}', which are unreadable or gone. "
-                        + $"Reset step '{input.Writer}' too.";
-                else if (isPurged && !acceptsDataLoss)
-                    yield return $"Topic '{input.Topic}' no longer has all records that step '{name}' has processed. "
-                        + (writer is null ? "To" : $"Reset step '{input.Writer}' too, which produces them again. Or, to")
-                        + " rebuild from the remaining records, pass --accept-data-loss (AcceptDataLoss in .NET).";
-            }
+        foreach (var (name, input) in KeptInputs(steps, selected))
+        {
+            var writer = input.Writer is null ? null : steps.GetValueOrDefault(input.Writer);
+            var isPurged = topics.TryGetValue(input.Topic, out var topic) && topic.Id == input.TopicId && input.LacksRecords(topic.Starts);
+            if (isPurged || writer is { HasIncompleteResults: true } || (!input.IsTable && compacted.Contains(input.Topic)))
+                yield return $"Step '{name}' can no longer read all records of topic '{input.Topic}' that it has processed. "
+                    + (writer is null ? "To" : $"Reset step '{input.Writer}' too, which produces them again. Or, to")
+                    + " rebuild from the remaining records, pass --accept-data-loss (AcceptDataLoss in .NET).";
+        }
     }
+
+    /// <summary>Returns the inputs of the selected steps that no selected step produces again.</summary>
+    public static IEnumerable<(string Step, InputRecord Input)> KeptInputs(
+        IReadOnlyDictionary<string, StepRecord> steps, List<string> selected) => selected
+        .Where(name => steps[name].Status == StepStatus.Active)
+        .SelectMany(name => steps[name].Inputs.Where(input => !selected.Contains(input.Writer ?? "")), (name, input) => (name, input));
 }

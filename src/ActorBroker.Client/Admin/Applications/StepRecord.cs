@@ -20,15 +20,19 @@ internal sealed record StepRecord(string Operator, InputRecord[] Inputs, string 
     /// <summary>The id of the changelog topic.</summary>
     public string? ChangelogId { get; init; }
 
-    /// <summary>For each partition of the output, the offset of the step's first result. Earlier records predate a reset, or were
-    /// produced by another application.</summary>
+    /// <summary>For each partition of the output, the offset of the step's first result. Earlier records predate a reset or a
+    /// change of the results' type, or were produced by another application.</summary>
     public long[] FirstResults { get; init; } = [];
 
     /// <summary>The id of the output topic.</summary>
     public string? OutputId { get; init; }
 
-    /// <summary>Whether older results are unavailable to a new reader, because their shape has changed or their topic was deleted.</summary>
+    /// <summary>Whether older results are unavailable to a new reader, because their shape has changed or their topic was
+    /// deleted.</summary>
     public bool HasIncompleteResults { get; init; }
+
+    /// <summary>The optional properties that earlier deployments have had, by path. Stored values may still contain them.</summary>
+    public Dictionary<string, string> RemovedMembers { get; init; } = [];
 
     /// <summary>After a reset, whether the operator has agreed to rebuild the step from incomplete inputs.</summary>
     public bool AcceptsDataLoss { get; init; }
@@ -41,6 +45,12 @@ internal sealed record InputRecord(string Topic, string? Writer, bool ExtractsTi
 {
     /// <summary>Whether the step's state contains serialized values of this topic, as that of a join does.</summary>
     public bool IsStored { get; init; }
+
+    /// <summary>Whether the step needs only the latest record of each key, so that compaction does no harm.</summary>
+    public bool IsTable { get; init; }
+
+    /// <summary>For each partition, the offset before which the operator has accepted that compaction has removed records.</summary>
+    public long[] AcceptedGaps { get; init; } = [];
 
     public string? TopicId { get; init; }
 

@@ -12,7 +12,8 @@ internal static class StreamsCommands
         {
             var admin = new ApplicationAdmin(client);
             var applications = new List<(string Name, List<StreamsStepInfo> Steps)>();
-            foreach (var name in await admin.ListAsync(cancellation)) applications.Add((name, await admin.DescribeAsync(name, cancellation)));
+            foreach (var name in await admin.ListAsync(cancellation))
+                applications.Add((name, await admin.DescribeAsync(name, cancellation)));
             output.Objects(["APPLICATION", "STATE", "STEPS", "INSTANCES", "LAG"], applications.Select(each => new
             {
                 Application = each.Name,
@@ -45,14 +46,16 @@ internal static class StreamsCommands
 
     public static Command Reset(CommandIo io)
     {
-        var command = new ClusterVerb(io, "reset", "Delete the state of a stopped application's steps, so that its next start rebuilds them");
+        var command = new ClusterVerb(
+            io, "reset", "Delete the state of a stopped application's steps, so that its next start rebuilds them");
         var application = Names.One(command, "APPLICATION", "The application id");
         var steps = command.Flag<string[]>("--step", "Reset this step and all steps downstream of it; default: all steps", "STEP");
         var execute = command.Switch("--execute", "Reset the steps; without it, this is a dry run");
         var acceptsLoss = command.Switch("--accept-data-loss", "Reset even if the inputs no longer have all records that were processed");
         return command.Runs(async (client, output, cancellation) =>
         {
-            var options = new StreamsResetOptions { Steps = steps.Value ?? [], DryRun = !execute.Value, AcceptDataLoss = acceptsLoss.Value };
+            var options =
+                new StreamsResetOptions { Steps = steps.Value ?? [], DryRun = !execute.Value, AcceptDataLoss = acceptsLoss.Value };
             var plan = await ReportingAsync(new ApplicationAdmin(client).ResetAsync(application.Required, options, cancellation));
             if (output.IsJson) output.Json(plan);
             else output.Table(["ACTION", "NAME"], ActionsOf(plan));
