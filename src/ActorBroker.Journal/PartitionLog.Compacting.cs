@@ -64,8 +64,11 @@ internal sealed partial class PartitionLog
         if (Finished is { } finished) return PinnedSegments.MustRoll(segments.Active, LogEndOffset, finished);
         try
         {
-            // Records with old timestamps are overdue at once. They must not cause a new segment at each search.
-            return Config.CleanupCompact && segments.Active.SizeBytes > 0 && nowMs - segments.Active.CreatedMs > Config.MaxCompactionLagMs
+            // Records with old timestamps are overdue at once. They must not cause a new segment at each search. A segment from before
+            // the last start only knows the time of its last write, and may be much older.
+            var createdMs = segments.Active.CreatedMs;
+            var mayBeOld = createdMs < _openedMs || nowMs - createdMs > Config.MaxCompactionLagMs;
+            return Config.CleanupCompact && segments.Active.SizeBytes > 0 && mayBeOld
                 && CompactionPolicy.IsOverdue(segments.Active, Config, nowMs);
         }
         catch (Exception e) when (LogStorageException.IsStorageError(e) && Segments != segments)
@@ -73,6 +76,11 @@ internal sealed partial class PartitionLog
             return false; // The owner has deleted the segment meanwhile.
         }
     }
+
+    /// <summary>Returns whether the files that a compaction has replaced must be removed by <see cref="ApplyRetention"/> now. They contain
+    /// deleted values, so with <c>max.compaction.lag.ms</c> they can't wait for the next retention check. Any thread may call it.</summary>
+    public bool MustUnlinkForCompaction(long nowMs) =>
+        Config is { CleanupCompact: true, MaxCompactionLagMs: < long.MaxValue } && nowMs >= Volatile.Read(ref _nextUnlinkMs);
 
     /// <summary>Finds the part of the log that must be compacted now. Any thread may call it, and it may read files.</summary>
     /// <returns>Null if no part must be compacted.</returns>

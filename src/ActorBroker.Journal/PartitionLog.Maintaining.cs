@@ -13,6 +13,9 @@ internal sealed partial class PartitionLog
     /// <summary>Renamed segments whose files are removed after <c>file.delete.delay.ms</c>.</summary>
     private readonly Queue<DeletedSegment> _deleted = new();
 
+    /// <summary>The earliest time at which files of <see cref="_deleted"/> are due. Other threads read it.</summary>
+    private long _nextUnlinkMs = long.MaxValue;
+
     /// <summary>The directory's checkpoints may have higher offsets than the log, from before a truncation.</summary>
     private bool _checkpointIsTooHigh;
 
@@ -275,7 +278,13 @@ internal sealed partial class PartitionLog
         UnlinkDeleted(deleted => deleted.Segment.BaseOffset == segment.BaseOffset); // The new segment needs these names.
         segment.RenameToDeleted(quarantine);
         _namesAreUnflushed = true;
-        _deleted.Enqueue(new(segment, nowMs + Math.Min(Config.FileDeleteDelayMs, long.MaxValue - nowMs)));
+        UnlinkLater(new(segment, nowMs + Math.Min(Config.FileDeleteDelayMs, long.MaxValue - nowMs)));
+    }
+
+    private void UnlinkLater(DeletedSegment deleted)
+    {
+        _deleted.Enqueue(deleted);
+        Volatile.Write(ref _nextUnlinkMs, Math.Min(_nextUnlinkMs, deleted.UnlinkAtMs));
     }
 
     /// <summary>Removes the files of deleted segments after their delay, unless a reader still uses them.</summary>
@@ -289,6 +298,9 @@ internal sealed partial class PartitionLog
             if (condition(deleted)) deleted.Segment.Unlink();
             else _deleted.Enqueue(deleted);
         }
+        var nextMs = long.MaxValue;
+        foreach (var deleted in _deleted) nextMs = Math.Min(nextMs, deleted.UnlinkAtMs);
+        Volatile.Write(ref _nextUnlinkMs, nextMs);
     }
 
     private void RebuildDamagedIndexes()

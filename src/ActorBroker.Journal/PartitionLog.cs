@@ -64,7 +64,7 @@ internal sealed partial class PartitionLog : IDisposable
         // Compaction waits for the flush of closed segments, and on a quiet log no later segment would cause that flush.
         _rollsSinceFlush = recovered.RecoveryPoint < Active.BaseOffset && SegmentCount > 1 ? 1 : 0;
         PublishTransactions();
-        foreach (var dropped in recovered.Dropped) _deleted.Enqueue(new(dropped, recovered.OpenedMs + config.FileDeleteDelayMs));
+        foreach (var dropped in recovered.Dropped) UnlinkLater(new(dropped, recovered.OpenedMs + config.FileDeleteDelayMs));
     }
 
     public TopicPartition Partition { get; }

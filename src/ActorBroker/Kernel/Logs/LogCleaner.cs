@@ -126,7 +126,8 @@ internal sealed class LogCleaner : ReceiveActor, IWithTimers
                 if (log.IsClosed || log.IsAbandoned || log.IsOffline || skipped.Contains(log)) continue;
                 try
                 {
-                    if (log.MustRollForCompaction(nowMs)) _parts.Region.Tell(IdOf(log), Replica.Maintain.Instance, self);
+                    if (log.MustRollForCompaction(nowMs) || log.MustUnlinkForCompaction(nowMs))
+                        _parts.Region.Tell(IdOf(log), Replica.Maintain.Instance, self);
                     if (log.FindDirty(nowMs) is not { } range) continue;
                     if (range.Finished is not null && !hasTurn) dueQueues.Add(log);
                     else if (dirtiest.Log is null || range.DirtyRatio > dirtiest.Range.DirtyRatio) dirtiest = new(log, range, null);

@@ -2,6 +2,7 @@ using ActorBroker.Journal;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Tests.Unit.Journal.Support;
+using Microsoft.Extensions.Time.Testing;
 using static ActorBroker.Tests.Unit.Journal.Compaction.CompactionKit;
 
 namespace ActorBroker.Tests.Unit.Journal.Compaction;
@@ -88,6 +89,21 @@ public sealed class RemovalTests
             log.Commit();
             return log.Compact(start + afterMs);
         }
+    }
+
+    [Fact]
+    public void A_restart_does_not_extend_the_maximum_lag()
+    {
+        var config = Small with { SegmentBytes = 10_000, MinCleanableDirtyRatio = 1, MaxCompactionLagMs = 2000 };
+        var disk = new TestDisk(new FakeTimeProvider(DateTimeOffset.FromUnixTimeMilliseconds(Now + 1900)));
+        using (var log = disk.Open(config))
+        {
+            log.Append(Batch(("a", "personal"), ("a", null)));
+            log.Append(Batch(("b", "1")), nowMs: Now + 1900);
+        }
+        using var reopened = disk.Open(config, nowMs: Now + 1950);
+        Assert.False(reopened.MustRollForCompaction(Now + 2000));
+        Assert.True(reopened.MustRollForCompaction(Now + 2001));
     }
 
     [Fact]
