@@ -57,6 +57,9 @@ public sealed class ActorBrokerJournal : AsyncWriteJournal
     public override Task<PersistenceHealthCheckResult> CheckHealthAsync(CancellationToken cancellationToken = default) =>
         _events.Topic.CheckHealthAsync(cancellationToken);
 
+    protected override bool AroundReceive(Receive receive, object message) =>
+        base.AroundReceive(receive, message is WriteMessages request ? TimestampedPersistent.Preserve(request) : message);
+
     protected override async Task<IImmutableList<Exception?>?> WriteMessagesAsync(
         IEnumerable<AtomicWrite> messages, CancellationToken cancellationToken)
     {

@@ -29,7 +29,7 @@ public sealed class ActorBrokerPersistence : IExtensionId
 
     object IExtensionId.CreateExtension(ExtendedActorSystem system) => new OpenTopics(system);
 
-    /// <summary>The topic of a plugin. Journal and queries of an actor system share it.</summary>
+    /// <summary>The topic of a plugin. Plugins of an actor system with the same settings share it.</summary>
     internal static KeyedTopic TopicOf(ActorSystem system, PluginTopic options) =>
         system.WithExtension<OpenTopics>(typeof(ActorBrokerPersistence)).Of(options);
 

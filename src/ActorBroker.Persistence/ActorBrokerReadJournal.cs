@@ -1,10 +1,7 @@
 using System.Collections.Immutable;
-using System.Text;
 using ActorBroker.Persistence.Events;
 using ActorBroker.Persistence.Queries;
-using ActorBroker.Persistence.Snapshots;
 using ActorBroker.Persistence.Topics;
-using ActorBroker.Protocol.Records;
 using Akka;
 using Akka.Actor;
 using Akka.Configuration;
@@ -27,21 +24,26 @@ public sealed class ActorBrokerReadJournal
     private readonly ExtendedActorSystem _system;
     private readonly EventLog _events;
     private readonly EventAdapters _adapters;
+    private readonly SharedReads _reads;
 
-    /// <summary>The topic of the snapshots, or null unless ActorBroker is the system's default journal and snapshot store.</summary>
-    private readonly KeyedTopic? _snapshots;
+    /// <summary>The reads of the snapshots' topic, or null if the journal has no snapshot store on ActorBroker.</summary>
+    private readonly SharedReads? _snapshotReads;
 
-    internal ActorBrokerReadJournal(ExtendedActorSystem system, Config config)
+    /// <param name="journal">The path of the journal's section.</param>
+    /// <param name="snapshotStore">The path of the snapshot store whose persistence ids count too, or null.</param>
+    internal ActorBrokerReadJournal(ExtendedActorSystem system, string journal, string? snapshotStore)
     {
-        var (all, journal) = (system.Settings.Config, config.GetString("write-plugin", ActorBrokerPersistence.JournalId));
-        var section =
-            all.HasPath(journal) ? all.GetConfig(journal) : throw new ConfigurationException($"write-plugin: there is no {journal}.");
-        (_system, _events) = (system, new(ActorBrokerPersistence.TopicOf(system, PluginTopic.OfJournal(section))));
+        var all = system.Settings.Config;
+        if (!all.HasPath(journal)) throw new ConfigurationException($"write-plugin: there is no {journal}.");
+        _system = system;
+        _events = new(ActorBrokerPersistence.TopicOf(system, PluginTopic.OfJournal(all.GetConfig(journal)).ForQueries()));
+        _reads = new(_events.Topic);
         _adapters = Akka.Persistence.Persistence.Instance.Apply(system).AdaptersFor(journal);
-        if (all.GetString("akka.persistence.journal.plugin") == journal
-            && all.GetString("akka.persistence.snapshot-store.plugin") == ActorBrokerPersistence.SnapshotStoreId)
-            _snapshots =
-                ActorBrokerPersistence.TopicOf(system, PluginTopic.OfSnapshots(all.GetConfig(ActorBrokerPersistence.SnapshotStoreId)));
+        if (snapshotStore is not null)
+        {
+            var snapshots = PluginTopic.OfSnapshots(all.GetConfig(snapshotStore));
+            _snapshotReads = new(ActorBrokerPersistence.TopicOf(system, snapshots.ForQueries()));
+        }
     }
 
     /// <summary>Returns the defaults. Akka.Persistence.Query calls this method.</summary>
@@ -55,7 +57,7 @@ public sealed class ActorBrokerReadJournal
     public Source<string, NotUsed> CurrentPersistenceIds() => Ids(isLive: false);
 
     /// <summary>Emits the events of one id between two sequence numbers, both included. The stream ends at the second number. The query
-    /// reads stored events through the key index, but fetches all new records of the id's partition to wait for new events.</summary>
+    /// reads stored events through the key index, and new events from a reader that all live queries share.</summary>
     public Source<EventEnvelope, NotUsed> EventsByPersistenceId(string persistenceId, long fromSequenceNr, long toSequenceNr) =>
         OfEntity(persistenceId, fromSequenceNr, toSequenceNr, isLive: true);
 
@@ -82,12 +84,13 @@ public sealed class ActorBrokerReadJournal
     public Source<EventEnvelope, NotUsed> CurrentAllEvents(Offset? offset = null) => OfJournal(tag: null, offset, isLive: false);
 
     private Source<EventEnvelope, NotUsed> OfEntity(string persistenceId, long from, long to, bool isLive) => QuerySource
-        .Of(() => new EntityEvents(_events, persistenceId, from, to, isLive))
-        .SelectMany(stored => EnvelopesOf(stored, new Sequence(stored.SequenceNr)));
+        .Of(() => new EntityEvents(_events, _reads, persistenceId, from, to, isLive))
+        .SelectMany(stored => EnvelopesOf(stored, new Sequence(stored.SequenceNr)))
+        .ReadAhead();
 
     private Source<EventEnvelope, NotUsed> OfJournal(string? tag, Offset? offset, bool isLive)
     {
-        if (offset is FromEnd last) return StartOfLast(last.Count, tag).ConcatMany(start => OfJournal(tag, start, isLive));
+        if (offset is FromEnd last) return StartOfLast(last.Count, tag).ConcatMany(start => OfJournal(tag, start, isLive)).ReadAhead();
         var partitions = _events.Topic.Options.Partitions;
         var next = offset switch
         {
@@ -98,12 +101,14 @@ public sealed class ActorBrokerReadJournal
                 $"A journal with {partitions} partitions continues after the offset "
                 + $"of one of its envelopes, not after the {offset.GetType().Name} {offset}.", nameof(offset)),
         };
-        return QuerySource.Of(() => new JournalEvents(_events, next, tag, isLive)).SelectMany(each => EnvelopesOf(each.Event, each.Offset));
+        return QuerySource.Of(() => new JournalEvents(_events, _reads, next, tag, isLive))
+            .SelectMany(each => EnvelopesOf(each.Event, each.Offset))
+            .ReadAhead();
     }
 
     /// <summary>The offset after which the last events begin. Finding it reads the whole journal.</summary>
     private Source<Offset, NotUsed> StartOfLast(int count, string? tag) => QuerySource
-        .Of(() => new JournalEvents(_events, new long[_events.Topic.Options.Partitions], tag, isLive: false))
+        .Of(() => new JournalEvents(_events, _reads, new long[_events.Topic.Options.Partitions], tag, isLive: false))
         .Aggregate(
             (Offsets: ImmutableQueue.Create(Offset.NoOffset()), Events: 0),
             (last, each) => last.Events < count
@@ -120,28 +125,30 @@ public sealed class ActorBrokerReadJournal
 
     private Source<string, NotUsed> Ids(bool isLive)
     {
-        var ids = IdsIn(_events.Topic, isLive);
-        if (_snapshots is not null) ids = ids.Merge(IdsIn(_snapshots, isLive));
+        var ids = IdsIn(_reads, isLive);
+        if (_snapshotReads is not null) ids = ids.Merge(IdsIn(_snapshotReads, isLive));
         return ids.StatefulSelectMany<string, string, NotUsed>(static () =>
         {
             var seen = new HashSet<string>(StringComparer.Ordinal);
             return id => seen.Add(id) ? [id] : [];
-        });
+        }).ReadAhead();
     }
 
-    private static Source<string, NotUsed> IdsIn(KeyedTopic topic, bool isLive) => QuerySource
-        .Of(() => new TopicScan<string>(topic, Enumerable.Range(0, topic.Options.Partitions).ToDictionary(p => p, _ => 0L), isLive, IdOf))
-        .Select(static each => each.Value);
-
-    /// <summary>Events, deletion markers and the catalogs of snapshots have a persistence id as their key.</summary>
-    private static string? IdOf(in RecordView record) =>
-        record.Key is not [CatalogEntry.PartPrefix, ..] && KeyHeaders.TryRead(record, out var headers) && headers.NeedKey
-            ? Encoding.UTF8.GetString(record.Key)
-            : null;
+    private static Source<string, NotUsed> IdsIn(SharedReads reads, bool isLive) => QuerySource
+        .Of(() => new TopicScan(reads, new long[reads.Topic.Options.Partitions], isLive))
+        .Select(static record => record.PersistenceId);
 }
 
 /// <summary>The provider of <see cref="ActorBrokerReadJournal"/>, which Akka.Persistence.Query creates from the configuration.</summary>
 public sealed class ActorBrokerReadJournalProvider(ExtendedActorSystem system, Config config) : IReadJournalProvider
 {
-    public IReadJournal GetReadJournal() => new ActorBrokerReadJournal(system, config);
+    public IReadJournal GetReadJournal()
+    {
+        var all = system.Settings.Config;
+        var journal = config.GetString("write-plugin", ActorBrokerPersistence.JournalId);
+        // Only the default journal is known to share its persistence ids with the default snapshot store.
+        var hasSnapshots = all.GetString("akka.persistence.journal.plugin") == journal
+            && all.GetString("akka.persistence.snapshot-store.plugin") == ActorBrokerPersistence.SnapshotStoreId;
+        return new ActorBrokerReadJournal(system, journal, hasSnapshots ? ActorBrokerPersistence.SnapshotStoreId : null);
+    }
 }

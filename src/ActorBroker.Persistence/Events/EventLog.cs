@@ -69,7 +69,12 @@ internal sealed class EventLog(KeyedTopic topic)
     {
         var numbers = await NumbersAsync(persistenceId, from: 1, cancellation).ConfigureAwait(false);
         var to = Math.Min(toSequenceNr, numbers.LastSequence);
-        if (to <= numbers.DeletedTo) return;
+        if (to > numbers.DeletedTo) await AppendMarkerAsync(persistenceId, to, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Deletes the events up to a sequence number, which becomes the id's highest one if it has no higher event.</summary>
+    public async Task AppendMarkerAsync(string persistenceId, long to, CancellationToken cancellation)
+    {
         var key = KeyOf(persistenceId);
         using var marker = new RecordBatchBuilder(initialBytes: 0);
         marker.Append(NowMs, key, OptionalBytes.Null, [Payload.Header(KeyHeaders.DeleteToName, to)]);
@@ -80,7 +85,8 @@ internal sealed class EventLog(KeyedTopic topic)
 
     public long NowMs => topic.ClientOptions.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    private static byte[] BatchOf(byte[] key, List<StoredEvent> events, long expected)
+    /// <param name="expected">The last sequence number that the key must have for the leader to accept the batch.</param>
+    public static byte[] BatchOf(byte[] key, List<StoredEvent> events, long expected)
     {
         using var batch = new RecordBatchBuilder();
         foreach (var each in events)

@@ -1,37 +1,61 @@
 using ActorBroker.Persistence.Events;
 using ActorBroker.Protocol;
-using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Persistence.Queries;
 
-/// <summary>Reads the stored events of one persistence id by the key index. A live query then follows the id's partition from the offset
-/// at which the index ended, so it misses no event and gets none twice.</summary>
-internal sealed class EntityEvents(EventLog log, string persistenceId, long from, long to, bool isLive) : IQueryReader<StoredEvent>
+/// <summary>Reads the stored events of one persistence id by the key index. A live query then follows a shared reader from the offset at
+/// which the index ended, so it misses no event and gets none twice. If it falls behind that reader, it returns to the index.</summary>
+internal sealed class EntityEvents(EventLog log, SharedReads reads, string persistenceId, long from, long to, bool isLive)
+    : IQueryReader<StoredEvent>
 {
-    private readonly byte[] _key = EventLog.KeyOf(persistenceId);
+    private readonly int _partition = log.Topic.PartitionOf(EventLog.KeyOf(persistenceId));
     private long _next = Math.Max(from, 1);
     private long _to = to;
+
+    /// <summary>The offset at which the next read of the index starts.</summary>
     private Offset _offset = Offset.Zero;
-    private TopicScan<StoredEvent>? _newer;
+
+    /// <summary>The position in the shared reads, or null while the query reads the index.</summary>
+    private ReadCursor? _cursor;
+
+    /// <summary>No reader had the position at the last attempt. The first miss only costs a read of the index, which usually ends where a
+    /// reader is. After a second one the query opens a reader.</summary>
+    private bool _hasMissed;
 
     public async Task<IReadOnlyList<StoredEvent>?> ReadAsync(CancellationToken cancellation)
     {
         if (_next > _to) return null;
-        if (_newer is not null) return Take([.. (await _newer.ReadAsync(cancellation))!.Select(static each => each.Value)]);
+        if (_cursor is not null)
+        {
+            var records = await reads.ReadAsync(_cursor, mayOpenReader: _hasMissed, cancellation);
+            _hasMissed = records is null;
+            if (records is not null) return Take([.. records.Select(static record => record.Event).OfType<StoredEvent>()]);
+            _offset = new(_cursor.Next[_partition]);
+            _cursor = null;
+        }
+        return await ReadIndexAsync(cancellation);
+    }
+
+    public void Dispose()
+    {
+        if (_cursor is not null) reads.Release(_cursor);
+    }
+
+    private async Task<List<StoredEvent>> ReadIndexAsync(CancellationToken cancellation)
+    {
         var (events, response) = await log.ReadAsync(persistenceId, _next, _offset, cancellation);
+        // The topic may have been re-created while the query was behind.
+        if (_hasMissed && response.LastSequence >= _next) await log.Topic.RequireSameTopicAsync(cancellation);
         if (!isLive) _to = Math.Min(_to, response.LastSequence);
         var taken = Take(events);
         _offset = response.NextOffset;
         if (_offset < response.EndOffset) return taken;
         _next = Math.Max(_next, response.LastSequence + 1); // The last events may be deleted.
-        if (_next <= _to)
-            _newer = new(log.Topic, new Dictionary<int, long> { [log.Topic.PartitionOf(_key)] = _offset.Value }, true, OfEntity);
+        var offsets = Enumerable.Repeat(ReadCursor.NotRead, log.Topic.Options.Partitions).ToArray();
+        offsets[_partition] = _offset.Value;
+        _cursor = new(offsets, persistenceId);
         return taken;
     }
-
-    public ValueTask DisposeAsync() => _newer?.DisposeAsync() ?? ValueTask.CompletedTask;
-
-    private StoredEvent? OfEntity(in RecordView record) => record.Key.SequenceEqual(_key) ? StoredEvent.Read(record) : null;
 
     private List<StoredEvent> Take(List<StoredEvent> events)
     {

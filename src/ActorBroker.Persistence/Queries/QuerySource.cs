@@ -6,7 +6,7 @@ using Akka.Util;
 namespace ActorBroker.Persistence.Queries;
 
 /// <summary>One run of a query. It has one caller at a time.</summary>
-internal interface IQueryReader<T> : IAsyncDisposable
+internal interface IQueryReader<T> : IDisposable
 {
     /// <returns>The next results, which may be empty, or null if the query is complete.</returns>
     Task<IReadOnlyList<T>?> ReadAsync(CancellationToken cancellation);
@@ -22,6 +22,9 @@ internal static class QuerySource
         // The stage's own attributes give it an actor on another dispatcher, and the buffer behind that would hold 16 responses.
         .WithAttributes(Attributes.CreateName("actorBrokerQuery"))
         .SelectMany(static results => results);
+
+    /// <summary>Reads one element ahead, so that a stream completes after its last element without further demand.</summary>
+    public static Source<T, NotUsed> ReadAhead<T>(this Source<T, NotUsed> source) => source.Buffer(1, OverflowStrategy.Backpressure);
 
     private sealed class Run<T>(IQueryReader<T> reader) : IDisposable
     {
@@ -42,7 +45,7 @@ internal static class QuerySource
         {
             await _closing.CancelAsync();
             await _reading.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // The stream has got its failure, or has ended.
-            await reader.DisposeAsync();
+            reader.Dispose();
             Dispose();
             return Done.Instance;
         });

@@ -1,6 +1,4 @@
-using System.Globalization;
 using ActorBroker.Client;
-using ActorBroker.Client.Admin;
 using ActorBroker.Client.Connections;
 using ActorBroker.Client.Consuming;
 using ActorBroker.Protocol;
@@ -11,7 +9,7 @@ using Akka.Persistence;
 
 namespace ActorBroker.Persistence.Topics;
 
-/// <summary>A thread-safe handle for a plugin's topic with a key index. The first use creates the topic, or checks its configs.</summary>
+/// <summary>A thread-safe handle for a plugin's topic with a key index. Its first use runs the <see cref="TopicSetup"/>.</summary>
 internal sealed class KeyedTopic(KafkaClient client, PluginTopic options) : IAsyncDisposable
 {
     /// <summary>A probe would give up long before the client's retries end, and never show the reason.</summary>
@@ -28,7 +26,7 @@ internal sealed class KeyedTopic(KafkaClient client, PluginTopic options) : IAsy
     /// <summary>The partition that Kafka's Java producer would choose.</summary>
     public int PartitionOf(ReadOnlySpan<byte> key) => Murmur2.PartitionOf(key, options.Partitions);
 
-    /// <exception cref="ConfigurationException">The topic exists with other partitions or configs than the plugin needs.</exception>
+    /// <exception cref="ConfigurationException">The topic differs from the settings, and can't be changed.</exception>
     /// <exception cref="KafkaException">The client may not create the topic, or not describe its configs.</exception>
     public Task<OpenTopic> OpenAsync(CancellationToken cancellation)
     {
@@ -47,6 +45,23 @@ internal sealed class KeyedTopic(KafkaClient client, PluginTopic options) : IAsy
     {
         await OpenAsync(cancellation).ConfigureAwait(false);
         return await KeyReads.ReadAsync(client, request, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Returns the high watermark of each partition.</summary>
+    public async Task<long[]> EndsAsync(CancellationToken cancellation)
+    {
+        await OpenAsync(cancellation);
+        var partitions = Enumerable.Range(0, options.Partitions).Select(index => new TopicPartition(options.Name, index)).ToList();
+        var ends = await OffsetQueries.ListAsync(client, partitions.ToDictionary(each => each, _ => OffsetQueries.Latest), cancellation);
+        await RequireSameTopicAsync(cancellation);
+        return [.. partitions.Select(partition => ends[partition].Value)];
+    }
+
+    /// <exception cref="InvalidOperationException">The topic was deleted and created again.</exception>
+    public async Task RequireSameTopicAsync(CancellationToken cancellation)
+    {
+        var id = (await OpenAsync(cancellation)).Id;
+        await Retry.RunAsync(client.Options, token => RefreshAsync(client, options.Name, id, token), cancellation);
     }
 
     /// <summary>Reads from each partition. Akka's own check only asks the circuit breaker, which these plugins never open.</summary>
@@ -84,76 +99,11 @@ internal sealed class KeyedTopic(KafkaClient client, PluginTopic options) : IAsy
     {
         try
         {
-            return await FindOrCreateAsync();
+            return await new TopicSetup(client, options, _closing.Token).OpenAsync();
         }
         catch (KafkaException e) when (e.Code == ErrorCode.TopicAuthorizationFailed) // The broker's message does not name the topic.
         {
             throw new KafkaException(e.Code, $"The user needs Read, Write, DescribeConfigs and, at first, Create for {options.Name}.", e);
-        }
-    }
-
-    private async Task<OpenTopic> FindOrCreateAsync()
-    {
-        var closing = _closing.Token;
-        await new OwnedTopics(client).EnsureAsync(options.Name, options.Kind, "Akka.Persistence", NewTopicAsync, closing);
-        var (topic, configs) = await Retry.RunAsync(client.Options, DescribeAsync, closing);
-        if (topic.Partitions.Length != options.Partitions)
-            throw new ConfigurationException(
-                $"{options.Name} has {topic.Partitions.Length} partitions, but the plugin's configuration has {options.Partitions}. "
-                + "With another number, persistence ids would not find their records.");
-        configs["compaction.strategy"] = configs.GetValueOrDefault("compaction.strategy") ?? "offset";
-        if (Missing(options.Required) is { Length: > 0 } required)
-            throw new ConfigurationException(
-                $"{options.Name} lacks {required}. If a client has created it by reading, delete it, and the plugin creates it anew. "
-                + "Otherwise choose another topic.");
-        var wanted = options.ConfigsFor(topic.Partitions[0].ReplicaNodes.Length);
-        if (Missing(wanted.Where(config => IsWeaker(config.Key, config.Value))) is { Length: > 0 } durable)
-            Log.LessDurable(client.Options.Logging.CreateLogger(typeof(ActorBrokerPersistence).ToString()), options.Name, durable);
-        var maxBatchBytes = Math.Min(Number("max.message.bytes"), Number("segment.bytes"));
-        return new(
-            topic.TopicId, maxBatchBytes,
-            [.. topic.Partitions.Select(each => new PartitionWriter(client, new(options.Name, each.Index), topic.TopicId, closing))]);
-
-        int Number(string name) => int.Parse(configs[name]!, CultureInfo.InvariantCulture);
-
-        bool IsWeaker(string name, string expected) =>
-            long.TryParse(expected, CultureInfo.InvariantCulture, out var number)
-            && long.TryParse(configs.GetValueOrDefault(name), CultureInfo.InvariantCulture, out var actual)
-                ? (name is "flush.messages" && actual > number) || (name is "min.insync.replicas" && actual < number)
-                : name is "flush.messages" or "min.insync.replicas";
-
-        string Missing(IEnumerable<KeyValuePair<string, string>> expected) => string.Join(
-            ", ", expected.Where(each => configs.GetValueOrDefault(each.Key) != each.Value).Select(each => $"{each.Key}={each.Value}"));
-    }
-
-    /// <summary>Returns the replication factor. Brokers that are down count too, or a start during their outage would leave the journal
-    /// with fewer replicas permanently.</summary>
-    private async Task<int> DefaultReplicasAsync() =>
-        Math.Min((await new ClusterAdmin(client).DescribeAsync(_closing.Token)).Brokers.Count(broker => !broker.IsDraining), 3);
-
-    private async Task<CreateTopicsRequest.Topic> NewTopicAsync()
-    {
-        var replicas = options.ReplicationFactor > 0 ? options.ReplicationFactor : await DefaultReplicasAsync();
-        return new()
-        {
-            Name = options.Name,
-            NumPartitions = options.Partitions,
-            ReplicationFactor = (short)replicas,
-            Configs = [.. options.ConfigsFor(replicas).Select(config => new CreateTopicsRequest.Config(config.Key, config.Value))],
-        };
-    }
-
-    private async Task<(MetadataResponse.Topic, Dictionary<string, string?>)> DescribeAsync(CancellationToken cancellation)
-    {
-        var topic = (await client.RefreshAsync([options.Name], cancellation)).RequireTopic(options.Name);
-        try
-        {
-            var configs = await new ConfigAdmin(client).DescribeAsync(ConfigResourceType.Topic, options.Name, cancellation);
-            return (topic, configs.ToDictionary(config => config.Name, config => config.Value));
-        }
-        catch (TopicNotFoundException e)
-        {
-            throw new KafkaException(ErrorCode.UnknownTopicOrPartition, "This broker does not know the new topic yet.", e);
         }
     }
 }

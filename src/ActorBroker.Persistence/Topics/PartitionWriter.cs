@@ -14,7 +14,7 @@ namespace ActorBroker.Persistence.Topics;
 /// queue needs no limit of its own: each persistent actor has one write at a time.</remarks>
 internal sealed class PartitionWriter
 {
-    private const int MaxRequestBytes = 1 << 20;
+    public const int MaxRequestBytes = 1 << 20;
 
     /// <summary>The actors prepare their next writes while the broker flushes others. The order of the requests does not matter,
     /// because a persistence id has one write at a time.</summary>
@@ -29,7 +29,9 @@ internal sealed class PartitionWriter
 
     public PartitionWriter(KafkaClient client, TopicPartition partition, TopicId topic, CancellationToken closing)
     {
-        (_client, _partition, _topic) = (client, partition, topic);
+        _client = client;
+        _partition = partition;
+        _topic = topic;
         closing.Register(() => _queue.Writer.Complete());
         for (var i = 0; i < RequestsInFlight; i++) _ = RunAsync(closing);
     }
@@ -44,6 +46,16 @@ internal sealed class PartitionWriter
         return write.Task;
     }
 
+    /// <summary>Appends batches in one request, so that they keep their order unless some have to be retried.</summary>
+    /// <returns>The completed result of each batch, as from <see cref="AppendAsync"/>.</returns>
+    public async Task<Task<string?>[]> AppendInOrderAsync(IEnumerable<byte[]> batches, CancellationToken cancellation)
+    {
+        var writes = batches.Select(batch => new Write(batch, cancellation)).ToList();
+        Task<string?>[] results = [.. writes.Select(write => write.Task)];
+        await CompleteAsync(writes, cancellation);
+        return results;
+    }
+
     private async Task RunAsync(CancellationToken closing)
     {
         var writes = new List<Write>();
@@ -51,16 +63,21 @@ internal sealed class PartitionWriter
         {
             for (var bytes = 0; bytes < MaxRequestBytes && _queue.Reader.TryRead(out var write); bytes += write.Batch.Length)
                 writes.Add(write);
-            try
-            {
-                var attempts = 0;
-                await Retry.RunAsync(_client.Options, token => SendAsync(writes, refreshes: attempts++ > 0, token), closing);
-            }
-            catch (Exception e) // The callers get the exception, and the next writes try again.
-            {
-                foreach (var write in writes) write.TrySetException(e);
-            }
+            await CompleteAsync(writes, closing);
             writes.Clear();
+        }
+    }
+
+    private async Task CompleteAsync(List<Write> writes, CancellationToken cancellation)
+    {
+        try
+        {
+            var attempts = 0;
+            await Retry.RunAsync(_client.Options, token => SendAsync(writes, refreshes: attempts++ > 0, token), cancellation);
+        }
+        catch (Exception e) // The callers get the exception, and the next writes try again.
+        {
+            foreach (var write in writes) write.TrySetException(e);
         }
     }
 

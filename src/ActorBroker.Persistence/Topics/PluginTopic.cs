@@ -1,3 +1,4 @@
+using System.Globalization;
 using ActorBroker.Protocol;
 using Akka.Configuration;
 
@@ -7,6 +8,12 @@ namespace ActorBroker.Persistence.Topics;
 /// <param name="Configs">The entries of <c>topic-configs</c>, one on each line.</param>
 internal sealed record PluginTopic(string Name, int Partitions, short ReplicationFactor, TopicKind Kind, string Configs)
 {
+    private const string FlushMessages = "flush.messages";
+    private const string MinInSyncReplicas = "min.insync.replicas";
+
+    /// <summary>Whether opening an existing topic changes its configs to match these settings.</summary>
+    public bool AppliesConfigs { get; private init; } = true;
+
     /// <summary>The configs without which the plugin would lose events or accept two writers.</summary>
     public Dictionary<string, string> Required => new()
     {
@@ -15,34 +22,80 @@ internal sealed record PluginTopic(string Name, int Partitions, short Replicatio
         ["compaction.strategy"] = Kind == TopicKind.Journal ? "sequence" : "offset",
     };
 
+    /// <summary>The entries of <c>topic-configs</c> by name.</summary>
+    public Dictionary<string, string> Explicit => Configs.Split('\n', StringSplitOptions.RemoveEmptyEntries)
+        .Select(config => config.Split('=', 2, StringSplitOptions.TrimEntries)).ToDictionary(pair => pair[0], pair => pair[1]);
+
     /// <exception cref="ConfigurationException">A value is not allowed.</exception>
     public static PluginTopic OfJournal(Config plugin) => From(plugin, ActorBrokerPersistence.JournalId, TopicKind.Journal);
 
     /// <inheritdoc cref="OfJournal"/>
     public static PluginTopic OfSnapshots(Config plugin) => From(plugin, ActorBrokerPersistence.SnapshotStoreId, TopicKind.Snapshots);
 
+    /// <summary>An application that only runs queries and has no <c>topic-configs</c> must not undo the writer's settings.</summary>
+    public PluginTopic ForQueries() => this with { AppliesConfigs = Configs.Length > 0 };
+
     /// <summary>All configs of a new topic.</summary>
     public Dictionary<string, string> ConfigsFor(int replicas)
     {
-        var all = new Dictionary<string, string> { ["flush.messages"] = "1", ["retention.ms"] = "-1" };
-        if (replicas >= 3) all["min.insync.replicas"] = "2";
-        foreach (var config in Configs.Split('\n', StringSplitOptions.RemoveEmptyEntries))
-            if (config.Split('=', 2, StringSplitOptions.TrimEntries) is [var name, var value]) all[name] = value;
+        var all = new Dictionary<string, string> { [FlushMessages] = "1", ["retention.ms"] = "-1" };
+        if (replicas >= 3) all[MinInSyncReplicas] = "2";
+        foreach (var (name, value) in Explicit) all[name] = value;
         foreach (var (name, value) in Required) all.TryAdd(name, value);
         return all;
     }
 
+    /// <summary>Returns the changes that make an existing topic match these settings. A null value restores the broker's default. Other
+    /// configs belong to the operator, and stay unless they make the topic less durable than a new one.</summary>
+    /// <param name="actual">The topic's effective configs.</param>
+    /// <param name="applied">The names that <c>topic-configs</c> had when it was last applied.</param>
+    public Dictionary<string, string?> ChangesFor(int replicas, IReadOnlyDictionary<string, string?> actual, IEnumerable<string> applied)
+    {
+        var configured = Explicit;
+        var wanted = ConfigsFor(replicas);
+        var changes = new Dictionary<string, string?>();
+        foreach (var removed in applied.Except(configured.Keys)) changes[removed] = wanted.GetValueOrDefault(removed);
+        foreach (var (name, value) in wanted)
+        {
+            var current = actual.GetValueOrDefault(name);
+            if (configured.ContainsKey(name) ? !AreEqual(value, current) : IsLessDurable(name, value, current)) changes[name] = value;
+        }
+        return changes;
+    }
+
+    private static bool AreEqual(string wanted, string? actual) =>
+        string.Equals(wanted, actual, StringComparison.OrdinalIgnoreCase) || (NumberOf(wanted) is { } number && number == NumberOf(actual));
+
+    private static bool IsLessDurable(string name, string wanted, string? actual) => name switch
+    {
+        FlushMessages => NumberOf(actual) > NumberOf(wanted),
+        MinInSyncReplicas => NumberOf(actual) < NumberOf(wanted),
+        _ => false,
+    };
+
+    private static decimal? NumberOf(string? text) =>
+        decimal.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number) ? number : null;
+
     private static PluginTopic From(Config plugin, string defaults, TopicKind kind)
     {
         plugin = plugin.WithFallback(ActorBrokerPersistence.DefaultConfiguration.GetConfig(defaults));
-        var (partitions, replicas) = (plugin.GetInt("partitions"), plugin.GetInt("replication-factor"));
+        var partitions = plugin.GetInt("partitions");
+        var replicas = plugin.GetInt("replication-factor");
         if (partitions < 1 || replicas is < 0 or > short.MaxValue)
             throw new ConfigurationException($"{defaults}: partitions must be 1 or more, and replication-factor 0 or more.");
         var configs = plugin.GetStringList("topic-configs");
+        var names = configs.Select(config => config.Split('=', 2, StringSplitOptions.TrimEntries)[0]);
+        var isList = plugin.GetValue("topic-configs").GetString() is null or "";
+        if (!isList || configs.Any(config => !config.Contains('=', StringComparison.Ordinal)) || names.Distinct().Count() < configs.Count)
+            throw new ConfigurationException($"{defaults}: topic-configs must be a list of \"NAME=VALUE\" with distinct names.");
         var options = new PluginTopic(plugin.GetString("topic"), partitions, (short)replicas, kind, string.Join('\n', configs));
-        if (configs.Any(config => !config.Contains('=', StringComparison.Ordinal)) || options.Required.Except(options.ConfigsFor(1)).Any())
-            throw new ConfigurationException(
-                $"{defaults}: topic-configs is a list of \"NAME=VALUE\", and can't change {string.Join(", ", options.Required.Keys)}.");
+        if (options.Required.Except(options.ConfigsFor(1)).Any())
+            throw new ConfigurationException($"{defaults}: topic-configs can't change {string.Join(", ", options.Required.Keys)}.");
+        foreach (var (name, value) in options.Explicit)
+            if (name is "retention.ms" or "retention.bytes" && value != "-1")
+                throw new ConfigurationException(
+                    $"{defaults}: {name} has no effect on a compacted topic. Delete events and snapshots through their actor, "
+                    + "and set max.compaction.lag.ms if they must leave the disk by a deadline.");
         return options;
     }
 }

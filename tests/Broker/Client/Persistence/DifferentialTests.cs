@@ -1,8 +1,5 @@
-using Akka.Configuration;
 using Akka.Persistence;
 using Akka.Persistence.Query;
-using Akka.Persistence.Sql;
-using Akka.Persistence.Sql.Query;
 
 namespace ActorBroker.Tests.Broker.Client.Persistence;
 
@@ -19,19 +16,7 @@ public sealed class DifferentialTests(PersistenceBroker broker) : PersistenceTes
     public async Task Random_writes_deletions_snapshots_recoveries_and_queries_agree(int seed)
     {
         var folder = Directory.CreateTempSubdirectory("actorbroker-");
-        var database =
-            $"""connection-string = "Data Source={folder.FullName}/journal.db", provider-name = SQLite.MS, auto-initialize = on""";
-        var sql = Start(
-            ConfigurationFactory.ParseString($$"""
-                {{Common("sql")}}
-                akka.persistence.journal.plugin = akka.persistence.journal.sql
-                akka.persistence.snapshot-store.plugin = akka.persistence.snapshot-store.sql
-                akka.persistence.journal.sql { {{database}} }
-                akka.persistence.snapshot-store.sql { {{database}} }
-                akka.persistence.query.journal.sql { {{database}}, write-plugin = akka.persistence.journal.sql }
-                akka.persistence.query.journal.sql { refresh-interval = 10ms, journal-sequence-retrieval.query-delay = 10ms }
-                """).WithFallback(SqlPersistence.DefaultConfiguration),
-            system => system.ReadJournalFor<SqlReadJournal>(SqlReadJournal.Identifier));
+        var sql = StartSql($"{folder.FullName}/journal.db");
         // Small segments and frequent compactions let the steps meet sorted runs and removed events.
         var ours = Start("""akka.persistence.journal.actorbroker.topic-configs = ["segment.bytes=2000", "min.cleanable.dirty.ratio=0"]""");
 

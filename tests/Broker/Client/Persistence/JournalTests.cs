@@ -13,6 +13,7 @@ using Akka.Configuration;
 using Akka.Event;
 using Akka.Hosting;
 using Akka.Persistence;
+using Akka.Streams.Dsl;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -52,6 +53,19 @@ public sealed class JournalTests(PersistenceBroker broker) : PersistenceTest(bro
         object[] events = [new Picky("p"), 42, new WithActor(entity.Actor), "a+b"];
         await entity.PersistAsync(events);
         Assert.Equal([.. events[..3], "a", "b"], (await node.EntityAsync("ä/😀")).Recovered.Events);
+    }
+
+    [Fact]
+    public async Task An_event_keeps_its_own_timestamp_whatever_the_topic_does_with_record_timestamps()
+    {
+        var node = Start("""akka.persistence.journal.actorbroker.topic-configs = ["message.timestamp.before.max.ms=600000"]""");
+        long[] times = [new DateTime(2020, 1, 1).Ticks + 1234, DateTime.UtcNow.AddYears(1).Ticks, 5];
+        var writes = times.Select((time, i) => new AtomicWrite(new Persistent("red:old", i + 1, "a", timestamp: time))).ToList();
+        var journal = Akka.Persistence.Persistence.Instance.Apply(node.System).JournalFor(ActorBrokerPersistence.JournalId);
+        await journal.Ask<WriteMessagesSuccessful>(replyTo => new WriteMessages(writes, replyTo, 1), Node.Patience, default);
+
+        Assert.Equal(times, await node.ListAsync(node.Queries.CurrentEventsByTag("red").Select(each => each.Timestamp)));
+        Assert.Equal(times, await node.ListAsync(node.Queries.CurrentEventsByPersistenceId("a", 0, 9).Select(each => each.Timestamp)));
     }
 
     [Fact]
@@ -127,7 +141,7 @@ public sealed class JournalTests(PersistenceBroker broker) : PersistenceTest(bro
         Assert.IsType<DeleteMessagesSuccess>(await entity.DoAsync(actor => actor.DeleteMessages(2)));
         Assert.Equal(["3"], (await node.EntityAsync("a")).Recovered.Events);
         await entity.DoAsync(actor => actor.DeleteMessages(long.MaxValue));
-        await UntilAsync(async () => (await RecordsAsync()).Count == 3);
+        await UntilAsync(async () => (await RecordsAsync()).Count == 4); // With the marker and the record of topic-configs.
 
         Assert.Equal(["b1", "b2"], await node.EventsAsync(node.Queries.CurrentAllEvents()));
         var again = await node.EntityAsync("a");
@@ -175,27 +189,6 @@ public sealed class JournalTests(PersistenceBroker broker) : PersistenceTest(bro
             (await Assert.ThrowsAsync<ConfigurationException>(() => plain.EntityAsync("a"))).Message);
     }
 
-    [Fact]
-    public async Task A_topic_that_does_not_flush_is_used_with_a_warning()
-    {
-        await Start("akka.persistence.journal.actorbroker.topic-configs = [\"flush.messages=100\"]").EntityAsync("a");
-        var node = Start("akka.loglevel = WARNING");
-        var warning = FirstEventAsync<Warning>(node.System);
-        await node.EntityAsync("a");
-        Assert.Contains($"{Topic} lacks flush.messages=1,", $"{(await warning).Message}");
-    }
-
-    [Fact]
-    public async Task More_replicas_in_sync_than_the_plugin_wants_are_no_reason_for_a_warning()
-    {
-        const string Configs = "akka.persistence.journal.actorbroker.topic-configs";
-        await Start($"{Configs} = [\"flush.messages=100\", \"min.insync.replicas=3\"]").EntityAsync("a");
-        var node = Start($"akka.loglevel = WARNING\n{Configs} = [\"min.insync.replicas=2\"]");
-        var warning = FirstEventAsync<Warning>(node.System);
-        await node.EntityAsync("a");
-        Assert.Contains($"{Topic} lacks flush.messages=1, which", $"{(await warning).Message}");
-    }
-
     [Theory]
     [InlineData(AclOperation.Describe)]
     [InlineData(AclOperation.Create)]
@@ -230,6 +223,9 @@ public sealed class JournalTests(PersistenceBroker broker) : PersistenceTest(bro
     [Theory]
     [InlineData("partitons = 3", "has no key partitons")]
     [InlineData("serializer = nosuch", "has no serializer nosuch")]
+    [InlineData("topic-configs = [\"retention.ms=1000\"]", "retention.ms has no effect")]
+    [InlineData("topic-configs = [\"flush.ms=1\", \"flush.ms=2\"]", "distinct names")]
+    [InlineData("topic-configs = \"flush.ms=1\"", "must be a list")]
     public async Task A_setting_that_would_be_ignored_stops_the_journal(string setting, string reason)
     {
         var system = Start($"akka.loglevel = ERROR\nakka.persistence.journal.actorbroker.{setting}").System;

@@ -9,6 +9,9 @@ internal sealed class LossyRelay : IDisposable
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
     private int _toLose;
     private int _lost;
+    private int _connections;
+    private int _openConnections;
+    private long _responseBytes;
     private long _bytesToPass = long.MaxValue;
 
     public LossyRelay() => _listener.Start();
@@ -16,6 +19,13 @@ internal sealed class LossyRelay : IDisposable
     public string Address => $"{_listener.LocalEndpoint}";
 
     public int Lost => _lost;
+
+    /// <summary>All connections so far, including the closed ones.</summary>
+    public int Connections => Volatile.Read(ref _connections);
+
+    public int OpenConnections => Volatile.Read(ref _openConnections);
+
+    public long ResponseBytes => Volatile.Read(ref _responseBytes);
 
     public bool HasStalled { get; private set; }
 
@@ -46,7 +56,10 @@ internal sealed class LossyRelay : IDisposable
         using var client = accepted;
         using var broker = new TcpClient();
         await broker.ConnectAsync(IPAddress.Loopback, port);
+        Interlocked.Increment(ref _connections);
+        Interlocked.Increment(ref _openConnections);
         await Task.WhenAny(RequestAsync(), AnswerAsync());
+        Interlocked.Decrement(ref _openConnections);
 
         async Task RequestAsync()
         {
@@ -73,6 +86,7 @@ internal sealed class LossyRelay : IDisposable
                     Interlocked.Increment(ref _lost);
                     return;
                 }
+                Interlocked.Add(ref _responseBytes, count);
                 await client.GetStream().WriteAsync(buffer.AsMemory(0, count));
             }
         }

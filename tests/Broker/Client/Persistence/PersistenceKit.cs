@@ -5,6 +5,8 @@ using Akka.Configuration;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
 using Akka.Persistence.Query;
+using Akka.Persistence.Sql;
+using Akka.Persistence.Sql.Query;
 using Akka.Serialization;
 using Akka.Streams;
 using Akka.Streams.Dsl;
@@ -46,7 +48,9 @@ public abstract class PersistenceTest(PersistenceBroker broker) : IClassFixture<
 
     public Task DisposeAsync() => Task.WhenAll(_systems.Select(system => system.Terminate()));
 
-    internal Node Start(string hocon = "") => Start(
+    internal Node Start(string hocon = "") => Start(OurConfig(hocon), Node.OurQueries);
+
+    internal Config OurConfig(string hocon) =>
         ConfigurationFactory.ParseString(hocon).WithFallback($$"""
             akka.extensions = ["ActorBroker.Persistence.ActorBrokerPersistence, ActorBroker.Persistence"]
             akka.persistence.journal.plugin = akka.persistence.journal.actorbroker
@@ -55,8 +59,25 @@ public abstract class PersistenceTest(PersistenceBroker broker) : IClassFixture<
             {{Common("actorbroker")}}
             akka.persistence.journal.actorbroker.topic = {{Topic}}
             akka.persistence.snapshot-store.actorbroker.topic = {{Topic}}-snapshots
-            """),
-        Node.OurQueries);
+            """);
+
+    /// <summary>The settings of Akka.Persistence.Sql on a SQLite file, with the serializer and the event adapter of the tests.</summary>
+    internal static Config SqlConfig(string file)
+    {
+        var database = $"""connection-string = "Data Source={file}", provider-name = SQLite.MS, auto-initialize = on""";
+        return ConfigurationFactory.ParseString($$"""
+            {{Common("sql")}}
+            akka.persistence.journal.plugin = akka.persistence.journal.sql
+            akka.persistence.snapshot-store.plugin = akka.persistence.snapshot-store.sql
+            akka.persistence.journal.sql { {{database}} }
+            akka.persistence.snapshot-store.sql { {{database}} }
+            akka.persistence.query.journal.sql { {{database}}, write-plugin = akka.persistence.journal.sql }
+            akka.persistence.query.journal.sql { refresh-interval = 10ms, journal-sequence-retrieval.query-delay = 10ms }
+            """).WithFallback(SqlPersistence.DefaultConfiguration);
+    }
+
+    internal Node StartSql(string file) =>
+        Start(SqlConfig(file), system => system.ReadJournalFor<SqlReadJournal>(SqlReadJournal.Identifier));
 
     internal Node Start(Config config, Func<ActorSystem, IReadJournal> queries)
     {
@@ -92,6 +113,14 @@ internal sealed class Node(ActorSystem system, Func<ActorSystem, IReadJournal> q
 
     public async Task<List<object>> EventsAsync(Source<EventEnvelope, Akka.NotUsed> source) =>
         await ListAsync(source.Select(envelope => envelope.Event));
+
+    /// <returns>A function that waits for the next element, and throws at the stream's end.</returns>
+    public Func<Task<T>> Pull<T>(Source<T, Akka.NotUsed> source)
+    {
+        var queue = source.RunWith(Sink.Queue<T>().WithAttributes(Attributes.CreateInputBuffer(1, 1)), system.Materializer());
+        return async () =>
+            await queue.PullAsync().WaitAsync(Patience) is { HasValue: true } next ? next.Value : throw new EndOfStreamException();
+    }
 }
 
 internal sealed record Recovered(SnapshotOffer? Snapshot, List<object> Events, long LastSequenceNr);

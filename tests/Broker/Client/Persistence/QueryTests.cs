@@ -1,9 +1,6 @@
 using ActorBroker.Client;
 using ActorBroker.Persistence;
-using Akka;
 using Akka.Persistence.Query;
-using Akka.Streams;
-using Akka.Streams.Dsl;
 
 namespace ActorBroker.Tests.Broker.Client.Persistence;
 
@@ -16,8 +13,8 @@ public sealed class QueryTests(PersistenceBroker broker) : PersistenceTest(broke
         var (a, b) = (await node.EntityAsync("a"), await node.EntityAsync("b"));
         await a.PersistAsync("red:1", "blue:2");
         var (byId, byTag, all, ids) = (
-            Run(node, node.Queries.EventsByPersistenceId("a", 2, 3)), Run(node, node.Queries.EventsByTag("red")),
-            Run(node, node.Queries.AllEvents()), Run(node, node.Queries.PersistenceIds()));
+            node.Pull(node.Queries.EventsByPersistenceId("a", 2, 3)), node.Pull(node.Queries.EventsByTag("red")),
+            node.Pull(node.Queries.AllEvents()), node.Pull(node.Queries.PersistenceIds()));
         Assert.Equal(("blue:2", "red:1", "red:1", "a"), ((await byId()).Event, (await byTag()).Event, (await all()).Event, await ids()));
 
         await b.PersistAsync("red:b");
@@ -40,7 +37,7 @@ public sealed class QueryTests(PersistenceBroker broker) : PersistenceTest(broke
         var text = new string('x', 100_000); // The events need several responses.
         await entity.PersistAsync([.. Enumerable.Repeat(text, 30)]);
         Func<Task<EventEnvelope>>[] queries =
-            [Run(node, node.Queries.CurrentAllEvents()), Run(node, node.Queries.CurrentEventsByPersistenceId("a", 0, long.MaxValue))];
+            [node.Pull(node.Queries.CurrentAllEvents()), node.Pull(node.Queries.CurrentEventsByPersistenceId("a", 0, long.MaxValue))];
         foreach (var next in queries) await next();
         await entity.PersistAsync("later");
         foreach (var next in queries)
@@ -71,7 +68,7 @@ public sealed class QueryTests(PersistenceBroker broker) : PersistenceTest(broke
         Assert.Equal(3, (await node.EventsAsync(node.Queries.CurrentEventsByTag("red", Offset.FromEnd(3)))).Count);
         Assert.Equal(15, (await node.EventsAsync(node.Queries.CurrentAllEvents(Offset.FromEnd(16)))).Count);
         await (await node.EntityAsync("0")).PersistAsync("last");
-        if (partitions == 1) Assert.Equal("last", (await Run(node, node.Queries.AllEvents(Offset.FromEnd(1)))()).Event);
+        if (partitions == 1) Assert.Equal("last", (await node.Pull(node.Queries.AllEvents(Offset.FromEnd(1)))()).Event);
     }
 
     [Fact]
@@ -91,7 +88,7 @@ public sealed class QueryTests(PersistenceBroker broker) : PersistenceTest(broke
         await using var first = await EmbeddedBroker.StartAsync(new() { Port = port });
         var node = Start(config);
         await (await node.EntityAsync("a")).PersistAsync([.. Enumerable.Repeat(new string('x', 300_000), 30)]);
-        var next = Run(node, node.Queries.AllEvents());
+        var next = node.Pull(node.Queries.AllEvents());
         await next(); // The query's buffers are full, so it fetches again only when the new topic is longer than its offset.
         await first.DisposeAsync();
         await using var second = await EmbeddedBroker.StartAsync(new() { Port = port });
@@ -103,13 +100,5 @@ public sealed class QueryTests(PersistenceBroker broker) : PersistenceTest(broke
             while (true) Assert.Equal("a", (await next()).PersistenceId);
         });
         Assert.True(failure is InvalidOperationException or KafkaException { Code: Protocol.ErrorCode.OffsetOutOfRange }, $"{failure}");
-    }
-
-    /// <returns>A function that waits for the next element, and throws at the stream's end.</returns>
-    private static Func<Task<T>> Run<T>(Node node, Source<T, NotUsed> source)
-    {
-        var queue = source.RunWith(Sink.Queue<T>().WithAttributes(Attributes.CreateInputBuffer(1, 1)), node.System.Materializer());
-        return async () =>
-            await queue.PullAsync().WaitAsync(Node.Patience) is { HasValue: true } next ? next.Value : throw new EndOfStreamException();
     }
 }

@@ -1,0 +1,46 @@
+namespace ActorBroker.Persistence;
+
+/// <summary>The plugins and settings of a <see cref="JournalMigration"/>. A plugin's id is the path of its section in the
+/// configuration.</summary>
+public sealed record MigrationOptions
+{
+    /// <summary>The other journal, such as <c>akka.persistence.journal.sql</c>.</summary>
+    public required string JournalId { get; init; }
+
+    /// <summary>The other journal's queries, such as <c>akka.persistence.query.journal.sql</c>. They must include
+    /// <c>CurrentPersistenceIds</c> and <c>CurrentEventsByPersistenceId</c>. Without <c>CurrentAllEvents</c>, an import copies one entity
+    /// after the other.</summary>
+    public required string ReadJournalId { get; init; }
+
+    /// <summary>The other snapshot store, such as <c>akka.persistence.snapshot-store.sql</c>, or null to copy no snapshots.</summary>
+    public required string? SnapshotStoreId { get; init; }
+
+    public string ActorBrokerJournalId { get; init; } = ActorBrokerPersistence.JournalId;
+
+    public string ActorBrokerSnapshotStoreId { get; init; } = ActorBrokerPersistence.SnapshotStoreId;
+
+    /// <summary>Is called about once a second and after each phase, by one thread at a time.</summary>
+    public Action<MigrationProgress>? OnProgress { get; init; }
+
+    /// <summary>The metadata of events that may differ in the target, for a plugin that can't store it.</summary>
+    public EventMetadata IgnoredMetadata { get; init; }
+
+    /// <summary>Two events or snapshots match if this comparer says so, or if they serialize to the same bytes. The default uses
+    /// <see cref="object.Equals(object)"/>. Set it if a serializer is not deterministic and a type has no value equality.</summary>
+    public IEqualityComparer<object> PayloadComparer { get; init; } = EqualityComparer<object>.Default;
+
+    /// <summary>How long a plugin may take for one request, or for the next results of a query. The default is 5 minutes.</summary>
+    public TimeSpan Timeout { get; init; } = TimeSpan.FromMinutes(5);
+}
+
+/// <summary>What a journal stores about an event besides its sequence number and payload.</summary>
+[Flags]
+public enum EventMetadata
+{
+    None = 0,
+    Timestamp = 1,
+
+    /// <summary>The manifest of an event adapter. Akka.Persistence.Sql does not store it.</summary>
+    Manifest = 2,
+    Tags = 4,
+}
