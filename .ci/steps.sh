@@ -15,7 +15,7 @@ install_programs() {
   if [ ! -e "$policy" ]; then printf '#!/bin/sh\nexit 101\n' > "$policy" && chmod +x "$policy" && own_policy=true; fi
   apt-get update -qq &&
     apt-get install -y -qq --no-install-recommends kcat python3-kafka python3-confluent-kafka python3-pika python3-celery \
-      python3-lz4 python3-snappy python3-zstandard prometheus redis-server rsyslog rsyslog-kafka chromium iproute2 >/dev/null
+      python3-lz4 python3-snappy python3-zstandard postgresql prometheus redis-server rsyslog rsyslog-kafka chromium iproute2 >/dev/null
   status=$?
   if "$own_policy"; then rm "$policy"; fi
   [ "$status" -eq 0 ] || abort "apt-get failed."
@@ -67,6 +67,17 @@ run_tests() {
     f=1
   fi
   passed=$((passed + p)) failed=$((failed + f)) skipped=$((skipped + s))
+}
+
+# Usage: run_check NAME LIMIT [ARGUMENTS OF THE BENCHMARKS]
+# Runs a benchmark that also checks its results. It counts as one test.
+run_check() {
+  local name=$1 limit=$2 started=$SECONDS result=passed
+  shift 2
+  echo "=== $name"
+  timeout --kill-after 30s "$limit" dotnet run -c Release --no-build --project tests/Benchmarks -- "$@" || result=failed
+  if [ "$result" = passed ]; then passed=$((passed + 1)); else failed=$((failed + 1)); fi
+  report+="$name: $result in $((SECONDS - started)) s"$'\n'
 }
 
 abort() {

@@ -13,6 +13,7 @@
     - href: changing-a-topology.md
     - href: transactions.md
     - href: persistence.md
+    - href: migrate-journal.md
     - href: store-and-forward.md
     - href: amqp.md
     - href: priorities-and-limits.md

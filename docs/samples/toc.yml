@@ -7,3 +7,4 @@
 - href: IdempotentConsumer/README.md
 - href: EncryptedRecords/README.md
 - href: Accounts/README.md
+- href: JournalMigration/README.md

@@ -18,6 +18,7 @@ using ActorBroker.Tests.Benchmarks.Web;
 //   rebalances [MEMBERS PARTITIONS]
 //   delayed [RECORDS]
 //   persistence [EVENTS]
+//   migration [EVENTS] [--export]
 //   streams [RECORDS KEYS]       0 skips the count or the takeover
 //   amqp [ROUNDS MESSAGES]
 //   amqp-declare [DURABLE_QUEUES]
@@ -54,6 +55,13 @@ if (args is ["rebalances", .. var sizes])
 if (args is ["persistence", .. var stored])
 {
     await Journals.RunAsync(Console.Out, stored is [var events] ? int.Parse(events) : 10_000_000);
+    return 0;
+}
+
+if (args is ["migration", .. var migrated])
+{
+    var events = migrated.Except(["--export"]).SingleOrDefault() is { } size ? int.Parse(size) : 1_000_000;
+    await Migrations.RunAsync(Console.Out, events, exports: migrated.Contains("--export"));
     return 0;
 }
 

@@ -5,11 +5,13 @@ namespace ActorBroker.Tests.Interop;
 /// <summary>Runs the programs in docs/samples by <c>dotnet run</c>, which also builds them, because the solution does not.</summary>
 public sealed class SamplesTests
 {
-    /// <summary>The sample Accounts needs brokers and commands, so <see cref="AccountsSampleTests"/> runs it.</summary>
+    /// <summary>The sample Accounts needs brokers and commands, so <see cref="AccountsSampleTests"/> runs it. The benchmark
+    /// <c>migration</c> runs JournalMigration, which needs PostgreSQL.</summary>
     public static TheoryData<string> Samples { get; } =
     [
         .. Directory.GetFiles(Repository.PathOf("docs", "samples"), "*.csproj", SearchOption.AllDirectories)
-            .Select(project => Path.GetFileNameWithoutExtension(project)).Where(name => name != "Accounts").Order(),
+            .Select(project => Path.GetFileNameWithoutExtension(project))
+            .Where(name => name is not ("Accounts" or "JournalMigration")).Order(),
     ];
 
     [Theory]
