@@ -170,8 +170,8 @@ public sealed class Consumer<T> : IAsyncDisposable
     }
 
     /// <summary>Returns records as they arrive, until <paramref name="cancellation"/>.</summary>
-    /// <exception cref="DeserializationException">A record can't be deserialized, and the failure policy stops the
-    /// consumer.</exception>
+    /// <exception cref="DeserializationException">A record can't be deserialized, and the failure policy neither dead-letters nor
+    /// skips it. With the default policy, a new loop reads the other partitions, and retries the record after its backoff.</exception>
     /// <exception cref="CorruptRecordException">Records of a partition are damaged. The exception says how to skip them.</exception>
     /// <exception cref="KafkaException">A broker returned an error that is not retriable. A new loop tries again.</exception>
     public async IAsyncEnumerable<Record<T>> ReadAsync([EnumeratorCancellation] CancellationToken cancellation = default)
@@ -185,7 +185,7 @@ public sealed class Consumer<T> : IAsyncDisposable
                 var record = _plain is null ? await TryReceiveAsync(records, cancellation) : TryReceive(records, _plain);
                 if (record is null)
                 {
-                    await HandleUnreadableAsync(records, cancellation);
+                    await HandleUnreadableAsync(records, isLoop: true, cancellation);
                     continue;
                 }
                 yield return record;
@@ -232,7 +232,7 @@ public sealed class Consumer<T> : IAsyncDisposable
                 var record = _plain is null ? await TryReceiveAsync(records, cancellation) : TryReceive(records, _plain);
                 if (record is null)
                 {
-                    await HandleUnreadableAsync(records, cancellation);
+                    await HandleUnreadableAsync(records, isLoop: false, cancellation);
                     continue;
                 }
                 _consumer.Partitions.Track(records, new(record.Offset));
@@ -271,7 +271,7 @@ public sealed class Consumer<T> : IAsyncDisposable
                 var record = _plain is null ? await TryReceiveAsync(from, cancellation) : TryReceive(from, _plain);
                 if (record is not null) batch.Add(record);
                 else if (batch.Count > 0) break; // The policy may commit past the record, so the loop must finish the earlier ones first.
-                else await HandleUnreadableAsync(from, cancellation);
+                else await HandleUnreadableAsync(from, isLoop: true, cancellation);
             }
         }
         catch (Exception e) when (batch.Count > 0 && e is CorruptRecordException or OperationCanceledException)
@@ -281,11 +281,11 @@ public sealed class Consumer<T> : IAsyncDisposable
         return batch;
     }
 
-    private Task HandleUnreadableAsync(FetchedRecords from, CancellationToken cancellation)
+    private Task HandleUnreadableAsync(FetchedRecords from, bool isLoop, CancellationToken cancellation)
     {
         var error = _serializerError!; // The attempt that returned no record has set it.
         _serializerError = null;
-        return _unreadable.HandleAsync(from, error, cancellation);
+        return _unreadable.HandleAsync(from, error, isLoop, cancellation);
     }
 
     /// <returns>The current record, or null if the serializer has failed.</returns>

@@ -2,7 +2,7 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Client;
 
-/// <summary>A record can't be deserialized, and the consumer's policy is <see cref="FailurePolicy.Stop"/>. The consumer stays at this
+/// <summary>A record can't be deserialized, and the failure policy neither dead-letters nor skips it. The consumer stays at this
 /// record. To skip it, call <c>consumer.Seek(e.Partition, e.Offset + 1)</c> and continue to read.</summary>
 /// <param name="partition">The record's partition.</param>
 /// <param name="offset">The record's offset.</param>

@@ -22,11 +22,10 @@ catch (DeserializationException e)
     Console.WriteLine($"With another key: {e.GetType().Name}");
 }
 
-// Each call has a new group, so it reads the first record. By default, it would retry a record that it can't decrypt.
+// Each call has a new group, so it reads the first record.
 async Task<T> ReadAsync<T>(ISerializer<T> serializer)
 {
-    await using var consumer =
-        client.CreateConsumer($"{Guid.NewGuid()}", options => options with { FailurePolicy = FailurePolicy.Stop() }, serializer);
+    await using var consumer = client.CreateConsumer($"{Guid.NewGuid()}", serializer: serializer);
     consumer.Subscribe("patients");
     return (await consumer.ReadAsync().FirstAsync()).Value!;
 }

@@ -8,8 +8,11 @@ internal sealed class UnreadableRecords(ConsumerPartitions partitions, FailureHa
 
     /// <summary>Handles a failed attempt to deserialize the current record. Afterwards the reader is past the record, or stopped until the
     /// next attempt. The application must have finished the earlier records, unless the consumer tracks them.</summary>
-    /// <exception cref="DeserializationException">The policy stops the consumer, which stays at the record.</exception>
-    public async Task HandleAsync(FetchedRecords from, Exception cause, CancellationToken cancellation)
+    /// <param name="isLoop">Whether the application's own loop is reading. It would seem to hang if it were not told about a record that
+    /// is retried without a limit.</param>
+    /// <exception cref="DeserializationException">The policy stops the consumer, or a loop's record is retried without a limit. The
+    /// consumer stays at the record.</exception>
+    public async Task HandleAsync(FetchedRecords from, Exception cause, bool isLoop, CancellationToken cancellation)
     {
         var bytes = ConsumedRecord.Copy(from);
         var record = bytes.ToRecord();
@@ -17,8 +20,7 @@ internal sealed class UnreadableRecords(ConsumerPartitions partitions, FailureHa
         var earlier = partitions.FailureAt(partition, bytes.Offset);
         var failure = RecordFailure.After(earlier, cause, failures.Policy);
         failures.Report(record, failure);
-        if (failure.Action == FailureAction.Stop)
-            throw new DeserializationException(from.Partition, record.Offset, bytes.Key, bytes.Value ?? [], cause);
+        if (failure.Action == FailureAction.Stop) throw Unreadable();
 
         var isHandled = failure.Action == FailureAction.Skip;
         if (failure.Action == FailureAction.DeadLetter)
@@ -32,6 +34,9 @@ internal sealed class UnreadableRecords(ConsumerPartitions partitions, FailureHa
         if (!partitions.TryBackOff(from, bytes.Offset, failure)) return;
         if (earlier is null) failures.ReportBlocked(from.Partition, record);
         _ = EndBackoffAsync(partition, failure); // It does not throw.
+        if (isLoop && failures.Policy.MaxAttempts is null) throw Unreadable();
+
+        DeserializationException Unreadable() => new(from.Partition, record.Offset, bytes.Key, bytes.Value ?? [], cause);
     }
 
     /// <summary>Cancels the backoff timers.</summary>

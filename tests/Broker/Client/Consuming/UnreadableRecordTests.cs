@@ -34,7 +34,7 @@ public sealed class UnreadableRecordTests(ConsumerBroker broker) : IClassFixture
     public async Task Retry_blocks_only_the_partition_of_the_record_until_it_can_be_read(bool inBatches)
     {
         await using var consumer = Subscribe(FailurePolicy.Retry with { Backoff = Soon, MaxBackoff = Soon });
-        var reading = ReadAsync(consumer, count: 4, inBatches);
+        var reading = ReadDespiteFailuresAsync(consumer, count: 4, inBatches);
         await UntilAsync(() => _serializer.Failures > 6);
         await broker.ProduceAsync(_name, [7], partition: _ => 1);
         await UntilAsync(() => _read.Count == 2);
@@ -49,11 +49,12 @@ public sealed class UnreadableRecordTests(ConsumerBroker broker) : IClassFixture
     }
 
     [Fact]
-    public async Task A_seek_ends_the_backoff()
+    public async Task Retry_tells_the_loop_about_the_record_and_a_seek_ends_the_backoff()
     {
         await using var consumer = Subscribe(FailurePolicy.Retry with { Backoff = TimeSpan.FromMinutes(5) });
+        await Assert.ThrowsAsync<DeserializationException>(() => ReadAsync(consumer, count: 2, inBatches: false));
         var reading = ReadAsync(consumer, count: 2, inBatches: false);
-        await UntilAsync(() => BlockedPartitions.Of(_name) == 1);
+        Assert.Equal(1, BlockedPartitions.Of(_name));
         consumer.Seek(First, 2);
         await reading;
         Assert.Equal([0, 2], _read);
@@ -140,6 +141,19 @@ public sealed class UnreadableRecordTests(ConsumerBroker broker) : IClassFixture
     }
 
     /// <summary>Reads until <see cref="_read"/> has this many values.</summary>
+    private async Task ReadDespiteFailuresAsync(Consumer<int> consumer, int count, bool inBatches)
+    {
+        while (_read.Count < count)
+            try
+            {
+                await ReadAsync(consumer, count, inBatches);
+            }
+            catch (DeserializationException e)
+            {
+                Assert.Equal(1, e.Offset);
+            }
+    }
+
     private async Task ReadAsync(Consumer<int> consumer, int count, bool inBatches)
     {
         var records = inBatches ? consumer.ReadBatchesAsync(cancellation: _limit).SelectMany(batch => batch) : consumer.ReadAsync(_limit);
