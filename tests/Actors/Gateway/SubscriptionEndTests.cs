@@ -57,7 +57,7 @@ public sealed class SubscriptionEndTests(GatewayFixture fixture)
 
     [Fact]
     [Trait("Category", "Process")]
-    public async Task The_confirm_timeout_limits_the_wait_and_the_reason_is_still_the_bad_record()
+    public async Task The_confirm_timeout_limits_the_wait_and_the_reason_advises_no_reset_past_unconfirmed_records()
     {
         var topic = await fixture.TopicAsync(records: 2);
         await StoreAsync(topic, partition: 0, OversizedBytes);
@@ -65,7 +65,9 @@ public sealed class SubscriptionEndTests(GatewayFixture fixture)
             _peer.Subscribe(new Subscribe(topic, topic) { StartAt = StartAt.Earliest, ConfirmTimeout = TimeSpan.FromSeconds(3) });
         await _peer.AskAsync<Confirmed>(Receive(subscriber, 2)[0].Confirm());
 
-        Assert.Equal(GatewayError.MessageTooLarge, subscriber.ExpectMsg<SubscriptionEnded>().Error);
+        var ended = subscriber.ExpectMsg<SubscriptionEnded>();
+        Assert.Equal(GatewayError.SubscriberSilent, ended.Error);
+        Assert.DoesNotContain("reset-offsets", ended.Reason, StringComparison.Ordinal);
         Assert.Equal(1, await CommittedAsync(topic, partition: 0));
     }
 

@@ -188,13 +188,12 @@ internal sealed class PeerSubscriptions(
         if (_open.ContainsKey(subscription.Id)) After(subscription, Task.Delay(GracePeriod, time), () => End(subscription, why));
     }
 
-    /// <param name="why">The reason, or null if the subscriber needs no message. An earlier reason for draining takes precedence.</param>
+    /// <param name="why">The reason, or null if the subscriber needs no message.</param>
     private void End(Subscription subscription, GatewayException? why)
     {
         var id = subscription.Id;
         if (!_open.Remove(id)) return;
         if (_open.Count == 0) _drained?.TrySetResult();
-        if (why is not null) why = subscription.DrainReason ?? why;
         if (_starting.Remove(id, out var starting)) starting.SetException(why ?? Unknown());
         _closing[id] = subscription.CloseAsync(starting is null ? why : null);
         _closing[id].ContinueWith(

@@ -51,6 +51,7 @@ internal sealed class Subscription(
     public bool IsDrained => IsDraining && _window.Oldest == _window.Next;
 
     /// <summary>The first reason for draining, or null if there is none to report to the subscriber.</summary>
+    /// <remarks>Report it only if <see cref="IsDrained"/>. It may advise an offset reset, which would skip unconfirmed records.</remarks>
     public GatewayException? DrainReason { get; private set; }
 
     public Task JoinedAsync(TimeSpan limit) => source.JoinedAsync(_ended.Token).WaitAsync(limit, time);
