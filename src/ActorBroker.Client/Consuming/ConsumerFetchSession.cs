@@ -32,7 +32,8 @@ internal sealed class ConsumerFetchSession
             [
                 .. _session.Forgotten.GroupBy(
                     each => each.Id.Topic, each => each.Id.Partition,
-                    (topic, indexes) => new FetchRequest.ForgottenTopic(topic, TopicId.None, [.. indexes])),
+                    (topic, indexes) => new FetchRequest.ForgottenTopic(
+                        targets.TopicId.IsNone ? topic : "", targets.TopicId, [.. indexes])),
             ],
         };
 

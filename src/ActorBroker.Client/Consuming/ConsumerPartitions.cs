@@ -39,6 +39,10 @@ internal sealed class ConsumerPartitions(ConsumerOptions options)
         }
     }
 
+    /// <summary>If this is not None, the consumer reads one topic and fetches it by this id, so a broker never returns records of a
+    /// re-created topic. Set it before adding partitions.</summary>
+    public TopicId PinnedTopicId { get; set; }
+
     /// <summary>The limit that <see cref="FindStuck"/> applies.</summary>
     public TimeSpan MaxPollInterval => options.MaxPollInterval;
 
@@ -354,7 +358,7 @@ internal sealed class ConsumerPartitions(ConsumerOptions options)
                 isStale |= leader.IsNone || partition.IsStale;
                 if (leader.IsNone || partition.IsPaused || isBusy(leader)) continue;
                 var isFull = room <= 0 || partition.WaitingBytes >= options.MaxPartitionFetchBytes;
-                if (!plan.TryGetValue(leader, out var targets)) plan[leader] = targets = new(share);
+                if (!plan.TryGetValue(leader, out var targets)) plan[leader] = targets = new(share, PinnedTopicId);
                 if (isFull) targets.HasFull = true;
                 else if (partition.IsFetchable(options.MaxPartitionFetchBytes)) targets.Add(partition);
             }
@@ -385,7 +389,7 @@ internal sealed class ConsumerPartitions(ConsumerOptions options)
             foreach (var topic in response.Responses)
                 foreach (var answer in topic.Partitions)
                 {
-                    if (targets.Find(topic.Name, answer.Head.Index) is not var (partition, from)) continue;
+                    if (targets.Find(targets.NameOf(topic), answer.Head.Index) is not var (partition, from)) continue;
                     var result = partition.Receive(from, answer, options);
                     if (result != FetchResult.Ok) problems.Add((partition.Id, result));
                 }

@@ -6,7 +6,8 @@ namespace ActorBroker.Client.Consuming;
 
 /// <summary>The partitions of one Fetch request with their offsets, sorted by topic.</summary>
 /// <param name="maxBytes">The size limit of the response.</param>
-internal sealed class FetchTargets(int maxBytes) : IEnumerable<AssignedPartition>
+/// <param name="topicId">See <see cref="ConsumerPartitions.PinnedTopicId"/>.</param>
+internal sealed class FetchTargets(int maxBytes, TopicId topicId = default) : IEnumerable<AssignedPartition>
 {
     private readonly List<(AssignedPartition Partition, Offset From, Epoch LastEpoch)> _targets = [];
     private readonly Dictionary<TopicPartition, int> _indexes = [];
@@ -14,6 +15,9 @@ internal sealed class FetchTargets(int maxBytes) : IEnumerable<AssignedPartition
     /// <summary>Whether the leader has partitions that are not fetched, because the application must first read their buffered
     /// records.</summary>
     public bool HasFull { get; set; }
+
+    /// <summary>The id by which the request names its only topic, or None if it uses names.</summary>
+    public TopicId TopicId => topicId;
 
     public int Count => _targets.Count;
 
@@ -27,6 +31,9 @@ internal sealed class FetchTargets(int maxBytes) : IEnumerable<AssignedPartition
     /// <returns>The partition and its fetch offset, or null if the request did not contain it.</returns>
     public (AssignedPartition Partition, Offset From)? Find(string topic, int partition) =>
         _indexes.TryGetValue(new(topic, partition), out var at) ? (_targets[at].Partition, _targets[at].From) : null;
+
+    /// <summary>Returns the name of a topic of the response, which has only the id if the request has.</summary>
+    public string NameOf(in FetchResponse.Topic topic) => topicId.IsNone ? topic.Name : _targets[0].Partition.Id.Topic;
 
     public IEnumerator<AssignedPartition> GetEnumerator() => _targets.Select(target => target.Partition).GetEnumerator();
 
@@ -53,7 +60,7 @@ internal sealed class FetchTargets(int maxBytes) : IEnumerable<AssignedPartition
             while (end < named.Count && named[end].Partition.Id.Topic == topic) end++;
             var partitions = new FetchRequest.Partition[end - start];
             for (var i = start; i < end; i++) partitions[i - start] = named[i].Asked;
-            topics.Add(new(topic, TopicId.None, partitions));
+            topics.Add(new(topic, topicId, partitions));
         }
         return new()
         {

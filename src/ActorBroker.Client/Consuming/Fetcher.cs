@@ -15,6 +15,8 @@ internal sealed class Fetcher(KafkaClient client, ConsumerOptions options, Consu
     /// <summary>From version 13 on, requests have topic ids instead of names.</summary>
     public const short MaxVersion = 12;
 
+    private const short VersionWithTopicIds = 13;
+
     /// <summary>The pause after an empty response while other partitions are full, because then the broker answers without waiting for
     /// records.</summary>
     private static readonly TimeSpan EmptyPause = TimeSpan.FromMilliseconds(50);
@@ -95,7 +97,8 @@ internal sealed class Fetcher(KafkaClient client, ConsumerOptions options, Consu
                 var connection = await client.BrokerAsync(leader, Purpose.Fetch, stop);
                 var session = _sessions.GetOrAdd(leader, static _ => new());
                 var request = session.ToRequest(targets, options);
-                var response = await connection.SendAsync(request, stop, MaxVersion, options.FetchMaxWait + client.Options.RequestTimeout);
+                var version = VersionFor(targets, connection.Versions);
+                var response = await connection.SendAsync(request, stop, version, options.FetchMaxWait + client.Options.RequestTimeout);
                 if (!session.Responded(response)) return;
                 KafkaException.ThrowIfError(response.ErrorCode);
                 foreach (var (partition, result) in partitions.Receive(targets, response)) Report(partition, result);
@@ -111,6 +114,15 @@ internal sealed class Fetcher(KafkaClient client, ConsumerOptions options, Consu
         _fetches.TryRemove(leader, out _);
         ended.SetResult();
         partitions.FetchIsDue.Set();
+    }
+
+    /// <exception cref="KafkaException">The broker can only fetch by name, which may return records of a re-created topic.</exception>
+    private static short VersionFor(FetchTargets targets, BrokerVersions versions)
+    {
+        if (targets.TopicId.IsNone) return MaxVersion;
+        return versions.Pick(ApiKey.Fetch, VersionWithTopicIds) == VersionWithTopicIds
+            ? VersionWithTopicIds
+            : throw new KafkaException(ErrorCode.UnsupportedVersion, "The broker can't fetch by topic id. Kafka 3.1 or later is required");
     }
 
     private void Pause(BrokerId leader, int partitionCount)
@@ -155,7 +167,9 @@ internal sealed class Fetcher(KafkaClient client, ConsumerOptions options, Consu
         {
             try
             {
-                await client.RefreshAsync([.. partitions.All.Select(p => p.Topic).Distinct()], stop);
+                string[] topics = [.. partitions.All.Select(p => p.Topic).Distinct()];
+                var metadata = await client.RefreshAsync(topics, stop);
+                if (topics is [var topic] && IsRecreated(metadata.Topic(topic))) partitions.Failed(new TopicRecreatedException(topic));
                 partitions.Refreshed();
                 partitions.FetchIsDue.Set();
             }
@@ -169,6 +183,10 @@ internal sealed class Fetcher(KafkaClient client, ConsumerOptions options, Consu
         _refreshedAt = _time.GetTimestamp();
         partitions.FetchIsDue.Set();
     }
+
+    /// <summary>A leader responds to the old id with a retriable error, so only the metadata show that the id is gone for good.</summary>
+    private bool IsRecreated(MetadataResponse.Topic? topic) =>
+        !partitions.PinnedTopicId.IsNone && topic is { TopicId.IsNone: false } && topic.TopicId != partitions.PinnedTopicId;
 
     /// <summary>Passes errors that can't be retried to the application.</summary>
     private async Task RunAsync(Func<Task> work)

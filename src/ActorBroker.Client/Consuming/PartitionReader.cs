@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using ActorBroker.Client.Connections;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
@@ -24,8 +23,8 @@ internal sealed record ReadRange(string Topic, IReadOnlyDictionary<TopicPartitio
     public TopicId TopicId { get; init; }
 }
 
-/// <summary>Reads partitions of one topic without a group, either up to fixed ends or live. It never returns records of a re-created
-/// topic. One caller at a time may use it.</summary>
+/// <summary>Reads partitions of one topic without a group, either up to fixed ends or live. It fetches by topic id, so it never
+/// returns records of a re-created topic. One caller at a time may use it.</summary>
 /// <remarks>The reader has its own connections, because a broker responds to the requests of a connection in order and a fetch
 /// waits.</remarks>
 internal sealed class PartitionReader : IAsyncDisposable
@@ -33,9 +32,6 @@ internal sealed class PartitionReader : IAsyncDisposable
     private readonly KafkaClient _client;
     private readonly RecordConsumer _consumer;
     private readonly ReadRange _range;
-
-    /// <summary>The <see cref="Stopwatch"/> timestamp at which the last successful check of the topic id began.</summary>
-    private long _checkedAt;
 
     private PartitionReader(ClientOptions client, ConsumerOptions options, ReadRange range)
     {
@@ -93,7 +89,11 @@ internal sealed class PartitionReader : IAsyncDisposable
         while (_range.IsLive || RemoveFinished() > 0)
         {
             cancellation.ThrowIfCancellationRequested();
-            if (await TryNextAsync(cancellation).ConfigureAwait(false) is { } records) return records;
+            if (_consumer.TryNext(out var records))
+            {
+                if (!_range.IsLive) records.Limit = Ends[records.Partition];
+                return records;
+            }
             var readable = _consumer.Partitions.IsReadable;
             var left = maxWait - time.GetElapsedTime(started);
             if (maxWait == Timeout.InfiniteTimeSpan) await readable.WaitAsync(cancellation).ConfigureAwait(false);
@@ -103,15 +103,13 @@ internal sealed class PartitionReader : IAsyncDisposable
         return null;
     }
 
-    /// <summary>Requests the topic's metadata. An idle live reader can call this to notice new partitions or a re-created topic.</summary>
+    /// <summary>Requests the topic's metadata. An idle live reader can call this to notice new partitions.</summary>
     /// <exception cref="TopicRecreatedException">The topic was deleted and created again.</exception>
     /// <exception cref="KafkaException">The topic did not exist until the retries ended.</exception>
     public async Task<MetadataResponse.Topic> CheckTopicAsync(CancellationToken cancellation)
     {
-        var started = Stopwatch.GetTimestamp();
         var topic = await Retry.RunAsync(_client.Options, DescribeAsync, cancellation).ConfigureAwait(false);
         if (!TopicId.IsNone && topic.TopicId != TopicId) throw new TopicRecreatedException(_range.Topic);
-        _checkedAt = started;
         return topic;
     }
 
@@ -125,6 +123,7 @@ internal sealed class PartitionReader : IAsyncDisposable
     {
         var topic = await CheckTopicAsync(cancellation).ConfigureAwait(false);
         TopicId = topic.TopicId;
+        _consumer.Partitions.PinnedTopicId = topic.TopicId;
         Starts = _range.Starts?.ToDictionary()
             ?? topic.Partitions.ToDictionary(partition => new TopicPartition(_range.Topic, partition.Index), _ => Offset.None);
         var unknown = Starts.Keys.Where(partition => Starts[partition].IsNone);
@@ -143,25 +142,6 @@ internal sealed class PartitionReader : IAsyncDisposable
 
         Task<Dictionary<TopicPartition, Offset>> ListAsync(IEnumerable<TopicPartition> partitions, long timestamp) =>
             OffsetQueries.ListAsync(_client, partitions.ToDictionary(partition => partition, _ => timestamp), cancellation);
-    }
-
-    /// <summary>A fetch names its topic, so it would continue at the old offset in a re-created topic. One check of the id covers all
-    /// records that arrived before it.</summary>
-    private async ValueTask<FetchedRecords?> TryNextAsync(CancellationToken cancellation)
-    {
-        FetchedRecords? records;
-        try
-        {
-            if (!_consumer.TryNext(out records)) return null;
-        }
-        catch (KafkaException e) when (e.Code == ErrorCode.OffsetOutOfRange)
-        {
-            await CheckTopicAsync(cancellation).ConfigureAwait(false);
-            throw;
-        }
-        if (records.ReceivedAt >= _checkedAt) await CheckTopicAsync(cancellation).ConfigureAwait(false);
-        if (!_range.IsLive) records.Limit = Ends[records.Partition];
-        return records;
     }
 
     /// <summary>Stops fetching the partitions that have reached their ends.</summary>

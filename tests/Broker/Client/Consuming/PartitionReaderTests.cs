@@ -61,6 +61,38 @@ public sealed class PartitionReaderTests(ConsumerBroker broker) : IClassFixture<
         Assert.Equal(["7"], await ReadAsync(reader, count: 1));
     }
 
+    [Fact]
+    public async Task Returns_fetched_records_without_another_round_trip()
+    {
+        await broker.CreateTopicAsync("direct");
+        await using var reader = await OpenAsync(new("direct") { IsLive = true });
+        await broker.ProduceAsync("direct", [7]);
+        await UntilAsync(async () =>
+        {
+            var next = reader.NextAsync(TimeSpan.Zero, _limit);
+            Assert.True(next.IsCompleted);
+            return await next is not null;
+        });
+    }
+
+    [Fact]
+    public async Task Reads_by_topic_id_in_a_fetch_session_that_loses_partitions()
+    {
+        const int Partitions = ConsumerFetchSession.MinPartitions + 2;
+        await broker.CreateTopicAsync("session", Partitions);
+        await broker.ProduceAsync("session", Enumerable.Range(0, Partitions), value => value);
+        var starts = Enumerable.Range(0, Partitions).ToDictionary(index => new TopicPartition("session", index), _ => Offset.Zero);
+        var ends = starts.Keys.ToDictionary(partition => partition, partition => new Offset(partition.Partition == 0 ? 3 : 1));
+        await using var reader = await OpenAsync(new("session", starts) { Ends = ends });
+        await ReadAsync(reader, count: Partitions);
+        foreach (var value in new[] { 100, 101 })
+        {
+            var reading = ReadAsync(reader, count: 1);
+            await broker.ProduceAsync("session", [value], _ => 0);
+            Assert.Equal([$"{value}"], await reading);
+        }
+    }
+
     [Theory]
     [InlineData(1)] // The reader's offset is out of range in the new topic.
     [InlineData(5)]
