@@ -2,6 +2,7 @@ using ActorBroker.Client.Connections;
 using ActorBroker.Client.Hosting;
 using ActorBroker.Client.Producing;
 using ActorBroker.Client.Shares;
+using ActorBroker.Client.Workers;
 using Akka.Actor;
 using Microsoft.Extensions.Logging;
 
@@ -36,6 +37,8 @@ public sealed class ActorBrokerClient : IAsyncDisposable
 
     /// <summary>The options for parts of the program that need their own connections.</summary>
     internal ClientOptions Options => _client.Options;
+
+    internal StoppedWorkers StoppedWorkers { get; } = new();
 
     /// <summary>Connects a program that has no actors. Dispose the client at the end.</summary>
     /// <param name="bootstrapServers">The addresses of some brokers, as HOST:PORT separated by commas.</param>

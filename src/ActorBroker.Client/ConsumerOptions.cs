@@ -51,6 +51,9 @@ public sealed record ConsumerOptions(ClientSettings Settings)
 
     /// <summary>If true, offsets are committed before the application gets the records, so each record is processed at most once. A crash
     /// loses the records of one response, up to <c>max.partition.fetch.bytes</c>.</summary>
+    /// <remarks>The commit also precedes deserialization. The <see cref="FailurePolicy"/> retries a record or stops at it only while this
+    /// consumer keeps the partition. After a restart or a rebalance, the group continues after that response, so the failing record and
+    /// the rest of the response are lost with any policy.</remarks>
     public bool CommitsOnReceipt { get; init; }
 
     /// <summary>How long the application may process a record. The member sends heartbeats meanwhile. After this time, the consumer logs a

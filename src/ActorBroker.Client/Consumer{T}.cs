@@ -88,6 +88,8 @@ public sealed class Consumer<T> : IAsyncDisposable
     /// <summary>Subscribes to all topics whose whole names match, including topics that are created later.</summary>
     /// <param name="expression">A regular expression in RE2 syntax, for example <c>orders-.*</c>. The broker evaluates it, except with the
     /// classic protocol, where the client does.</param>
+    /// <remarks>If the pattern matches the dead-letter topic of the failure policy, a record of that topic is never dead-lettered again.
+    /// After its last attempt, the consumer stops as with <see cref="FailurePolicy.Stop"/>.</remarks>
     /// <exception cref="InvalidOperationException">The consumer has no group, or has a subscription or partitions already.</exception>
     public void SubscribePattern(string expression) => _consumer.Subscribe(new Subscription([], expression));
 
@@ -98,8 +100,13 @@ public sealed class Consumer<T> : IAsyncDisposable
     /// <summary>Reads exactly these partitions, without becoming a member of the group. They start at the committed offset, or as
     /// <c>auto.offset.reset</c> says. Returns when the start is known. Another call replaces the partitions.</summary>
     /// <exception cref="InvalidOperationException">The consumer has a subscription.</exception>
-    public Task AssignAsync(IEnumerable<TopicPartition> partitions, CancellationToken cancellation = default) =>
-        _consumer.AssignAsync(partitions.ToDictionary(p => p, _ => Offset.None), cancellation);
+    /// <exception cref="ArgumentException">A partition belongs to the dead-letter topic of the failure policy.</exception>
+    public Task AssignAsync(IEnumerable<TopicPartition> partitions, CancellationToken cancellation = default)
+    {
+        var positions = partitions.ToDictionary(p => p, _ => Offset.None);
+        foreach (var partition in positions.Keys) _options.FailurePolicy.ThrowIfDeadLetterTopic(partition.Topic);
+        return _consumer.AssignAsync(positions, cancellation);
+    }
 
     /// <summary>Sets the offset of the next record. Records that the loop has received already are not affected.</summary>
     /// <exception cref="InvalidOperationException">The partition is not assigned to this consumer.</exception>
@@ -185,7 +192,7 @@ public sealed class Consumer<T> : IAsyncDisposable
                 var record = _plain is null ? await TryReceiveAsync(records, cancellation) : TryReceive(records, _plain);
                 if (record is null)
                 {
-                    await HandleUnreadableAsync(records, isLoop: true, cancellation);
+                    HandleUnreadable(records, isLoop: true);
                     continue;
                 }
                 yield return record;
@@ -232,7 +239,7 @@ public sealed class Consumer<T> : IAsyncDisposable
                 var record = _plain is null ? await TryReceiveAsync(records, cancellation) : TryReceive(records, _plain);
                 if (record is null)
                 {
-                    await HandleUnreadableAsync(records, isLoop: false, cancellation);
+                    HandleUnreadable(records, isLoop: false);
                     continue;
                 }
                 _consumer.Partitions.Track(records, new(record.Offset));
@@ -271,7 +278,7 @@ public sealed class Consumer<T> : IAsyncDisposable
                 var record = _plain is null ? await TryReceiveAsync(from, cancellation) : TryReceive(from, _plain);
                 if (record is not null) batch.Add(record);
                 else if (batch.Count > 0) break; // The policy may commit past the record, so the loop must finish the earlier ones first.
-                else await HandleUnreadableAsync(from, isLoop: true, cancellation);
+                else HandleUnreadable(from, isLoop: true);
             }
         }
         catch (Exception e) when (batch.Count > 0 && e is CorruptRecordException or OperationCanceledException)
@@ -281,11 +288,11 @@ public sealed class Consumer<T> : IAsyncDisposable
         return batch;
     }
 
-    private Task HandleUnreadableAsync(FetchedRecords from, bool isLoop, CancellationToken cancellation)
+    private void HandleUnreadable(FetchedRecords from, bool isLoop)
     {
         var error = _serializerError!; // The attempt that returned no record has set it.
         _serializerError = null;
-        return _unreadable.HandleAsync(from, error, isLoop, cancellation);
+        _unreadable.Handle(from, error, isLoop);
     }
 
     /// <returns>The current record, or null if the serializer has failed.</returns>

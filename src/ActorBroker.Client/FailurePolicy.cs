@@ -34,6 +34,7 @@ public sealed record FailurePolicy
     public TimeSpan MaxBackoff { get; init => field = Positive(value); } = TimeSpan.FromMinutes(5);
 
     /// <summary>After the last attempt, copies the record to a topic with the <see cref="DeadLetterHeaders"/>, and continues.</summary>
+    /// <remarks>If a pattern subscription includes that topic, a failing record of it stops the consumer instead.</remarks>
     /// <exception cref="ArgumentException">The name is not a valid topic name.</exception>
     public static FailurePolicy DeadLetter(string topic, int maxAttempts = DefaultMaxAttempts) =>
         Protocol.TopicNames.Problem(topic) is { } problem
@@ -45,7 +46,8 @@ public sealed record FailurePolicy
     public static FailurePolicy Skip(int maxAttempts = DefaultMaxAttempts) => new(FailureAction.Skip, maxAttempts);
 
     /// <summary>After the last attempt, stops the consumer with the error. The record is not committed, so the next start reads it
-    /// again.</summary>
+    /// again. A loop or a stream gets an exception, and stopped workers fail the <see cref="ActorBrokerHealthCheck"/>.</summary>
+    /// <remarks>With <see cref="ConsumerOptions.CommitsOnReceipt"/>, the record is committed before it can fail.</remarks>
     public static FailurePolicy Stop(int maxAttempts = 1) => new(FailureAction.Stop, maxAttempts);
 
     /// <summary>Returns what to do with a record after this number of failed attempts.</summary>

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
+using ActorBroker.Client.Shares;
 using ActorBroker.Protocol;
 
 namespace ActorBroker.Client.Consuming;
@@ -9,6 +10,7 @@ namespace ActorBroker.Client.Consuming;
 internal static class ConsumerMetrics
 {
     private static readonly ConcurrentDictionary<RecordConsumer, string?> Consumers = new();
+    private static readonly ConcurrentDictionary<ShareFlow, string> ShareFlows = new();
 
     private static readonly Counter<long> ConsumedMessages = ClientTelemetry.Meter.CreateCounter<long>(
         "messaging.client.consumed.messages", "{message}", "Records that applications have received");
@@ -42,6 +44,10 @@ internal static class ConsumerMetrics
     public static void Add(RecordConsumer consumer, string? group) => Consumers[consumer] = group;
 
     public static void Remove(RecordConsumer consumer) => Consumers.TryRemove(consumer, out _);
+
+    public static void Add(ShareFlow flow) => ShareFlows[flow] = flow.Group;
+
+    public static void Remove(ShareFlow flow) => ShareFlows.TryRemove(flow, out _);
 
     public static void Consumed(TopicPartition partition, string? group, int records)
     {
@@ -85,6 +91,9 @@ internal static class ConsumerMetrics
     {
         foreach (var (consumer, group) in Consumers)
             foreach (var (partition, isBlocked) in consumer.Partitions.BlockedStates())
+                yield return new(isBlocked ? 1 : 0, Tags(partition, group));
+        foreach (var (flow, group) in ShareFlows)
+            foreach (var (partition, isBlocked) in flow.BlockedStates())
                 yield return new(isBlocked ? 1 : 0, Tags(partition, group));
     }
 

@@ -7,7 +7,9 @@ namespace ActorBroker.Client.Consuming;
 /// itself schedules retries and advances its offsets. The class is thread-safe.</summary>
 /// <param name="group">The consumer's group, or null if it has none.</param>
 /// <param name="send">Stores a record in the topic that it names.</param>
-internal sealed class FailureHandler(FailurePolicy policy, string? group, ILogger log, Func<Record<byte[]>, Task<Stored>> send)
+/// <param name="reportStop">Gets the cause when the policy stops the consumer. It is null if the application gets an exception.</param>
+internal sealed class FailureHandler(
+    FailurePolicy policy, string? group, ILogger log, Func<Record<byte[]>, Task<Stored>> send, Action<Exception>? reportStop = null)
 {
     /// <summary>All records fail alike while the dead-letter topic is unavailable, so that is logged only once in this time.</summary>
     private const long UnavailableLogIntervalMs = 60_000;
@@ -33,6 +35,7 @@ internal sealed class FailureHandler(FailurePolicy policy, string? group, ILogge
                 break;
             case FailureAction.Stop:
                 Log.Stopping(log, failure.Cause, partition, record.Offset, record.Key, failure.Attempts, group);
+                reportStop?.Invoke(failure.Cause);
                 break;
         }
     }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
@@ -22,6 +21,9 @@ internal sealed class FetchedRecords(
     private long _accepted = from.Value;
     private long _finished = from.Value;
     private volatile bool _isStopped;
+
+    /// <summary>Whether the reader must pass the pending record without returning it again.</summary>
+    private volatile bool _isPassed;
     private RecordCursor? _batch;
     private int _position;
     private RecordBatchHeader _header;
@@ -37,9 +39,6 @@ internal sealed class FetchedRecords(
 
     /// <summary>The records from this offset on are not returned. Only a reader that then stops reading the partition may set it.</summary>
     public Offset Limit { get; set; } = new(long.MaxValue);
-
-    /// <summary>The <see cref="Stopwatch"/> timestamp at which the response arrived.</summary>
-    public long ReceivedAt { get; } = Stopwatch.GetTimestamp();
 
     public int SizeBytes => bytes.Length;
 
@@ -78,7 +77,13 @@ internal sealed class FetchedRecords(
     public bool MoveNext()
     {
         if (_isStopped) return false;
-        if (_isPending) return true;
+        if (_isPending)
+        {
+            if (!_isPassed) return true;
+            _isPassed = false;
+            Accept(Current.Offset);
+            Finish();
+        }
         try
         {
             while (true)
@@ -108,6 +113,10 @@ internal sealed class FetchedRecords(
         _count++;
         Volatile.Write(ref _accepted, record.Value + 1);
     }
+
+    /// <summary>Makes the next <see cref="MoveNext"/> accept and finish the current record. Any thread may call this method while the
+    /// reader is stopped at that record.</summary>
+    public void PassCurrent() => _isPassed = true;
 
     /// <summary>The number of accepted records since the last call.</summary>
     public int TakeCount() => Interlocked.Exchange(ref _count, 0);

@@ -81,6 +81,14 @@ internal static partial class Log
     [LoggerMessage(12036, LogLevel.Information, "{Partition} is no longer paused behind a failing record in group '{Group}'")]
     public static partial void Unblocked(ILogger logger, TopicPartition partition, string? group);
 
+    [LoggerMessage(12037, LogLevel.Warning,
+        "The workers of topic '{Topic}' in share group '{Group}' are blocked: {Failing} failing records occupy all workers and "
+        + "MaxWaitingRecords. Fix the cause, or set a FailurePolicy that dead-letters or skips such records")]
+    public static partial void ShareBlocked(ILogger logger, string topic, string group, int failing);
+
+    [LoggerMessage(12038, LogLevel.Information, "The workers of topic '{Topic}' in share group '{Group}' are no longer blocked")]
+    public static partial void ShareUnblocked(ILogger logger, string topic, string group);
+
     [LoggerMessage(12014, LogLevel.Warning, "{Group}: a callback for the group's changes failed")]
     public static partial void CallbackFailed(ILogger logger, Exception cause, string group);
 

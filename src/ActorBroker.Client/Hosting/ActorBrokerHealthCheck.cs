@@ -2,8 +2,8 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace ActorBroker.Client;
 
-/// <summary>A health check that is healthy if a broker answers. Otherwise its description gives the reason, and the registration of the
-/// check decides the status.</summary>
+/// <summary>A health check that is healthy if a broker responds and <see cref="FailurePolicy.Stop"/> has not stopped any workers of the
+/// client. Otherwise its description gives the reason, and the registration of the check decides the status.</summary>
 /// <remarks>Add it with <c>services.AddHealthChecks().AddCheck&lt;ActorBrokerHealthCheck&gt;("actorbroker")</c>. Use it for readiness, not
 /// for liveness, because the program still accepts records to send while no broker answers, and needs no restart.</remarks>
 public sealed class ActorBrokerHealthCheck(ActorBrokerClient client) : IHealthCheck
@@ -12,6 +12,8 @@ public sealed class ActorBrokerHealthCheck(ActorBrokerClient client) : IHealthCh
 
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
+        if (client.StoppedWorkers.Describe() is var (description, cause))
+            return new HealthCheckResult(context.Registration.FailureStatus, description, cause);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(Limit);
         try

@@ -87,7 +87,7 @@ public static class TopicWorkerExtensions
         var client = ActorBrokerClient.Get(system);
         Start(system, topic, group, Props.Create(() => new TopicWorkers<T>(
             report => new ConsumedTopic(client, topic, group, options, report), serializer ?? Serializers.Default<T>(), worker, options,
-            record => client.SendDeadLetterAsync(record))));
+            record => client.SendDeadLetterAsync(record), cause => client.StoppedWorkers.Add(topic, group, cause))));
     }
 
     private static void Start(ActorSystem system, string topic, string group, Props props)

@@ -1,5 +1,6 @@
 using System.Globalization;
 using ActorBroker.Protocol.Kafka;
+using Akka.Event;
 
 namespace ActorBroker.Client.Shares;
 
@@ -14,28 +15,46 @@ internal static class DeliveryLimit
     private static readonly string Highest = (short.MaxValue - 1).ToString(CultureInfo.InvariantCulture);
 
     /// <summary>Raises the group's limit, unless the group has a dead-letter topic or a limit of its own.</summary>
-    /// <returns>A warning if the broker may still drop records, otherwise null.</returns>
+    /// <returns>What the operator should know about the limit, or null if there is nothing to log.</returns>
     /// <exception cref="Exception">A retriable error, for example because no broker responds.</exception>
-    public static async Task<string?> RaiseAsync(AdminClient admin, string group, CancellationToken cancellation)
+    public static async Task<Notice?> RaiseAsync(AdminClient admin, string group, CancellationToken cancellation)
     {
         try
         {
             var configs = await admin.DescribeConfigsAsync(ConfigResourceType.Group, group, cancellation).ConfigureAwait(false);
-            if (configs.GetValueOrDefault(DeadLetterConfig)?.Value is { Length: > 0 }) return null;
             var limit = configs.GetValueOrDefault(LimitConfig);
+            if (configs.GetValueOrDefault(DeadLetterConfig)?.Value is { Length: > 0 })
+                return limit?.Value == Highest ? StillRaised(group) : null;
             if (limit?.Value == Highest) return null;
-            if (limit?.Source == ConfigSource.GroupConfig) return Warning(group, $"it has {LimitConfig}={limit.Value}");
+            if (limit?.Source == ConfigSource.GroupConfig) return MayDrop(group, $"it has {LimitConfig}={limit.Value}");
             await admin.AlterConfigsAsync(ConfigResourceType.Group, group, new() { [LimitConfig] = Highest }, cancellation)
                 .ConfigureAwait(false);
-            return null;
+            return Raised(group);
         }
         catch (KafkaException e) when (!e.IsRetriable)
         {
-            return Warning(group, $"its {LimitConfig} could not be checked or raised ({e.Message})");
+            return MayDrop(group, $"its {LimitConfig} could not be checked or raised ({e.Message})");
         }
     }
 
-    private static string Warning(string group, string reason) =>
+    private static Notice Raised(string group) => new(
+        LogLevel.InfoLevel,
+        $"Raised {LimitConfig} of share group '{group}' to {Highest}, so that the broker does not drop records that are being retried. "
+        + $"If you give the group a dead-letter topic later, reset the limit with {ResetCommand(group)}");
+
+    /// <summary>The workers don't reset the limit themselves, because an operator may have chosen the same value.</summary>
+    private static Notice StillRaised(string group) => new(
+        LogLevel.WarningLevel,
+        $"Share group '{group}' has a dead-letter topic, but its {LimitConfig} is {Highest}, so the broker dead-letters a record only "
+        + $"after that many deliveries. Workers set it while a group has no dead-letter topic. Reset it with {ResetCommand(group)}");
+
+    private static string ResetCommand(string group) => $"`actorbroker groups alter {group} --delete-config {LimitConfig}`";
+
+    private static Notice MayDrop(string group, string reason) => new(
+        LogLevel.WarningLevel,
         $"The broker may drop records of share group '{group}' regardless of the failure policy, because {reason}. Each restart or lost "
-        + $"connection counts as a delivery of the records in progress. Set the group's {DeadLetterConfig}, or {LimitConfig}={Highest}";
+        + $"connection counts as a delivery of the records in progress. Set the group's {DeadLetterConfig}, or {LimitConfig}={Highest}");
+
+    /// <summary>A message for the log.</summary>
+    public sealed record Notice(LogLevel Level, string Text);
 }

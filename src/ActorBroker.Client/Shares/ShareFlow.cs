@@ -2,7 +2,10 @@ using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Threading.Channels;
 using ActorBroker.Client.Connections;
+using ActorBroker.Client.Consuming;
+using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Client.Shares;
 
@@ -18,6 +21,8 @@ internal sealed class ShareFlow
 
     private readonly KafkaClient _client;
     private readonly TimeProvider _time;
+    private readonly ILogger _log;
+    private readonly string _topic;
     private readonly ShareReader _reader;
     private readonly ShareWorkerOptions _workers;
     private readonly ConcurrentQueue<(AcquiredRange Range, AcknowledgeType Answer)> _answers = [];
@@ -44,11 +49,16 @@ internal sealed class ShareFlow
     private int _backingOff;
     private volatile Task? _closing;
 
+    /// <summary>Whether failing records fill all room, so that the member acquires no records until one of them succeeds.</summary>
+    private volatile bool _isBlocked;
+
     /// <param name="client">The client, which the flow disposes.</param>
     public ShareFlow(KafkaClient client, ConsumerOptions options, string topic, ShareWorkerOptions workers)
     {
         _client = client;
         _time = client.Options.Time;
+        _log = client.Options.Logging.CreateLogger<ShareFlow>();
+        _topic = topic;
         _workers = workers;
         _reader = new(client, options, [topic]);
         Group = options.GroupId!; // The reader has rejected options without a group.
@@ -94,6 +104,10 @@ internal sealed class ShareFlow
         _reader.Wake();
     }
 
+    /// <summary>Returns each assigned partition, and whether failing records keep the member from reading it.</summary>
+    public IEnumerable<(TopicPartition Partition, bool IsBlocked)> BlockedStates() =>
+        _reader.Assigned.Select(assigned => (new TopicPartition(_topic, assigned.Partition), _isBlocked));
+
     private async Task BackOffAsync(AcquiredRange range, TimeSpan delay)
     {
         await Task.Delay(delay, _time, _ending.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -106,6 +120,7 @@ internal sealed class ShareFlow
         await using var client = _client.ConfigureAwait(false);
         await using var reader = _reader.ConfigureAwait(false);
         using var checks = _time.CreateTimer(_ => _reader.Wake(), null, CheckInterval, CheckInterval);
+        ConsumerMetrics.Add(this);
         try
         {
             for (var checkedAt = _time.GetTimestamp(); ;)
@@ -117,6 +132,7 @@ internal sealed class ShareFlow
                 TakeAnswers();
                 if (closing is not null && (_open.Count == 0 || closing.IsCompleted)) return null;
                 if (_time.GetElapsedTime(checkedAt) >= CheckInterval / 2) Renew(checkedAt = _time.GetTimestamp());
+                if (closing is null && (_isBlocked || Volatile.Read(ref _backingOff) > 0)) UpdateBlocked();
                 var maxOpen = _workers.Workers + _acceptedAt.Count + Math.Min(Volatile.Read(ref _backingOff), _workers.MaxWaitingRecords);
                 var room = closing is null ? Math.Max(0, maxOpen - _open.Count) : 0;
                 foreach (var range in await _reader.PollAsync(room, CancellationToken.None).ConfigureAwait(false))
@@ -133,6 +149,23 @@ internal sealed class ShareFlow
             TakeAnswers();
             return e;
         }
+        finally
+        {
+            ConsumerMetrics.Remove(this);
+        }
+    }
+
+    /// <summary>A failing record counts during its next attempt too, so that the state does not change with each retry.</summary>
+    private void UpdateBlocked()
+    {
+        var failing = 0;
+        foreach (var range in _open.Keys)
+            if (range.Failure is not null) failing++;
+        var isBlocked = failing - _workers.Workers >= _workers.MaxWaitingRecords;
+        if (isBlocked == _isBlocked) return;
+        if (isBlocked) Log.ShareBlocked(_log, _topic, Group, failing);
+        else Log.ShareUnblocked(_log, _topic, Group);
+        _isBlocked = isBlocked;
     }
 
     private void ReleaseUnread()

@@ -44,6 +44,9 @@ internal sealed class ShareReader : IAsyncDisposable
     /// <summary>The duration of a record's lock, from the last response.</summary>
     public TimeSpan LockDuration { get; private set; }
 
+    /// <summary>The partitions that the group has assigned to the member. Any thread may read them.</summary>
+    public IEnumerable<TopicIdPartition> Assigned => _protocol.Assigned;
+
     /// <summary>The records that the member has acquired and not settled.</summary>
     public IEnumerable<AcquiredRange> Held => _sessions.Values.SelectMany(session => session.Held.Values);
 

@@ -1,3 +1,4 @@
+using ActorBroker.Client.Consuming;
 using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Client;
@@ -17,7 +18,7 @@ public static class DeadLetterHeaders
     /// <summary>The header with the kind of failure, such as <c>failed</c>, <c>rejected</c> or <c>expired</c>.</summary>
     public const string Reason = DeadLetterNames.Reason;
 
-    /// <summary>The header with the full name of the last exception's type.</summary>
+    /// <summary>The header with the full name of the last exception's type. A rejected record does not have it.</summary>
     public const string ExceptionType = DeadLetterNames.ExceptionType;
     public const string ExceptionMessage = DeadLetterNames.Message;
 
@@ -27,7 +28,8 @@ public static class DeadLetterHeaders
     /// <summary>Makes a consumer's dead letter: the same key, value and headers, and the reason.</summary>
     internal static Record<byte[]> LetterOf(Record<byte[]> record, string topic, string? group, int attempts, Exception error)
     {
-        var info = DeadLetterInfo.Of(error) with
+        var cause = error is RecordRejectedException ? new(DeadLetterReason.Rejected, error.Message) : DeadLetterInfo.Of(error);
+        var info = cause with
         {
             Topic = record.Topic,
             Partition = record.Partition,

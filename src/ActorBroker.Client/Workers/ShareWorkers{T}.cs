@@ -60,8 +60,8 @@ internal sealed class ShareWorkers<T>(
             case JoinAgain:
                 Join();
                 break;
-            case LimitChecked(var warning):
-                if (warning is not null) _log.Warning("{0}", warning);
+            case LimitChecked(var notice):
+                if (notice is not null) _log.Log(notice.Level, cause: null, "{0}", notice.Text);
                 break;
             case LimitCheckFailed(var error):
                 _log.Warning("Failed to check the delivery limit of share group '{0}'; retrying: {1}", group, error.Message);
@@ -81,15 +81,17 @@ internal sealed class ShareWorkers<T>(
         var flow = client.CreateShareFlow(group, topic, options);
         _flow = flow;
         flow.Ended.PipeTo(Self, success: error => new Ended(error), failure: error => new Ended(error));
-        var failures = new FailureHandler(options.FailurePolicy, group, SystemLogging.Wrap(_log), client.SendDeadLetterAsync);
+        var failures = new FailureHandler(
+            options.FailurePolicy, group, SystemLogging.Wrap(_log), client.SendDeadLetterAsync,
+            cause => client.StoppedWorkers.Add(topic, group, cause));
         for (var i = 0; i < options.Workers; i++)
             Context.ActorOf(Props.Create(() => new ShareSlot<T>(flow, serializer, worker, options, failures)));
     }
 
     private void RaiseDeliveryLimit() => DeliveryLimit.RaiseAsync(client.Admin, group, _stopped.Token)
-        .PipeTo(Self, success: warning => new LimitChecked(warning), failure: error => new LimitCheckFailed(error));
+        .PipeTo(Self, success: notice => new LimitChecked(notice), failure: error => new LimitCheckFailed(error));
 
-    private sealed record LimitChecked(string? Warning) : INoSerializationVerificationNeeded;
+    private sealed record LimitChecked(DeliveryLimit.Notice? Notice) : INoSerializationVerificationNeeded;
 
     private sealed record LimitCheckFailed(Exception Error) : INoSerializationVerificationNeeded;
 

@@ -45,9 +45,10 @@ internal sealed class TopicWorkers<T> : UntypedActor, IWithTimers
     /// <param name="worker">Creates the worker of a key.</param>
     /// <param name="options">How the workers are used.</param>
     /// <param name="storeDeadLetter">Stores a record in the topic that it names.</param>
+    /// <param name="reportStop">Gets the cause when the failure policy stops the workers.</param>
     public TopicWorkers(
         Func<Action<PartitionChange>, IWorkSource> connect, IAsyncSerializer<T> serializer, Func<RecordKey?, Props> worker,
-        WorkerOptions options, Func<Record<byte[]>, Task<Stored>> storeDeadLetter)
+        WorkerOptions options, Func<Record<byte[]>, Task<Stored>> storeDeadLetter, Action<Exception> reportStop)
     {
         _serializer = serializer;
         _worker = worker;
@@ -56,7 +57,7 @@ internal sealed class TopicWorkers<T> : UntypedActor, IWithTimers
         _deliveries = new(options);
         var self = Self;
         _source = connect(change => self.Tell(change));
-        _failureHandler = new(options.FailurePolicy, _source.Group, SystemLogging.Wrap(_log), storeDeadLetter);
+        _failureHandler = new(options.FailurePolicy, _source.Group, SystemLogging.Wrap(_log), storeDeadLetter, reportStop);
     }
 
     public ITimerScheduler Timers { get; set; } = null!; // Akka sets it after the constructor.
@@ -157,7 +158,8 @@ internal sealed class TopicWorkers<T> : UntypedActor, IWithTimers
                 Finish(new(step, Stopwatch.GetTimestamp()));
                 break;
             case StepKind.Stop:
-                BeginStop(new(MaxRelease));
+                // If an earlier step has dropped the record, its failure was not reported, and the partition's next owner reads it.
+                if (step.Queue!.Failure is not null) BeginStop(new(MaxRelease));
                 break;
             case StepKind.StoreDeadLetter:
                 StoreDeadLetter(step);

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Collections.Concurrent;
 using System.Text;
 using ActorBroker.Client;
+using ActorBroker.Client.Connections;
 using ActorBroker.Protocol;
 using ActorBroker.Tests.Broker.Client.Support;
 
@@ -123,6 +124,44 @@ public sealed class UnreadableRecordTests(ConsumerBroker broker) : IClassFixture
     {
         await using var consumer = _client.CreateConsumer<int>(_name, all => all with { FailurePolicy = FailurePolicy.DeadLetter(_name) });
         Assert.Throws<ArgumentException>(() => consumer.Subscribe(_name));
+        await Assert.ThrowsAsync<ArgumentException>(() => consumer.AssignAsync([First], _limit));
+    }
+
+    [Fact]
+    public async Task A_failing_record_of_the_dead_letter_topic_stops_a_pattern_subscription()
+    {
+        var policy = FailurePolicy.DeadLetter(_name, maxAttempts: 1);
+        await using var consumer = _client.CreateConsumer(_name, options => options with { FailurePolicy = policy }, _serializer);
+        consumer.SubscribePattern($"{_name}.*");
+        var error = await Assert.ThrowsAsync<DeserializationException>(() => ReadAsync(consumer, count: 2, inBatches: false));
+        Assert.Equal((First, 1), (error.Partition, error.Offset));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_slow_dead_letter_write_pauses_only_its_partition_and_holds_its_offset(bool inBatches)
+    {
+        var stored = new TaskCompletionSource<Stored>();
+        var options = new ConsumerOptions(_client.Options.Settings)
+        {
+            GroupId = _name,
+            FailurePolicy = FailurePolicy.DeadLetter("dead", maxAttempts: 1),
+        };
+        await using var consumer = new Consumer<int>(new KafkaClient(_client.Options), options, _serializer, _ => stored.Task);
+        consumer.Subscribe(_name);
+        var reading = ReadAsync(consumer, count: 3, inBatches);
+        await UntilAsync(() => _serializer.Failures > 0);
+        await broker.ProduceAsync(_name, [7], partition: _ => 1);
+        await UntilAsync(() => _read.Count == 2);
+        await consumer.CommitAsync(_limit);
+        Assert.Equal(1, (await consumer.CommittedAsync([First], _limit))[First]);
+
+        var attempts = _serializer.Failures;
+        stored.SetResult(new("dead", 0, 0));
+        await reading;
+        Assert.Equal([0, 7, 2], _read);
+        Assert.Equal(attempts, _serializer.Failures);
     }
 
     public async Task InitializeAsync()
@@ -140,7 +179,7 @@ public sealed class UnreadableRecordTests(ConsumerBroker broker) : IClassFixture
         return consumer;
     }
 
-    /// <summary>Reads until <see cref="_read"/> has this many values.</summary>
+    /// <summary>Starts the loop again after each failed attempt, as an application does under the default policy.</summary>
     private async Task ReadDespiteFailuresAsync(Consumer<int> consumer, int count, bool inBatches)
     {
         while (_read.Count < count)
@@ -154,6 +193,7 @@ public sealed class UnreadableRecordTests(ConsumerBroker broker) : IClassFixture
             }
     }
 
+    /// <summary>Reads until <see cref="_read"/> has this many values.</summary>
     private async Task ReadAsync(Consumer<int> consumer, int count, bool inBatches)
     {
         var records = inBatches ? consumer.ReadBatchesAsync(cancellation: _limit).SelectMany(batch => batch) : consumer.ReadAsync(_limit);

@@ -6,6 +6,8 @@ using ActorBroker.Protocol.Kafka;
 using ActorBroker.Tests.Broker.Client.Support;
 using Akka.Actor;
 using Akka.Delivery;
+using Akka.Event;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace ActorBroker.Tests.Broker.Client.Shares;
 
@@ -158,11 +160,41 @@ public sealed class ShareProgramTests(ConsumerBroker broker) : IClassFixture<Con
     public async Task A_delivery_limit_that_an_operator_has_set_is_kept_and_causes_a_warning_unless_the_group_has_dead_letters()
     {
         await ConfigureAsync(("share.delivery.count.limit", "3"));
-        Assert.Contains("share.delivery.count.limit=3", await DeliveryLimit.RaiseAsync(_client.Admin, _name, _limit));
+        Assert.Contains("share.delivery.count.limit=3", (await DeliveryLimit.RaiseAsync(_client.Admin, _name, _limit))?.Text);
         await _client.Admin.CreateTopicAsync($"{_name}-dead", new() { Configs = { ["errors.deadletterqueue.group.enable"] = "true" } });
         await ConfigureAsync(("errors.deadletterqueue.topic.name", $"{_name}-dead"));
         Assert.Null(await DeliveryLimit.RaiseAsync(_client.Admin, _name, _limit));
         Assert.Equal("3", await DeliveryLimitAsync());
+    }
+
+    [Fact]
+    public async Task A_raised_delivery_limit_is_logged_once_and_causes_a_warning_when_the_group_gets_a_dead_letter_topic()
+    {
+        Assert.Equal(LogLevel.InfoLevel, (await DeliveryLimit.RaiseAsync(_client.Admin, _name, _limit))?.Level);
+        Assert.Null(await DeliveryLimit.RaiseAsync(_client.Admin, _name, _limit));
+        await _client.Admin.CreateTopicAsync($"{_name}-dead", new() { Configs = { ["errors.deadletterqueue.group.enable"] = "true" } });
+        await ConfigureAsync(("errors.deadletterqueue.topic.name", $"{_name}-dead"));
+        var notice = await DeliveryLimit.RaiseAsync(_client.Admin, _name, _limit);
+        Assert.Equal(LogLevel.WarningLevel, notice?.Level);
+        Assert.Contains($"groups alter {_name} --delete-config share.delivery.count.limit", notice?.Text);
+
+        await ConfigureAsync(("share.delivery.count.limit", null));
+        Assert.Null(await DeliveryLimit.RaiseAsync(_client.Admin, _name, _limit));
+    }
+
+    [Fact]
+    public async Task Workers_are_reported_as_blocked_while_failing_records_fill_all_room()
+    {
+        await broker.ProduceAsync(_name, Enumerable.Range(0, 5), partition: _ => 0);
+        var repaired = new TaskCompletionSource();
+        using var program = await broker.StartAsync(akka => akka.WithShareWorkers<int>(
+            _name, _name, _ => FailingWorker(_ => !repaired.Task.IsCompleted),
+            new() { Workers = 1, MaxWaitingRecords = 1, FailurePolicy = FailurePolicy.Retry with { Backoff = Soon } }));
+        await UntilAsync(() => BlockedPartitions.Of(_name) == 2);
+        repaired.SetResult();
+        await FinishedAsync(5);
+        Assert.Equal(0, BlockedPartitions.Of(_name));
+        await program.StopAsync(_limit);
     }
 
     [Fact]
@@ -198,6 +230,10 @@ public sealed class ShareProgramTests(ConsumerBroker broker) : IClassFixture<Con
         await using var next = new ShareReading(broker.Options, _name, _name);
         Assert.Equal(0, ShareReading.NumberOf(Assert.Single(await next.ReceiveAsync(_limit))));
         Assert.Equal([0], _seen);
+        var health = await program.CheckHealthAsync();
+        Assert.Equal(HealthStatus.Unhealthy, health.Status);
+        Assert.Contains($"topic '{_name}' in group '{_name}'", health.Description);
+        Assert.IsType<FormatException>(health.Exception);
         await program.StopAsync(_limit);
     }
 
@@ -227,7 +263,7 @@ public sealed class ShareProgramTests(ConsumerBroker broker) : IClassFixture<Con
             [new(AclResourceType.Group, "workers", AclPatternType.Literal, "User:*", "*", AclOperation.Read, AclPermission.Deny)]);
         using var program = await Programs.StartAsync(secured.BootstrapServers, akka => akka.WithShareWorkers<int>(
             "jobs", "workers", _ => Worker(delivery => delivery.ConfirmTo.Tell(ConsumerController.Confirmed.Instance))));
-        Assert.Contains("could not be checked or raised", await DeliveryLimit.RaiseAsync(client.Admin, "workers", _limit));
+        Assert.Contains("could not be checked or raised", (await DeliveryLimit.RaiseAsync(client.Admin, "workers", _limit))?.Text);
         var error = Assert.IsType<KafkaException>(await client.CreateShareFlow("workers", "jobs", new()).Ended.WaitAsync(_limit));
         Assert.Equal(Protocol.ErrorCode.GroupAuthorizationFailed, error.Code);
         await client.Admin.DeleteAclsAsync(AclFilter.All);

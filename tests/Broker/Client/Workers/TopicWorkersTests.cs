@@ -21,6 +21,7 @@ public sealed class TopicWorkersTests()
 
     private readonly Source _source = new();
     private readonly ConcurrentQueue<Record<byte[]>> _deadLetters = [];
+    private readonly ConcurrentQueue<Exception> _stopCauses = [];
     private Exception? _storeFails;
 
     private TestScheduler Scheduler => (TestScheduler)Sys.Scheduler;
@@ -110,7 +111,9 @@ public sealed class TopicWorkersTests()
         _source.Send("a", "a1");
         (await DeliveryAsync("a1")).ConfirmTo.Tell(Rejected.Instance);
         await UntilAsync(() => _source.Finished.Count == 1);
-        Assert.Single(_deadLetters);
+        var info = DeadLetterInfo.Read([.. Assert.Single(_deadLetters).Headers]);
+        Assert.Equal(DeadLetterReason.Rejected, info?.Reason);
+        Assert.Null(info?.ExceptionType);
     }
 
     [Fact]
@@ -130,6 +133,7 @@ public sealed class TopicWorkersTests()
         Assert.False(_source.IsDisposed);
         Confirm(a1);
         await ExpectTerminatedAsync(workers, Patience);
+        Assert.Single(_stopCauses);
         Assert.Equal([0L], _source.Finished);
         Assert.True(_source.IsDisposed);
     }
@@ -339,7 +343,7 @@ public sealed class TopicWorkersTests()
         var test = TestActor;
         return Sys.ActorOf(Props.Create(() => new TopicWorkers<string>(
             report => _source.For(report), serializer ?? Serializers.Default<string>(), _ => Props.Create(() => new Worker(test)),
-            options ?? new(), record => StoreAsync(record))));
+            options ?? new(), record => StoreAsync(record), cause => _stopCauses.Enqueue(cause))));
     }
 
     private Task<Stored> StoreAsync(Record<byte[]> record)

@@ -5,6 +5,7 @@ using ActorBroker.Tests.Broker.Client.Support;
 using Akka.Actor;
 using Akka.Delivery;
 using Akka.Hosting;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -72,6 +73,9 @@ public sealed class WorkerProgramTests : IAsyncLifetime
         await UntilAsync(() => !_processed.IsEmpty);
         await UntilAsync(async () => (await _client.Admin.DescribeGroupAsync("workers", _limit)).Members.Count == 0);
         Assert.Equal(1, (await _client.Admin.ListGroupOffsetsAsync("workers", _limit)).Values.Sum());
+        var health = await program.CheckHealthAsync();
+        Assert.Equal(HealthStatus.Unhealthy, health.Status);
+        Assert.Contains("topic 'numbers' in group 'workers'", health.Description);
         await program.StopAsync(_limit);
         Assert.Equal([0], Values(Poison));
     }
