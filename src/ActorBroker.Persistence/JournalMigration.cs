@@ -1,4 +1,5 @@
 using ActorBroker.Persistence.Migration;
+using ActorBroker.Persistence.Topics;
 using Akka.Actor;
 using Akka.Configuration;
 
@@ -18,8 +19,10 @@ public static class JournalMigration
     /// harm.</param>
     /// <returns>The totals of this run. Check <see cref="MigrationProgress.IsComplete"/>.</returns>
     /// <exception cref="JournalMismatchException">The target has diverged, or did not store something as the source has it.</exception>
-    /// <exception cref="ConfigurationException">A plugin is not configured, or lacks the queries by persistence id.</exception>
-    /// <exception cref="InvalidOperationException">The source is empty, which suggests a wrong address.</exception>
+    /// <exception cref="ConfigurationException">A plugin is not configured, or lacks the queries by persistence id, or the source's topic
+    /// does not exist.</exception>
+    /// <exception cref="InvalidOperationException">The source's journal is empty, or its snapshot store is while the target's is not. That
+    /// suggests a wrong address.</exception>
     /// <exception cref="IOException">A plugin failed to read or write. The inner exception has the cause.</exception>
     /// <exception cref="TimeoutException">A plugin did not respond within <see cref="MigrationOptions.Timeout"/>.</exception>
     public static async Task<MigrationProgress> ImportAsync(
@@ -27,8 +30,8 @@ public static class JournalMigration
     {
         ArgumentNullException.ThrowIfNull(unlistedIds);
         var plugins = new MigrationPlugins((ExtendedActorSystem)system, options, cancellation);
-        var other = await plugins.OtherAsync().ConfigureAwait(false);
-        var run = new MigrationRun(other, plugins.ActorBroker(), plugins.Comparer(), options, cancellation);
+        var other = await plugins.OtherAsync(TopicAccess.Read).ConfigureAwait(false);
+        var run = new MigrationRun(other, plugins.ActorBroker(TopicAccess.Create), plugins.Comparer(), options, cancellation);
         return await run.RunAsync(unlistedIds).ConfigureAwait(false);
     }
 
@@ -39,8 +42,8 @@ public static class JournalMigration
         ActorSystem system, MigrationOptions options, CancellationToken cancellation = default)
     {
         var plugins = new MigrationPlugins((ExtendedActorSystem)system, options, cancellation);
-        var other = await plugins.OtherAsync().ConfigureAwait(false);
-        var run = new MigrationRun(plugins.ActorBroker(), other, plugins.Comparer(), options, cancellation);
+        var other = await plugins.OtherAsync(TopicAccess.Configure).ConfigureAwait(false);
+        var run = new MigrationRun(plugins.ActorBroker(TopicAccess.Read), other, plugins.Comparer(), options, cancellation);
         return await run.RunAsync(unlistedIds: []).ConfigureAwait(false);
     }
 }

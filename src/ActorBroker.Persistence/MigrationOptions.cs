@@ -25,9 +25,19 @@ public sealed record MigrationOptions
     /// <summary>The metadata of events that may differ in the target, for a plugin that can't store it.</summary>
     public EventMetadata IgnoredMetadata { get; init; }
 
-    /// <summary>Two events or snapshots match if this comparer says so, or if they serialize to the same bytes. The default uses
-    /// <see cref="object.Equals(object)"/>. Set it if a serializer is not deterministic and a type has no value equality.</summary>
-    public IEqualityComparer<object> PayloadComparer { get; init; } = EqualityComparer<object>.Default;
+    /// <summary>Decides whether two events or snapshots match. If it is null, they match if <see cref="object.Equals(object)"/> says so, or
+    /// if the serializers of both plugins each write the same bytes for them. Set it if a type has no value equality, and its serializer is
+    /// not deterministic or is no longer the one that stored it.</summary>
+    public IEqualityComparer<object>? PayloadComparer { get; init; }
+
+    /// <summary>Lets a run delete snapshots of the target in the cases that otherwise fail it, because they suggest a wrong snapshot store
+    /// or a diverged target: the source has no snapshots at all, has none for an entity whose first events are deleted, or has only an
+    /// older one.</summary>
+    public bool AllowSnapshotLoss { get; init; }
+
+    /// <summary>The number of an entity's events that are compared at a time, from 1 to 10,000. The default is 100. A run holds up to about
+    /// 50 times as many events in memory, besides the plugins' own buffers, so lower it if events are large.</summary>
+    public int PageSize { get; init; } = 100;
 
     /// <summary>How long a plugin may take for one request, or for the next results of a query. The default is 5 minutes.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromMinutes(5);

@@ -40,6 +40,13 @@ public sealed record MigrationProgress
     /// <summary>The entities that received events in the source during the run. The next run copies these.</summary>
     public long EntitiesBehind { get; init; }
 
+    /// <summary>The entities that have deleted events in the source which no snapshot there covers. They recover without those events.
+    /// Unless the application has erased or trimmed them on purpose, the snapshot store is the wrong one.</summary>
+    public long EntitiesMissingSnapshot { get; init; }
+
+    /// <summary>The persistence ids of up to 100 of the <see cref="EntitiesMissingSnapshot"/>.</summary>
+    public IReadOnlyList<string> IdsMissingSnapshot { get; init; } = [];
+
     public TimeSpan Elapsed { get; init; }
 
     /// <summary>The target had everything when each entity was verified. That is final only if the source received no writes during the
@@ -56,7 +63,10 @@ public sealed record MigrationProgress
                 $"{CopiedEvents:N0} events and {CopiedSnapshots:N0} snapshots copied, {EntitiesBehind:N0} of {Entities:N0} entities behind",
             _ => (FormattableString)$"{FinishedEntities:N0} of {Entities:N0} entities, {VerifiedEvents:N0} events verified",
         };
-        return string.Create(
-            CultureInfo.InvariantCulture, $"{Elapsed.TotalSeconds:F1} s {Phase}: {details.ToString(CultureInfo.InvariantCulture)}");
+        var culture = CultureInfo.InvariantCulture;
+        var line = string.Create(culture, $"{Elapsed.TotalSeconds:F1} s {Phase}: {details.ToString(culture)}");
+        return Phase == MigrationPhase.Finished && EntitiesMissingSnapshot > 0
+            ? string.Create(culture, $"{line}. Warning: {EntitiesMissingSnapshot:N0} entities have deleted events that no snapshot covers")
+            : line;
     }
 }

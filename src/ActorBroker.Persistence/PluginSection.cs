@@ -1,3 +1,4 @@
+using ActorBroker.Persistence.Topics;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Serialization;
@@ -17,7 +18,7 @@ internal static class PluginSection
     public static string? Check(ExtendedActorSystem system, Config section, string defaults, string fallback)
     {
         var known = KeysOf(ActorBrokerPersistence.DefaultConfiguration.GetConfig(defaults))
-            .Concat(KeysOf(system.Settings.Config.GetConfig(fallback))).Concat(AkkaKeys);
+            .Concat(KeysOf(system.Settings.Config.GetConfig(fallback))).Concat(AkkaKeys).Append(PluginTopic.AccessKey);
         if (KeysOf(section).Except(known).FirstOrDefault() is { } key)
             throw new ConfigurationException($"{defaults} has no key {key}. The client's keys are in the section actorbroker.client.");
         if (section.GetString("serializer") is not { Length: > 0 } name) return null;

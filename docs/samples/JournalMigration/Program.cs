@@ -42,10 +42,19 @@ var options = new MigrationOptions
 await using var postgres = NpgsqlDataSource.Create(database);
 try
 {
+    // The journal creates missing tables before its first response.
+    await Persistence.Instance.Apply(system).JournalFor(options.JournalId)
+        .Ask<RecoverySuccess>(replyTo => new ReplayMessages(1, 0, 0, "none", replyTo), options.Timeout, CancellationToken.None);
+    if (await HasCsvTagsAsync())
+    {
+        Console.Error.WriteLine("The journal stores tags as CSV, and this tool's view would drop them. README.md says what to change.");
+        return 2;
+    }
     await CreateViewAsync();
     var result = direction == "import"
         ? await JournalMigration.ImportAsync(system, options, await ReadAllIdsAsync())
         : await JournalMigration.ExportAsync(system, options);
+    foreach (var id in result.IdsMissingSnapshot) Console.Error.WriteLine($"No snapshot covers the deleted events of '{id}'.");
     if (!result.IsComplete) Console.WriteLine("The source received writes during this run. Run it again.");
     return result.IsComplete ? 0 : 3;
 }
@@ -61,12 +70,26 @@ finally
     await drop.ExecuteNonQueryAsync();
 }
 
+// Verification reads through the view too, so it would not notice tags that are only in the journal's own column.
+async Task<bool> HasCsvTagsAsync()
+{
+    var mode = system.Settings.Config.GetString("akka.persistence.journal.sql.tag-write-mode");
+    if (string.Equals(mode, "Csv", StringComparison.OrdinalIgnoreCase)) return true;
+    await using var column = postgres.CreateCommand(
+        "SELECT EXISTS (SELECT FROM pg_attribute WHERE attrelid = 'journal'::regclass AND attname = 'tags')");
+    if (await column.ExecuteScalarAsync() is false) return false;
+    await using var rows = postgres.CreateCommand("""
+        SELECT EXISTS (
+          SELECT FROM journal j
+          WHERE NOT j.deleted AND btrim(j.tags, ';') <> '' AND NOT EXISTS (SELECT FROM tags t WHERE t.ordering_id = j.ordering))
+        """);
+    rows.CommandTimeout = (int)options.Timeout.TotalSeconds;
+    return await rows.ExecuteScalarAsync() is true;
+}
+
 // In the default tag mode, the plugin's queries scan the whole tag table for each event. This view looks the tags up by their index.
 async Task CreateViewAsync()
 {
-    // The journal creates missing tables before its first response.
-    await Persistence.Instance.Apply(system).JournalFor(options.JournalId)
-        .Ask<RecoverySuccess>(replyTo => new ReplayMessages(1, 0, 0, "none", replyTo), options.Timeout, CancellationToken.None);
     await using var create = postgres.CreateCommand("""
         CREATE OR REPLACE VIEW migration_events AS
         SELECT ordering, created, deleted, persistence_id, sequence_number, message, manifest, identifier, writer_uuid,

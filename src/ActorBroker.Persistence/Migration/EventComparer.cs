@@ -1,11 +1,10 @@
-using ActorBroker.Persistence.Topics;
-using Akka.Actor;
 using Akka.Persistence;
 
 namespace ActorBroker.Persistence.Migration;
 
 /// <summary>Describes how the target's events and snapshots differ from the source's. Each method returns null if they match.</summary>
-internal sealed class EventComparer(ExtendedActorSystem system, string? serializer, MigrationOptions options)
+internal sealed class EventComparer(
+    Func<object, object, bool> areEventsEqual, Func<object, object, bool> areSnapshotsEqual, MigrationOptions options)
 {
     /// <summary>Some databases round the timestamp of a snapshot.</summary>
     private static readonly TimeSpan SnapshotPrecision = TimeSpan.FromMilliseconds(10);
@@ -31,14 +30,14 @@ internal sealed class EventComparer(ExtendedActorSystem system, string? serializ
     }
 
     public string? Difference(SelectedSnapshot source, SelectedSnapshot? target) =>
-        target is not null && HasSameMetadata(source, target) && AreEqual(source.Snapshot, target.Snapshot)
+        target is not null && HasSameMetadata(source, target) && areSnapshotsEqual(source.Snapshot, target.Snapshot)
             ? null
             : $"the target's latest snapshot differs from the source's snapshot {source.Metadata.SequenceNr}";
 
     /// <summary>A journal may fill in a timestamp or a manifest that the source lacks.</summary>
     private string? Difference(MigratedEvent source, MigratedEvent target)
     {
-        if (!AreEqual(source.Payload, target.Payload)) return "has a different payload";
+        if (!areEventsEqual(source.Payload, target.Payload)) return "has a different payload";
         if (Checks(EventMetadata.Timestamp) && source.Timestamp != 0 && source.Timestamp != target.Timestamp)
             return Describe(EventMetadata.Timestamp, source.Timestamp, target.Timestamp);
         if (Checks(EventMetadata.Manifest) && source.Manifest.Length > 0 && source.Manifest != target.Manifest)
@@ -53,14 +52,4 @@ internal sealed class EventComparer(ExtendedActorSystem system, string? serializ
     private static string Describe(EventMetadata metadata, object source, object target) =>
         $"has {metadata} '{source}' in the source and '{target}' in the target (if the target's plugin can't store that, "
         + $"add {nameof(EventMetadata)}.{metadata} to {nameof(MigrationOptions.IgnoredMetadata)})";
-
-    /// <summary>Both values are serialized in this process, because the order of a hash set's elements differs between processes.</summary>
-    private bool AreEqual(object source, object target)
-    {
-        if (options.PayloadComparer.Equals(source, target)) return true;
-        var first = Payload.Of(system, source, serializer);
-        var second = Payload.Of(system, target, serializer);
-        return first.SerializerId == second.SerializerId && first.Manifest == second.Manifest
-            && first.Bytes.AsSpan().SequenceEqual(second.Bytes);
-    }
 }

@@ -11,14 +11,24 @@ internal sealed class MigrationRun(
 {
     private const int ParallelEntities = 16;
 
-    /// <summary>A comparison holds at most this many events of an entity from each journal.</summary>
-    private const int EventsPerComparison = 1000;
+    /// <summary>Copying reads only one query at a time, so it can afford larger pages than the parallel comparisons.</summary>
+    private const int PagesPerCopy = 10;
+
+    private const int MaxReportedIds = 100;
+
+    private const string SnapshotRemedy = $"if the source has deleted it on purpose, set {nameof(MigrationOptions.AllowSnapshotLoss)}";
 
     private readonly ConcurrentDictionary<string, Entity> _entities = new(StringComparer.Ordinal);
     private readonly ProgressReporter _progress = new(options.OnProgress);
 
     /// <summary>False until the first write. A difference is a divergence before it, and a failed verification after it.</summary>
     private bool _hasStartedCopying;
+
+    /// <summary>Whether any checked entity has a snapshot in the source.</summary>
+    private volatile bool _sourceHasSnapshots;
+
+    /// <summary>Whether any checked entity has a snapshot in the target.</summary>
+    private volatile bool _targetHasSnapshots;
 
     public async Task<MigrationProgress> RunAsync(IEnumerable<string> unlistedIds)
     {
@@ -27,10 +37,12 @@ internal sealed class MigrationRun(
         if (ids.Count == 0) throw new InvalidOperationException("The source journal is empty. Check its connection string or topic.");
         ids.UnionWith(await target.Journal.IdsAsync());
         await ForEachAsync(ids, EntityAsync);
+        if (_targetHasSnapshots && !options.AllowSnapshotLoss) await RequireSourceSnapshotsAsync(ids);
+        foreach (var topic in target.Topics) await topic.OpenAsync(cancellation);
 
         _progress.Enter(MigrationPhase.Copying);
         _hasStartedCopying = true;
-        await source.Journal.ReadAllAsync(ids, CopyAsync);
+        await source.Journal.ReadAllAsync(ids, PagesPerCopy * options.PageSize, CopyAsync);
 
         _progress.Enter(MigrationPhase.Verifying);
         ids.UnionWith(_entities.Keys);
@@ -69,9 +81,32 @@ internal sealed class MigrationRun(
             throw Mismatch(id, $"its highest sequence number is {highest} in the target, but {range.Highest} in the source");
         await CompareAsync(id, range.First, highest);
         if (snapshot is null) return;
+        _targetHasSnapshots = true;
         var original = await LoadAsync(source, id);
-        if (original is null ? range.Highest == 0 : EventComparer.IsNewer(snapshot, original))
-            throw Mismatch(id, $"the target has snapshot {snapshot.Metadata.SequenceNr}, which is newer than any in the source");
+        if (original is not null) _sourceHasSnapshots = true;
+        RequireReplaceable(id, snapshot, original, range);
+    }
+
+    /// <summary>An entity that has nothing but a snapshot looks erased if the snapshot store is the wrong one.</summary>
+    private async Task RequireSourceSnapshotsAsync(HashSet<string> ids)
+    {
+        foreach (var id in ids)
+            if (_sourceHasSnapshots || await LoadAsync(source, id) is not null) return;
+        throw new InvalidOperationException(
+            "The source has no snapshots, but the target has some. Nothing was written. Check the connection string or topic of the "
+            + $"source's snapshot store. If all its snapshots were deleted on purpose, set {nameof(MigrationOptions.AllowSnapshotLoss)}.");
+    }
+
+    /// <summary>Fails if the target's snapshot may hold state that the source's events and snapshot can't restore.</summary>
+    /// <param name="range">The entity's range in the source.</param>
+    private void RequireReplaceable(string id, SelectedSnapshot existing, SelectedSnapshot? original, SequenceRange range)
+    {
+        if (options.AllowSnapshotLoss) return;
+        var number = existing.Metadata.SequenceNr;
+        if (original is null ? range.Highest == 0 : number > original.Metadata.SequenceNr || EventComparer.IsNewer(existing, original))
+            throw Mismatch(id, $"the target has snapshot {number}, which is newer than any in the source ({SnapshotRemedy})");
+        if (original is null && range.First > 1 && !range.IsEmpty)
+            throw Mismatch(id, $"the source lacks snapshot {number}, and the events before {range.First} are deleted ({SnapshotRemedy})");
     }
 
     private async Task CopyAsync(List<MigratedEvent> events)
@@ -106,9 +141,20 @@ internal sealed class MigrationRun(
             throw Mismatch(id, $"its highest sequence number is {actual.Highest} in the target, and {wanted.Highest} in the source");
         if (!actual.IsEmpty && actual.First < wanted.First) throw Mismatch(id, $"the target did not delete event {actual.First}");
         await CompareAsync(id, Math.Max(wanted.First, entity.Checked + 1), actual.Highest);
-        if (actual.Highest == wanted.Highest) await CopySnapshotAsync(id, snapshot);
-        else _progress.Update(static progress => progress with { EntitiesBehind = progress.EntitiesBehind + 1 });
+        if (actual.Highest < wanted.Highest)
+        {
+            _progress.Update(static progress => progress with { EntitiesBehind = progress.EntitiesBehind + 1 });
+            return;
+        }
+        await CopySnapshotAsync(id, snapshot, wanted);
+        if ((snapshot?.Metadata.SequenceNr ?? 0) < wanted.First - 1) ReportMissingSnapshot(id);
     }
+
+    private void ReportMissingSnapshot(string id) => _progress.Update(progress => progress with
+    {
+        EntitiesMissingSnapshot = progress.EntitiesMissingSnapshot + 1,
+        IdsMissingSnapshot = [.. progress.IdsMissingSnapshot.Append(id).Take(MaxReportedIds)],
+    });
 
     /// <returns>The entity's range in the target afterwards.</returns>
     private async Task<SequenceRange> CopyDeletionsAsync(string id, SequenceRange wanted)
@@ -120,26 +166,37 @@ internal sealed class MigrationRun(
         return await target.Journal.RangeAsync(id);
     }
 
-    private async Task CopySnapshotAsync(string id, SelectedSnapshot? snapshot)
+    private async Task CopySnapshotAsync(string id, SelectedSnapshot? snapshot, SequenceRange range)
     {
         if (target.Snapshots is not { } store) return;
-        var existing = await store.LoadAsync(id);
-        if (snapshot is null)
+        if (await store.LoadAsync(id) is { } existing)
         {
-            if (existing is not null) await store.DeleteAllAsync(id);
-            return;
+            RequireReplaceable(id, existing, snapshot, range);
+            // Some stores ignore the lower bound of a deletion, so newer snapshots can't be deleted selectively.
+            if (snapshot is null || existing.Metadata.SequenceNr > snapshot.Metadata.SequenceNr) await store.DeleteAllAsync(id);
+            else if (comparer.Difference(snapshot, existing) is null)
+            {
+                await DeleteOlderSnapshotsAsync(store, snapshot); // The previous run may have been killed before this step.
+                return;
+            }
         }
-        if (comparer.Difference(snapshot, existing) is null) return;
+        if (snapshot is null) return;
         await store.SaveAsync(snapshot);
         if (comparer.Difference(snapshot, await store.LoadAsync(id)) is { } difference) throw Mismatch(id, difference);
+        await DeleteOlderSnapshotsAsync(store, snapshot);
         _progress.Update(static progress => progress with { CopiedSnapshots = progress.CopiedSnapshots + 1 });
     }
 
+    /// <summary>Earlier runs have copied them, and the source may have deleted them since.</summary>
+    private Task DeleteOlderSnapshotsAsync(SnapshotPlugin store, SelectedSnapshot latest) => target.KeepsOlderSnapshots
+        ? Task.CompletedTask
+        : store.DeleteBeforeAsync(latest.Metadata.PersistenceId, latest.Metadata.SequenceNr);
+
     private async Task CompareAsync(string id, long from, long to)
     {
-        for (; from <= to; from += EventsPerComparison)
+        for (; from <= to; from += options.PageSize)
         {
-            var last = Math.Min(to, from + EventsPerComparison - 1);
+            var last = Math.Min(to, from + options.PageSize - 1);
             var expected = await source.Journal.ReadAsync(id, from, last);
             var actual = await target.Journal.ReadAsync(id, from, last);
             if (expected.Count != actual.Count)

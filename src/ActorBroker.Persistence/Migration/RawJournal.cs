@@ -28,8 +28,6 @@ internal readonly record struct SequenceRange(long First, long Highest)
 /// <summary>Reads and deletes the events of any journal whose only event adapter is <see cref="RawEventAdapter"/>.</summary>
 internal sealed class RawJournal(IActorRef journal, IReadJournal queries, string queriesId, PluginCalls calls)
 {
-    private const int PageSize = 1000;
-
     private readonly ICurrentPersistenceIdsQuery _ids = Require<ICurrentPersistenceIdsQuery>(queries, queriesId);
     private readonly ICurrentEventsByPersistenceIdQuery _byId = Require<ICurrentEventsByPersistenceIdQuery>(queries, queriesId);
 
@@ -37,12 +35,12 @@ internal sealed class RawJournal(IActorRef journal, IReadJournal queries, string
 
     /// <summary>Passes all events to a handler, in the journal's global order if it has one.</summary>
     /// <param name="ids">The entities to read if it has none.</param>
-    public Task ReadAllAsync(IReadOnlyCollection<string> ids, Func<List<MigratedEvent>, Task> handle)
+    public Task ReadAllAsync(IReadOnlyCollection<string> ids, int pageSize, Func<List<MigratedEvent>, Task> handle)
     {
         var events = queries is ICurrentAllEventsQuery all
             ? all.CurrentAllEvents(Offset.NoOffset())
             : Source.From(ids).ConcatMany(id => _byId.CurrentEventsByPersistenceId(id, 1, long.MaxValue));
-        return calls.ForEachPageAsync(events, PageSize, async page => await handle(await ConvertAsync(page)));
+        return calls.ForEachPageAsync(events, pageSize, async page => await handle(await ConvertAsync(page)));
     }
 
     /// <summary>Returns an entity's events between two sequence numbers, both included.</summary>

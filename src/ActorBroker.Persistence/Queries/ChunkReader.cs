@@ -10,9 +10,9 @@ using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Persistence.Queries;
 
-/// <summary>Reads all partitions of a plugin's topic, and decodes each record once for all queries. It waits in a fetch, so it does not
+/// <summary>Reads the partitions of a plugin's topic, and decodes each record once for all queries. It waits in a fetch, so it does not
 /// poll. One caller at a time may use it.</summary>
-/// <param name="starts">The first offset of each partition.</param>
+/// <param name="starts">The first offset of each partition, or <see cref="ReadCursor.NotRead"/> to leave it out.</param>
 internal sealed class ChunkReader(KeyedTopic topic, long[] starts) : IAsyncDisposable
 {
     /// <summary>An idle reader holds about twice this many bytes for each partition.</summary>
@@ -67,7 +67,8 @@ internal sealed class ChunkReader(KeyedTopic topic, long[] starts) : IAsyncDispo
     private async Task<PartitionReader> OpenAsync(CancellationToken cancellation)
     {
         var name = topic.Options.Name;
-        var offsets = Enumerable.Range(0, starts.Length).ToDictionary(i => new TopicPartition(name, i), i => new Offset(starts[i]));
+        var offsets = Enumerable.Range(0, starts.Length).Where(i => starts[i] != ReadCursor.NotRead)
+            .ToDictionary(i => new TopicPartition(name, i), i => new Offset(starts[i]));
         // A live reader does not stop at its ends, so it need not look them up.
         var range = new ReadRange(name, offsets) { IsLive = true, Ends = offsets, TopicId = (await topic.OpenAsync(cancellation)).Id };
         return await PartitionReader.OpenAsync(topic.ClientOptions, Options, range, cancellation);

@@ -32,7 +32,7 @@ internal sealed class ReadCursor(long[] next, string? persistenceId)
 
 /// <summary>The latest records of one reader, which any number of queries read at their own pace. The oldest chunks are evicted whether or
 /// not every query has seen them, so a slow query delays no other. It is not thread-safe.</summary>
-/// <param name="starts">The offset of each partition at which the reader starts.</param>
+/// <param name="starts">The offset of each partition at which the reader starts, or <see cref="ReadCursor.NotRead"/>.</param>
 internal sealed class RecordWindow(long[] starts)
 {
     /// <summary>The window exceeds this size only if it has a single chunk.</summary>

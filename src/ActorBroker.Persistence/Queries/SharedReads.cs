@@ -1,3 +1,4 @@
+using ActorBroker.Client;
 using ActorBroker.Persistence.Topics;
 
 namespace ActorBroker.Persistence.Queries;
@@ -8,6 +9,9 @@ namespace ActorBroker.Persistence.Queries;
 /// while a query waits for it, and closes when its last query leaves.</remarks>
 internal sealed class SharedReads(KeyedTopic topic)
 {
+    /// <summary>How long a query waits for the ends of partitions that it does not need.</summary>
+    private static readonly TimeSpan EndsTimeout = TimeSpan.FromSeconds(3);
+
     /// <summary>Guards the feeds, their windows, and the cursors that are attached to them.</summary>
     private readonly object _gate = new();
 
@@ -32,7 +36,7 @@ internal sealed class SharedReads(KeyedTopic topic)
             }
             ends = null;
             if (arrival is not null) await arrival.WaitAsync(cancellation);
-            else if (mayOpenReader) ends = await topic.EndsAsync(cancellation);
+            else if (mayOpenReader) ends = await EndsAsync(cancellation);
             else return null;
         }
     }
@@ -40,6 +44,23 @@ internal sealed class SharedReads(KeyedTopic topic)
     public void Release(ReadCursor cursor)
     {
         lock (_gate) Attach(cursor, null);
+    }
+
+    /// <summary>Returns the end of each partition. If one is unavailable, all are <see cref="ReadCursor.NotRead"/>, so that the new feed
+    /// reads only the partitions that its query needs.</summary>
+    private async Task<long[]> EndsAsync(CancellationToken cancellation)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        limit.CancelAfter(EndsTimeout);
+        try
+        {
+            return await topic.EndsAsync(limit.Token);
+        }
+        catch (Exception e) when (e is OperationCanceledException or KafkaException && !cancellation.IsCancellationRequested)
+        {
+            // The feed's reader reports any failure that concerns the query's own partitions.
+            return [.. Enumerable.Repeat(ReadCursor.NotRead, topic.Options.Partitions)];
+        }
     }
 
     /// <summary>A feed also reads the partitions that its first query does not need, so that other queries can join it.</summary>

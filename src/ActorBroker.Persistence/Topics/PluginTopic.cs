@@ -4,15 +4,31 @@ using Akka.Configuration;
 
 namespace ActorBroker.Persistence.Topics;
 
+/// <summary>What opening a plugin's topic may do to it.</summary>
+internal enum TopicAccess
+{
+    /// <summary>Creates a missing topic, and changes the configs of an existing one to match the settings.</summary>
+    Configure,
+
+    /// <summary>Creates a missing topic, and leaves the configs of an existing one.</summary>
+    Create,
+
+    /// <summary>Requires an existing topic, and changes nothing.</summary>
+    Read,
+}
+
 /// <summary>The topic of a plugin, from the plugin's section of the configuration. hocon/persistence.conf explains the keys.</summary>
 /// <param name="Configs">The entries of <c>topic-configs</c>, one on each line.</param>
 internal sealed record PluginTopic(string Name, int Partitions, short ReplicationFactor, TopicKind Kind, string Configs)
 {
-    private const string FlushMessages = "flush.messages";
-    private const string MinInSyncReplicas = "min.insync.replicas";
+    public const string MinInSyncReplicas = "min.insync.replicas";
 
-    /// <summary>Whether opening an existing topic changes its configs to match these settings.</summary>
-    public bool AppliesConfigs { get; private init; } = true;
+    /// <summary>The key for <see cref="Access"/>. Only a migration sets it, in its copy of a plugin's section.</summary>
+    public const string AccessKey = "migration-topic-access";
+
+    private const string FlushMessages = "flush.messages";
+
+    public TopicAccess Access { get; private init; }
 
     /// <summary>The configs without which the plugin would lose events or accept two writers.</summary>
     public Dictionary<string, string> Required => new()
@@ -33,7 +49,8 @@ internal sealed record PluginTopic(string Name, int Partitions, short Replicatio
     public static PluginTopic OfSnapshots(Config plugin) => From(plugin, ActorBrokerPersistence.SnapshotStoreId, TopicKind.Snapshots);
 
     /// <summary>An application that only runs queries and has no <c>topic-configs</c> must not undo the writer's settings.</summary>
-    public PluginTopic ForQueries() => this with { AppliesConfigs = Configs.Length > 0 };
+    public PluginTopic ForQueries() =>
+        Access == TopicAccess.Configure && Configs.Length == 0 ? this with { Access = TopicAccess.Create } : this;
 
     /// <summary>All configs of a new topic.</summary>
     public Dictionary<string, string> ConfigsFor(int replicas)
@@ -48,13 +65,20 @@ internal sealed record PluginTopic(string Name, int Partitions, short Replicatio
     /// <summary>Returns the changes that make an existing topic match these settings. A null value restores the broker's default. Other
     /// configs belong to the operator, and stay unless they make the topic less durable than a new one.</summary>
     /// <param name="actual">The topic's effective configs.</param>
+    /// <param name="own">The names of the configs that are set on the topic itself.</param>
     /// <param name="applied">The names that <c>topic-configs</c> had when it was last applied.</param>
-    public Dictionary<string, string?> ChangesFor(int replicas, IReadOnlyDictionary<string, string?> actual, IEnumerable<string> applied)
+    public Dictionary<string, string?> ChangesFor(
+        int replicas, IReadOnlyDictionary<string, string?> actual, IEnumerable<string> own, IEnumerable<string> applied)
     {
         var configured = Explicit;
         var wanted = ConfigsFor(replicas);
         var changes = new Dictionary<string, string?>();
-        foreach (var removed in applied.Except(configured.Keys)) changes[removed] = wanted.GetValueOrDefault(removed);
+        // An operator may have made the change already, for a user who lacks the permission.
+        foreach (var removed in applied.Except(configured.Keys).Intersect(own))
+        {
+            var value = wanted.GetValueOrDefault(removed);
+            if (value is null || !AreEqual(value, actual.GetValueOrDefault(removed))) changes[removed] = value;
+        }
         foreach (var (name, value) in wanted)
         {
             var current = actual.GetValueOrDefault(name);
@@ -62,6 +86,18 @@ internal sealed record PluginTopic(string Name, int Partitions, short Replicatio
         }
         return changes;
     }
+
+    /// <summary>Whether the plugin may start with these numbers of replicas. During a reassignment, a partition lists both its old and its
+    /// new replicas.</summary>
+    /// <param name="isReassigning">Null if the user may not list reassignments.</param>
+    public bool AcceptsReplicas(IReadOnlyList<int> counts, bool? isReassigning) =>
+        ReplicationFactor == 0
+        || counts.All(count => count == ReplicationFactor || (count > ReplicationFactor && isReassigning != false));
+
+    /// <summary>Whether these numbers of replicas will stay, so that <see cref="MinInSyncReplicas"/> may be derived from them.</summary>
+    /// <inheritdoc cref="AcceptsReplicas" path="/param"/>
+    public bool AreReplicasSettled(IReadOnlyList<int> counts, bool? isReassigning) =>
+        isReassigning is { } known ? !known : counts.All(count => count == ReplicationFactor);
 
     private static bool AreEqual(string wanted, string? actual) =>
         string.Equals(wanted, actual, StringComparison.OrdinalIgnoreCase) || (NumberOf(wanted) is { } number && number == NumberOf(actual));
@@ -88,7 +124,10 @@ internal sealed record PluginTopic(string Name, int Partitions, short Replicatio
         var isList = plugin.GetValue("topic-configs").GetString() is null or "";
         if (!isList || configs.Any(config => !config.Contains('=', StringComparison.Ordinal)) || names.Distinct().Count() < configs.Count)
             throw new ConfigurationException($"{defaults}: topic-configs must be a list of \"NAME=VALUE\" with distinct names.");
-        var options = new PluginTopic(plugin.GetString("topic"), partitions, (short)replicas, kind, string.Join('\n', configs));
+        var options = new PluginTopic(plugin.GetString("topic"), partitions, (short)replicas, kind, string.Join('\n', configs))
+        {
+            Access = Enum.Parse<TopicAccess>(plugin.GetString(AccessKey, nameof(TopicAccess.Configure))),
+        };
         if (options.Required.Except(options.ConfigsFor(1)).Any())
             throw new ConfigurationException($"{defaults}: topic-configs can't change {string.Join(", ", options.Required.Keys)}.");
         foreach (var (name, value) in options.Explicit)

@@ -9,6 +9,7 @@ using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Partitioning;
 using ActorBroker.Protocol.Records;
 using Akka.Configuration;
+using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Persistence.Topics;
 
@@ -23,27 +24,39 @@ internal sealed class TopicSetup(KafkaClient client, PluginTopic options, Cancel
     private static readonly byte[] AppliedKey = "__actorbroker.topic-configs"u8.ToArray();
 
     private readonly ConfigAdmin _configs = new(client);
+    private readonly ILogger _log = client.Options.Logging.CreateLogger(typeof(ActorBrokerPersistence).ToString());
 
     private TopicPartition AppliedPartition => new(options.Name, Murmur2.PartitionOf(AppliedKey, options.Partitions));
 
     /// <exception cref="ConfigurationException">The topic differs from the settings, and can't be changed.</exception>
     public async Task<OpenTopic> OpenAsync()
     {
-        await new OwnedTopics(client).EnsureAsync(options.Name, options.Kind, "Akka.Persistence", NewTopicAsync, closing);
+        if (options.Access == TopicAccess.Read) await RequireTopicAsync();
+        else await new OwnedTopics(client).EnsureAsync(options.Name, options.Kind, "Akka.Persistence", NewTopicAsync, closing);
         var topic = await Retry.RunAsync(client.Options, DescribeTopicAsync, closing);
         if (topic.Partitions.Length != options.Partitions)
             throw new ConfigurationException(
                 $"{options.Name} has {topic.Partitions.Length} partitions, but the plugin's configuration has {options.Partitions}. "
                 + "With another number, persistence ids would not find their records.");
-        var configs = await DescribeConfigsAsync(removed: []);
+        var (configs, own) = await DescribeConfigsAsync(removed: []);
         RequireFixedConfigs(configs);
-        await RequireReplicasAsync(topic);
-        if (options.AppliesConfigs) configs = await ApplyConfigsAsync(topic, configs);
+        if (options.Access != TopicAccess.Read) await RequireReplicasAsync(topic);
+        if (options.Access == TopicAccess.Configure) configs = await ApplyConfigsAsync(topic, configs, own);
         return new(
             topic.TopicId, Math.Min(Number("max.message.bytes"), Number("segment.bytes")),
             [.. topic.Partitions.Select(each => new PartitionWriter(client, new(options.Name, each.Index), topic.TopicId, closing))]);
 
         int Number(string name) => int.Parse(configs[name] ?? "", CultureInfo.InvariantCulture);
+    }
+
+    private static List<int> ReplicaCounts(MetadataResponse.Topic topic) =>
+        [.. topic.Partitions.Select(partition => partition.ReplicaNodes.Length).Distinct().Order()];
+
+    private async Task RequireTopicAsync()
+    {
+        var found = (await new TopicAdmin(client).ListAsync([options.Name], closing)).Topic(options.Name);
+        if (found is null or { ErrorCode: ErrorCode.UnknownTopicOrPartition })
+            throw new ConfigurationException($"Topic '{options.Name}' does not exist. Check the plugin's topic and the bootstrap servers.");
     }
 
     private void RequireFixedConfigs(Dictionary<string, string?> configs)
@@ -58,16 +71,21 @@ internal sealed class TopicSetup(KafkaClient client, PluginTopic options, Cancel
     /// <summary>Moving replicas copies the whole journal, so the plugin leaves that to an operator.</summary>
     private async Task RequireReplicasAsync(MetadataResponse.Topic topic)
     {
-        var counts = topic.Partitions.Select(partition => partition.ReplicaNodes.Length).Distinct().Order().ToList();
-        if (options.ReplicationFactor == 0 || counts.TrueForAll(count => count == options.ReplicationFactor)) return;
-        if (counts[0] >= options.ReplicationFactor && await IsReassigningAsync()) return;
+        var counts = ReplicaCounts(topic);
+        if (options.AcceptsReplicas(counts, isReassigning: false)) return;
+        var isReassigning = await IsReassigningAsync();
+        if (options.AcceptsReplicas(counts, isReassigning))
+        {
+            if (isReassigning is null) Log.ExtraReplicas(_log, options.Name, string.Join(" or ", counts), options.ReplicationFactor);
+            return;
+        }
         throw new ConfigurationException(
             $"Topic '{options.Name}' has {string.Join(" or ", counts)} replicas, but replication-factor is {options.ReplicationFactor}. "
             + "Reassign its partitions, or set replication-factor = 0 to accept any number.");
     }
 
-    /// <summary>During a reassignment, a partition lists both its old and its new replicas.</summary>
-    private async Task<bool> IsReassigningAsync()
+    /// <returns>Null if the user may not list reassignments.</returns>
+    private async Task<bool?> IsReassigningAsync()
     {
         try
         {
@@ -75,26 +93,59 @@ internal sealed class TopicSetup(KafkaClient client, PluginTopic options, Cancel
         }
         catch (KafkaException e) when (e.Code == ErrorCode.ClusterAuthorizationFailed)
         {
-            return false; // The caller reports the mismatch, which is all that this user can see.
+            return null;
         }
     }
 
     /// <returns>The topic's configs after the changes.</returns>
-    private async Task<Dictionary<string, string?>> ApplyConfigsAsync(MetadataResponse.Topic topic, Dictionary<string, string?> configs)
+    private async Task<Dictionary<string, string?>> ApplyConfigsAsync(
+        MetadataResponse.Topic topic, Dictionary<string, string?> configs, string[] own)
     {
+        const string MinInSync = PluginTopic.MinInSyncReplicas;
         var applied = await ReadAppliedAsync();
-        var changes = options.ChangesFor(topic.Partitions.Min(partition => partition.ReplicaNodes.Length), configs, applied);
+        var names = new SortedSet<string>(options.Explicit.Keys, StringComparer.Ordinal);
+        var changes = options.ChangesFor(ReplicaCounts(topic)[0], configs, own, applied);
+        if (!names.Contains(MinInSync) && changes.GetValueOrDefault(MinInSync) is { } derived)
+        {
+            changes.Remove(MinInSync);
+            // If the change undoes a removed entry, the record keeps its name so that the next start tries again.
+            if (!await TrySetMinInSyncAsync(topic, derived) && applied.Contains(MinInSync)) names.Add(MinInSync);
+        }
         if (changes.Count > 0)
         {
             await AlterAsync(changes);
-            configs = await DescribeConfigsAsync([.. changes.Keys.Where(name => changes[name] is null)]);
+            configs = (await DescribeConfigsAsync([.. changes.Keys.Where(name => changes[name] is null)])).Values;
             // The broker that responded may not know the new values yet.
             foreach (var (name, value) in changes)
                 if (value is not null) configs[name] = value;
         }
-        string[] names = [.. options.Explicit.Keys.Order(StringComparer.Ordinal)];
-        if (!names.SequenceEqual(applied)) await WriteAppliedAsync(topic.TopicId, names);
+        if (!names.SequenceEqual(applied)) await WriteAppliedAsync(topic.TopicId, [.. names]);
         return configs;
+    }
+
+    /// <summary>Sets the value that follows from the number of replicas. The user has not asked for it, so a failure is a warning. A value
+    /// derived from a moving replica list could block all writes as soon as one of the remaining replicas is down.</summary>
+    private async Task<bool> TrySetMinInSyncAsync(MetadataResponse.Topic topic, string value)
+    {
+        var counts = ReplicaCounts(topic);
+        var isReassigning = await IsReassigningAsync();
+        // A reassignment may have ended since the topic was described.
+        var current = ReplicaCounts(await Retry.RunAsync(client.Options, DescribeTopicAsync, closing));
+        if (!options.AreReplicasSettled(counts, isReassigning) || !current.SequenceEqual(counts))
+        {
+            Log.MinInSyncReplicasUnchanged(_log, options.Name, value, "its partitions may be in a reassignment");
+            return false;
+        }
+        try
+        {
+            await AlterAsync(new() { [PluginTopic.MinInSyncReplicas] = value });
+            return true;
+        }
+        catch (ConfigurationException e) when (e.InnerException is KafkaException { Code: ErrorCode.TopicAuthorizationFailed })
+        {
+            Log.MinInSyncReplicasUnchanged(_log, options.Name, value, "the user lacks AlterConfigs on the topic");
+            return false;
+        }
     }
 
     private async Task AlterAsync(Dictionary<string, string?> changes)
@@ -109,11 +160,11 @@ internal sealed class TopicSetup(KafkaClient client, PluginTopic options, Cancel
         catch (KafkaException e) when (!e.IsRetriable)
         {
             var remedy = e.Code == ErrorCode.TopicAuthorizationFailed
-                ? "Grant the user AlterConfigs on the topic, or have an operator set the values that topic-configs lists."
+                ? "Grant the user AlterConfigs on the topic, or have an operator make these changes."
                 : $"{e.Message} Correct topic-configs.";
             throw new ConfigurationException($"Can't apply {text} to topic '{options.Name}'. {remedy}", e);
         }
-        Log.ConfigsChanged(client.Options.Logging.CreateLogger(typeof(ActorBrokerPersistence).ToString()), options.Name, text);
+        Log.ConfigsChanged(_log, options.Name, text);
     }
 
     private async Task<string[]> ReadAppliedAsync()
@@ -164,7 +215,7 @@ internal sealed class TopicSetup(KafkaClient client, PluginTopic options, Cancel
         (await client.RefreshAsync([options.Name], cancellation)).RequireTopic(options.Name);
 
     /// <summary>Returns the effective configs from a broker that knows the topic, and knows that it no longer sets some configs.</summary>
-    private Task<Dictionary<string, string?>> DescribeConfigsAsync(string[] removed) => Retry.RunAsync(
+    private Task<TopicConfigs> DescribeConfigsAsync(string[] removed) => Retry.RunAsync(
         client.Options,
         async cancellation =>
         {
@@ -177,11 +228,16 @@ internal sealed class TopicSetup(KafkaClient client, PluginTopic options, Cancel
             {
                 throw new KafkaException(ErrorCode.UnknownTopicOrPartition, "This broker does not know the new topic yet.", e);
             }
-            if (configs.Any(config => config.ConfigSource == ConfigSource.TopicConfig && removed.Contains(config.Name)))
+            string[] own = [.. configs.Where(config => config.ConfigSource == ConfigSource.TopicConfig).Select(config => config.Name)];
+            if (own.Intersect(removed).Any())
                 throw new KafkaException(ErrorCode.UnknownTopicOrPartition, $"Topic '{options.Name}' still has its old configs.");
             var values = configs.ToDictionary(config => config.Name, config => config.Value);
             values["compaction.strategy"] = values.GetValueOrDefault("compaction.strategy") ?? "offset";
-            return values;
+            return new TopicConfigs(values, own);
         },
         closing);
+
+    /// <param name="Values">The effective configs.</param>
+    /// <param name="Own">The names of those that are set on the topic itself.</param>
+    private sealed record TopicConfigs(Dictionary<string, string?> Values, string[] Own);
 }

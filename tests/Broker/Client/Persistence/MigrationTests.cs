@@ -1,4 +1,6 @@
+using ActorBroker.Client;
 using ActorBroker.Persistence;
+using ActorBroker.Protocol.Kafka;
 using Akka;
 using Akka.Actor;
 using Akka.Configuration;
@@ -41,6 +43,8 @@ public sealed class MigrationTests(PersistenceBroker broker) : PersistenceTest(b
         var imported = await ImportAsync(Sql with { OnProgress = progress => phases.Add(progress.Phase) });
         Assert.True(imported.IsComplete);
         Assert.Equal([5, 10, 10, 2], new[] { imported.Entities, imported.CopiedEvents, imported.VerifiedEvents, imported.CopiedSnapshots });
+        Assert.Equal(["erased", "trimmed"], imported.IdsMissingSnapshot.Order());
+        Assert.Contains("2 entities have deleted events that no snapshot covers", imported.ToString());
         Assert.Equal(Enum.GetValues<MigrationPhase>(), phases.Distinct());
         var expected = await DescribeAsync(sql);
         Assert.Equal(expected, await DescribeAsync(Start()));
@@ -91,7 +95,7 @@ public sealed class MigrationTests(PersistenceBroker broker) : PersistenceTest(b
         foreach (var id in Ids) await (await sql.EntityAsync(id)).PersistAsync([Enumerable.Range(0, 210).Cast<object>().ToArray()]);
         await (await sql.EntityAsync("b")).PersistAsync(new Picky("large" + new string('x', 10_000)));
         var small = $"{layout}\n{ActorBrokerPersistence.JournalId}.topic-configs = [\"max.message.bytes=5000\"]";
-        var failure = await Assert.ThrowsAsync<ActorBroker.Client.KafkaException>(() => ImportAsync(Sql, small));
+        var failure = await Assert.ThrowsAsync<KafkaException>(() => ImportAsync(Sql, small));
         Assert.Contains("Event 211 of 'b'", failure.Message);
 
         var rest = await ImportAsync(Sql, layout);
@@ -198,6 +202,89 @@ public sealed class MigrationTests(PersistenceBroker broker) : PersistenceTest(b
         await Assert.ThrowsAsync<ConfigurationException>(() => ImportAsync(Sql with { JournalId = "akka.persistence.journal.typo" }));
     }
 
+    [Fact]
+    public async Task A_wrong_snapshot_store_is_rejected_and_the_target_keeps_its_snapshots()
+    {
+        await FillAsync(StartSql(Old));
+        await ImportAsync(Sql);
+        var wrong = $"{Sql.SnapshotStoreId}.connection-string = \"Data Source={New}\"";
+        Assert.Contains("has no snapshots", (await Assert.ThrowsAsync<InvalidOperationException>(() => ImportAsync(Sql, wrong))).Message);
+        Assert.Equal("all that is left", (await Start().EntityAsync("only a snapshot")).Recovered.Snapshot?.Snapshot);
+    }
+
+    [Theory]
+    [InlineData("trimmed", "the source lacks snapshot 3")]
+    [InlineData("a", "newer than any in the source")]
+    public async Task A_snapshot_that_the_source_cannot_replace_is_deleted_only_on_request(string id, string reason)
+    {
+        var sql = StartSql(Old);
+        await FillAsync(sql);
+        var entity = await sql.EntityAsync(id);
+        await entity.DoAsync(actor => actor.SaveSnapshot("newest"));
+        await ImportAsync(Sql);
+        await entity.DoAsync(actor => actor.DeleteSnapshot(actor.LastSequenceNr));
+
+        Assert.Contains(reason, (await Assert.ThrowsAsync<JournalMismatchException>(() => ImportAsync(Sql))).Message);
+        var ours = Start();
+        Assert.Equal("newest", (await ours.EntityAsync(id)).Recovered.Snapshot?.Snapshot);
+        Assert.True((await ImportAsync(Sql with { AllowSnapshotLoss = true })).IsComplete);
+        Assert.Equal(await DescribeAsync(sql), await DescribeAsync(ours));
+    }
+
+    [Fact]
+    public async Task An_import_in_small_pages_verifies_every_event_and_leaves_only_the_latest_snapshot()
+    {
+        var sql = StartSql(Old);
+        await FillAsync(sql);
+        Assert.Equal(10, (await ImportAsync(Sql with { PageSize = 2 })).VerifiedEvents);
+        await (await sql.EntityAsync("a")).DoAsync(actor => actor.SaveSnapshot("newest"));
+        await ImportAsync(Sql);
+        var ours = Start();
+        Assert.Equal("newest", (await ours.EntityAsync("a")).Recovered.Snapshot?.Snapshot);
+        Assert.Null((await ours.EntityAsync("a", new Recovery(new SnapshotSelectionCriteria(4)))).Recovered.Snapshot);
+    }
+
+    [Theory]
+    [InlineData("journal", "different payload")]
+    [InlineData("snapshot-store", "latest snapshot differs")]
+    public async Task A_serializer_that_drops_data_fails_the_verification(string plugin, string reason)
+    {
+        var entity = await StartSql(Old).EntityAsync("a");
+        await entity.PersistAsync(plugin == "journal" ? new Note { Text = "lost" } : "1");
+        if (plugin != "journal") await entity.DoAsync(actor => actor.SaveSnapshot(new Note { Text = "lost" }));
+        var lossy = $"""
+            akka.actor.serializers.lossy = "{typeof(LossySerializer).AssemblyQualifiedName}"
+            akka.persistence.{plugin}.actorbroker.serializer = lossy
+            """;
+        Assert.Contains(reason, (await Assert.ThrowsAsync<JournalMismatchException>(() => ImportAsync(Sql, lossy))).Message);
+    }
+
+    [Fact]
+    public async Task A_custom_comparer_is_final()
+    {
+        await (await StartSql(Old).EntityAsync("a")).PersistAsync("1");
+        var never = EqualityComparer<object>.Create((_, _) => false);
+        await Assert.ThrowsAsync<JournalMismatchException>(() => ImportAsync(Sql with { PayloadComparer = never }));
+    }
+
+    [Fact]
+    public async Task An_export_or_a_rejected_import_leaves_the_topics_as_they_are()
+    {
+        await using var client = await ActorBrokerClient.ConnectAsync(Broker.BootstrapServers);
+        var missing = await Assert.ThrowsAsync<ConfigurationException>(() => JournalMigration.ExportAsync(Tool(New), Sql));
+        Assert.Contains("does not exist", missing.Message);
+        await Assert.ThrowsAsync<TopicNotFoundException>(() => client.Admin.DescribeConfigsAsync(ConfigResourceType.Topic, Topic));
+
+        const string Lag = "max.compaction.lag.ms";
+        var both = $"topic-configs = [\"{Lag}=5000\"]";
+        var ours = Start($"{ActorBrokerPersistence.JournalId}.{both}\n{ActorBrokerPersistence.SnapshotStoreId}.{both}");
+        await (await ours.EntityAsync("a")).PersistAsync("only here");
+        Assert.True((await JournalMigration.ExportAsync(Tool(New), Sql with { IgnoredMetadata = EventMetadata.Manifest })).IsComplete);
+        await Assert.ThrowsAsync<JournalMismatchException>(() => ImportAsync(Sql));
+        foreach (var topic in new[] { Topic, $"{Topic}-snapshots" })
+            Assert.Equal("5000", (await client.Admin.DescribeConfigsAsync(ConfigResourceType.Topic, topic))[Lag].Value);
+    }
+
     private ActorSystem Tool(string database, string hocon = "") =>
         Start(OurConfig(hocon).WithFallback(SqlConfig(database)), Node.OurQueries).System;
 
@@ -235,6 +322,23 @@ public sealed class MigrationTests(PersistenceBroker broker) : PersistenceTest(b
                 + $"[{string.Join(' ', events)}] {highest}");
         }
         return lines;
+    }
+
+    /// <summary>It has no value equality and no binding.</summary>
+    public sealed class Note
+    {
+        public string Text { get; set; } = "";
+    }
+
+    public sealed class LossySerializer(ExtendedActorSystem system) : Akka.Serialization.Serializer(system)
+    {
+        public override int Identifier => 4712;
+
+        public override bool IncludeManifest => false;
+
+        public override byte[] ToBinary(object obj) => [0];
+
+        public override object FromBinary(byte[] bytes, Type type) => new Note();
     }
 
     /// <summary>Only the queries that a migration requires.</summary>

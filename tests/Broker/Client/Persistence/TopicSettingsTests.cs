@@ -1,5 +1,7 @@
 using ActorBroker.Client;
 using ActorBroker.Persistence;
+using ActorBroker.Persistence.Topics;
+using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using Akka.Configuration;
 
@@ -69,6 +71,31 @@ public sealed class TopicSettingsTests(PersistenceBroker broker) : PersistenceTe
     }
 
     [Fact]
+    public void A_removed_entry_needs_no_change_if_the_topic_has_the_plugins_default()
+    {
+        var topic = new PluginTopic("t", 1, 0, TopicKind.Journal, Configs: "");
+        string[] names = ["flush.messages"];
+        Assert.Empty(topic.ChangesFor(1, new Dictionary<string, string?> { ["flush.messages"] = "1" }, own: names, applied: names));
+    }
+
+    [Theory]
+    [InlineData(0, 3, false, true, true)]
+    [InlineData(0, 3, true, true, false)]
+    [InlineData(0, 3, null, true, false)]
+    [InlineData(2, 3, true, true, false)]
+    [InlineData(3, 3, null, true, true)]
+    [InlineData(3, 4, null, true, false)]
+    [InlineData(3, 4, false, false, true)]
+    [InlineData(3, 2, null, false, false)]
+    public void Replicas_that_may_be_moving_are_accepted_but_not_relied_on(
+        short factor, int replicas, bool? isReassigning, bool isAccepted, bool isSettled)
+    {
+        var topic = new PluginTopic("t", 1, factor, TopicKind.Journal, Configs: "");
+        Assert.Equal(isAccepted, topic.AcceptsReplicas([replicas], isReassigning));
+        Assert.Equal(isSettled, topic.AreReplicasSettled([replicas], isReassigning));
+    }
+
+    [Fact]
     public async Task A_user_who_may_not_alter_configs_starts_once_an_operator_has_set_them()
     {
         await using var secured = await EmbeddedBroker.StartAsync(
@@ -88,6 +115,15 @@ public sealed class TopicSettingsTests(PersistenceBroker broker) : PersistenceTe
         await client.Admin.AlterConfigsAsync(ConfigResourceType.Topic, Topic, new() { [Lag] = "5000" });
         await client.Admin.CreateAclsAsync([deny]);
         Assert.Empty(await (await node.EntityAsync("a")).PersistAsync("1"));
+        await node.System.Terminate();
+
+        // The same holds for removing the entry.
+        node = Start(address);
+        Assert.Contains($"{Lag}=(default)", (await Assert.ThrowsAsync<ConfigurationException>(() => node.EntityAsync("a"))).Message);
+        await client.Admin.DeleteAclsAsync(AclFilter.All with { PermissionType = AclPermission.Deny });
+        await client.Admin.AlterConfigsAsync(ConfigResourceType.Topic, Topic, new() { [Lag] = null });
+        await client.Admin.CreateAclsAsync([deny]);
+        Assert.Empty(await (await node.EntityAsync("a")).PersistAsync("2"));
         await node.System.Terminate();
     }
 }
