@@ -1,3 +1,4 @@
+using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorBroker.Client;
@@ -14,7 +15,11 @@ namespace ActorBroker.Streams;
 /// <remarks>A step commits its results, the changes of its state and its offsets in one transaction (KIP-447).</remarks>
 public sealed class Topology
 {
-    private static readonly JsonSerializerOptions Indented = new() { WriteIndented = true };
+    private static readonly JsonSerializerOptions Indented = new()
+    {
+        WriteIndented = true,
+        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+    };
 
     private readonly List<Step> _steps = [];
 
@@ -50,7 +55,7 @@ public sealed class Topology
     /// with a release, so that <c>TopologyAssert.CanUpgrade</c> can test later versions against it.</summary>
     public string Describe()
     {
-        var steps = JsonNode.Parse(MetadataTopic.ToJson(_steps.ToDictionary(step => step.Name, step => step.Declare())));
+        var steps = JsonNode.Parse(MetadataTopic.ToJson(Declare()));
         return JsonSerializer.Serialize(steps, Indented);
     }
 
@@ -85,6 +90,17 @@ public sealed class Topology
         return _steps[^1];
     }
 
+    /// <summary>Returns the command that rebuilds these steps, in quotes.</summary>
+    internal string ResetCommand(IEnumerable<Step> steps) =>
+        ApplicationNames.ResetCommand(ApplicationId, ResetPlanner.Roots(Declare(), [.. steps.Select(step => step.Name)]));
+
+    /// <summary>Returns the remedy for an input whose keys are not where steps with state expect them.</summary>
+    internal string RepartitionAdvice(string topic)
+    {
+        var readers = _steps.Where(step => !step.Repartitions && Array.Exists(step.Inputs, input => input.Topic == topic));
+        return $"Insert .Repartition(\"{topic}-by-key\") after the input, and run {ResetCommand(readers)}.";
+    }
+
     /// <exception cref="TopologyException">The topology has no step, or its dead letters would reach one of its steps.</exception>
     internal void Validate(StreamsOptions options)
     {
@@ -93,6 +109,8 @@ public sealed class Topology
         if (_steps.Find(step => step.Output == topic || Array.Exists(step.Inputs, input => input.Topic == topic)) is { } user)
             throw new TopologyException($"Topic '{topic}' can't be the dead-letter topic, because step '{user.Name}' reads or writes it.");
     }
+
+    private Dictionary<string, StepRecord> Declare() => _steps.ToDictionary(step => step.Name, step => step.Declare());
 
     private static string CheckedTopic(string name) =>
         TopicNames.Problem(name) is { } problem ? throw new ArgumentException($"'{name}': {problem}", nameof(name)) : name;

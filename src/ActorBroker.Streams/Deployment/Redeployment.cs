@@ -22,6 +22,7 @@ internal sealed class Redeployment
     private readonly DeployedState _deployed;
     private readonly bool _failsOnDataLoss;
     private readonly List<string> _problems = [];
+    private readonly HashSet<string> _toReset = [];
 
     private Redeployment(Topology topology, DeployedState deployed, bool failsOnDataLoss)
     {
@@ -46,7 +47,7 @@ internal sealed class Redeployment
             throw new TopologyException($"A reset of this application has not finished. Wait for it, or run {plan.Command(resetting)}.");
         foreach (var step in steps)
             plan.Records[step.Name] = plan.Active(step.Name) is { } old ? plan.Continue(step, old) : plan.Create(step);
-        return plan._problems.Count == 0 ? plan : throw new TopologyException(string.Join(Environment.NewLine, plan._problems));
+        return plan._problems.Count == 0 ? plan : throw plan.Rejection();
     }
 
     /// <summary>Returns the records that differ from the stored ones. Null deletes a reset step that the topology no longer has.</summary>
@@ -101,7 +102,7 @@ internal sealed class Redeployment
         if (topic is not null || input.Writer is not null)
             LoseData(
                 step, $"its input '{input.Topic}' was deleted after the state had been computed from it",
-                $"To keep the state and add the records of the new topic, {AcceptLoss}. Otherwise {Rebuild(step, input.Writer)}.");
+                () => $"To keep the state and add the records of the new topic, {AcceptLoss}. Otherwise {Rebuild(step, input.Writer)}.");
         return input with { TopicId = topic?.Id, FirstOffsets = topic?.Starts ?? [] };
     }
 
@@ -144,12 +145,17 @@ internal sealed class Redeployment
             if (Array.Find(reader.Inputs, input => input.Writer == step.Name) is not { } input) continue;
             var problem = $"the type of its results changed ({change}), and step '{name}'";
             var isRemoved = !_topology.Steps.Any(each => each.Name == name);
-            var remedy = isRemoved ? $"That step was removed, so delete its state with {Command([name])} and --accept-data-loss." : null;
-            if (input.IsStored) Reject(step, $"{problem} has old results in its state", remedy ?? $"Undo the change, or {Rebuild(step)}.");
-            else if (IsRunning(step.Name) || (TopicOf(step.Output) is { } topic && _deployed.Groups[name].LagIn(input, topic) > 0))
+            var hasBacklog = TopicOf(step.Output) is { } topic && _deployed.Groups[name].LagIn(input, topic) > 0;
+            if (isRemoved && (input.IsStored || hasBacklog))
+            {
+                _toReset.Add(name);
+                Reject(step, $"{problem}, which was removed, still depends on old results", "Delete its state with the command below.");
+            }
+            else if (input.IsStored) Reject(step, $"{problem} has old results in its state", $"Undo the change, or {Rebuild(step)}.");
+            else if (IsRunning(step.Name) || hasBacklog)
                 Reject(
                     step, $"{problem} may have old results left to read",
-                    remedy ?? $"Run the previous version until '{name}' has no lag and stop all its instances, or {Rebuild(step)}.");
+                    $"Run the previous version until '{name}' has no lag and stop all its instances, or {Rebuild(step)}.");
             else Notes.Add($"The results of step '{step.Name}' get a new type. Step '{name}' must have processed all earlier ones.");
         }
     }
@@ -179,7 +185,7 @@ internal sealed class Redeployment
         if (isVerified && writer is { HasIncompleteResults: true } && !IsRepublished(input, writer))
             LoseData(
                 step, $"it starts from the beginning, but the older results of step '{input.Writer}' have another type or are gone",
-                $"{Regenerate(step, input)} To compute the step from the newer results, {AcceptLoss}.");
+                () => $"{Regenerate(step, input)} To compute the step from the newer results, {AcceptLoss}.");
         else if (isVerified && input.LacksRecords(topic.Starts)) ReportPurged(step, input, topic);
         var first = topic.Starts.Select((start, partition) => Math.Max(start, input.FirstOffsets.ElementAtOrDefault(partition)));
         return input with { FirstOffsets = [.. first] };
@@ -200,36 +206,47 @@ internal sealed class Redeployment
         else
             LoseData(
                 step, problem,
-                (input.Writer is null ? "If the step was renamed, restore its name to keep its state." : Regenerate(step, input))
-                + $" To compute the step from the remaining records, {AcceptLoss}.");
+                () => (input.Writer is null ? "If the step was renamed, restore its name to keep its state." : Regenerate(step, input))
+                    + $" To compute the step from the remaining records, {AcceptLoss}.");
     }
 
-    private string Regenerate(Step step, InputRecord input) => $"To produce them again, {Rebuild(step, input.Writer)}.";
+    private string Regenerate(Step step, InputRecord input) => Records.GetValueOrDefault(input.Writer ?? "") is { Repartitions: true }
+        ? $"Give the step a Repartition of its own, which keeps all existing state, or {Rebuild(step, input.Writer)}."
+        : $"To produce them again, {Rebuild(step, input.Writer)}.";
 
     private bool AcceptsLoss(Step step) => !_failsOnDataLoss || _deployed.Steps.GetValueOrDefault(step.Name) is { AcceptsDataLoss: true };
 
-    private void LoseData(Step step, string problem, string remedies)
+    private void LoseData(Step step, string problem, Func<string> remedies)
     {
-        if (!AcceptsLoss(step)) Reject(step, problem, remedies);
+        if (!AcceptsLoss(step)) Reject(step, problem, remedies());
         else Notes.Add($"Step '{step.Name}' continues although {problem}.");
     }
 
     private void Reject(Step step, string problem, string remedies) =>
         _problems.Add($"Step '{step.Name}' can't start: {problem}. {remedies}");
 
-    /// <summary>Repartitioned records are deleted once they are read, so a rebuild has to begin before the repartition.</summary>
+    /// <summary>Adds a step to the reset that the rejection recommends.</summary>
+    /// <param name="upstream">An earlier step that has to produce its results again.</param>
+    /// <returns>The remedy as part of a sentence.</returns>
     private string Rebuild(Step step, string? upstream = null)
     {
-        var names = new List<string> { step.Name };
-        names.AddRange(step.Inputs.Select(input => input.Writer).Where(writer => writer is { Repartitions: true }).Select(NameOf));
-        if (upstream is not null) names.Add(upstream);
-        for (var i = 0; i < names.Count; i++)
-            foreach (var input in Active(names[i])?.Inputs ?? [])
-                if (input.Writer is { } writer && Active(writer) is { } record && (record.Repartitions || record.HasIncompleteResults))
-                    names.Add(writer);
-        return $"rebuild from the inputs with {Command(names.Where(name => Active(name) is not null).Reverse())}";
+        var unreadable = step.Inputs.Select(input => input.Writer).OfType<Step>()
+            .Where(writer => writer.Repartitions || Records[writer.Name].HasIncompleteResults).Select(writer => writer.Name);
+        _toReset.UnionWith(unreadable.Append(step.Name).Append(upstream).OfType<string>().Where(name => Active(name) is not null));
+        return "rebuild the step with the command below";
+    }
 
-        static string NameOf(Step? writer) => writer?.Name ?? "";
+    /// <summary>Lists the problems, followed by one reset that solves all of them.</summary>
+    private TopologyException Rejection()
+    {
+        if (_toReset.Count > 0)
+        {
+            var roots = ResetPlanner.Roots(_deployed.Steps, _toReset);
+            _problems.Add(
+                $"To rebuild from the inputs, stop all instances and run {Command(roots)}. It deletes the state of these steps: "
+                + $"{string.Join(", ", ResetPlanner.Select(_deployed.Steps, roots))}.");
+        }
+        return new(string.Join(Environment.NewLine, _problems));
     }
 
     private string Command(IEnumerable<string> steps) => ApplicationNames.ResetCommand(_topology.ApplicationId, steps);

@@ -27,7 +27,7 @@ internal static partial class Log
     [LoggerMessage(
         18007, LogLevel.Warning,
         "Partition {Partition} of the step {Group} gets no records, so its windows and timers wait at the event time {Time:O}. "
-        + "With AdvancesWhenIdle they follow the clock")]
+        + "Check whether an earlier step is blocked. If the input is just quiet, AdvancesWhenIdle makes them follow the clock")]
     public static partial void TimeStands(ILogger logger, int partition, string group, DateTimeOffset time);
 
     [LoggerMessage(18008, LogLevel.Warning, "Partition {Partition} of the step {Group} has waited for {Waited} for {What}")]
@@ -61,21 +61,21 @@ internal static partial class Log
 
     [LoggerMessage(
         18018, LogLevel.Warning,
-        "Partition {Partition} of step '{Group}' is blocked at {Position} after {Attempts} failed attempts, and will retry: {Why}")]
+        "Partition {Partition} of group '{Group}' is blocked at {Position}, which also delays later joins and windows. Attempt {Attempts} "
+        + "failed, and is retried: {Why} To get past it, fix the cause or set StreamsOptions.FailurePolicy")]
     public static partial void Blocked(
         ILogger logger, Exception error, int partition, string group, string position, int attempts, string why);
 
-    [LoggerMessage(18019, LogLevel.Warning, "Step '{Group}' skipped {Count} failed records or timers")]
+    [LoggerMessage(18019, LogLevel.Warning, "Group '{Group}' skipped {Count} failed record(s) or timer(s)")]
     public static partial void Skipped(ILogger logger, Exception? first, string group, long count);
 
     [LoggerMessage(
         18020, LogLevel.Warning,
-        "Join '{Group}' dropped {Count} records whose key was not in the table. To keep them, use LeftJoinTable. If the rows are newer "
-        + "than the records, set waitForTable")]
+        "The join of group '{Group}' dropped {Count} record(s) whose key was not in the table at that time. LeftJoinTable would keep them")]
     public static partial void Unmatched(ILogger logger, string group, long count);
 
     [LoggerMessage(
-        18021, LogLevel.Warning, "Step '{Group}' skips {Input} from offset {From} to {To}, because its group's offset was moved")]
+        18021, LogLevel.Warning, "Group '{Group}' skips {Input} from offset {From} to {To}, because its offset was moved")]
     public static partial void SkipsOffsets(ILogger logger, string group, TopicPartition input, Offset from, Offset to);
 
     [LoggerMessage(

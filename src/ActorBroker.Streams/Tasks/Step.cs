@@ -35,8 +35,8 @@ internal sealed record Step(
     /// <summary>Whether a join handles all available rows of its table first, whatever their event times.</summary>
     public bool WaitsForTable { get; set; }
 
-    /// <summary>The command that rebuilds this step. It covers the repartitions before it, whose records are deleted once read.</summary>
-    public string ResetCommand => ApplicationNames.ResetCommand(Topology.ApplicationId, WithRepartitions().Select(step => step.Name));
+    /// <inheritdoc cref="Topology.ResetCommand"/>
+    public string ResetCommand => Topology.ResetCommand([this]);
 
     /// <summary>The number of partitions that the output must have, or null if the program has not chosen one.</summary>
     public int? OutputPartitions { get; set; }
@@ -81,9 +81,6 @@ internal sealed record Step(
         if (State is null || ShapeChanges.Incompatibility(stored, State.Shape) is null) return null;
         return Migrations.Find(migration => ShapeChanges.Incompatibility(stored, migration.From) is null);
     }
-
-    private IEnumerable<Step> WithRepartitions() => Inputs.Select(input => input.Writer).OfType<Step>()
-        .Where(writer => writer.Repartitions).SelectMany(writer => writer.WithRepartitions()).Append(this);
 
     private long MaxOfWriters(Func<Step, long> time) => Inputs.Max(input => input is { IsTable: false, Writer: { } step } ? time(step) : 0);
 }

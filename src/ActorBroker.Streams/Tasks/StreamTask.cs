@@ -156,7 +156,7 @@ internal sealed class StreamTask
         {
             if (input.First.Key is null && !_step.Repartitions) throw new InvalidDataException("The record has no key.");
             var record = input.Input.Read(input.First, out var atMs);
-            if (atMs < 0) throw new InvalidDataException($"The record's event time, {atMs} ms, is before 1970.");
+            if (atMs < 0) throw new InvalidDataException($"The record's event time, {atMs} ms, is before 1970. Is it missing?");
             if (atMs > nowMs + _maxAheadMs)
                 throw new InvalidDataException($"The record's event time is {atMs - nowMs} ms ahead, more than MaxTimestampAhead.");
             input.Read = (record, atMs);
@@ -232,6 +232,6 @@ internal sealed class StreamTask
     private TopologyException Misplaced(ConsumedRecord record) => new(
         $"Step '{_step.Name}' needs all records of a key in one partition, but the record at offset {record.Offset} of {record.Partition} "
         + $"belongs in partition {Murmur2.PartitionOf(record.Key, _settings.Partitions)}. Either its producer does not partition by "
-        + "murmur2, which Confluent.Kafka and librdkafka don't by default, or the topic has gained partitions. Insert "
-        + $".Repartition(\"{record.Partition.Topic}-by-key\") after the input, and run {_step.ResetCommand}.");
+        + "murmur2, which Confluent.Kafka and librdkafka don't by default, or the topic has gained partitions. "
+        + _step.Topology.RepartitionAdvice(record.Partition.Topic));
 }

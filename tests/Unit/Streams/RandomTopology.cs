@@ -81,7 +81,7 @@ internal sealed class RandomTopology
                 OperatorKind.WindowCount =>
                     new Node<Windowed<long>>(stream.Tumbling(size, grace).Count(step.Name, step.IsFinal), window => window.Value),
                 OperatorKind.Repartition => Numbers(stream.Repartition<long>(
-                    step.Name, record => [((RecordKey)$"{number(record.Value!) % 3}", number(record.Value!))])),
+                    step.Name, record => [((RecordKey)$"{record.Key}{Suffix(record)}", number(record.Value!))])),
                 OperatorKind.TableJoin =>
                     Numbers(stream.JoinTable(step.Name, topology.Stream<long>(Rates), (value, rate) => number(value) + rate)),
                 OperatorKind.StreamJoin => Numbers(topology.Stream<long>(Inputs[0])
@@ -94,6 +94,10 @@ internal sealed class RandomTopology
                 },
             };
         }
+
+        /// <summary>A repartition splits keys but never merges them, because simultaneous windows of different keys close in any order. One
+        /// part keeps its key, so that it still finds a row in the table.</summary>
+        private string Suffix(Record<T> record) => number(record.Value!) % 2 == 0 ? "" : $"/{stream.Topic}";
 
         private static Node<long> Numbers(TopicStream<long> numbers) => new(numbers, value => value);
 

@@ -16,9 +16,6 @@ public sealed partial class RedeploymentProperties
     [GeneratedRegex(@"--step (\S+)")]
     private static partial Regex StepFlag();
 
-    [GeneratedRegex(@"Reset step '(\S+)' too")]
-    private static partial Regex UpstreamStep();
-
     private sealed class Run(int seed)
     {
         private static readonly DateTimeOffset Now = DateTimeOffset.UnixEpoch.AddDays(1);
@@ -55,31 +52,17 @@ public sealed partial class RedeploymentProperties
         private void Deploy(TestTopology test, RandomTopology version, bool mustStart)
         {
             _history.Add(string.Join('\n', _steps));
-            // A remedy can expose the next problem: a rebuilt step needs the complete results of the steps before it.
-            for (var attempt = 0; ; attempt++)
-                try
-                {
-                    test.Redeploy(version.Topology);
-                    return;
-                }
-                catch (TopologyException e) when (!mustStart && attempt < 2)
-                {
-                    string[] named = [.. StepFlag().Matches(e.Message).Select(match => match.Groups[1].Value)];
-                    Assert.NotEmpty(named);
-                    _history.Add(e.Message);
-                    Reset(test, named);
-                }
-        }
-
-        private void Reset(TestTopology test, string[] steps)
-        {
             try
             {
-                foreach (var step in test.Reset(steps)) _results.Remove(step);
+                test.Redeploy(version.Topology);
             }
-            catch (InvalidOperationException e) when (UpstreamStep().Match(e.Message) is { Success: true } upstream)
+            catch (TopologyException e) when (!mustStart)
             {
-                Reset(test, [.. steps, upstream.Groups[1].Value]);
+                string[] named = [.. StepFlag().Matches(e.Message).Select(match => match.Groups[1].Value)];
+                Assert.NotEmpty(named);
+                _history.Add(e.Message);
+                foreach (var step in test.Reset(named)) _results.Remove(step);
+                test.Redeploy(version.Topology);
             }
         }
 

@@ -97,11 +97,27 @@ public sealed class UpgradeTests
     {
         var message = Rejection(Windows(60 * Minute), Windows(Minute));
         Assert.Contains("from 'count in tumbling windows of 1h, grace 0ms' to 'count in tumbling windows of 1m, grace 0ms'", message);
-        Assert.Contains("'actorbroker streams reset shop --step by-city --step counts --execute'", message);
+        Assert.Contains("shop --step by-city --execute'. It deletes the state of these steps: by-city, counts.", message);
         Assert.Contains("'shop-by-city-repartition' have been deleted", Rejection(Windows(Minute), Windows(Minute, "counts-2")));
 
         static Topology Windows(TimeSpan size, string name = "counts") =>
             Shop(orders => orders.Repartition("by-city", _ => "Oslo").Tumbling(size, TimeSpan.Zero).Count(name));
+    }
+
+    [Fact]
+    public void The_recommended_reset_includes_the_other_repartition_of_a_downstream_join()
+    {
+        Assert.Contains("shop --step by-order --step by-user --execute", Rejection(Joining("counts"), Joining("renamed")));
+        var withOwnRepartition = Joining("counts");
+        withOwnRepartition.Stream<int>("orders").Repartition("own").Count("more");
+        TopologyAssert.CanUpgrade(Joining("counts"), withOwnRepartition);
+
+        static Topology Joining(string count) => Shop(input =>
+        {
+            var orders = input.Repartition("by-order");
+            orders.JoinTable("joined", input.Topology.Stream<int>("users").Repartition("by-user"), (order, _) => order);
+            return orders.Count(count);
+        });
     }
 
     [Fact]

@@ -21,6 +21,18 @@ internal static class ResetPlanner
         return [.. selected];
     }
 
+    /// <summary>Returns the fewest steps whose reset covers the named ones and can be rebuilt. Repartitioned records are deleted once they
+    /// are read, so a rebuild has to begin before each repartition that it depends on.</summary>
+    public static List<string> Roots(IReadOnlyDictionary<string, StepRecord> steps, IReadOnlyCollection<string> named)
+    {
+        var selected = Select(steps, named);
+        var needed = KeptInputs(steps, selected).Select(kept => kept.Input.Writer).OfType<string>()
+            .Where(writer => steps.GetValueOrDefault(writer) is { Repartitions: true } or { HasIncompleteResults: true }).ToList();
+        return needed.Count > 0
+            ? Roots(steps, [.. selected, .. needed])
+            : selected.FindAll(name => !steps[name].Inputs.Any(input => selected.Contains(input.Writer ?? "")));
+    }
+
     /// <summary>Returns the reasons why a rebuild of the selected steps would lose data, each with its remedy.</summary>
     /// <param name="topics">The existing inputs of the selected steps.</param>
     /// <param name="compacted">The inputs from which compaction has removed records.</param>

@@ -10,14 +10,18 @@ namespace ActorBroker.Client.Admin.Applications;
 /// <param name="States">The shape of each version of the state. A migration adds one. It is empty if the state has no user type.</param>
 internal sealed record StepRecord(string Operator, InputRecord[] Inputs, string Output, ValueShape Results, ValueShape[] States)
 {
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public StepStatus Status { get; init; }
 
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Repartitions { get; init; }
 
     /// <summary>Whether the latest result of each key is its current aggregate, so that the output can be opened as a table.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsTable { get; init; }
 
     /// <summary>The id of the changelog topic.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public string? ChangelogId { get; init; }
 
     /// <summary>For each partition of the output, the offset of the step's first result. Earlier records predate a reset or a
@@ -25,16 +29,19 @@ internal sealed record StepRecord(string Operator, InputRecord[] Inputs, string 
     public long[] FirstResults { get; init; } = [];
 
     /// <summary>The id of the output topic.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public string? OutputId { get; init; }
 
     /// <summary>Whether older results are unavailable to a new reader, because their shape has changed or their topic was
     /// deleted.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasIncompleteResults { get; init; }
 
     /// <summary>The optional properties that earlier deployments have had, by path. Stored values may still contain them.</summary>
     public Dictionary<string, string> RemovedMembers { get; init; } = [];
 
     /// <summary>After a reset, whether the operator has agreed to rebuild the step from incomplete inputs.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool AcceptsDataLoss { get; init; }
 }
 
@@ -44,14 +51,17 @@ internal sealed record StepRecord(string Operator, InputRecord[] Inputs, string 
 internal sealed record InputRecord(string Topic, string? Writer, bool ExtractsTime)
 {
     /// <summary>Whether the step's state contains serialized values of this topic, as that of a join does.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsStored { get; init; }
 
     /// <summary>Whether the step needs only the latest record of each key, so that compaction does no harm.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsTable { get; init; }
 
     /// <summary>For each partition, the offset before which the operator has accepted that compaction has removed records.</summary>
     public long[] AcceptedGaps { get; init; } = [];
 
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public string? TopicId { get; init; }
 
     /// <summary>For each partition that existed when the step was created, the offset of the first record that it has to process.</summary>

@@ -59,9 +59,12 @@ internal static class StreamsCommands
             var plan = await ReportingAsync(new ApplicationAdmin(client).ResetAsync(application.Required, options, cancellation));
             if (output.IsJson) output.Json(plan);
             else output.Table(["ACTION", "NAME"], ActionsOf(plan));
+            if (!output.IsJson && plan.ResultTopics.Count > 0)
+                output.Line("Tables of these steps' counts and aggregates are empty from the reset until the rebuild.");
             foreach (var obstacle in plan.Obstacles) io.Fail(obstacle);
             if (plan.Obstacles.Count > 0) return ExitCode.Failed;
             if (options.DryRun) io.Warn("Nothing was changed. Add --execute to reset these steps.");
+            else if (!output.IsJson) output.Line("Reset complete. The next start rebuilds these steps and appends their results again.");
             return ExitCode.Ok;
         });
     }
@@ -71,7 +74,7 @@ internal static class StreamsCommands
         .. plan.Steps.Select(name => new object?[] { "rebuild-step", name }),
         .. plan.DeletedGroups.Select(name => new object?[] { "delete-group", name }),
         .. plan.DeletedTopics.Select(name => new object?[] { "delete-topic", name }),
-        .. plan.ResultTopics.Select(name => new object?[] { "republish-results", name }),
+        .. plan.ResultTopics.Select(name => new object?[] { "keep-topic", name }),
     ];
 
     private static StreamsStepState StateOf(List<StreamsStepInfo> steps) =>
