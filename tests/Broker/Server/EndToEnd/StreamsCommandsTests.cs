@@ -34,7 +34,7 @@ public sealed class StreamsCommandsTests(RunningBroker broker) : IClassFixture<R
         Assert.Contains("steps are: counts, updates", await broker.FailAsync("streams reset shop --step count"));
         Assert.Contains("does not exist", await broker.FailAsync("streams describe other"));
 
-        Assert.Contains("delete-topic      shop-updates-changelog", (await broker.RunAsync("streams reset shop --step counts")).Lines);
+        Assert.Contains("delete-topic shop-updates-changelog", (await broker.RunAsync("streams reset shop --step counts")).Lines);
         Assert.Contains("shop-updates-changelog", (await broker.RunAsync("topics list")).Out);
         await broker.RunAsync("streams reset shop --step updates --execute");
         var topics = (await broker.RunAsync("topics list")).Out;
