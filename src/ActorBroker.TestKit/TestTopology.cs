@@ -74,6 +74,7 @@ public sealed class TestTopology
     }
 
     /// <summary>Stops the topology and resets steps, as <c>actorbroker streams reset</c> does. Call <see cref="Redeploy"/> next.</summary>
+    /// <remarks>Unlike the command, it writes no tombstones for aggregates, and never accepts data loss.</remarks>
     /// <param name="steps">The steps to reset together with all steps downstream of them, or none for all steps.</param>
     /// <returns>The steps that were reset.</returns>
     /// <exception cref="InvalidOperationException">An input no longer has the records that a rebuild needs.</exception>

@@ -35,8 +35,9 @@ public static class TopologyAssert
         return Redeployment.Plan(next.Steps, new(steps, topics, groups), failsOnDataLoss: true).Notes;
     }
 
-    /// <param name="previous">The version that is deployed.</param>
-    /// <inheritdoc cref="CanUpgrade(string, Topology)"/>
+    /// <summary>Works like <see cref="CanUpgrade(string, Topology)"/>, for a previous version whose code is still available.</summary>
+    /// <exception cref="TopologyException">The start would be rejected.</exception>
+    /// <exception cref="ArgumentException">The topologies have different application ids.</exception>
     public static IReadOnlyList<string> CanUpgrade(Topology previous, Topology next) => previous.ApplicationId == next.ApplicationId
         ? CanUpgrade(previous.Describe(), next)
         : throw new ArgumentException("The topologies have different application ids, so they share no state.", nameof(next));

@@ -268,6 +268,7 @@ internal sealed class AssignedPartition(TopicPartition id)
         while (_epochs.Count > 1 && _epochs[1].First < Committable) _epochs.RemoveAt(0);
         foreach (var batch in new RecordBatches(answer.Records.Span))
         {
+            // The header does not say which records a batch has lost, so those before the position count too.
             if (next >= FailsAtGapsFrom && (batch.Header.BaseOffset > next || batch.Header.RecordCount <= batch.Header.LastOffsetDelta))
             {
                 Error = new OffsetGapException(Id, next);

@@ -79,6 +79,13 @@ internal sealed class PartitionReader : IAsyncDisposable
     /// <exception cref="KafkaException">An offset is out of range, or a broker returned an error that is not retriable.</exception>
     public ValueTask<FetchedRecords?> NextAsync(CancellationToken cancellation) => NextAsync(Timeout.InfiniteTimeSpan, cancellation);
 
+    /// <exception cref="TimeoutException">No records arrived for <c>default.api.timeout.ms</c>, for example because the topic was
+    /// deleted.</exception>
+    /// <inheritdoc cref="NextAsync(CancellationToken)"/>
+    public async ValueTask<FetchedRecords?> NextOrTimeoutAsync(CancellationToken cancellation) =>
+        await NextAsync(_client.Options.RetryTimeout, cancellation).ConfigureAwait(false)
+        ?? (Unfinished.Count == 0 ? null : throw new TimeoutException($"Timed out reading topic '{_range.Topic}'."));
+
     /// <returns>The records, or null at the end or if none arrived within <paramref name="maxWait"/>. See
     /// <see cref="Unfinished"/>.</returns>
     /// <inheritdoc cref="NextAsync(CancellationToken)"/>

@@ -50,8 +50,8 @@ internal sealed class StepRunner(Step step, StreamsOptions options, ClientOption
             {
                 var writer = Array.Find(step.Inputs, input => input.Topic == e.Partition.Topic)?.Writer ?? step;
                 throw new TopologyException(
-                    $"Step '{step.Name}' can't continue. {e.Message} Raise the topic's min.compaction.lag.ms, "
-                    + $"and produce the records again with {writer.ResetCommand}. "
+                    $"Step '{step.Name}' can't continue. {e.Message} Set the topic's min.compaction.lag.ms to more than the age of the "
+                    + $"oldest input record, and produce the records again with {writer.ResetCommand}. "
                     + "To accept the loss instead, start with StreamsOptions.FailOnDataLoss = false.", e);
             }
             catch (Exception e) when (RefusedRecord(e) is { } refusal)

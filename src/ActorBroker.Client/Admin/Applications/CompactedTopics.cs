@@ -25,7 +25,7 @@ internal static class CompactedTopics
         await using var closing = reader.ConfigureAwait(false);
         try
         {
-            while (await reader.NextAsync(cancellation).ConfigureAwait(false) is { } records)
+            while (await reader.NextOrTimeoutAsync(cancellation).ConfigureAwait(false) is { } records)
                 while (records.MoveNext()) records.Accept(records.Current.Offset);
             return false;
         }
@@ -48,7 +48,7 @@ internal static class CompactedTopics
         var producer = new RecordProducer(client, new ProducerOptions());
         await using var stopping = producer.ConfigureAwait(false);
         var removed = new HashSet<(int Partition, RecordKey Key)>();
-        while (await reader.NextAsync(cancellation).ConfigureAwait(false) is { } records)
+        while (await reader.NextOrTimeoutAsync(cancellation).ConfigureAwait(false) is { } records)
         {
             var partition = records.Partition.Partition;
             var deliveries = new List<Delivery>();

@@ -38,9 +38,9 @@ internal sealed class MetadataTopic(KafkaClient client, string application)
         var reader = await PartitionReader.OpenAsync(client.Options, options, new(Name), cancellation).ConfigureAwait(false);
         await using var closing = reader.ConfigureAwait(false);
         var steps = new Dictionary<string, StepRecord>();
-        while (await reader.NextAsync(client.Options.RetryTimeout, cancellation).ConfigureAwait(false) is { } records)
+        while (await reader.NextOrTimeoutAsync(cancellation).ConfigureAwait(false) is { } records)
             Apply(records, steps);
-        return reader.Unfinished.Count == 0 ? steps : throw new TimeoutException($"Timed out reading topic '{Name}'.");
+        return steps;
     }
 
     /// <summary>Reads the records, and stores changes to them unless another writer has intervened. In that case it starts again.</summary>

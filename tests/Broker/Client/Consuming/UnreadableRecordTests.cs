@@ -83,8 +83,10 @@ public sealed class UnreadableRecordTests(ConsumerBroker broker) : IClassFixture
     public async Task DeadLetter_keeps_the_record_until_the_topic_accepts_it()
     {
         await _client.Admin.CreateTopicAsync($"{_name}-dead", new() { Configs = { ["max.message.bytes"] = "100" } }, _limit);
-        await using var consumer =
-            Subscribe(FailurePolicy.DeadLetter($"{_name}-dead", maxAttempts: 1) with { Backoff = Soon, MaxBackoff = Soon });
+        var policy = FailurePolicy.DeadLetter($"{_name}-dead", maxAttempts: 1) with { Backoff = Soon, MaxBackoff = Soon };
+        await using var consumer = _client.CreateConsumer(_name, options => options with { FailurePolicy = policy }, _serializer);
+        // The test can outlast the fixture's short session on a busy machine, and a member that rejoins reads record 0 again.
+        await consumer.AssignAsync([First], _limit);
         var reading = ReadAsync(consumer, count: 2, inBatches: false);
         await UntilAsync(() => _serializer.Failures > 2);
         Assert.Equal([0], _read);
