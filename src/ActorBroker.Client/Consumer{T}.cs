@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 namespace ActorBroker.Client;
 
 /// <summary>
-/// Reads records whose values have one type: those of a group's topics (<see cref="Subscribe"/>), or of chosen partitions
+/// Reads records whose values have one type: those of a group's topics (<see cref="Subscribe(string[])"/>), or of chosen partitions
 /// (<see cref="AssignAsync"/>).
 /// </summary>
 /// <remarks>
@@ -79,11 +79,14 @@ public sealed class Consumer<T> : IAsyncDisposable
     /// <summary>Subscribes to topics as a member of the group. The topics may be created later.</summary>
     /// <exception cref="InvalidOperationException">The consumer has no group, or has a subscription or partitions already.</exception>
     /// <exception cref="ArgumentException">One of the topics is the dead-letter topic of the failure policy.</exception>
-    public void Subscribe(params IReadOnlyCollection<string> topics)
+    public void Subscribe(IReadOnlyCollection<string> topics)
     {
         foreach (var topic in topics) _options.FailurePolicy.ThrowIfDeadLetterTopic(topic);
         _consumer.Subscribe(topics);
     }
+
+    /// <inheritdoc cref="Subscribe(IReadOnlyCollection{string})"/>
+    public void Subscribe(params string[] topics) => Subscribe(topics.AsReadOnly()); // In C# 12, only an array can be params.
 
     /// <summary>Subscribes to all topics whose whole names match, including topics that are created later.</summary>
     /// <param name="expression">A regular expression in RE2 syntax, for example <c>orders-.*</c>. The broker evaluates it, except with the
