@@ -198,6 +198,15 @@ internal sealed class AssignedPartition(TopicPartition id)
         return false;
     }
 
+    /// <summary>Ends the tracking and seeks back to the first unfinished record.</summary>
+    public void EndTracking()
+    {
+        if (Tracker is not { } tracker) return;
+        var (committable, committed) = (tracker.Committable, Committed);
+        Seek(committable);
+        Committed = committed;
+    }
+
     /// <summary>Marks a tracked record as finished.</summary>
     /// <returns>False if the record was not received since the last seek.</returns>
     public bool Finish(Offset record)

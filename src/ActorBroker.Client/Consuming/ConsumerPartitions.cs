@@ -261,6 +261,17 @@ internal sealed class ConsumerPartitions(ConsumerOptions options)
         RecordsAreFinished.Set();
     }
 
+    public void EndTracking()
+    {
+        lock (_lock)
+        {
+            _stuck = null;
+            foreach (var partition in _sorted) partition.EndTracking();
+        }
+        FetchIsDue.Set();
+        RecordsAreFinished.Set();
+    }
+
     /// <summary>Stops the delivery of records of these partitions.</summary>
     public void Revoke(IEnumerable<TopicPartition> revoked)
     {

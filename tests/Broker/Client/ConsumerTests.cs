@@ -201,6 +201,19 @@ public sealed class ConsumerTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_partition_goes_to_another_member_when_its_unfinished_records_are_given_back()
+    {
+        Append("a");
+        await using var consumer = await AssignedAsync(new() { GroupId = "g", AutoCommit = false }, start: 0);
+        await TrackAsync(consumer);
+        consumer.EndReading();
+        var releasing = ((IAssignmentListener)consumer).ReleaseAsync([T0]);
+        consumer.Partitions.EndTracking();
+        await releasing.WaitAsync(Patience);
+        Assert.Empty(consumer.Assigned);
+    }
+
+    [Fact]
     public async Task A_member_that_left_because_of_a_stuck_handler_joins_again_when_the_handler_has_finished()
     {
         Append("a");
