@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using ActorBroker.Client;
 using ActorBroker.Client.Admin;
 using ActorBroker.Client.Connections;
@@ -212,6 +213,50 @@ public sealed class TransactionTests(TransactionTests.Broker broker) : IClassFix
         await running;
         Assert.True(failures > 5);
         await system.Terminate();
+    }
+
+    [Fact]
+    public async Task Two_instances_store_each_result_once_although_they_fail_before_and_between_the_results_of_a_record()
+    {
+        const int Count = 200;
+        var numbers = Client.CreateProducer<int>();
+        await Task.WhenAll(Enumerable.Range(0, Count).Select(i => numbers.SendAsync(new("numbers", $"{i}", i), _limit)));
+        var system = ActorSystem.Create("shop", $"actorbroker.client.bootstrap.servers = \"kafka://{broker.Address}\"");
+        var failed = new ConcurrentDictionary<int, bool>();
+        using var stopping = CancellationTokenSource.CreateLinkedTokenSource(_limit);
+        var running = Task.WhenAll(RunAsync("signs-1"), RunAsync("signs-2"));
+
+        var expected = Enumerable.Range(0, Count).SelectMany(i => new[] { i + 1, -i - 1 }).Order();
+        Assert.Equal(expected, (await ReadAsync<int>("signs", 2 * Count)).Order());
+        await stopping.CancelAsync();
+        await running;
+        await system.Terminate();
+        Assert.Equal(8, failed.Count);
+
+        // A duplicate would precede one of these markers.
+        for (var partition = 0; partition < 2; partition++) await numbers.SendAsync(new("signs", "k", 0) { Partition = partition }, _limit);
+        Assert.Equal(2, (await ReadAsync<int>("signs", (2 * Count) + 2)).Count(value => value == 0));
+
+        async Task RunAsync(string transactionalId)
+        {
+            while (!stopping.IsCancellationRequested)
+            {
+                Task run = Topics.CommittableSource<int>(system, "numbers", "signs", o => o with { OffsetReset = OffsetReset.Earliest })
+                    .SelectMany(Results)
+                    .Via(stopping.Token.AsFlow<CommittableRecord<int>>(cancelGracefully: true))
+                    .RunWith(Topics.TransactionalSink<int>(system, transactionalId), system.Materializer());
+                await run.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // The service starts again after each failure.
+            }
+        }
+
+        IEnumerable<CommittableRecord<int>> Results(CommittableRecord<int> input)
+        {
+            var number = input.Record.Value;
+            if (number % 50 == 7 && failed.TryAdd(number, true)) throw new InvalidOperationException("Before the first result");
+            yield return input.To("signs", input.Record.Key, number + 1);
+            if (number % 50 == 9 && failed.TryAdd(number, true)) throw new InvalidOperationException("Between the results");
+            yield return input.To("signs", input.Record.Key, -number - 1);
+        }
     }
 
     [Fact]
