@@ -20,6 +20,17 @@ public sealed class StreamRightsTests : StreamsKit
         Allow(AclResourceType.TransactionalId, "shop-", AclOperation.Write),
     ];
 
+    /// <summary>What a reset needs in addition, in the order in which it uses the rights.</summary>
+    private static readonly Acl[] NeededForReset =
+    [
+        Allow(AclResourceType.Topic, "views", AclOperation.DescribeConfigs),
+        Allow(AclResourceType.Group, "shop-", AclOperation.Delete),
+        Allow(AclResourceType.Topic, "shop-", AclOperation.Alter),
+        Allow(AclResourceType.Topic, "shop-", AclOperation.Delete),
+        Allow(AclResourceType.Topic, "counts", AclOperation.DescribeConfigs),
+        Allow(AclResourceType.Topic, "counts", AclOperation.Read),
+    ];
+
     public StreamRightsTests() =>
         (BrokerConfigs["authorizer.class.name"], BrokerConfigs["allow.everyone.if.no.acl.found"]) = ("acls", "true");
 
@@ -53,6 +64,34 @@ public sealed class StreamRightsTests : StreamsKit
         await UntilAsync(async () => await instance.AskAsync(counts, "/") == 1);
         // Only the purge needs the right to delete, so the steps run without it.
         await LoggedAsync("Delete for shop-by-page-repartition: No ACL");
+    }
+
+    [Fact]
+    public async Task A_reset_lists_its_rights_while_any_is_missing_and_completes_when_it_has_them_all()
+    {
+        var counts = (await CreateAsync<string>("views", 1)).Repartition("by-page", page => page).Count("counts");
+        await SendAsync([new Record<string>("views", null, "/")]);
+        var admin = Broker.Client.Admin;
+        await admin.CreateAclsAsync([.. Needed, Allow(AclResourceType.Cluster, "kafka-cluster", AclOperation.Alter)]);
+        await CountAsync();
+
+        foreach (var missing in NeededForReset)
+        {
+            var error = await Assert.ThrowsAsync<KafkaException>(() => admin.ResetStreamsApplicationAsync("shop"));
+            Assert.Contains("A reset needs the permissions", error.Message);
+            await admin.CreateAclsAsync([missing]);
+        }
+        var plan = await admin.ResetStreamsApplicationAsync("shop");
+
+        Assert.Equal(["by-page", "counts"], plan.Steps);
+        await using (var results = await Broker.Client.OpenTableAsync<long>("counts")) Assert.Empty(results);
+        await CountAsync();
+
+        async Task CountAsync()
+        {
+            await using var instance = await StartAsync("state");
+            await UntilAsync(async () => await instance.AskAsync(counts, "/") == 1);
+        }
     }
 
     private static Acl Allow(AclResourceType type, string name, AclOperation operation) => new(

@@ -46,6 +46,22 @@ internal sealed class ApplicationAdmin(KafkaClient client)
     /// <exception cref="InvalidOperationException">The reset has obstacles, and this is not a dry run.</exception>
     public async Task<StreamsResetPlan> ResetAsync(string application, StreamsResetOptions options, CancellationToken cancellation)
     {
+        try
+        {
+            return await RunResetAsync(application, options, cancellation).ConfigureAwait(false);
+        }
+        catch (KafkaException e) when (e.Code is ErrorCode.TopicAuthorizationFailed or ErrorCode.GroupAuthorizationFailed)
+        {
+            // The broker's error names neither the resource nor the operation.
+            throw new KafkaException(
+                e.Code,
+                "A reset needs the permissions of the application, plus Delete on the groups and Alter and Delete on the topics that begin "
+                + $"with '{application}-', and Read and DescribeConfigs on the inputs and the results. Grant them, and reset again.", e);
+        }
+    }
+
+    private async Task<StreamsResetPlan> RunResetAsync(string application, StreamsResetOptions options, CancellationToken cancellation)
+    {
         var metadata = await OpenAsync(application, cancellation).ConfigureAwait(false);
         var stored = await metadata.ReadAsync(cancellation).ConfigureAwait(false);
         var plan = await PlanAsync(application, stored, options, cancellation).ConfigureAwait(false);
