@@ -9,7 +9,7 @@ namespace ActorBroker.Client;
 /// UTF-8.</summary>
 /// <remarks>Only the listed types are written and read. No record can make the program load a type.</remarks>
 /// <typeparam name="T">The common type of the values: an interface, a base class, or <see cref="object"/>.</typeparam>
-public sealed class MessageTypes<T> : IAsyncSerializer<T>
+public sealed class MessageTypes<T> : IAsyncSerializer<T>, IMessageTypes
     where T : class
 {
     private const string Header = "message-type";
@@ -27,6 +27,9 @@ public sealed class MessageTypes<T> : IAsyncSerializer<T>
 
     private MessageTypes(Entry[] entries, IAsyncSerializer<T>? others) => (_entries, _others) = (entries, others);
 
+    IEnumerable<(string Name, Type Type, object Serializer)> IMessageTypes.Types =>
+        _entries.Select(entry => (Encoding.UTF8.GetString(entry.Name), entry.Type, entry.Declared));
+
     /// <summary>Returns a list with one more type. Types that derive from it need entries of their own.</summary>
     /// <param name="name">The name that records store, so it must not change when the class is renamed. If a type has several names, all
     /// are read and the first is written.</param>
@@ -38,8 +41,8 @@ public sealed class MessageTypes<T> : IAsyncSerializer<T>
         ArgumentException.ThrowIfNullOrEmpty(name);
         var bytes = Serializers.StrictUtf8.GetBytes(name);
         if (Find(bytes) is { } taken) throw new ArgumentException($"{name} is the name of {taken.Type.Name} already", nameof(name));
-        var derived = new Derived<TMessage>(serializer ?? Serializers.Default<TMessage>());
-        return new([.. _entries, new(bytes, typeof(TMessage), derived)], _others);
+        serializer ??= Serializers.Default<TMessage>();
+        return new([.. _entries, new(bytes, typeof(TMessage), new Derived<TMessage>(serializer), serializer)], _others);
     }
 
     /// <summary>Returns a list that also reads records with an unknown name or without the header. Otherwise such a record fails.</summary>
@@ -81,7 +84,8 @@ public sealed class MessageTypes<T> : IAsyncSerializer<T>
         return null;
     }
 
-    private sealed record Entry(byte[] Name, Type Type, IAsyncSerializer<T> Serializer);
+    /// <param name="Declared">The serializer that <paramref name="Serializer"/> adapts.</param>
+    private sealed record Entry(byte[] Name, Type Type, IAsyncSerializer<T> Serializer, object Declared);
 
     private sealed class Derived<TMessage>(IAsyncSerializer<TMessage> serializer) : IAsyncSerializer<T>
         where TMessage : T

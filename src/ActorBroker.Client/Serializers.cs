@@ -83,9 +83,11 @@ public static class Serializers
 /// <summary>Serializes values as JSON with System.Text.Json. It refuses a value that would not read back with all its data.</summary>
 /// <typeparam name="T">The type of the values.</typeparam>
 /// <param name="options">The options, for example with a source-generated context.</param>
-public sealed class JsonSerializer<T>(JsonSerializerOptions options) : ISerializer<T>
+public sealed class JsonSerializer<T>(JsonSerializerOptions options) : ISerializer<T>, IJsonSerializer
 {
     internal JsonSerializerOptions Options { get; } = JsonContracts.Lossless(options);
+
+    JsonSerializerOptions IJsonSerializer.Options => Options;
 
     /// <exception cref="NotSupportedException">Data of the value would be lost. The message names the remedy.</exception>
     public void Serialize(T value, IBufferWriter<byte> output)

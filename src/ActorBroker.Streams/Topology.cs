@@ -98,7 +98,8 @@ public sealed class Topology
     internal string RepartitionAdvice(string topic)
     {
         var readers = _steps.Where(step => !step.Repartitions && Array.Exists(step.Inputs, input => input.Topic == topic));
-        return $"Insert .Repartition(\"{topic}-by-key\") after the input, and run {ResetCommand(readers)}.";
+        return $"Insert .Repartition(\"{topic}-by-key\") after the input, and run {ResetCommand(readers)}. The records of a key that "
+            + "are in several partitions then arrive in any order, so a handler that depends on their order must compare timestamps.";
     }
 
     /// <exception cref="TopologyException">The topology has no step, or its dead letters would reach one of its steps.</exception>

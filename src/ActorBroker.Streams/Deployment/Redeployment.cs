@@ -69,7 +69,12 @@ internal sealed class Redeployment
             Reject(step, change, $"Undo the change, or {Rebuild(step)}.");
             return old;
         }
-        var record = old with { Inputs = Array.ConvertAll(old.Inputs, input => ContinueInput(step, input)), Results = declared.Results };
+        var record = old with
+        {
+            Inputs = [.. old.Inputs.Zip(declared.Inputs, (before, after) => ContinueInput(step, before, after))],
+            Results = declared.Results,
+            OutputPartitions = declared.OutputPartitions ?? old.OutputPartitions,
+        };
         if (TopicOf(step.Output)?.Id is var outputId && outputId != old.OutputId)
             record = record with { OutputId = outputId, FirstResults = [], HasIncompleteResults = true };
         if (step.State is { } state && !TryContinueState(step, state.Shape, ref record)) return old;
@@ -81,6 +86,8 @@ internal sealed class Redeployment
     private string? StructuralChange(Step step, StepRecord old, StepRecord declared)
     {
         if (old.Operator != declared.Operator) return $"its operator changed from '{old.Operator}' to '{declared.Operator}'";
+        if (old.OutputPartitions is { } had && declared.OutputPartitions is { } wanted && had != wanted)
+            return $"its number of partitions changed from {had} to {wanted}";
         foreach (var (before, after) in old.Inputs.Zip(declared.Inputs))
         {
             if (before.Topic != after.Topic) return $"its input changed from topic '{before.Topic}' to topic '{after.Topic}'";
@@ -88,14 +95,17 @@ internal sealed class Redeployment
                 return $"its input '{after.Topic}' was produced by {WriterOf(before)}, and is now produced by {WriterOf(after)}";
             if (before.ExtractsTime != after.ExtractsTime) return $"the source of event time for its input '{after.Topic}' changed";
             if (after.Writer is { } writer && Active(writer) is null) return $"its upstream step '{writer}' starts from the beginning";
+            if (before.Values is { } stored && after.Values is { } current && ShapeChanges.Incompatibility(stored, current) is { } change)
+                return $"it has stored the values of topic '{after.Topic}' as {stored.Type}, and {change}";
         }
         return TopicOf(step.Changelog)?.Id != old.ChangelogId ? $"its changelog '{step.Changelog}' was deleted" : null;
 
         static string WriterOf(InputRecord input) => input.Writer is null ? "other applications" : $"step '{input.Writer}'";
     }
 
-    private InputRecord ContinueInput(Step step, InputRecord input)
+    private InputRecord ContinueInput(Step step, InputRecord old, InputRecord declared)
     {
+        var input = old with { Values = declared.Values, IsTable = declared.IsTable };
         var topic = TopicOf(input.Topic);
         if (topic?.Id == input.TopicId) return input;
         // A missing external input has an error of its own.
@@ -103,7 +113,7 @@ internal sealed class Redeployment
             LoseData(
                 step, $"its input '{input.Topic}' was deleted after the state had been computed from it",
                 () => $"To keep the state and add the records of the new topic, {AcceptLoss}. Otherwise {Rebuild(step, input.Writer)}.");
-        return input with { TopicId = topic?.Id, FirstOffsets = topic?.Starts ?? [] };
+        return input with { TopicId = topic?.Id, FirstOffsets = topic?.Starts ?? [], AcceptedGaps = topic?.Ends ?? [] };
     }
 
     private bool TryContinueState(Step step, ValueShape shape, ref StepRecord record)
@@ -123,11 +133,25 @@ internal sealed class Redeployment
                 $"Undo the change, convert the state with MigrateState, or {Rebuild(step)}.");
             return false;
         }
+        if (DoubtfulMigration(step, record, shape) is { } doubtful)
+        {
+            Reject(
+                step, $"its state was stored as {stored.Type}, which both {shape.Type} and {doubtful.From.Type} can read, so it can't tell "
+                + "whether the migration applies",
+                $"To run it, give {doubtful.From.Type} exactly the stored properties. Otherwise remove the call of MigrateState.");
+            return false;
+        }
         var removed = stored.Members.UnionBy(record.RemovedMembers, member => member.Key)
             .ExceptBy(shape.Members.Keys, member => member.Key);
         record = record with { States = [.. record.States[..^1], shape], RemovedMembers = removed.ToDictionary() };
         return true;
     }
+
+    /// <summary>Returns a migration that has never run, and that the developer may expect to run although the state needs none.</summary>
+    private static Migration? DoubtfulMigration(Step step, StepRecord record, ValueShape shape) =>
+        ShapeChanges.AreEqual(record.States[^1], shape) ? null : step.Migrations.Find(migration =>
+            ShapeChanges.Incompatibility(record.States[^1], migration.From) is null
+            && !Array.Exists(record.States, earlier => ShapeChanges.AreEqual(earlier, migration.From)));
 
     private static string? StateChange(StepRecord record, ValueShape shape)
     {
@@ -181,7 +205,8 @@ internal sealed class Redeployment
         if (TopicOf(input.Topic) is not { } topic) return input;
         var writer = input.Writer is null ? null : Records[input.Writer];
         input = input with { TopicId = topic.Id, FirstOffsets = writer?.FirstResults ?? [] };
-        if (AcceptsLoss(step)) input = input with { AcceptedGaps = topic.Ends };
+        if (AcceptsLoss(step) || (writer is null && !EarlierReaders(topic).Any(each => !each.IsTable)))
+            input = input with { AcceptedGaps = topic.Ends };
         if (isVerified && writer is { HasIncompleteResults: true } && !IsRepublished(input, writer))
             LoseData(
                 step, $"it starts from the beginning, but the older results of step '{input.Writer}' have another type or are gone",
@@ -199,8 +224,7 @@ internal sealed class Redeployment
     /// later than the application's earlier steps would contradict their results.</summary>
     private void ReportPurged(Step step, InputRecord input, TopicExtent topic)
     {
-        var wasProcessed = input.Writer is not null || _deployed.Steps.Values.Where(each => !each.AcceptsDataLoss)
-            .SelectMany(each => each.Inputs).Any(each => each.TopicId == topic.Id && each.LacksRecords(topic.Starts));
+        var wasProcessed = input.Writer is not null || EarlierReaders(topic).Any(each => each.LacksRecords(topic.Starts));
         var problem = $"it starts from the beginning, but the oldest records of its input '{input.Topic}' have been deleted";
         if (!wasProcessed) Notes.Add($"The results of step '{step.Name}' are partial: {problem}.");
         else
@@ -209,6 +233,9 @@ internal sealed class Redeployment
                 () => (input.Writer is null ? "If the step was renamed, restore its name to keep its state." : Regenerate(step, input))
                     + $" To compute the step from the remaining records, {AcceptLoss}.");
     }
+
+    private IEnumerable<InputRecord> EarlierReaders(TopicExtent topic) =>
+        _deployed.Steps.Values.Where(step => !step.AcceptsDataLoss).SelectMany(step => step.Inputs).Where(each => each.TopicId == topic.Id);
 
     private string Regenerate(Step step, InputRecord input) => Records.GetValueOrDefault(input.Writer ?? "") is { Repartitions: true }
         ? $"Give the step a Repartition of its own, which keeps all existing state, or {Rebuild(step, input.Writer)}."

@@ -141,7 +141,7 @@ internal sealed class OwnedTask : IAsyncDisposable
                 p.Seek(input.Next);
                 // The next run finds out which records are gone. A table needs only the latest record of a key, so it may have gaps.
                 p.FailsOutOfRange = true;
-                if (_context.Options.FailOnDataLoss && recorded is { IsTable: false, Writer: not null })
+                if (_context.Options.FailOnDataLoss && !recorded.IsTable)
                     p.FailsAtGapsFrom = new(recorded.AcceptedGaps.ElementAtOrDefault(Partition));
             });
         foreach (var input in task.Inputs)

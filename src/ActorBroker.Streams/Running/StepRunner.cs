@@ -48,10 +48,13 @@ internal sealed class StepRunner(Step step, StreamsOptions options, ClientOption
             }
             catch (OffsetGapException e)
             {
-                var writer = Array.Find(step.Inputs, input => input.Topic == e.Partition.Topic)?.Writer ?? step;
+                var writer = Array.Find(step.Inputs, input => input.Topic == e.Partition.Topic)?.Writer;
+                var remedy = writer is null
+                    ? "If the step was renamed, restore its name to keep its state."
+                    : "Set the topic's min.compaction.lag.ms to more than the age of the oldest input record, and produce the records "
+                        + $"again with {writer.ResetCommand}.";
                 throw new TopologyException(
-                    $"Step '{step.Name}' can't continue. {e.Message} Set the topic's min.compaction.lag.ms to more than the age of the "
-                    + $"oldest input record, and produce the records again with {writer.ResetCommand}. "
+                    $"Step '{step.Name}' can't continue. {e.Message} {remedy} "
                     + "To accept the loss instead, start with StreamsOptions.FailOnDataLoss = false.", e);
             }
             catch (Exception e) when (RefusedRecord(e) is { } refusal)

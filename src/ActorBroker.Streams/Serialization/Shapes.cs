@@ -19,29 +19,51 @@ internal sealed class Shapes
     /// <summary>The number of paths can grow exponentially with the number of types, so deeper members are left out.</summary>
     private const int MaxDepth = 8;
 
-    private readonly Dictionary<string, string> _members = [];
+    private readonly Dictionary<string, string> _members;
     private readonly Stack<Type> _parents = new();
     private readonly JsonSerializerOptions _options;
     private readonly bool _isJson;
 
     /// <param name="json">The options of a JSON serializer, or null for any other serializer.</param>
-    private Shapes(JsonSerializerOptions? json)
+    private Shapes(JsonSerializerOptions? json, Dictionary<string, string> members)
     {
+        _members = members;
         _options = json ?? Serializers.DefaultJson;
         _isJson = json is not null;
     }
 
     public static ValueShape Of<T>(IAsyncSerializer<T> serializer)
     {
-        var json = serializer as JsonSerializer<T>;
-        var shapes = new Shapes(json?.Options);
-        shapes.Add("$", typeof(T), isOptional: false);
-        return new(NameOf(typeof(T)), json is null ? serializer.GetType().Name.Split('`')[0] : "json", shapes._members);
+        var members = new Dictionary<string, string>();
+        Describe("$", typeof(T), serializer, members);
+        return new(NameOf(typeof(T)), FormatOf(serializer), members);
     }
 
     public static bool IsSet(Type type) => type.GetInterfaces().Append(type).Any(each => each.IsGenericType
         && each.GetGenericTypeDefinition() is var open
         && (open == typeof(ISet<>) || open == typeof(IReadOnlySet<>) || open == typeof(IImmutableSet<>)));
+
+    private static void Describe(string path, Type type, object serializer, Dictionary<string, string> members)
+    {
+        if (serializer is not IMessageTypes list)
+        {
+            new Shapes((serializer as IJsonSerializer)?.Options, members).Add(path, type, isOptional: false);
+            return;
+        }
+        members[path] = "object";
+        foreach (var message in list.Types)
+        {
+            var variant = VariantOf(path, message.Name);
+            Describe(variant, message.Type, message.Serializer, members);
+            members[$"{variant}[serializer]"] = FormatOf(message.Serializer);
+        }
+    }
+
+    private static string FormatOf(object serializer) => serializer is IJsonSerializer ? "json" : serializer.GetType().Name.Split('`')[0];
+
+    /// <summary>A name such as <c>order.paid</c> is escaped, because it would look like a property of <c>order</c>.</summary>
+    private static string VariantOf(string path, object? name) =>
+        $"{path}{Variant}{Uri.EscapeDataString($"{name}").Replace(".", "%2E", StringComparison.Ordinal)}";
 
     private static string NameOf(Type type) => type.IsGenericType
         ? $"{type.Name.Split('`')[0]}<{string.Join(", ", type.GenericTypeArguments.Select(NameOf))}>"
@@ -83,7 +105,7 @@ internal sealed class Shapes
         if (contract.ElementType is { } item) Add($"{path}[]", item, isOptional: false);
         if (contract.Kind == JsonTypeInfoKind.Object) AddProperties(path, contract);
         foreach (var derived in contract.PolymorphismOptions?.DerivedTypes ?? [])
-            Add($"{path}{Variant}{derived.TypeDiscriminator}", derived.DerivedType, isOptional: false);
+            Add(VariantOf(path, derived.TypeDiscriminator), derived.DerivedType, isOptional: false);
         _parents.Pop();
     }
 

@@ -89,14 +89,14 @@ internal sealed class KeyChanges(Step step, StateCache cache, TaskResults result
     {
         RecordHeader[]? headers = null;
         var bytes = value is null ? null : Write(value, codec, out headers);
-        results.Add(key, bytes, headers, timestampMs, TimeMs);
+        results.Add(key, bytes, KeepMark(headers), timestampMs, TimeMs);
     }
 
     /// <summary>Writes a result that only tables apply. See <see cref="TaskResults.MigratedHeader"/>.</summary>
     public void Republish<T>(T value, ValueCodec<T> codec)
     {
         var bytes = Write(value, codec, out var headers);
-        results.Add(Key, bytes, [new(TaskResults.MigratedHeader, null), .. headers ?? []], TimestampMs, TimeMs);
+        results.Add(Key, bytes, Marked(headers), TimestampMs, TimeMs);
     }
 
     /// <summary>Writes the record that is being handled as a result.</summary>
@@ -104,12 +104,18 @@ internal sealed class KeyChanges(Step step, StateCache cache, TaskResults result
     {
         var key = Record?.Key ?? throw new InvalidDataException("The record has no key.");
         var headers = Array.FindAll(Record.Headers, header => !header.Key.StartsWith(TaskResults.HeaderPrefix, StringComparison.Ordinal));
-        results.Add(new(key), Record.Value, headers, TimestampMs, TimeMs);
+        results.Add(new(key), Record.Value, KeepMark(headers), TimestampMs, TimeMs);
     }
 
     public void MarkUnmatched() => IsUnmatched = true;
 
     public void MarkLate() => IsLate = Record is not null ? true : throw new InvalidOperationException("Only a record can be late.");
+
+    private static RecordHeader[] Marked(RecordHeader[]? headers) => [new(TaskResults.MigratedHeader, null), .. headers ?? []];
+
+    /// <summary>A migrated aggregate keeps its mark in a repartition, because streams may read the same topic as the table.</summary>
+    private RecordHeader[]? KeepMark(RecordHeader[]? headers) =>
+        step.Repartitions && Record is { } record && TaskResults.IsMigrated(record) ? Marked(headers) : headers;
 
     private byte[] Serialize<T>(T value, ISerializer<T> serializer)
     {

@@ -48,7 +48,16 @@ internal sealed record Step(
     /// late. Only a join of streams mixes such results with newer records.</summary>
     public long LagMs => JoinsStreams ? DelayMs : MaxOfWriters(writer => writer.LagMs + (writer.JoinsStreams ? writer.HoldBackMs : 0));
 
-    public bool HasNextStep => Topology.Steps.Any(next => Array.Exists(next.Inputs, input => input.Topic == Output));
+    public bool HasNextStep => Readers.Any();
+
+    /// <summary>Whether the step repartitions rows on their way to the table of a join.</summary>
+    public bool FeedsTable => Repartitions && Readers.Any(reader => reader.Input.IsTable || reader.Step.FeedsTable);
+
+    /// <summary>Whether the step repartitions for tables only, so that it needs just the latest record of each key.</summary>
+    private bool FeedsOnlyTables => FeedsTable && Readers.All(reader => reader.Input.IsTable || reader.Step.FeedsOnlyTables);
+
+    private IEnumerable<(Step Step, StepInput Input)> Readers =>
+        Topology.Steps.SelectMany(next => next.Inputs.Where(input => input.Topic == Output), (next, input) => (next, input));
 
     private bool JoinsStreams => Inputs is [_, { IsTable: false }];
 
@@ -65,11 +74,13 @@ internal sealed record Step(
         var inputs = Array.ConvertAll(Inputs, input => new InputRecord(input.Topic, input.Writer?.Name, input.ExtractsTime)
         {
             IsStored = input.IsTable || JoinsStreams,
-            IsTable = input.IsTable,
+            Values = (input.IsTable || JoinsStreams) && input.Writer is null ? input.Values.Shape : null,
+            IsTable = input.IsTable || FeedsOnlyTables,
         });
         return new(Operator, inputs, Output, Results.Shape, State is null ? [] : [State.Shape])
         {
             Repartitions = Repartitions,
+            OutputPartitions = OutputPartitions,
             IsTable = IsTable,
         };
     }
@@ -104,6 +115,8 @@ internal abstract class StepInput(Topology topology, string topic)
     /// <inheritdoc cref="InputRecord.ExtractsTime"/>
     public abstract bool ExtractsTime { get; }
 
+    public abstract IValueCodec Values { get; }
+
     /// <summary>Deserializes a record for <see cref="Handle"/>. The user's code may throw any exception.</summary>
     public abstract object Read(ConsumedRecord record, out long eventTimeMs);
 
@@ -113,6 +126,8 @@ internal abstract class StepInput(Topology topology, string topic)
 internal sealed class StepInput<T>(TopicStream<T> stream, Action<KeyChanges, Record<T>> handle) : StepInput(stream.Topology, stream.Topic)
 {
     public override bool ExtractsTime => stream.Timestamp is not null;
+
+    public override IValueCodec Values => stream.Serializer;
 
     public override object Read(ConsumedRecord record, out long eventTimeMs)
     {

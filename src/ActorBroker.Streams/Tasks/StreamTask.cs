@@ -30,12 +30,14 @@ internal sealed class StreamTask
     private readonly TaskFailures _failures;
     private readonly StateMigration _migration;
     private readonly long _maxAheadMs;
+    private readonly bool _feedsTable;
 
     public StreamTask(Step step, int partition, TaskSettings settings, StateTable state, long nowMs)
     {
         (_step, Partition, _settings, State, _maxAheadMs) = (step, partition, settings, state, settings.Options.MaxTimestampAhead.Ms());
         (_cache, Results) = (new(state, Math.Max(1, settings.Options.CacheBytes / 4)), new(step, partition, settings.MaxRequestBytes));
         _changes = new(step, _cache, Results);
+        _feedsTable = step.FeedsTable;
         // The streams that are not repartitioned share origin 0, because the task itself merges them by time.
         var origins = step.Inputs.Where((input, i) => !input.IsTable && settings.Sources[i] == 0).Any() ? 1 : 0;
         Inputs = new TaskInput[step.Inputs.Length];
@@ -147,7 +149,7 @@ internal sealed class StreamTask
     /// <returns>False if the first record has failed, or does not concern this step.</returns>
     private bool TryRead(TaskInput input, long nowMs)
     {
-        if (!input.Input.IsTable && TaskResults.IsMigrated(input.First))
+        if (!input.Input.IsTable && !_feedsTable && TaskResults.IsMigrated(input.First))
         {
             input.RemoveFirst();
             return false;

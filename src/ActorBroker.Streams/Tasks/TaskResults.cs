@@ -13,8 +13,8 @@ internal sealed class TaskResults(Step step, int partition, int maxRequestBytes)
 {
     public const string HeaderPrefix = "__streams.";
 
-    /// <summary>This first header marks an aggregate that a migration has written again. It is no new event, so only tables apply
-    /// it.</summary>
+    /// <summary>This header marks an aggregate that a migration has written again. It is not a new event, so only tables apply it. Only
+    /// <see cref="OriginHeader"/> may precede it.</summary>
     public const string MigratedHeader = "__streams.migrated";
 
     /// <summary>In a repartitioned record, this header has the number of its source partition as four bytes.</summary>
@@ -61,7 +61,8 @@ internal sealed class TaskResults(Step step, int partition, int maxRequestBytes)
         ? BinaryPrimitives.ReadInt64BigEndian(time)
         : long.MaxValue;
 
-    public static bool IsMigrated(ConsumedRecord record) => record.Headers is [(MigratedHeader, _), ..];
+    public static bool IsMigrated(ConsumedRecord record) =>
+        record.Headers is [(MigratedHeader, _), ..] or [(OriginHeader, _), (MigratedHeader, _), ..];
 
     public void CheckSize(RecordKey key, byte[]? value, RecordHeader[]? headers = null)
     {

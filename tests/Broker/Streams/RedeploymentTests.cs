@@ -150,6 +150,33 @@ public sealed class RedeploymentTests : StreamsKit
     }
 
     [Fact]
+    public async Task A_renamed_step_stops_on_a_compacted_input_but_a_new_application_and_a_table_read_what_is_left()
+    {
+        await CreateOrdersAsync(partitions: 1, orders: 0);
+        await SendAsync(Enumerable.Range(0, 3).Select(price => new Record<int>("orders", "tea", price)));
+        await CountAsync(Orders().Count("counts"), "tea", 3);
+        await Admin.AlterConfigsAsync(
+            ConfigResourceType.Topic, "orders",
+            new() { ["cleanup.policy"] = "compact", ["segment.ms"] = "50", ["min.cleanable.dirty.ratio"] = "0" });
+        await UntilAsync(async () =>
+        {
+            await SendAsync([new Record<int>("orders", "filler", 0)]);
+            return (await Broker.CreateProbe<int>("orders").ExpectRecordAsync(Patience)).Value == 2;
+        });
+
+        Assert.Contains("If the step was renamed, restore its name", await FailureAsync(Orders().Count("renamed")));
+        await Admin.ResetStreamsApplicationAsync("shop", new() { Steps = ["counts"], AcceptDataLoss = true });
+        await CountAsync(Orders().Count("renamed"), "tea", 1, Options with { FailOnDataLoss = false });
+        await CountAsync(new Topology("another").Stream<int>("orders").Count("first-deployment"), "tea", 1);
+
+        await Admin.CreateTopicAsync("clicks", new() { Partitions = 1 });
+        var prices = Orders().Repartition("by-key");
+        var joined = prices.Topology.Stream<int>("clicks").JoinTable("joined", prices, (_, price) => price);
+        await using var running = await StartAsync(joined);
+        await await Task.WhenAny(UntilAsync(async () => await running.AskAsync(joined, "tea") == 2), running.Completion);
+    }
+
+    [Fact]
     public async Task A_step_rejects_a_rewound_group_and_a_deleted_changelog()
     {
         await CreateOrdersAsync(partitions: 1, orders: 3);

@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using System.Text.RegularExpressions;
 using ActorBroker.Client;
 using ActorBroker.Protocol;
@@ -157,6 +158,31 @@ public sealed class TopologyTests : StreamsKit
         await Broker.CreateProbe<string>(Topology.DeadLetterTopic).ExpectRecordAsync("one", Patience);
         await LoggedAsync("1 dead letters");
         await UntilAsync(async () => await instance.AskAsync(counts, "ada") == 1);
+    }
+
+    [Fact]
+    public async Task A_join_counts_the_records_that_it_drops_in_a_metric()
+    {
+        var dropped = 0L;
+        using var listener = new MeterListener();
+        listener.InstrumentPublished = (instrument, _) =>
+        {
+            if (instrument.Name == "kafka.streams.unmatched-records") listener.EnableMeasurementEvents(instrument);
+        };
+        listener.SetMeasurementEventCallback<long>((_, value, tags, _) =>
+        {
+            if (tags is [{ Value: "shop-known" }]) Interlocked.Add(ref dropped, value);
+        });
+        listener.Start();
+        var users = await CreateAsync<string>("users", 1);
+        (await CreateAsync<int>("orders", 1)).JoinTable("known", users, (_, user) => user, waitForTable: true);
+        await SendAsync([new Record<string>("users", "ada", "Ada")]);
+        await SendAsync<int>([new("orders", "bob", 1), new("orders", "eve", 2), new("orders", "ada", 3)]);
+
+        await using (await StartAsync("state"))
+            Assert.Equal("Ada", (await Broker.CreateProbe<string>("known").ExpectRecordAsync(TimeSpan.FromMinutes(2))).Value);
+
+        Assert.Equal(2, Interlocked.Read(ref dropped));
     }
 
     [Fact]

@@ -15,6 +15,10 @@ internal enum OperatorKind
     Repartition,
     TableJoin,
     StreamJoin,
+    Process,
+    HoppingCount,
+    SameKeyRepartition,
+    LeftTableJoin,
 }
 
 internal enum StateKind
@@ -82,6 +86,11 @@ internal sealed class RandomTopology
                     new Node<Windowed<long>>(stream.Tumbling(size, grace).Count(step.Name, step.IsFinal), window => window.Value),
                 OperatorKind.Repartition => Numbers(stream.Repartition<long>(
                     step.Name, record => [((RecordKey)$"{record.Key}{Suffix(record)}", number(record.Value!))])),
+                OperatorKind.HoppingCount =>
+                    new Node<Windowed<long>>(stream.Hopping(2 * size, size, grace).Count(step.Name, step.IsFinal), window => window.Value),
+                OperatorKind.SameKeyRepartition => new Node<T>(stream.Repartition(step.Name), number),
+                OperatorKind.LeftTableJoin =>
+                    Numbers(stream.LeftJoinTable(step.Name, topology.Stream<long>(Rates), (value, rate) => number(value) + rate)),
                 OperatorKind.TableJoin =>
                     Numbers(stream.JoinTable(step.Name, topology.Stream<long>(Rates), (value, rate) => number(value) + rate)),
                 OperatorKind.StreamJoin => Numbers(topology.Stream<long>(Inputs[0])
@@ -113,10 +122,19 @@ internal sealed class RandomTopology
             var grace = TimeSpan.FromMilliseconds(step.GraceMs);
             if (step.Kind == OperatorKind.Aggregate)
                 return new Node<TState>(Migrating(stream.Aggregate(step.Name, Zero, Add), step, create), total);
+            if (step.Kind == OperatorKind.Process)
+                return Numbers(Migrating(stream.Process<TState, long>(step.Name, Sum), step, create));
             var windows = step.Kind == OperatorKind.WindowAggregate
                 ? stream.Tumbling(size, grace).Aggregate(step.Name, Zero, Add, step.IsFinal)
                 : stream.Sessions(size, grace).Aggregate(step.Name, Zero, Add, (a, b) => create(total(a) + total(b)), step.IsFinal);
             return new Node<Windowed<TState>>(Migrating(windows, step, create), window => total(window.Value));
+
+            void Sum(KeyState<TState, long> key, Record<T> record)
+            {
+                var sum = Add(key.Get() ?? Zero(), record.Value!);
+                key.Set(sum);
+                key.Emit(total(sum));
+            }
 
             TState Zero() => create(0);
 

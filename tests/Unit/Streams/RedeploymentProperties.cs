@@ -122,8 +122,8 @@ public sealed partial class RedeploymentProperties
         }
 
         private StepSpec NewStep(string input) => new(
-            $"step{_names++}", (OperatorKind)_random.Next(8), input, _random.Next(5, 30), _random.Next(10), _random.Next(2) == 0,
-            (StateKind)_random.Next(3));
+            $"step{_names++}", (OperatorKind)_random.Next(Enum.GetValues<OperatorKind>().Length), input, _random.Next(5, 30),
+            _random.Next(10), _random.Next(2) == 0, (StateKind)_random.Next(3));
 
         private string RandomInput(int before) =>
             before > 0 && _random.Next(4) > 0 ? _steps[_random.Next(before)].Name : RandomTopology.Inputs[_random.Next(2)];

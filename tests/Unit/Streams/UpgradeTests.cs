@@ -59,6 +59,70 @@ public sealed class UpgradeTests
     }
 
     [Fact]
+    public void Each_message_type_is_compared_under_its_stored_name()
+    {
+        var none = new MessageTypes<object>();
+        var before = Keeping(none.With<Total>("cart.open"));
+        Assert.Empty(TopologyAssert.CanUpgrade(before, Keeping(none.With<WithNullable>("cart.open").With<Cents>("cart.paid"))));
+        Assert.Contains(".amount' was removed", Rejection(before, Keeping(none.With<Renamed>("cart.open"))));
+        Assert.Contains("open' was removed", Rejection(before, Keeping(none.With<Total>("cart.new"))));
+        Assert.Contains("changed from json to Opaque", Rejection(before, Keeping(none.With("cart.open", new Opaque<Total>()))));
+    }
+
+    [Fact]
+    public void A_join_that_stores_the_values_of_an_input_prevents_an_incompatible_change_of_their_type()
+    {
+        Assert.Empty(TopologyAssert.CanUpgrade(TableOf<Total>(), TableOf<WithNullable>()));
+        Assert.Contains("values of topic 'users' as Total, and '$.amount' was removed", Rejection(TableOf<Total>(), TableOf<Renamed>()));
+        Assert.Contains("--step joined --execute", Rejection(StreamOf<Total>(), StreamOf<Renamed>()));
+
+        static Topology TableOf<T>() => Shop(orders => orders.JoinTable("joined", orders.Topology.Stream<T>("users"), (order, _) => order));
+
+        static Topology StreamOf<T>() =>
+            Shop(orders => orders.Join("joined", orders.Topology.Stream<T>("payments"), Minute, Minute, (order, _) => order));
+    }
+
+    [Fact]
+    public void Another_number_of_partitions_needs_a_reset() => Assert.Contains(
+        "number of partitions changed from 4 to 8",
+        Rejection(Shop(orders => orders.Repartition("x", 4).Count("counts")), Shop(orders => orders.Repartition("x", 8).Count("counts"))));
+
+    [Fact]
+    public void A_migration_that_may_or_may_not_be_meant_for_the_stored_state_is_rejected()
+    {
+        Assert.Contains("can't tell whether", Rejection(Keeping<WithNullable>(), Migrating<WithUnit>(amount => new(amount, null, 1))));
+
+        // A migration that has run may stay in the code while the new type grows.
+        var test = new TestTopology(Keeping<Total>());
+        test.Redeploy(Migrating<WithNullable>(amount => new(amount, "cents")));
+        test.Redeploy(Migrating<WithUnit>(amount => new(amount, "cents", 1)));
+
+        static Topology Migrating<TNew>(Func<int, TNew> create) =>
+            Shop(orders => orders.Process<TNew, int>("step", (_, _) => { }).MigrateState((Total old) => create(100 * old.Amount)));
+    }
+
+    [Fact]
+    public void Migrated_aggregates_reach_a_join_through_a_repartition_and_are_not_counted_as_updates()
+    {
+        var test = new TestTopology(Shop(orders => Use(orders.Aggregate("sums", () => new Total(0), (_, price) => new Total(price)))));
+        test.SendBytes("orders", "ada", [.. "5"u8]);
+        var (joined, updates) = Use(new Topology("shop").Stream<int>("orders")
+            .Aggregate("sums", () => new WithNullable(0, null), (sum, _) => sum)
+            .MigrateState((Total old) => new WithNullable(100 * old.Amount, "cents")));
+
+        test.Redeploy(joined.Topology);
+
+        Assert.Equal(new WithNullable(500, "cents"), test.Ask(joined, "ada"));
+        Assert.Equal(1, test.Ask(updates, "ada"));
+
+        static (StatefulStream<int, T?> Joined, StatefulStream<long, long> Updates) Use<T>(TopicStream<T> sums)
+        {
+            var moved = sums.Repartition("moved");
+            return (sums.Topology.Stream<int>("clicks").JoinTable("joined", moved, (click, _) => click), moved.Count("updates"));
+        }
+    }
+
+    [Fact]
     public void The_name_of_a_removed_property_cannot_return_with_another_type()
     {
         var test = new TestTopology(Keeping<WithNullable>());
@@ -210,7 +274,7 @@ public sealed class UpgradeTests
     private static string Rejection(Topology before, Topology after) =>
         Assert.Throws<TopologyException>(() => TopologyAssert.CanUpgrade(before, after)).Message;
 
-    private static Topology Keeping<TState>(ISerializer<TState>? serializer = null) =>
+    private static Topology Keeping<TState>(IAsyncSerializer<TState>? serializer = null) =>
         Shop(orders => orders.Process<TState, int>("step", (_, _) => { }, stateSerializer: serializer));
 
     private static Topology Shop(Func<TopicStream<int>, object> build)
@@ -248,6 +312,8 @@ public sealed class UpgradeTests
     private sealed record Wide(long Amount);
 
     private sealed record WithNullable(int Amount, string? Note);
+
+    private sealed record WithUnit(int Amount, string? Note, int? Unit);
 
     private sealed record WithNumberedNote(int Amount, int? Note);
 

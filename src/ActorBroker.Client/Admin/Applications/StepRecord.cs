@@ -16,6 +16,10 @@ internal sealed record StepRecord(string Operator, InputRecord[] Inputs, string 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Repartitions { get; init; }
 
+    /// <summary>The number of partitions that the program has chosen for the output, or null.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int? OutputPartitions { get; init; }
+
     /// <summary>Whether the latest result of each key is its current aggregate, so that the output can be opened as a table.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsTable { get; init; }
@@ -54,11 +58,17 @@ internal sealed record InputRecord(string Topic, string? Writer, bool ExtractsTi
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsStored { get; init; }
 
+    /// <summary>The shape of the stored values of a topic that other applications produce. Otherwise it is null, and the writer's
+    /// <see cref="StepRecord.Results"/> has the shape.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public ValueShape? Values { get; init; }
+
     /// <summary>Whether the step needs only the latest record of each key, so that compaction does no harm.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsTable { get; init; }
 
-    /// <summary>For each partition, the offset before which the operator has accepted that compaction has removed records.</summary>
+    /// <summary>For each partition, the offset before which compaction may have removed records: the operator has accepted that, or
+    /// the application has never seen them.</summary>
     public long[] AcceptedGaps { get; init; } = [];
 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
