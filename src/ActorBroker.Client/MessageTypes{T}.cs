@@ -18,17 +18,17 @@ public sealed class MessageTypes<T> : IAsyncSerializer<T>, IMessageTypes
     private const int MaxQuotedBytes = 100;
 
     private readonly Entry[] _entries;
-    private readonly IAsyncSerializer<T>? _others;
+    private readonly Entry? _others;
 
     /// <summary>Creates a list without types.</summary>
     public MessageTypes() : this([], null)
     {
     }
 
-    private MessageTypes(Entry[] entries, IAsyncSerializer<T>? others) => (_entries, _others) = (entries, others);
+    private MessageTypes(Entry[] entries, Entry? others) => (_entries, _others) = (entries, others);
 
     IEnumerable<(string Name, Type Type, object Serializer)> IMessageTypes.Types =>
-        _entries.Select(entry => (Encoding.UTF8.GetString(entry.Name), entry.Type, entry.Declared));
+        _entries.Append(_others).OfType<Entry>().Select(entry => (Encoding.UTF8.GetString(entry.Name), entry.Type, entry.Declared));
 
     /// <summary>Returns a list with one more type. Types that derive from it need entries of their own.</summary>
     /// <param name="name">The name that records store, so it must not change when the class is renamed. If a type has several names, all
@@ -49,7 +49,7 @@ public sealed class MessageTypes<T> : IAsyncSerializer<T>, IMessageTypes
     /// <param name="serializer">Reads such records. It may read the older records of a topic that had one type, or return a value that the
     /// program skips.</param>
     public MessageTypes<T> WithOthers<TMessage>(IAsyncSerializer<TMessage> serializer)
-        where TMessage : T => new(_entries, new Derived<TMessage>(serializer));
+        where TMessage : T => new(_entries, new([], typeof(TMessage), new Derived<TMessage>(serializer), serializer));
 
     /// <exception cref="NotSupportedException">The list lacks the type of the value.</exception>
     public ValueTask SerializeAsync(
@@ -71,10 +71,10 @@ public sealed class MessageTypes<T> : IAsyncSerializer<T>, IMessageTypes
         byte[]? name = null;
         for (var i = 0; i < headers.Count; i++)
             if (headers[i].Key == Header) name = headers[i].Value;
-        var serializer = Find(name)?.Serializer ?? _others ?? throw new InvalidDataException(name is null
+        var entry = Find(name) ?? _others ?? throw new InvalidDataException(name is null
             ? $"It has no header {Header}"
             : $"'{Encoding.UTF8.GetString(name, 0, Math.Min(name.Length, MaxQuotedBytes))}' is none of the message types");
-        return serializer.DeserializeAsync(bytes, topic, headers, cancellation);
+        return entry.Serializer.DeserializeAsync(bytes, topic, headers, cancellation);
     }
 
     private Entry? Find(ReadOnlySpan<byte> name)

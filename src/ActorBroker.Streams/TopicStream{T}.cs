@@ -51,7 +51,7 @@ public class TopicStream<T>
     /// murmur2, or if the topic has gained partitions or may gain some. Tombstones are kept, so it also works for tables.</summary>
     /// <inheritdoc cref="Repartition(string, Func{T, RecordKey}, int?)"/>
     public TopicStream<T> Repartition(string name, int? partitions = null) => Counted.AddRepartition(
-        name, "repartition by the same key", partitions, Serializer.Serializer, _ => (changes, _) => changes.Forward());
+        name, "repartition by the same key", partitions, Serializer.Serializer, _ => (changes, _) => changes.Forward(), keepsKeys: true);
 
     /// <summary>Adds a step that gives each value a new key, so that the following steps can group by that key.</summary>
     /// <param name="name">The name of the step, which writes to the internal topic <c>APPLICATION-NAME-repartition</c>.</param>
@@ -105,12 +105,13 @@ public class TopicStream<T>
 
     private TopicStream<TOut> AddRepartition<TOut>(
         string name, string operation, int? partitions, IAsyncSerializer<TOut>? serializer,
-        Func<ValueCodec<TOut>, Action<KeyChanges, Record<T>>> handler)
+        Func<ValueCodec<TOut>, Action<KeyChanges, Record<T>>> handler, bool keepsKeys = false)
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(partitions ?? 1, nameof(partitions));
         var values = new ValueCodec<TOut>(serializer, ApplicationNames.Repartition(Topology.ApplicationId, name));
         var step = Topology.Add(name, operation, [new StepInput<T>(this, handler(values))], values, repartitions: true);
         step.OutputPartitions = partitions;
+        step.KeepsKeys = keepsKeys;
         return new(Topology, step.Output, values);
     }
 }

@@ -96,7 +96,8 @@ internal sealed class Redeployment
             if (before.ExtractsTime != after.ExtractsTime) return $"the source of event time for its input '{after.Topic}' changed";
             if (after.Writer is { } writer && Active(writer) is null) return $"its upstream step '{writer}' starts from the beginning";
             if (before.Values is { } stored && after.Values is { } current && ShapeChanges.Incompatibility(stored, current) is { } change)
-                return $"it has stored the values of topic '{after.Topic}' as {stored.Type}, and {change}";
+                return $"it has stored the values of topic '{after.Topic}' as {stored.Type}, and {change}. A rebuild would read the "
+                    + $"old records as {current.Type} too, so make sure that this type can read them";
         }
         return TopicOf(step.Changelog)?.Id != old.ChangelogId ? $"its changelog '{step.Changelog}' was deleted" : null;
 
@@ -105,8 +106,10 @@ internal sealed class Redeployment
 
     private InputRecord ContinueInput(Step step, InputRecord old, InputRecord declared)
     {
-        var input = old with { Values = declared.Values, IsTable = declared.IsTable };
+        // A removed step that needs each record of a repartition may return, so the repartition must not begin to skip any.
+        var input = old with { Values = declared.Values, IsTable = old.IsTable && declared.IsTable };
         var topic = TopicOf(input.Topic);
+        if (!_failsOnDataLoss) input = input with { AcceptedGaps = topic?.Ends ?? [] };
         if (topic?.Id == input.TopicId) return input;
         // A missing external input has an error of its own.
         if (topic is not null || input.Writer is not null)
@@ -205,8 +208,8 @@ internal sealed class Redeployment
         if (TopicOf(input.Topic) is not { } topic) return input;
         var writer = input.Writer is null ? null : Records[input.Writer];
         input = input with { TopicId = topic.Id, FirstOffsets = writer?.FirstResults ?? [] };
-        if (AcceptsLoss(step) || (writer is null && !EarlierReaders(topic).Any(each => !each.IsTable)))
-            input = input with { AcceptedGaps = topic.Ends };
+        if (AcceptsLoss(step)) input = input with { AcceptedGaps = topic.Ends };
+        else if (writer is null) input = input with { AcceptedGaps = GapsBeforeApplication(topic) };
         if (isVerified && writer is { HasIncompleteResults: true } && !IsRepublished(input, writer))
             LoseData(
                 step, $"it starts from the beginning, but the older results of step '{input.Writer}' have another type or are gone",
@@ -224,7 +227,7 @@ internal sealed class Redeployment
     /// later than the application's earlier steps would contradict their results.</summary>
     private void ReportPurged(Step step, InputRecord input, TopicExtent topic)
     {
-        var wasProcessed = input.Writer is not null || EarlierReaders(topic).Any(each => each.LacksRecords(topic.Starts));
+        var wasProcessed = input.Writer is not null || EarlierReaders(topic).Any(each => each.Input.LacksRecords(topic.Starts));
         var problem = $"it starts from the beginning, but the oldest records of its input '{input.Topic}' have been deleted";
         if (!wasProcessed) Notes.Add($"The results of step '{step.Name}' are partial: {problem}.");
         else
@@ -234,8 +237,18 @@ internal sealed class Redeployment
                     + $" To compute the step from the remaining records, {AcceptLoss}.");
     }
 
-    private IEnumerable<InputRecord> EarlierReaders(TopicExtent topic) =>
-        _deployed.Steps.Values.Where(step => !step.AcceptsDataLoss).SelectMany(step => step.Inputs).Where(each => each.TopicId == topic.Id);
+    /// <summary>Compaction may have removed records before the application began to read a topic, which is no loss. But those offsets
+    /// don't show when a record was removed, so a step that may replace a removed one accepts no gaps at all.</summary>
+    private long[] GapsBeforeApplication(TopicExtent topic)
+    {
+        var readers = EarlierReaders(topic).Where(reader => !reader.Input.IsTable).ToList();
+        if (readers.Exists(reader => Active(reader.Step) is not null && !_topology.Steps.Any(step => step.Name == reader.Step))) return [];
+        return readers.Select(reader => reader.Input.AcceptedGaps).MaxBy(offsets => offsets.Sum()) ?? topic.Ends;
+    }
+
+    private IEnumerable<(string Step, InputRecord Input)> EarlierReaders(TopicExtent topic) => _deployed.Steps
+        .Where(step => !step.Value.AcceptsDataLoss)
+        .SelectMany(step => step.Value.Inputs.Where(input => input.TopicId == topic.Id), (step, input) => (step.Key, input));
 
     private string Regenerate(Step step, InputRecord input) => Records.GetValueOrDefault(input.Writer ?? "") is { Repartitions: true }
         ? $"Give the step a Repartition of its own, which keeps all existing state, or {Rebuild(step, input.Writer)}."

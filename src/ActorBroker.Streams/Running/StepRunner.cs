@@ -50,12 +50,13 @@ internal sealed class StepRunner(Step step, StreamsOptions options, ClientOption
             {
                 var writer = Array.Find(step.Inputs, input => input.Topic == e.Partition.Topic)?.Writer;
                 var remedy = writer is null
-                    ? "If the step was renamed, restore its name to keep its state."
+                    ? "If the step was renamed, restore its name to keep its state. If it has fallen behind, a higher "
+                        + "min.compaction.lag.ms prevents further losses."
                     : "Set the topic's min.compaction.lag.ms to more than the age of the oldest input record, and produce the records "
                         + $"again with {writer.ResetCommand}.";
                 throw new TopologyException(
                     $"Step '{step.Name}' can't continue. {e.Message} {remedy} "
-                    + "To accept the loss instead, start with StreamsOptions.FailOnDataLoss = false.", e);
+                    + "To accept the loss instead, start once with StreamsOptions.FailOnDataLoss = false.", e);
             }
             catch (Exception e) when (RefusedRecord(e) is { } refusal)
             {

@@ -20,7 +20,7 @@ internal static class ShapeChanges
         foreach (var (path, before) in stored.Members)
         {
             if (!current.Members.TryGetValue(path, out var after)) continue;
-            if (!CanRead(KindOf(before), KindOf(after), current.Format))
+            if (!CanRead(KindOf(before), KindOf(after), FormatAt(current, path)))
                 return $"{(path == "$" ? "the value" : $"'{path}'")} changed from {KindOf(before)} to {KindOf(after)}";
             // Turning on nullable reference types changes no stored value, and a missing reference fails loudly when it is used.
             if (IsOptional(before) && !IsOptional(after) && !References.Contains(after)) return $"'{path}' is no longer optional";
@@ -36,7 +36,8 @@ internal static class ShapeChanges
 
     /// <summary>Describes a member that has the name of a removed one but another type, or returns null.</summary>
     public static string? Reuse(Dictionary<string, string> removed, ValueShape current) => removed
-        .Where(old => current.Members.TryGetValue(old.Key, out var now) && !CanRead(KindOf(old.Value), KindOf(now), current.Format))
+        .Where(old => current.Members.TryGetValue(old.Key, out var now)
+            && !CanRead(KindOf(old.Value), KindOf(now), FormatAt(current, old.Key)))
         .Select(old => $"stored values may still have '{old.Key}' as {KindOf(old.Value)}").FirstOrDefault();
 
     /// <summary>Returns the paths that only the first shape has, without their children.</summary>
@@ -45,6 +46,12 @@ internal static class ShapeChanges
         var paths = shape.Members.Keys.Except(other.Members.Keys).ToHashSet();
         return [.. paths.Where(path => !paths.Contains(path[..Math.Max(0, LastSeparator(path))])).Order(StringComparer.Ordinal)];
     }
+
+    /// <summary>Returns the format of the message type that contains a path, or else that of the whole value.</summary>
+    private static string FormatAt(ValueShape shape, string path) => shape.Members
+        .Where(member => member.Key.EndsWith(Shapes.Serializer, StringComparison.Ordinal)
+            && path.StartsWith(member.Key[..^Shapes.Serializer.Length], StringComparison.Ordinal))
+        .OrderByDescending(member => member.Key.Length).Select(member => member.Value).FirstOrDefault(shape.Format);
 
     private static int LastSeparator(string path) => path.LastIndexOfAny(['.', '[', Shapes.Variant]);
 

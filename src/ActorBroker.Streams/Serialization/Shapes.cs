@@ -16,6 +16,9 @@ internal sealed class Shapes
 
     public const char Optional = '?';
 
+    /// <summary>After the path of a message type, this suffix gives the member whose kind is the format of that type.</summary>
+    public const string Serializer = "[serializer]";
+
     /// <summary>The number of paths can grow exponentially with the number of types, so deeper members are left out.</summary>
     private const int MaxDepth = 8;
 
@@ -55,7 +58,7 @@ internal sealed class Shapes
         {
             var variant = VariantOf(path, message.Name);
             Describe(variant, message.Type, message.Serializer, members);
-            members[$"{variant}[serializer]"] = FormatOf(message.Serializer);
+            members[variant + Serializer] = FormatOf(message.Serializer);
         }
     }
 

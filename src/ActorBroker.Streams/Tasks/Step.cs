@@ -38,6 +38,9 @@ internal sealed record Step(
     /// <inheritdoc cref="Topology.ResetCommand"/>
     public string ResetCommand => Topology.ResetCommand([this]);
 
+    /// <summary>Whether the step repartitions records by the keys that they have.</summary>
+    public bool KeepsKeys { get; set; }
+
     /// <summary>The number of partitions that the output must have, or null if the program has not chosen one.</summary>
     public int? OutputPartitions { get; set; }
 
@@ -53,8 +56,8 @@ internal sealed record Step(
     /// <summary>Whether the step repartitions rows on their way to the table of a join.</summary>
     public bool FeedsTable => Repartitions && Readers.Any(reader => reader.Input.IsTable || reader.Step.FeedsTable);
 
-    /// <summary>Whether the step repartitions for tables only, so that it needs just the latest record of each key.</summary>
-    private bool FeedsOnlyTables => FeedsTable && Readers.All(reader => reader.Input.IsTable || reader.Step.FeedsOnlyTables);
+    /// <summary>Whether the step only moves the rows of tables, so that it needs just the latest record of each key.</summary>
+    private bool FeedsOnlyTables => KeepsKeys && FeedsTable && Readers.All(reader => reader.Input.IsTable || reader.Step.FeedsOnlyTables);
 
     private IEnumerable<(Step Step, StepInput Input)> Readers =>
         Topology.Steps.SelectMany(next => next.Inputs.Where(input => input.Topic == Output), (next, input) => (next, input));

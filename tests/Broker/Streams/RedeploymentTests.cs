@@ -167,7 +167,9 @@ public sealed class RedeploymentTests : StreamsKit
         Assert.Contains("If the step was renamed, restore its name", await FailureAsync(Orders().Count("renamed")));
         await Admin.ResetStreamsApplicationAsync("shop", new() { Steps = ["counts"], AcceptDataLoss = true });
         await CountAsync(Orders().Count("renamed"), "tea", 1, Options with { FailOnDataLoss = false });
-        await CountAsync(new Topology("another").Stream<int>("orders").Count("first-deployment"), "tea", 1);
+        var another = new Topology("another").Stream<int>("orders");
+        await CountAsync(another.Count("first-deployment"), "tea", 1);
+        await CountAsync(another.Count("added-later"), "tea", 1);
 
         await Admin.CreateTopicAsync("clicks", new() { Partitions = 1 });
         var prices = Orders().Repartition("by-key");

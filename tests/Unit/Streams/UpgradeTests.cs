@@ -64,6 +64,8 @@ public sealed class UpgradeTests
         var none = new MessageTypes<object>();
         var before = Keeping(none.With<Total>("cart.open"));
         Assert.Empty(TopologyAssert.CanUpgrade(before, Keeping(none.With<WithNullable>("cart.open").With<Cents>("cart.paid"))));
+        Assert.Empty(TopologyAssert.CanUpgrade(before, Keeping(none.With<Wide>("cart.open"))));
+        Assert.Contains("was removed", Rejection(Keeping(none.WithOthers(Serializers.Default<Total>())), Keeping(none)));
         Assert.Contains(".amount' was removed", Rejection(before, Keeping(none.With<Renamed>("cart.open"))));
         Assert.Contains("open' was removed", Rejection(before, Keeping(none.With<Total>("cart.new"))));
         Assert.Contains("changed from json to Opaque", Rejection(before, Keeping(none.With("cart.open", new Opaque<Total>()))));
@@ -80,6 +82,23 @@ public sealed class UpgradeTests
 
         static Topology StreamOf<T>() =>
             Shop(orders => orders.Join("joined", orders.Topology.Stream<T>("payments"), Minute, Minute, (order, _) => order));
+    }
+
+    [Fact]
+    public void Only_a_repartition_that_keeps_its_keys_for_tables_alone_may_miss_compacted_records()
+    {
+        Assert.True(NeedsOnlyLatest(users => users.Repartition("moved")));
+        Assert.False(NeedsOnlyLatest(users => users.Repartition("moved", user => $"{user}")));
+        Assert.False(NeedsOnlyLatest(users =>
+        {
+            var moved = users.Repartition("moved");
+            moved.Count("updates");
+            return moved;
+        }));
+
+        static bool NeedsOnlyLatest(Func<TopicStream<int>, TopicStream<int>> table) =>
+            Shop(orders => orders.JoinTable("joined", table(orders.Topology.Stream<int>("users")), (order, _) => order))
+                .Steps.Single(step => step.Name == "moved").Declare().Inputs[0].IsTable;
     }
 
     [Fact]
