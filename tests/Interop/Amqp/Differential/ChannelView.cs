@@ -16,6 +16,13 @@ internal sealed class ChannelView
 
     public bool HasConsumer { get; private set; }
 
+    /// <summary>The tag of the channel's latest consumer.</summary>
+    public string ConsumerTag { get; private set; } = Steps.FirstTag;
+
+    /// <summary>The tag for the next <c>basic.consume</c>. It is a new one while a cancelled consumer may have unsettled deliveries,
+    /// because RabbitMQ adds those to the prefetch credit of any later consumer with the same tag.</summary>
+    public string NextConsumerTag => HasConsumer || Unsettled.Count == 0 ? ConsumerTag : $"{ConsumerTag}+";
+
     public bool HasGlobalLimit { get; private set; }
 
     public List<long> Unconfirmed { get; } = [];
@@ -46,6 +53,7 @@ internal sealed class ChannelView
         Confirms |= method == Method.ConfirmSelectOk;
         IsTransactional |= method == Method.TxSelectOk;
         if (method == Method.BasicConsumeOk) (HasConsumer, _consumerAcknowledges) = (true, step["noAck"] is false);
+        if (method == Method.BasicConsumeOk && step["consumer"] is string consumer) ConsumerTag = consumer;
         if (method is Method.BasicCancel or Method.BasicCancelOk) HasConsumer = false;
         return method switch
         {

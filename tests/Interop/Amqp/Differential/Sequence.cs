@@ -41,7 +41,7 @@ internal sealed class Sequence(Choices choose, Session known) : ISequence
             var step = Next();
             // If one queue rejects a committed message and another delivers it, the delivery races with the end of the channel.
             var mayFailInPart = choose.HasRejectingQueue && step is { Method: Method.BasicPublish } && step["exchange"] is not "";
-            if (mayFailInPart && known[step.Place] is { IsTransactional: true, HasConsumer: true }) yield return Steps.Cancel(step.Place);
+            if (mayFailInPart && known[step.Place] is { IsTransactional: true, HasConsumer: true }) yield return Cancel(step.Place);
             yield return step;
             // A longer transaction would race with the consumers.
             if (step.HasReply || !known[step.Place].IsTransactional) continue;
@@ -72,7 +72,7 @@ internal sealed class Sequence(Choices choose, Session known) : ISequence
             < 18 => Steps.Publish(at, "", choose.OneOf(choose.Queues), mandatory, choose.Content(mandatory)),
             < 42 => Steps.Publish(at, choose.Exchange(), choose.Key(), mandatory, choose.Content(mandatory)),
             < 56 => Steps.Get(at, queue, noAck: choose.Percent(20)),
-            < 65 => known[at].HasConsumer == choose.Percent(95) ? Steps.Cancel(at) : Consume(at, queue),
+            < 65 => known[at].HasConsumer == choose.Percent(95) ? Cancel(at) : Consume(at, queue),
             < 71 => Steps.Qos(at, (short)choose.Below(4), global: choose.Percent(25) && !known[at].HoldsGotten),
             < 77 => Bind(at),
             < 81 => Steps.Unbind(at, choose.OneOf(_bindings)),
@@ -111,7 +111,9 @@ internal sealed class Sequence(Choices choose, Session known) : ISequence
     /// <summary>In RabbitMQ, a global limit that has stopped a queue also stops its later consumers without acknowledgements.</summary>
     private Step Consume(Place at, string queue) => Steps.Consume(
         at, queue, noAck: choose.Percent(15) && !known[at].HasGlobalLimit, exclusive: choose.Percent(10),
-        new() { ["x-priority"] = at.Connection });
+        new() { ["x-priority"] = at.Connection }, known[at].NextConsumerTag);
+
+    private Step Cancel(Place at) => Steps.Cancel(at, known[at].ConsumerTag);
 
     private Step Settle(Place at)
     {

@@ -5,7 +5,7 @@ internal static class Steps
 {
     private const short Reserved = 0;
     private const bool NoWait = false;
-    private const string Consumer = "c";
+    public const string FirstTag = "c";
 
     public static Step Open(Place at) => new(at, Method.ChannelOpen, new { Reserved = "" });
 
@@ -46,10 +46,10 @@ internal static class Steps
 
     public static Step Get(Place at, string queue, bool noAck) => new(at, Method.BasicGet, new { Reserved, queue, noAck });
 
-    public static Step Consume(Place at, string queue, bool noAck, bool exclusive, Table arguments) =>
-        new(at, Method.BasicConsume, new { Reserved, queue, Consumer, noLocal = false, noAck, exclusive, NoWait, arguments });
+    public static Step Consume(Place at, string queue, bool noAck, bool exclusive, Table arguments, string consumer = FirstTag) =>
+        new(at, Method.BasicConsume, new { Reserved, queue, consumer, noLocal = false, noAck, exclusive, NoWait, arguments });
 
-    public static Step Cancel(Place at) => new(at, Method.BasicCancel, new { Consumer, NoWait });
+    public static Step Cancel(Place at, string consumer = FirstTag) => new(at, Method.BasicCancel, new { consumer, NoWait });
 
     public static Step Qos(Place at, short count, bool global, int bytes = 0) => new(at, Method.BasicQos, new { bytes, count, global });
 
