@@ -141,7 +141,7 @@ internal sealed class Redeployment
             Reject(
                 step, $"its state was stored as {stored.Type}, which both {shape.Type} and {doubtful.From.Type} can read, so it can't tell "
                 + "whether the migration applies",
-                $"To run it, give {doubtful.From.Type} exactly the stored properties. Otherwise remove the call of MigrateState.");
+                $"To run it, give {doubtful.From.Type} exactly the stored properties. Otherwise remove the MigrateState call.");
             return false;
         }
         var removed = stored.Members.UnionBy(record.RemovedMembers, member => member.Key)

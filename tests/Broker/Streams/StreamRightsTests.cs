@@ -20,7 +20,7 @@ public sealed class StreamRightsTests : StreamsKit
         Allow(AclResourceType.TransactionalId, "shop-", AclOperation.Write),
     ];
 
-    /// <summary>What a reset needs in addition, in the order in which it uses the rights.</summary>
+    /// <summary>The additional permissions that a reset needs, in the order in which it uses them.</summary>
     private static readonly Acl[] NeededForReset =
     [
         Allow(AclResourceType.Topic, "views", AclOperation.DescribeConfigs),
@@ -67,7 +67,7 @@ public sealed class StreamRightsTests : StreamsKit
     }
 
     [Fact]
-    public async Task A_reset_lists_its_rights_while_any_is_missing_and_completes_when_it_has_them_all()
+    public async Task A_reset_lists_the_required_permissions_until_all_are_granted()
     {
         var counts = (await CreateAsync<string>("views", 1)).Repartition("by-page", page => page).Count("counts");
         await SendAsync([new Record<string>("views", null, "/")]);
