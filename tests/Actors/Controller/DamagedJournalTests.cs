@@ -7,6 +7,7 @@ using ActorBroker.Protocol;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.TestKit.Xunit2;
+using Microsoft.Extensions.Time.Testing;
 
 namespace ActorBroker.Tests.Actors.Controller;
 
@@ -94,6 +95,45 @@ public sealed class DamagedJournalTests() : TestKit(
         Assert.Equal(NewDisk, Vote(files, "the vote is rolled back").Voter.Disk);
     }
 
+    /// <summary>Voters that forget their corrupt journals would start an empty journal together.</summary>
+    [Fact]
+    public void A_voter_remembers_its_corrupt_journal_after_a_power_cut_at_any_point()
+    {
+        for (var cutAt = 1; ; cutAt++)
+        {
+            var files = DiskWithCorruptJournal();
+            var changes = 0;
+            files.PowerFails = () => ++changes == cutAt;
+            var voter = StartVoter(files, TimeProvider.System, new LogLines());
+            RequestVote(voter);
+            Watch(voter);
+            Sys.Stop(voter);
+            ExpectTerminated(voter);
+            if (changes < cutAt) return;
+
+            files.CutPower();
+            var fault = $"the power is cut before change {cutAt}";
+            Assert.True(Vote(files, fault).HasLostJournal, $"The voter forgets its journal if {fault}.");
+        }
+    }
+
+    /// <summary>Found by simulation seed 744334643.</summary>
+    [Fact]
+    public void A_voter_whose_journal_is_corrupt_on_a_full_disk_reports_the_loss_when_there_is_room()
+    {
+        var files = DiskWithCorruptJournal();
+        var time = new FakeTimeProvider();
+        var log = new LogLines();
+        files.FreeBytes = 0;
+        var voter = StartVoter(files, time, log);
+        Assert.Null(RequestVote(voter));
+
+        files.FreeBytes = long.MaxValue;
+        time.Advance(DiskBackoff.LongestPause);
+        Assert.True(RequestVote(voter) is { HasLostJournal: true });
+        Assert.Equal(1, log.Count("Voter with an empty disk"));
+    }
+
     [Fact]
     public void A_flipped_bit_in_the_list_of_voters_does_not_fail_the_start()
     {
@@ -127,20 +167,37 @@ public sealed class DamagedJournalTests() : TestKit(
         return files;
     }
 
+    private static FaultyFileSystem DiskWithCorruptJournal()
+    {
+        var files = new FaultyFileSystem(TimeProvider.System);
+        VoterStore.Open(files, Folder, static () => 1000, new LogLines()).Dispose();
+        files.WriteAll($"{Folder}/quorum-state", [1, 2, 3]);
+        files.Sync();
+        return files;
+    }
+
     private static IEnumerable<string> FilesIn(InMemoryFileSystem files, string folder) => files.List(folder)
         .SelectMany(entry => entry.IsDirectory ? FilesIn(files, $"{folder}/{entry.Name}") : [$"{folder}/{entry.Name}"]);
 
-    private QuorumAnswer.Voted Vote(InMemoryFileSystem files, string fault)
+    private QuorumAnswer.Voted Vote(ILogFileSystem files, string fault)
     {
-        var log = new LogLines();
-        var voter = Sys.ActorOf(
-            QuorumVoterActor.Props(new VoterParts(Id, files, Folder, () => NewDisk, QuorumLimits.Default, TimeProvider.System, log)));
+        var voter = StartVoter(files, TimeProvider.System, new LogLines());
+        var vote = RequestVote(voter);
+        Assert.True(vote is not null, $"The voter does not respond if {fault}.");
+        Sys.Stop(voter);
+        return vote;
+    }
+
+    private IActorRef StartVoter(ILogFileSystem files, TimeProvider time, LogLines log) =>
+        Sys.ActorOf(QuorumVoterActor.Props(new VoterParts(Id, files, Folder, () => NewDisk, QuorumLimits.Default, time, log)));
+
+    /// <returns>Null if the voter ignores the request.</returns>
+    private QuorumAnswer.Voted? RequestVote(IActorRef voter)
+    {
         voter.Tell(new QuorumRequest.Vote(Leader, new Epoch(9), 1), TestActor);
         voter.Tell(new Identify(0), TestActor); // Its response comes first if the voter ignores the request.
-        var vote = ExpectMsg<object>() as QuorumAnswer.Voted;
-        Assert.True(vote is not null, $"The voter does not respond if {fault}.");
+        if (ExpectMsg<object>() is not QuorumAnswer.Voted vote) return null;
         ExpectMsg<ActorIdentity>();
-        Sys.Stop(voter);
         return vote;
     }
 }

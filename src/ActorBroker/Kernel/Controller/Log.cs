@@ -134,7 +134,7 @@ internal static partial class Log
         "The list of the voters in {Folder} can't be used; without it, a starting broker asks the voters of its configuration ({Cause})")]
     public static partial void VotersFileFailed(ILogger log, string folder, string cause);
 
-    [LoggerMessage(4113, LogLevel.Information, "The controller's journal can be written in {Folder} again: this voter votes")]
+    [LoggerMessage(4113, LogLevel.Information, "The controller's journal can be written in {Folder} again")]
     public static partial void DiskWorksAgain(ILogger log, string folder);
 
     [LoggerMessage(4070, LogLevel.Information,

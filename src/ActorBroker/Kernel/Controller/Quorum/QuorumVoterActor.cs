@@ -45,6 +45,9 @@ internal sealed class QuorumVoterActor : ReceiveActor, IWithTimers
     private (VoterStore Store, QuorumVoter Voter)? _open;
     private bool _isConfirmed;
 
+    /// <summary>True if the state of the current journal has been logged. While the disk fails, each attempt would log it again.</summary>
+    private bool _hasLoggedState;
+
     /// <summary>The flushed end of the log before the last failure, or null if it is unknown.</summary>
     private Offset? _durableEnd;
 
@@ -73,6 +76,9 @@ internal sealed class QuorumVoterActor : ReceiveActor, IWithTimers
     private TimeSpan Now => _parts.Time.GetElapsedTime(_started);
 
     private long NowMs => _parts.Time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    /// <summary>An empty file that exists if this voter has ever set a corrupt journal aside.</summary>
+    private string CorruptionMarker => $"{_parts.Folder}-was-corrupt";
 
     /// <param name="request">The request, or null to only read the journal if there is one.</param>
     private void Handle(QuorumRequest? request)
@@ -121,8 +127,10 @@ internal sealed class QuorumVoterActor : ReceiveActor, IWithTimers
     {
         var newName = string.Create(CultureInfo.InvariantCulture, $"{_parts.Folder}-{reason}-{NowMs}");
         _parts.Files.RenameDirectory(_parts.Folder, newName);
+        _durableEnd = null;
+        _isConfirmed = false;
+        _hasLoggedState = false;
         _parts.Files.FlushDirectory(Path.GetDirectoryName(_parts.Folder)!); // Otherwise a power cut could undo the replacement.
-        (_durableEnd, _isConfirmed) = (null, false);
         return newName;
     }
 
@@ -168,24 +176,26 @@ internal sealed class QuorumVoterActor : ReceiveActor, IWithTimers
     {
         try
         {
-            return Open(isReplacement: false);
+            return OpenFolder();
         }
         catch (InvalidDataException e) when (_parts.OpenFailed is null)
         {
+            // The marker comes first, so that a crash or a full disk after the rename can't make this voter look new.
+            WholeFile.Write(_parts.Files, CorruptionMarker, [], durable: true);
+
             // As after the loss of a disk, the voter gets a new disk number, so its vote does not count until it has the journal again.
             Log.DamagedJournal(_parts.Log, e, _parts.Folder, RenameFolder("damaged"));
-            return Open(isReplacement: true);
+            return OpenFolder();
         }
     }
 
-    private (VoterStore, QuorumVoter) Open(bool isReplacement)
+    private (VoterStore, QuorumVoter) OpenFolder()
     {
         // While the disk fails, each attempt would log the same recovery.
         var store = VoterStore.Open(
             _parts.Files, _parts.Folder, () => NowMs, _backoff.HasFailed ? NullLogger.Instance : _parts.Log);
         try
         {
-            if (isReplacement) store.MarkAsReplacement();
             if (_durableEnd is { } end) store.TruncateTo(end);
             var voter = Load(store);
             RunEffects(store, voter);
@@ -200,13 +210,19 @@ internal sealed class QuorumVoterActor : ReceiveActor, IWithTimers
 
     private QuorumVoter Load(VoterStore store)
     {
-        if (store.Load() is { } stored)
-        {
-            if (!_backoff.HasFailed) Log.VoterOpened(_parts.Log, stored.Entries.Length, stored.LogStart + stored.Entries.Length);
-            _isConfirmed = stored.Meta.IsConfirmed;
-            return new QuorumVoter(_parts.Self, stored, _parts.Limits) { HadCorruptJournal = store.IsReplacement };
-        }
-        if (!_backoff.HasFailed) Log.VoterIsNew(_parts.Log);
-        return new QuorumVoter(_parts.Self, _parts.NewDisk(), _parts.Limits) { HadCorruptJournal = store.IsReplacement };
+        var hadCorruptJournal = _parts.Files.FileExists(CorruptionMarker);
+        var stored = store.Load();
+        LogStateOnce(stored);
+        if (stored is null) return new QuorumVoter(_parts.Self, _parts.NewDisk(), _parts.Limits) { HadCorruptJournal = hadCorruptJournal };
+        _isConfirmed = stored.Meta.IsConfirmed;
+        return new QuorumVoter(_parts.Self, stored, _parts.Limits) { HadCorruptJournal = hadCorruptJournal };
+    }
+
+    private void LogStateOnce(StoredVoter? stored)
+    {
+        if (_hasLoggedState) return;
+        _hasLoggedState = true;
+        if (stored is null) Log.VoterIsNew(_parts.Log);
+        else Log.VoterOpened(_parts.Log, stored.Entries.Length, stored.LogStart + stored.Entries.Length);
     }
 }

@@ -20,7 +20,6 @@ internal sealed partial class VoterStore : IDisposable
     private const string StateFile = "quorum-state";
     private const string SnapshotFile = "quorum-snapshot";
     private const string MarkFile = "quorum-flushed";
-    private const string ReplacementFile = "replaces-corrupt-journal";
     private const int MaxReadBytes = 1 << 20;
     private const int SegmentBytes = 64 << 20;
 
@@ -48,9 +47,6 @@ internal sealed partial class VoterStore : IDisposable
 
     /// <summary>The flushed end of the log, or null before the first flush.</summary>
     public Offset? DurableEnd => _isDurable ? _mark.End : null;
-
-    /// <summary>True if this folder took the place of a corrupt journal.</summary>
-    public bool IsReplacement => _files.FileExists(Path.Combine(_folder, ReplacementFile));
 
     /// <exception cref="LogStorageException">The folder is in use, or can't be read.</exception>
     /// <exception cref="InvalidDataException">A file is corrupt.</exception>
@@ -84,9 +80,6 @@ internal sealed partial class VoterStore : IDisposable
             throw;
         }
     }
-
-    /// <summary>Records durably that this folder takes the place of a corrupt journal.</summary>
-    public void MarkAsReplacement() => WholeFile.Write(_files, Path.Combine(_folder, ReplacementFile), [], durable: true);
 
     /// <summary>Truncates entries that a failed flush has left in the page cache. The operating system marks them as written, so no later
     /// flush would write them. They were never acknowledged.</summary>
