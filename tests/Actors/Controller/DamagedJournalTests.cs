@@ -22,6 +22,7 @@ public sealed class DamagedJournalTests() : TestKit(
     private static readonly BrokerId Id = new(1);
     private static readonly CandidateId Leader = new(new(2), 1);
     private static readonly Epoch LeaderEpoch = new(5);
+    private static readonly Epoch NextEpoch = new(9);
     private static readonly UInt128 OldDisk = 1;
     private static readonly UInt128 NewDisk = 2;
     private static readonly VoterSet Voters = VoterSet.Founding([KeyValuePair.Create(Id, OldDisk)]);
@@ -47,11 +48,7 @@ public sealed class DamagedJournalTests() : TestKit(
                 if (at % 7 == 0) Check($"{path} ends at {at}", files => WholeFile.Write(files, path, truncated, durable: false));
             }
         }
-        Check("the log and its flushed mark are missing", files =>
-        {
-            files.DeleteDirectory($"{Folder}/entries-0");
-            files.DeleteFile($"{Folder}/quorum-flushed");
-        });
+        Check("the log and its flushed mark are missing", DeleteLog);
 
         void Check(string fault, Action<InMemoryFileSystem> damage)
         {
@@ -96,12 +93,14 @@ public sealed class DamagedJournalTests() : TestKit(
     }
 
     /// <summary>Voters that forget their corrupt journals would start an empty journal together.</summary>
-    [Fact]
-    public void A_voter_remembers_its_corrupt_journal_after_a_power_cut_at_any_point()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_voter_remembers_its_corrupt_journal_after_a_power_cut_at_any_point(bool isLogMissing)
     {
         for (var cutAt = 1; ; cutAt++)
         {
-            var files = DiskWithCorruptJournal();
+            var files = DiskWithCorruptJournal(isLogMissing);
             var changes = 0;
             files.PowerFails = () => ++changes == cutAt;
             var voter = StartVoter(files, TimeProvider.System, new LogLines());
@@ -119,9 +118,9 @@ public sealed class DamagedJournalTests() : TestKit(
 
     /// <summary>Found by simulation seed 744334643.</summary>
     [Fact]
-    public void A_voter_whose_journal_is_corrupt_on_a_full_disk_reports_the_loss_when_there_is_room()
+    public void A_voter_whose_journal_is_corrupt_on_a_full_disk_reports_the_loss_when_there_is_room_again()
     {
-        var files = DiskWithCorruptJournal();
+        var files = DiskWithCorruptJournal(isLogMissing: false);
         var time = new FakeTimeProvider();
         var log = new LogLines();
         files.FreeBytes = 0;
@@ -132,6 +131,26 @@ public sealed class DamagedJournalTests() : TestKit(
         time.Advance(DiskBackoff.LongestPause);
         Assert.True(RequestVote(voter) is { HasLostJournal: true });
         Assert.Equal(1, log.Count("Voter with an empty disk"));
+    }
+
+    /// <summary>A full disk deletes the flushed mark instead of lowering it. That must not make the whole log count as unflushed.</summary>
+    [Fact]
+    public void A_truncation_on_a_full_disk_keeps_the_earlier_entries()
+    {
+        var files = new FaultyFileSystem(Journal(hasSnapshot: false, hasCrashed: false));
+        var time = new FakeTimeProvider();
+        var voter = StartVoter(files, time, new LogLines());
+        Assert.NotNull(RequestVote(voter));
+
+        var kept = new Offset(Entries - 1);
+        files.FreeBytes = 0;
+        voter.Tell(new QuorumRequest.Append(
+            Leader, NextEpoch, 2, Voters.Journal, kept, LeaderEpoch, [new(NextEpoch, new byte[1], null)], Offset.Zero));
+        Assert.Null(RequestVote(voter));
+
+        files.FreeBytes = long.MaxValue;
+        time.Advance(DiskBackoff.LongestPause);
+        Assert.Equal(new LogTail(LeaderEpoch, kept), RequestVote(voter)?.Tail);
     }
 
     [Fact]
@@ -167,13 +186,21 @@ public sealed class DamagedJournalTests() : TestKit(
         return files;
     }
 
-    private static FaultyFileSystem DiskWithCorruptJournal()
+    private static FaultyFileSystem DiskWithCorruptJournal(bool isLogMissing)
     {
         var files = new FaultyFileSystem(TimeProvider.System);
-        VoterStore.Open(files, Folder, static () => 1000, new LogLines()).Dispose();
-        files.WriteAll($"{Folder}/quorum-state", [1, 2, 3]);
+        using (var store = VoterStore.Open(files, Folder, static () => 1000, new LogLines()))
+            store.Run(new VoterEffect.SaveMeta(new(OldDisk, LeaderEpoch, Leader, IsConfirmed: true)));
+        if (isLogMissing) DeleteLog(files);
+        else files.WriteAll($"{Folder}/quorum-state", [1, 2, 3]);
         files.Sync();
         return files;
+    }
+
+    private static void DeleteLog(ILogFileSystem files)
+    {
+        files.DeleteDirectory($"{Folder}/entries-0");
+        files.DeleteFile($"{Folder}/quorum-flushed");
     }
 
     private static IEnumerable<string> FilesIn(InMemoryFileSystem files, string folder) => files.List(folder)
@@ -194,7 +221,7 @@ public sealed class DamagedJournalTests() : TestKit(
     /// <returns>Null if the voter ignores the request.</returns>
     private QuorumAnswer.Voted? RequestVote(IActorRef voter)
     {
-        voter.Tell(new QuorumRequest.Vote(Leader, new Epoch(9), 1), TestActor);
+        voter.Tell(new QuorumRequest.Vote(Leader, NextEpoch, 1), TestActor);
         voter.Tell(new Identify(0), TestActor); // Its response comes first if the voter ignores the request.
         if (ExpectMsg<object>() is not QuorumAnswer.Voted vote) return null;
         ExpectMsg<ActorIdentity>();

@@ -53,7 +53,7 @@ internal sealed class QuorumVoter
 
     public VoterMeta Meta { get; private set; }
 
-    /// <summary>True if this disk took the place of a corrupt journal.</summary>
+    /// <summary>True if this voter has ever set a corrupt journal aside.</summary>
     public bool HadCorruptJournal { get; init; }
 
     /// <summary>All entries before this offset are committed, as far as this voter knows since it started.</summary>

@@ -45,7 +45,7 @@ internal sealed class QuorumVoterActor : ReceiveActor, IWithTimers
     private (VoterStore Store, QuorumVoter Voter)? _open;
     private bool _isConfirmed;
 
-    /// <summary>True if the state of the current journal has been logged. While the disk fails, each attempt would log it again.</summary>
+    /// <summary>True if the state of the current journal has been logged, so that retries on a failing disk don't repeat it.</summary>
     private bool _hasLoggedState;
 
     /// <summary>The flushed end of the log before the last failure, or null if it is unknown.</summary>
@@ -92,7 +92,7 @@ internal sealed class QuorumVoterActor : ReceiveActor, IWithTimers
             {
                 _open = null;
                 store.Dispose();
-                Log.OutdatedJournal(_parts.Log, _parts.Folder, RenameFolder("replaced"));
+                RenameFolder("replaced", newName => Log.OutdatedJournal(_parts.Log, _parts.Folder, newName));
                 _open = Open();
                 (store, voter) = _open.Value;
             }
@@ -122,16 +122,16 @@ internal sealed class QuorumVoterActor : ReceiveActor, IWithTimers
     }
 
     /// <summary>Keeps the files of the closed journal under another name, so that the voter continues with an empty disk.</summary>
-    /// <returns>The new name.</returns>
-    private string RenameFolder(string reason)
+    /// <param name="report">Logs the new name. It is called before the flush, which may fail.</param>
+    private void RenameFolder(string reason, Action<string> report)
     {
         var newName = string.Create(CultureInfo.InvariantCulture, $"{_parts.Folder}-{reason}-{NowMs}");
         _parts.Files.RenameDirectory(_parts.Folder, newName);
         _durableEnd = null;
         _isConfirmed = false;
         _hasLoggedState = false;
+        report(newName);
         _parts.Files.FlushDirectory(Path.GetDirectoryName(_parts.Folder)!); // Otherwise a power cut could undo the replacement.
-        return newName;
     }
 
     /// <summary>Closes the journal, because the disk may lack changes that the voter has in memory.</summary>
@@ -184,7 +184,7 @@ internal sealed class QuorumVoterActor : ReceiveActor, IWithTimers
             WholeFile.Write(_parts.Files, CorruptionMarker, [], durable: true);
 
             // As after the loss of a disk, the voter gets a new disk number, so its vote does not count until it has the journal again.
-            Log.DamagedJournal(_parts.Log, e, _parts.Folder, RenameFolder("damaged"));
+            RenameFolder("damaged", newName => Log.DamagedJournal(_parts.Log, e, _parts.Folder, newName));
             return OpenFolder();
         }
     }

@@ -34,26 +34,21 @@ internal sealed partial class VoterStore : IDisposable
     private readonly Func<long> _nowMs;
     private bool _isFlushed = true;
 
-    /// <summary>True if everything that was found at the start is durable. Before the first flush, a part may be only in the page cache,
-    /// left by a process that crashed or whose flush failed.</summary>
-    private bool _isDurable;
-
-    /// <summary>True if the folder of the log did not exist when this store was opened.</summary>
-    private bool _isLogNew;
-
     private VoterStore(
         ILogFileSystem files, string folder, LogDirectory directory, PartitionLog log, FlushedMark mark, Func<long> nowMs) =>
         (_files, _folder, _directory, _log, _mark, _nowMs) = (files, folder, directory, log, mark, nowMs);
 
-    /// <summary>The flushed end of the log, or null before the first flush.</summary>
-    public Offset? DurableEnd => _isDurable ? _mark.End : null;
+    /// <summary>The flushed end of the log, or null before the first flush. Until then, entries may be only in the page cache, left by a
+    /// process that crashed or whose flush failed.</summary>
+    /// <remarks>The flushed mark can be lower than this offset, for example after a full disk.</remarks>
+    public Offset? DurableEnd { get; private set; }
 
     /// <exception cref="LogStorageException">The folder is in use, or can't be read.</exception>
     /// <exception cref="InvalidDataException">A file is corrupt.</exception>
     public static VoterStore Open(ILogFileSystem files, string folder, Func<long> nowMs, ILogger logger)
     {
         CheckIdentity(files, folder);
-        var isLogNew = !files.DirectoryExists(Path.Combine(folder, Entries.ToString()));
+        CheckLogExists(files, folder);
         var directory = LogDirectory.Open(files, folder, Owner, logger);
         try
         {
@@ -67,7 +62,7 @@ internal sealed partial class VoterStore : IDisposable
             var log = directory.OpenLog(Entries, TopicId.None, config, nowMs());
             log.AcknowledgeLostTail(); // The voter compares the log with its own mark.
             var mark = FlushedMark.Open(files, Path.Combine(folder, MarkFile));
-            return new VoterStore(files, folder, directory, log, mark, nowMs) { _isLogNew = isLogNew };
+            return new VoterStore(files, folder, directory, log, mark, nowMs);
         }
         catch (LogStorageException e) when (e.Failure == LogStorageFailure.Damaged)
         {
@@ -101,19 +96,17 @@ internal sealed partial class VoterStore : IDisposable
         }
         try
         {
-            var wire = new WireReader(state.AsSpan());
-            var meta = VoterMeta.Codec.Read(VoterMeta.Name, ref wire);
+            var meta = ReadMeta(state);
             QuorumSnapshot? snapshot = null;
             if (Read(SnapshotFile) is { } bytes)
             {
-                wire = new WireReader(bytes.AsSpan());
+                var wire = new WireReader(bytes.AsSpan());
                 snapshot = QuorumSnapshot.Read(ref wire);
             }
             if (_log.LogStartOffset > (snapshot?.End ?? Offset.Zero)) throw Damaged(SnapshotFile);
             if (_log.LogEndOffset < _mark.End)
                 throw new InvalidDataException(
                     $"The log in {_folder} ends at offset {_log.LogEndOffset}, and was flushed up to {_mark.End}: entries are lost.");
-            if (_isLogNew && meta.IsConfirmed) throw Damaged(Entries.ToString());
             var entries = ReadEntries();
             // A voter stores its vote before it accepts entries or a snapshot of that epoch.
             if (snapshot?.LastEpoch > meta.VotedEpoch || entries.Any(entry => entry.Epoch > meta.VotedEpoch))
@@ -139,11 +132,11 @@ internal sealed partial class VoterStore : IDisposable
             case VoterEffect.SaveSnapshot(var snapshot): Save(SnapshotFile, snapshot.Write); break;
             case VoterEffect.DropBefore(var start): _log.AdvanceLogStart(start, _nowMs()); break;
             case VoterEffect.Reset(var start):
-                _mark.Lower(Offset.Zero); // A crash may leave the log with any end.
+                LowerFlushedEnd(Offset.Zero); // A crash may leave the log with any end.
                 Changed(() => _log.ResetTo(start, _nowMs()));
                 break;
             case VoterEffect.Truncate(var end):
-                _mark.Lower(end);
+                LowerFlushedEnd(end);
                 Changed(() => _log.TruncateTo(end, _nowMs()));
                 break;
             case VoterEffect.Write write: Changed(() => Write(write)); break;
@@ -152,9 +145,10 @@ internal sealed partial class VoterStore : IDisposable
 
     public void Flush()
     {
-        if (_isFlushed && _isDurable) return;
+        if (_isFlushed && DurableEnd is not null) return;
         _log.Flush(_nowMs());
-        _isFlushed = _isDurable = true;
+        _isFlushed = true;
+        DurableEnd = _log.LogEndOffset;
         _mark.Raise(_log.LogEndOffset);
     }
 
@@ -182,6 +176,35 @@ internal sealed partial class VoterStore : IDisposable
         {
             throw new InvalidDataException($"{Path.Combine(folder, MetaProperties.FileName)} is corrupt.", e);
         }
+    }
+
+    /// <summary>This check comes before the log is opened, because that would create an empty log and hide the loss.</summary>
+    private static void CheckLogExists(ILogFileSystem files, string folder)
+    {
+        var log = Path.Combine(folder, Entries.ToString());
+        var stateFile = Path.Combine(folder, StateFile);
+        if (files.DirectoryExists(log) || !files.FileExists(stateFile)) return;
+        var state = Content(WholeFile.ReadUnlessCorrupt(files, stateFile));
+        if (state is null || ReadMeta(state).IsConfirmed) throw new InvalidDataException($"{log} is missing.");
+    }
+
+    private static VoterMeta ReadMeta(byte[] state)
+    {
+        try
+        {
+            var wire = new WireReader(state.AsSpan());
+            return VoterMeta.Codec.Read(VoterMeta.Name, ref wire);
+        }
+        catch (WireException e)
+        {
+            throw new InvalidDataException(e.Message, e);
+        }
+    }
+
+    private void LowerFlushedEnd(Offset end)
+    {
+        _mark.Lower(end);
+        if (DurableEnd is { } durableEnd) DurableEnd = Offset.Min(durableEnd, end);
     }
 
     private void Changed(Action change)
