@@ -133,7 +133,7 @@ public sealed class DamagedJournalTests() : TestKit(
         Assert.Equal(1, log.Count("Voter with an empty disk"));
     }
 
-    /// <summary>A full disk deletes the flushed mark instead of lowering it. That must not make the whole log count as unflushed.</summary>
+    /// <summary>On a full disk, the flushed mark is deleted instead of lowered. The log must still count as flushed.</summary>
     [Fact]
     public void A_truncation_on_a_full_disk_keeps_the_earlier_entries()
     {

@@ -178,7 +178,7 @@ internal sealed partial class VoterStore : IDisposable
         }
     }
 
-    /// <summary>This check comes before the log is opened, because that would create an empty log and hide the loss.</summary>
+    /// <summary>Must run before the log is opened, because opening it would create an empty log and hide the loss.</summary>
     private static void CheckLogExists(ILogFileSystem files, string folder)
     {
         var log = Path.Combine(folder, Entries.ToString());
