@@ -70,6 +70,38 @@ public sealed class ReplicaFollowerTests : ReplicaTest
         Assert.True((await Fetch(5, 0, Batch(0, 5, records: 3))).Succeeded);
     }
 
+    /// <summary>Found by simulation seed 354624783: a flipped bit raised the epoch of the last batch, and a power cut lost the file of the
+    /// epochs. The follower then refused the leader's next batch forever.</summary>
+    [Theory]
+    [InlineData(false, 2)]
+    [InlineData(true, 4)]
+    public async Task A_follower_outside_the_ISR_drops_a_last_batch_whose_epoch_is_too_high(bool isInSync, long expectedEnd)
+    {
+        await FollowAsync(new(8));
+        await Fetch(8, 0, [.. Batch(0, 2, records: 2), .. Batch(2, 3, records: 2)], highWatermark: 4);
+        await FollowAsync(new(9), isInSync);
+
+        var processed = await Fetch(9, 4, Batch(4, 2, records: 2), highWatermark: 6);
+        Assert.Equal(expectedEnd, processed.LogEnd.Value);
+        if (isInSync) return;
+        processed = await Fetch(9, 2, [.. Batch(2, 2, records: 2), .. Batch(4, 2, records: 2)], highWatermark: 6);
+        Assert.Equal((true, new Offset(6), new Epoch(2)), (processed.Succeeded, processed.LogEnd, processed.LastEpoch));
+    }
+
+    /// <summary>Here it is the leader's batch whose epoch is corrupt.</summary>
+    [Fact]
+    public async Task A_batch_whose_epoch_is_too_low_makes_a_follower_drop_at_most_one_batch()
+    {
+        await FollowAsync(new(8));
+        await Fetch(8, 0, [.. Batch(0, 3, records: 2), .. Batch(2, 3, records: 2)], highWatermark: 4);
+        await FollowAsync(new(9), isInSync: false);
+
+        await Fetch(9, 4, Batch(4, 2, records: 2), highWatermark: 6);
+        Assert.True((await Fetch(9, 2, Batch(2, 3, records: 2), highWatermark: 6)).Succeeded);
+        var processed = await Fetch(9, 4, Batch(4, 2, records: 2), highWatermark: 6);
+        Assert.Equal((false, new Offset(4)), (processed.Succeeded, processed.LogEnd));
+    }
+
     [Fact]
     public async Task A_diverging_log_is_truncated_in_several_steps()
     {
@@ -205,6 +237,13 @@ public sealed class ReplicaFollowerTests : ReplicaTest
     {
         await AssignAsync(Assignment(log, epoch, [One, Two], leader: Two));
         Assert.Equal(epoch, (await Received<ReplicaFetchers.Follow>()).Position.LeaderEpoch);
+    }
+
+    private async Task FollowAsync(Epoch epoch, bool isInSync)
+    {
+        var assign = Assignment(epoch: epoch, replicas: [One, Two], leader: Two);
+        await AssignAsync(assign with { Image = assign.Image with { Isr = isInSync ? [One, Two] : [Two] } });
+        await Received<ReplicaFetchers.Follow>();
     }
 
     private async Task<FetchProcessed> Fetch(

@@ -10,8 +10,15 @@ internal sealed class FollowerState : ReplicaState
     /// <summary>The follower has copied records in this leader epoch while the leader's log lacked tombstones below this offset.</summary>
     private Offset _acceptedRemovals;
 
+    /// <summary>The log end at the start of this leader epoch, or none after the log was truncated.</summary>
+    private Offset _initialEnd;
+
     internal FollowerState(ReplicaState previous, PartitionImage image, Offset logEnd)
-        : base(previous, image.LeaderEpoch, logEnd) => Leader = image.Leader;
+        : base(previous, image.LeaderEpoch, logEnd)
+    {
+        Leader = image.Leader;
+        _initialEnd = logEnd;
+    }
 
     /// <summary>The leader, or <see cref="BrokerId.None"/> while the partition has no leader.</summary>
     public BrokerId Leader { get; }
@@ -48,6 +55,12 @@ internal sealed class FollowerState : ReplicaState
     public bool HasUnverifiableTail(Offset leaderStart, Epoch lastEpoch, Epoch uncleanEpoch) =>
         LogStart < LogEnd && LogEnd <= leaderStart && lastEpoch < LeaderEpoch && (HighWatermark < LogEnd || lastEpoch < uncleanEpoch);
 
+    /// <summary>Returns whether the leader epoch of this log's last batch may be corrupt, because the leader's next batch has a lower one.
+    /// The CRC does not cover the epoch, so recovery can't check a last batch if the file of the epochs is lost too.</summary>
+    /// <remarks>The leader's batch may be the corrupt one instead. So this is true for at most one batch in each leader epoch, and never
+    /// for a batch that the follower has copied in this epoch.</remarks>
+    public bool SuspectsLastBatch(Epoch lastEpoch, Epoch nextEpoch) => LogEnd == _initialEnd && nextEpoch < lastEpoch;
+
     /// <summary>Notes that the follower continues its log with a response that has these bounds.</summary>
     public void Accept(CompactionBounds leader) => (CleanedByOthers, _acceptedRemovals) = (leader.RemovableBelow, leader.RemovedBelow);
 
@@ -82,6 +95,7 @@ internal sealed class FollowerState : ReplicaState
     public void Truncated(Offset end)
     {
         Invariant.Holds(end <= LogEnd);
+        _initialEnd = Offset.None;
         ReplaceLog(Offset.Min(LogStart, end), end, Offset.Min(HighWatermark, end));
     }
 

@@ -162,10 +162,31 @@ internal sealed class FollowerAppends(
         if (!PartitionLog.TryStageFromLeader(fetched.Records, environment.NowMs))
         {
             Log.InvalidFetchedRecords(environment.Log, replica.Partition, fetched.FetchOffset, follower.Leader);
-            Processed(fetched, succeeded: false);
+            if (MustDropLastBatch(fetched)) DropLastBatch(fetched);
+            else Processed(fetched, succeeded: false);
             return;
         }
         disk.Write(failure => Written(fetched, failure));
+    }
+
+    /// <summary>A replica that is eligible to lead keeps the batch. It can't fetch, so the leader soon removes it from the ISR.</summary>
+    private bool MustDropLastBatch(FetchedPartition fetched) =>
+        RecordBatchHeader.TryRead(fetched.Records.Span, out var next)
+        && follower.SuspectsLastBatch(PartitionLog.LastEpoch, next.LeaderEpoch)
+        && !health.IsEligibleLeader
+        && !health.MustKeepForRepair(new(follower.LogEnd + -1, follower.LogEnd));
+
+    /// <summary>The next fetch copies the batch again from the leader.</summary>
+    private void DropLastBatch(FetchedPartition fetched)
+    {
+        Log.DropsLastBatch(environment.Log, replica.Partition, follower.LogEnd, PartitionLog.LastEpoch, follower.Leader);
+        Truncate(fetched, () => PartitionLog.TruncateTo(follower.LogEnd + -1, environment.NowMs), () =>
+        {
+            var committed = new OffsetRange(PartitionLog.LogEndOffset, follower.HighWatermark);
+            if (!committed.IsEmpty) health.ReportDropped(committed);
+            follower.Truncated(PartitionLog.LogEndOffset);
+            Processed(fetched, succeeded: true);
+        });
     }
 
     private void Written(FetchedPartition fetched, Exception? failure)

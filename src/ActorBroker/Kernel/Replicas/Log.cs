@@ -42,6 +42,11 @@ internal static partial class Log
         "{Partition}: refused the records that broker {Leader} sent for offset {From}: they are damaged, or do not continue the log")]
     public static partial void InvalidFetchedRecords(ILogger log, TopicPartition partition, Offset from, BrokerId leader);
 
+    [LoggerMessage(2054, LogLevel.Warning,
+        "{Partition}: the last batch, before offset {LogEnd}, has leader epoch {Epoch}, but the next batch of broker {Leader} has a lower "
+        + "one. The replica copies the last batch again. Check the health of both disks")]
+    public static partial void DropsLastBatch(ILogger log, TopicPartition partition, Offset logEnd, Epoch epoch, BrokerId leader);
+
     [LoggerMessage(2011, LogLevel.Information,
         "{Partition}: truncating the log from end offset {LogEnd} to {End}, because it diverges there from the log of broker {Leader}, "
         + "the leader of epoch {Epoch}; high watermark {HighWatermark}")]

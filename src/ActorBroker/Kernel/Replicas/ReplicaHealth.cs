@@ -63,6 +63,9 @@ internal sealed class ReplicaHealth
     /// come.</summary>
     public bool LacksProducerState => PartitionLog.Damage.IsStale && _assigned.Image.Replicas.Length > 1;
 
+    /// <summary>True if the controller relies on this replica to have all committed records.</summary>
+    public bool IsEligibleLeader => _assigned.Image.Isr.Contains(Self) || _assigned.Image.Elr.Contains(Self);
+
     private PartitionLog PartitionLog => _disk.PartitionLog!;
 
     private BrokerId Self => _environment.Broker;
@@ -143,7 +146,7 @@ internal sealed class ReplicaHealth
     public void ReportPosition(Offset highWatermark)
     {
         var image = _assigned.Image;
-        if (!_assigned.TracksHealth || !image.Leader.IsNone || image.Isr.Contains(Self) || image.Elr.Contains(Self)) return;
+        if (!_assigned.TracksHealth || !image.Leader.IsNone || IsEligibleLeader) return;
         if (image.Replicas.Length == 1 && !image.Health.Has(Self, ReplicaFaultKind.AnyIncomplete)) return;
         var epochs = PartitionLog.Epochs.Entries.TakeLast(LogPosition.MaxEpochs).Select(e => new EpochBoundary(e.Epoch, e.StartOffset));
         var position = new LogPosition(Self, PartitionLog.LogEndOffset, highWatermark, [.. epochs]);
