@@ -134,7 +134,14 @@ internal sealed partial class ClusterRun
     private void StopCleanly(SimulatedBroker broker)
     {
         broker.Stop();
-        if (!World.RunUntil(() => !broker.IsRunning, StopLimit)) Crash(broker);
+        if (!World.RunUntil(HasStopped, StopLimit)) Crash(broker);
+
+        // The metadata can change during the stop, and a stopped broker no longer shows it.
+        bool HasStopped()
+        {
+            _newest = NewestMetadata();
+            return !broker.IsRunning;
+        }
     }
 
     private bool HasAnotherLostRecords(SimulatedBroker broker) =>
