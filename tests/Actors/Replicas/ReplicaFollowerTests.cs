@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using ActorBroker.Core.Controller;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Replicas;
 using ActorBroker.Journal;
@@ -13,9 +14,12 @@ namespace ActorBroker.Tests.Actors.Replicas;
 public sealed class ReplicaFollowerTests : ReplicaTest
 {
     private readonly Channel<object> _messages = Channel.CreateUnbounded<object>();
+    private readonly Channel<object> _reports = Channel.CreateUnbounded<object>();
     private IActorRef? _fetcher;
 
     private protected override IActorRef Fetchers => _fetcher ??= System.ActorOf(Props.Create(() => new Recorder(_messages.Writer)));
+
+    private protected override IActorRef Offline => System.ActorOf(Props.Create(() => new Recorder(_reports.Writer)));
 
     [Fact]
     public async Task A_follower_sends_its_leader_and_its_log_end_to_the_fetchers()
@@ -70,20 +74,22 @@ public sealed class ReplicaFollowerTests : ReplicaTest
         Assert.True((await Fetch(5, 0, Batch(0, 5, records: 3))).Succeeded);
     }
 
-    /// <summary>Found by simulation seed 354624783: a flipped bit raised the epoch of the last batch, and a power cut lost the file of the
-    /// epochs. The follower then refused the leader's next batch forever.</summary>
+    /// <summary>Found by simulation seed 354624783: a flipped bit raised the epoch of the last batch, and a power cut lost the epoch
+    /// file. The follower then refused the leader's next batch forever.</summary>
     [Theory]
     [InlineData(false, 2)]
     [InlineData(true, 4)]
     public async Task A_follower_outside_the_ISR_drops_a_last_batch_whose_epoch_is_too_high(bool isInSync, long expectedEnd)
     {
         await FollowAsync(new(8));
-        await Fetch(8, 0, [.. Batch(0, 2, records: 2), .. Batch(2, 3, records: 2)], highWatermark: 4);
+        await Fetch(8, 0, [.. Batch(0, 2, records: 2), .. Batch(2, 3, records: 2)], highWatermark: 2);
         await FollowAsync(new(9), isInSync);
 
         var processed = await Fetch(9, 4, Batch(4, 2, records: 2), highWatermark: 6);
         Assert.Equal(expectedEnd, processed.LogEnd.Value);
         if (isInSync) return;
+        var report = await Received<FaultReport>(_reports);
+        Assert.Equal(new(One, ReplicaFaultKind.Truncated, new(2), new(4)), Assert.Single(report.Faults));
         processed = await Fetch(9, 2, [.. Batch(2, 2, records: 2), .. Batch(4, 2, records: 2)], highWatermark: 6);
         Assert.Equal((true, new Offset(6), new Epoch(2)), (processed.Succeeded, processed.LogEnd, processed.LastEpoch));
     }
@@ -242,7 +248,7 @@ public sealed class ReplicaFollowerTests : ReplicaTest
     private async Task FollowAsync(Epoch epoch, bool isInSync)
     {
         var assign = Assignment(epoch: epoch, replicas: [One, Two], leader: Two);
-        await AssignAsync(assign with { Image = assign.Image with { Isr = isInSync ? [One, Two] : [Two] } });
+        await AssignAsync(assign with { TracksHealth = true, Image = assign.Image with { Isr = isInSync ? [One, Two] : [Two] } });
         await Received<ReplicaFetchers.Follow>();
     }
 
@@ -264,11 +270,13 @@ public sealed class ReplicaFollowerTests : ReplicaTest
         return await Received<FetchProcessed>();
     }
 
-    private async Task<T> Received<T>()
+    private Task<T> Received<T>() => Received<T>(_messages);
+
+    private static async Task<T> Received<T>(Channel<object> messages)
     {
         using var patience = new CancellationTokenSource(Patience);
         while (true)
-            if (await _messages.Reader.ReadAsync(patience.Token) is T wanted) return wanted;
+            if (await messages.Reader.ReadAsync(patience.Token) is T wanted) return wanted;
     }
 
     private static byte[] Batch(long offset, int epoch, int records, long producerId = -1, int sequence = -1)

@@ -43,6 +43,9 @@ public abstract class ReplicaTest : IAsyncLifetime
     /// <summary>Receives the replica's messages to <see cref="ActorBroker.Replicas.Fetching.ReplicaFetchers"/>.</summary>
     private protected virtual IActorRef Fetchers => ActorRefs.Nobody;
 
+    /// <summary>Receives the replica's reports to the controller.</summary>
+    private protected virtual IActorRef Offline => ActorRefs.Nobody;
+
     private protected IActorRef Replica0
     {
         get
@@ -60,6 +63,7 @@ public abstract class ReplicaTest : IAsyncLifetime
         {
             Fetchers = Fetchers,
             Handles = Handles,
+            Offline = Offline,
         };
         // When it answers, it also receives dead letters.
         await _system.ActorOf(UndeliveredRequests.Props(), "undelivered").Ask<ActorIdentity>(new Identify(null), Patience);

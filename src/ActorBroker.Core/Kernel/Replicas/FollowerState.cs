@@ -56,7 +56,7 @@ internal sealed class FollowerState : ReplicaState
         LogStart < LogEnd && LogEnd <= leaderStart && lastEpoch < LeaderEpoch && (HighWatermark < LogEnd || lastEpoch < uncleanEpoch);
 
     /// <summary>Returns whether the leader epoch of this log's last batch may be corrupt, because the leader's next batch has a lower one.
-    /// The CRC does not cover the epoch, so recovery can't check a last batch if the file of the epochs is lost too.</summary>
+    /// The CRC does not cover the epoch, so recovery can't check the last batch if the epoch file is lost too.</summary>
     /// <remarks>The leader's batch may be the corrupt one instead. So this is true for at most one batch in each leader epoch, and never
     /// for a batch that the follower has copied in this epoch.</remarks>
     public bool SuspectsLastBatch(Epoch lastEpoch, Epoch nextEpoch) => LogEnd == _initialEnd && nextEpoch < lastEpoch;
@@ -100,5 +100,9 @@ internal sealed class FollowerState : ReplicaState
     }
 
     /// <summary>Notes that all records were deleted, and that the follower copies the leader's log from its start.</summary>
-    public void Restarted(Offset start) => ReplaceLog(start, start, start);
+    public void Restarted(Offset start)
+    {
+        _initialEnd = Offset.None;
+        ReplaceLog(start, start, start);
+    }
 }

@@ -169,7 +169,8 @@ internal sealed class FollowerAppends(
         disk.Write(failure => Written(fetched, failure));
     }
 
-    /// <summary>A replica that is eligible to lead keeps the batch. It can't fetch, so the leader soon removes it from the ISR.</summary>
+    /// <summary>A replica in the ISR or ELR keeps the batch, because an election relies on its log. It can't catch up, so the leader soon
+    /// removes it from the ISR. It leaves the ELR only when enough other replicas are in sync, or after an unclean stop.</summary>
     private bool MustDropLastBatch(FetchedPartition fetched) =>
         RecordBatchHeader.TryRead(fetched.Records.Span, out var next)
         && follower.SuspectsLastBatch(PartitionLog.LastEpoch, next.LeaderEpoch)
@@ -182,7 +183,9 @@ internal sealed class FollowerAppends(
         Log.DropsLastBatch(environment.Log, replica.Partition, follower.LogEnd, PartitionLog.LastEpoch, follower.Leader);
         Truncate(fetched, () => PartitionLog.TruncateTo(follower.LogEnd + -1, environment.NowMs), () =>
         {
-            var committed = new OffsetRange(PartitionLog.LogEndOffset, follower.HighWatermark);
+            // After a power cut, this replica's own high watermark may be too low.
+            var highWatermark = Offset.Max(follower.HighWatermark, Offset.Min(fetched.HighWatermark, follower.LogEnd));
+            var committed = new OffsetRange(PartitionLog.LogEndOffset, highWatermark);
             if (!committed.IsEmpty) health.ReportDropped(committed);
             follower.Truncated(PartitionLog.LogEndOffset);
             Processed(fetched, succeeded: true);

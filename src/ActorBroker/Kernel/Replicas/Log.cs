@@ -43,8 +43,8 @@ internal static partial class Log
     public static partial void InvalidFetchedRecords(ILogger log, TopicPartition partition, Offset from, BrokerId leader);
 
     [LoggerMessage(2054, LogLevel.Warning,
-        "{Partition}: the last batch, before offset {LogEnd}, has leader epoch {Epoch}, but the next batch of broker {Leader} has a lower "
-        + "one. The replica copies the last batch again. Check the health of both disks")]
+        "{Partition}: the last batch, before offset {LogEnd}, has leader epoch {Epoch}, but the next batch from broker {Leader} has a "
+        + "lower one. The replica copies the last batch again. Check the health of both disks")]
     public static partial void DropsLastBatch(ILogger log, TopicPartition partition, Offset logEnd, Epoch epoch, BrokerId leader);
 
     [LoggerMessage(2011, LogLevel.Information,
