@@ -172,8 +172,9 @@ internal sealed class BatchWalk(ILogFile file, WalkBounds bounds) : IDisposable
             var end = position + header.TotalBytes;
             var endsAtBoundary = end == bounds.SizeBytes || TryPeek(end, out _) || header.NextOffset == bounds.FlushedEnd;
             if (position != declaredEnd && !endsAtBoundary) continue;
-            if (!IsLowered(header, end, afterSkipped)) return true;
-            position = end - 1;
+            var doubtfulEnd = IsLowered(header, end, afterSkipped) ? end : EndOfUnexplainedGap(header, end);
+            if (doubtfulEnd is null) return true;
+            position = doubtfulEnd.Value - 1;
         }
         header = default;
         return false;
@@ -192,6 +193,17 @@ internal sealed class BatchWalk(ILogFile file, WalkBounds bounds) : IDisposable
         if (header.BaseOffset >= afterSkipped) return false;
         var following = TryPeek(endPosition, out var successor) ? successor.BaseOffset : bounds.EndOffset;
         return following > afterSkipped + header.LastOffsetDelta;
+    }
+
+    /// <summary>No predecessor confirms the offset of the first batch after corrupt bytes. If a gap follows that batch in a log that is not
+    /// compacted, its offset or that of its successor may be corrupt.</summary>
+    /// <returns>The end of the batches that can't be trusted, or null if there are none.</returns>
+    private long? EndOfUnexplainedGap(in RecordBatchHeader header, long endPosition)
+    {
+        if (!bounds.DistrustsGaps || !TryPeek(endPosition, out var successor) || successor.BaseOffset <= header.NextOffset) return null;
+        var successorEnd = endPosition + successor.TotalBytes;
+        if (TryPeek(successorEnd, out var third)) return third.BaseOffset == successor.NextOffset ? endPosition : null;
+        return EndsSegment(successor, successorEnd) ? endPosition : successorEnd;
     }
 
     private bool IsIntact(long position, out RecordBatchHeader header, out long suspectEnd)

@@ -38,6 +38,9 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
     /// <summary>The first scanned segment, if the scanned segments end a transaction.</summary>
     private Offset? _unindexedFrom;
 
+    /// <summary>The base offset of the last scanned batch, or null if no batch was scanned.</summary>
+    private Offset? _lastBatchStart;
+
     public RecoveredLog Run()
     {
         _files.CreateDirectory(place.Directory);
@@ -55,6 +58,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
         else Scan(_segments.Count - 1);
 
         FindLostTail();
+        var highWatermark = FindHighWatermark();
         foreach (var offset in folder.ReindexingOffsets) _damage.MarkStale(offset);
         _logStart = FindLogStart();
         _damage.KeepOnly(new(_logStart, _logEnd));
@@ -77,7 +81,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
         return new RecoveredLog(
             _segments, _dropped, _logStart, _logEnd,
             RecoveryPoint: checkpoint.IsClean ? _logEnd : Offset.Min(checkpoint.RecoveryPoint, _logEnd),
-            HighWatermark: Offset.Max(_logStart, Offset.Min(checkpoint.HighWatermark, _logEnd)),
+            HighWatermark: Offset.Max(_logStart, highWatermark),
             _savedEpochs, producers, snapshots, nowMs)
         {
             CleanedUpTo = mayBeOlder ? Offset.Zero : checkpoint.CleanedUpTo,
@@ -201,6 +205,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
                 segment.Added(StagedBatch.Of(batch), config.IndexIntervalBytes, segment.LastWriteMs);
                 if (batch.BaseOffset > _logEnd) KeepCompactedEpochs(batch);
                 _epochs = _epochs.Assign(batch.LeaderEpoch, batch.BaseOffset);
+                _lastBatchStart = batch.BaseOffset;
                 _logEnd = batch.NextOffset;
                 if (batch.Attributes.IsControl) _unindexedFrom ??= firstScanned;
             }
@@ -281,6 +286,15 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
         if (flushed == _logEnd && committed == _logEnd) return;
         _damage.LostTail = new(_logEnd, flushed, committed);
         if (_flushed > _logEnd) Log.FlushedIsLost(logger, place.Directory, _logEnd.Value, _flushed.Value);
+    }
+
+    /// <summary>If both the tail of the log and the epoch file are lost, nothing confirms the leader epoch of the last batch. That batch
+    /// then does not count as committed, so that a follower may replace it. <see cref="LogDamage.LostTail"/> still has the committed
+    /// end.</summary>
+    private Offset FindHighWatermark()
+    {
+        if (checkpoint.HighWatermark <= _logEnd) return checkpoint.HighWatermark;
+        return _lastBatchStart is { } last && _savedEpochs.Epochs.At(last).IsNone ? last : _logEnd;
     }
 
     private void DropFrom(int index, Offset logEnd)
