@@ -172,9 +172,10 @@ internal sealed class BatchWalk(ILogFile file, WalkBounds bounds) : IDisposable
             var end = position + header.TotalBytes;
             var endsAtBoundary = end == bounds.SizeBytes || TryPeek(end, out _) || header.NextOffset == bounds.FlushedEnd;
             if (position != declaredEnd && !endsAtBoundary) continue;
-            var doubtfulEnd = IsLowered(header, end, afterSkipped) ? end : EndOfUnexplainedGap(header, end);
-            if (doubtfulEnd is null) return true;
-            position = doubtfulEnd.Value - 1;
+            var continuesSkipped = position == declaredEnd || header.BaseOffset == afterSkipped;
+            if (IsLowered(header, end, afterSkipped)) position = end - 1;
+            else if (!continuesSkipped && EndOfDoubtfulBatches(header, end) is { } doubtfulEnd) position = doubtfulEnd - 1;
+            else return true;
         }
         header = default;
         return false;
@@ -195,12 +196,16 @@ internal sealed class BatchWalk(ILogFile file, WalkBounds bounds) : IDisposable
         return following > afterSkipped + header.LastOffsetDelta;
     }
 
-    /// <summary>No predecessor confirms the offset of the first batch after corrupt bytes. If a gap follows that batch in a log that is not
-    /// compacted, its offset or that of its successor may be corrupt.</summary>
+    /// <summary>Checks a batch that follows unreadable headers, so that no predecessor confirms its offset. In a log that is not compacted,
+    /// that offset is in doubt if a gap follows the batch and one flipped bit explains the gap.</summary>
     /// <returns>The end of the batches that can't be trusted, or null if there are none.</returns>
-    private long? EndOfUnexplainedGap(in RecordBatchHeader header, long endPosition)
+    private long? EndOfDoubtfulBatches(in RecordBatchHeader header, long endPosition)
     {
         if (!bounds.DistrustsGaps || !TryPeek(endPosition, out var successor) || successor.BaseOffset <= header.NextOffset) return null;
+        var withoutGap = header.BaseOffset.Value + (successor.BaseOffset - header.NextOffset);
+        if (!long.IsPow2(withoutGap ^ header.BaseOffset.Value)) return null;
+
+        // The successor's offset may be the corrupt one instead, unless something confirms it.
         var successorEnd = endPosition + successor.TotalBytes;
         if (TryPeek(successorEnd, out var third)) return third.BaseOffset == successor.NextOffset ? endPosition : null;
         return EndsSegment(successor, successorEnd) ? endPosition : successorEnd;

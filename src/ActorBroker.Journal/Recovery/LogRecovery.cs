@@ -288,13 +288,14 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
         if (_flushed > _logEnd) Log.FlushedIsLost(logger, place.Directory, _logEnd.Value, _flushed.Value);
     }
 
-    /// <summary>If both the tail of the log and the epoch file are lost, nothing confirms the leader epoch of the last batch. That batch
-    /// then does not count as committed, so that a follower may replace it. <see cref="LogDamage.LostTail"/> still has the committed
-    /// end.</summary>
+    /// <summary>If the last batch before a lost tail begins a leader epoch that the epoch file does not confirm, that epoch may be corrupt.
+    /// The batch then does not count as committed, so that a follower may replace it. <see cref="LogDamage.LostTail"/> still has the
+    /// committed end.</summary>
     private Offset FindHighWatermark()
     {
         if (checkpoint.HighWatermark <= _logEnd) return checkpoint.HighWatermark;
-        return _lastBatchStart is { } last && _savedEpochs.Epochs.At(last).IsNone ? last : _logEnd;
+        if (_epochs.Entries is not [.., var newest] || newest.StartOffset != _lastBatchStart) return _logEnd;
+        return _savedEpochs.Epochs.At(newest.StartOffset) == newest.Epoch ? _logEnd : newest.StartOffset;
     }
 
     private void DropFrom(int index, Offset logEnd)

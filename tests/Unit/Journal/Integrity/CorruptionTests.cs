@@ -340,12 +340,13 @@ public sealed partial class CorruptionTests
     /// <summary>Found by simulation seed 354624273: with a corrupt epoch in that batch, the replica seemed to have a committed record that
     /// its leader lacked, and waited for an operator.</summary>
     [Theory]
-    [InlineData(true, 3)]
-    [InlineData(false, 2)]
-    public void The_last_batch_before_a_lost_tail_counts_as_committed_only_if_its_epoch_is_confirmed(bool hasEpochFile, long highWatermark)
+    [InlineData(false, 3)]
+    [InlineData(true, 2)]
+    public void The_last_batch_before_a_lost_tail_is_committed_unless_it_begins_an_unconfirmed_epoch(bool isRaised, long highWatermark)
     {
         using (var filled = _disk.Open()) filled.AppendMany(5);
-        if (!hasEpochFile) _disk.Files.DeleteFile(Path.Combine(TestDisk.Folder, LeaderEpochCache.FileName));
+        _disk.Files.DeleteFile(Path.Combine(TestDisk.Folder, LeaderEpochCache.FileName));
+        if (isRaised) _disk.Files.FlipBit(_disk.PathOf(0), 8 * ((2 * BatchBytes) + RecordBatchHeader.MagicAt - 1)); // Epoch 0 becomes 1.
         Overwrite(batch: 3, count: 2);
 
         using var log = _disk.Open(new(), CheckpointedOffsets.None with { HighWatermark = new(5) });
