@@ -50,6 +50,11 @@ internal sealed class Position
 
     public bool HasRanges => _ranges.Count > 0;
 
+    /// <summary>Counts the records after <see cref="Start"/> that are acknowledged or archived already.</summary>
+    public long CountFinished() => _ranges.From(Start)
+        .Where(static range => range.State is DeliveryState.Acknowledged or DeliveryState.Archived)
+        .Sum(static range => range.Last - range.First + 1);
+
     /// <summary>True if the update must be stored as a snapshot. In a snapshot, each range also needs one for the gap before it.</summary>
     public bool IsSnapshotDue(PositionDelta delta) =>
         Deltas >= MaxDeltas || _deltaRanges + delta.Ranges.Length + DeltaOverheadRanges >= 2L * _ranges.Count;

@@ -1,7 +1,7 @@
 namespace ActorBroker.Protocol.Kafka;
 
-/// <summary>Reads the start offsets of share groups (KIP-932).</summary>
-[KafkaRequest<DescribeShareGroupOffsetsResponse>(90, "0", Flexible = "0+")]
+/// <summary>Reads the start offsets of share groups (KIP-932), and from v1 on their lag (KIP-1226).</summary>
+[KafkaRequest<DescribeShareGroupOffsetsResponse>(90, "0-1", Flexible = "0+")]
 internal sealed partial record DescribeShareGroupOffsetsRequest(DescribeShareGroupOffsetsRequest.Group[] Groups)
 {
     /// <param name="Topics">Null means all partitions from which the group has read.</param>
@@ -19,6 +19,8 @@ internal sealed partial record DescribeShareGroupOffsetsResponse(
 
     /// <param name="StartOffset">The first record that the group has not finished, or none if the group has not read from the
     /// partition.</param>
+    /// <param name="Lag">The number of records that the group has not finished, or -1 if it is unknown.</param>
     public readonly record struct Partition(
-        int PartitionIndex, Offset StartOffset, Epoch LeaderEpoch, ErrorCode ErrorCode, string? ErrorMessage);
+        int PartitionIndex, Offset StartOffset, Epoch LeaderEpoch, ErrorCode ErrorCode, string? ErrorMessage,
+        [Versions("1+"), Before("ErrorCode")] long Lag = -1);
 }

@@ -70,7 +70,7 @@ internal sealed class PositionCoordinator(Leadership leadership, PositionsEnviro
     {
         switch (message)
         {
-            case ListGroupPositions list: Sender.Tell(new GroupPositionsListed(ErrorCode.None, PositionsOf(list.Group))); break;
+            case ListGroupPositions list: Sender.Tell(PositionsOf(list.Group)); break;
             case IRequest or DeleteOrphan: Handle(message, Sender); break;
             case PositionsQuery query: query.Complete(_table.Positions); break;
             case GroupInput.TransactionEnded ended: _table.EndTransaction(ended.ProducerId, ended.Commits); break;
@@ -96,12 +96,12 @@ internal sealed class PositionCoordinator(Leadership leadership, PositionsEnviro
         _ => ErrorCode.CoordinatorNotAvailable,
     };
 
-    private ImmutableArray<GroupPosition> PositionsOf(string groupId) =>
-    [
-        .. from each in _table.Positions
-           where each.Key.Kind is OwnerKind.ShareGroup && each.Key.Owner == groupId
-           select new GroupPosition(each.Key.Topic, each.Key.Partition, each.Value.Start, each.Value.LeaderEpoch),
-    ];
+    private GroupPositionsListed PositionsOf(string groupId)
+    {
+        var own = _table.Positions.Where(each => each.Key.Kind is OwnerKind.ShareGroup && each.Key.Owner == groupId).ToList();
+        var positions = own.Select(each => new GroupPosition(each.Key.Topic, each.Key.Partition, each.Value.Start, each.Value.LeaderEpoch));
+        return new(ErrorCode.None, [.. positions]) { Finished = [.. own.Select(each => each.Value.CountFinished())] };
+    }
 
     private ConsumedFound Find(FindConsumed find)
     {

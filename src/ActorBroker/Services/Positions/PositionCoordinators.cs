@@ -36,6 +36,7 @@ internal sealed class PositionCoordinators : CoordinatorRunner
         _environment = environment;
         _internalTopics = internalTopics;
         Receive<PositionMessages.IRequest>(Send);
+        Receive<PositionMessages.FindLogEnds>(find => FindLogEnds(find, replicas));
         Receive<FindConsumed>(find => Coordinators.Forward(find, environment.Metadata));
         Receive<CreationEnded>(_ => _isCreatingTopic = false);
     }
@@ -49,6 +50,25 @@ internal sealed class PositionCoordinators : CoordinatorRunner
 
         bool HasLostOwner(TopicChange topic) => topic.Now is null
             || (topic.Before is not null && PositionOwners.Of(before, topic.Before).Any(owner => !PositionOwners.Exists(Image, owner.Key)));
+    }
+
+    private void FindLogEnds(PositionMessages.FindLogEnds find, LocalReplicas replicas)
+    {
+        if (find.Leader != _environment.Self && _environment.BrokerAt(find.Leader) is { } leader)
+        {
+            leader.Tell(find, Sender);
+            return;
+        }
+        var image = _environment.Metadata.Current;
+        var ends = ImmutableArray.CreateBuilder<PositionMessages.LogEnd>();
+        foreach (var id in find.Logs)
+        {
+            // The high watermark of a follower, or of a leader without its lease, may be outdated.
+            if (!replicas.Lease.IsHeld || !replicas.TryFind(id.Topic, id.Partition, out var log)) continue;
+            if (image.Partition(log.Partition)?.Leader != _environment.Self || log.HighWatermark.IsNone) continue;
+            ends.Add(new(id, log.HighWatermark));
+        }
+        Sender.Tell(new PositionMessages.LogEndsFound(ends.ToImmutable()));
     }
 
     private void Send(PositionMessages.IRequest request)

@@ -121,7 +121,12 @@ internal static class PositionMessages
     }
 
     [Message("listed")]
-    public sealed record GroupPositionsListed(ErrorCode Error, ImmutableArray<GroupPosition> Positions) : IPositionMessage;
+    public sealed record GroupPositionsListed(ErrorCode Error, ImmutableArray<GroupPosition> Positions) : IPositionMessage
+    {
+        /// <summary>The <see cref="Position.CountFinished"/> of each position, or null if the coordinator's release does not send
+        /// it.</summary>
+        [Tag(0)] public long[]? Finished { get; init; }
+    }
 
     /// <param name="Start">The first record that is not finished.</param>
     public readonly record struct GroupPosition(TopicId Topic, int Partition, Offset Start, Epoch LeaderEpoch);
@@ -136,4 +141,15 @@ internal static class PositionMessages
 
     /// <param name="Start">The new start offset, or none to delete the position.</param>
     public readonly record struct NewStart(TopicId Topic, int Partition, Offset Start);
+
+    /// <summary>Asks a leader for the high watermarks of its partitions, to compute the lag of positions. The response is
+    /// <see cref="LogEndsFound"/>. A broker of an older release does not respond.</summary>
+    [Message("find-ends")]
+    public sealed record FindLogEnds(BrokerId Leader, ImmutableArray<TopicIdPartition> Logs) : IPositionMessage;
+
+    /// <param name="Ends">Omits the partitions that the broker does not lead.</param>
+    [Message("ends")]
+    public sealed record LogEndsFound(ImmutableArray<LogEnd> Ends) : IPositionMessage;
+
+    public readonly record struct LogEnd(TopicIdPartition Log, Offset HighWatermark);
 }

@@ -21,6 +21,12 @@ internal sealed class PositionStore(
 {
     private static readonly TimeSpan AskTimeout = TimeSpan.FromSeconds(10);
 
+    /// <summary>A leader responds from memory, so a longer wait only delays the offsets when a broker is down.</summary>
+    private static readonly TimeSpan LogEndsTimeout = TimeSpan.FromSeconds(2);
+
+    /// <summary>Keeps a <see cref="FindLogEnds"/> and its response far below the frame size of Akka.Remote.</summary>
+    private const int MaxLogsPerMessage = 10_000;
+
     /// <summary>The actors on this broker that own a position at the moment.</summary>
     private readonly ConcurrentDictionary<PositionKey, IActorRef> _owners = new();
 
@@ -77,6 +83,21 @@ internal sealed class PositionStore(
         }
     }
 
+    /// <summary>Returns the high watermarks of partitions on any broker, except those whose leaders do not respond in time.</summary>
+    public async Task<Dictionary<TopicIdPartition, Offset>> FindLogEndsAsync(IEnumerable<TopicIdPartition> logs)
+    {
+        var image = Image;
+        var requests =
+            from log in logs.Distinct()
+            let leader = image.Topic(log.Topic) is { } topic ? image.Partition(new(topic.Name, log.Partition))?.Leader : null
+            where leader is { IsNone: false }
+            group log by leader.Value into ofLeader
+            from chunk in ofLeader.Chunk(MaxLogsPerMessage)
+            select new FindLogEnds(ofLeader.Key, [.. chunk]);
+        var responses = await Task.WhenAll(requests.Select(AskLeaderAsync)).ConfigureAwait(false);
+        return responses.SelectMany(response => response.Ends).ToDictionary(end => end.Log, end => end.HighWatermark);
+    }
+
     /// <summary>Moves a position in a partition that this broker leads. Its owner then starts again from there.</summary>
     public async Task<ErrorCode> ResetAsync(PositionKey key, Offset start, Epoch leaderEpoch)
     {
@@ -96,6 +117,18 @@ internal sealed class PositionStore(
         var answers = await Task.WhenAll(queries.Select(query => query.Answer)).WaitAsync(cancellation).ConfigureAwait(false);
         var error = answers.Contains(null) ? ErrorCode.CoordinatorLoadInProgress : ErrorCode.None;
         return (error, [.. answers.SelectMany(positions => positions ?? [])]);
+    }
+
+    private async Task<LogEndsFound> AskLeaderAsync(FindLogEnds request)
+    {
+        try
+        {
+            return await _router.Ask<LogEndsFound>(request, LogEndsTimeout).ConfigureAwait(false);
+        }
+        catch (AskTimeoutException)
+        {
+            return new([]); // The leader is down, or runs an older release.
+        }
     }
 }
 

@@ -23,6 +23,10 @@ internal sealed class ShareOffsets(PositionStore positions, GroupGateway groups,
     public Task<GroupPositionsListed> ListAsync(string group) =>
         positions.AskAsync(new ListGroupPositions(group), static error => new GroupPositionsListed(error, []));
 
+    /// <inheritdoc cref="PositionStore.FindLogEndsAsync"/>
+    public Task<Dictionary<TopicIdPartition, Offset>> FindLogEndsAsync(IEnumerable<GroupPosition> states) =>
+        positions.FindLogEndsAsync(states.Select(state => new TopicIdPartition(state.Topic, state.Partition)));
+
     /// <summary>Only the offsets of a share group without members can be changed, because members would still get records from the old
     /// offsets.</summary>
     public async Task<ErrorCode> CheckEmptyAsync(string group, CancellationToken closed)
@@ -59,6 +63,8 @@ internal sealed class ShareOffsets(PositionStore positions, GroupGateway groups,
 internal sealed class DescribeShareGroupOffsetsHandler(ShareOffsets offsets)
     : ApiHandler<DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsResponse>
 {
+    private const short FirstVersionWithLag = 1;
+
     protected override Rule Rights => new Rule(none: new([]))
         .Parts(
             Right.DescribeGroup, request => request.Groups, (group, _) => group.GroupId, (_, groups) => new(groups),
@@ -86,23 +92,39 @@ internal sealed class DescribeShareGroupOffsetsHandler(ShareOffsets offsets)
     protected override async ValueTask<DescribeShareGroupOffsetsResponse> HandleAsync(
         DescribeShareGroupOffsetsRequest request, RequestContext context)
     {
-        var groups = new DescribeShareGroupOffsetsResponse.Group[request.Groups.Length];
-        for (var i = 0; i < groups.Length; i++)
+        List<GroupPositionsListed> all = [];
+        foreach (var (id, _) in request.Groups)
         {
-            var (id, topics) = request.Groups[i];
             var error = await offsets.CheckEmptyAsync(id, context.Closed).ConfigureAwait(false);
             if (error is ErrorCode.NonEmptyGroup) error = ErrorCode.None;
-            var listed = error is ErrorCode.None ? await offsets.ListAsync(id).ConfigureAwait(false) : new(error, []);
-            groups[i] = new(id, listed.Error is ErrorCode.None ? TopicsOf(topics, listed.Positions) : [], listed.Error, null);
+            all.Add(error is ErrorCode.None ? await offsets.ListAsync(id).ConfigureAwait(false) : new(error, []));
         }
-        return new(groups);
+        // The ends are read after the positions, so that no position is beyond its end.
+        var ends = context.Version >= FirstVersionWithLag
+            ? await offsets.FindLogEndsAsync(all.SelectMany(listed => listed.Positions)).ConfigureAwait(false)
+            : [];
+        return new([.. request.Groups.Zip(all, (group, listed) => new DescribeShareGroupOffsetsResponse.Group(
+            group.GroupId, listed.Error is ErrorCode.None ? TopicsOf(group.Topics, listed, ends) : [], listed.Error, null))]);
+    }
+
+    /// <summary>The lag counts the records from the start to the high watermark, except the finished ones (KIP-1226).</summary>
+    private static DescribeShareGroupOffsetsResponse.Partition PartitionOf(
+        GroupPositionsListed listed, int index, Dictionary<TopicIdPartition, Offset> ends)
+    {
+        var state = listed.Positions[index];
+        var partition = new DescribeShareGroupOffsetsResponse.Partition(
+            state.Partition, state.Start, state.LeaderEpoch, ErrorCode.None, null);
+        if (listed.Finished is not { } finished || !ends.TryGetValue(new(state.Topic, state.Partition), out var end)) return partition;
+        // An administrator can set a start beyond the end.
+        return partition with { Lag = Math.Max(end - state.Start - finished[index], 0) };
     }
 
     private DescribeShareGroupOffsetsResponse.Topic[] TopicsOf(
-        DescribeShareGroupOffsetsRequest.Topic[]? requested, ImmutableArray<GroupPosition> states)
+        DescribeShareGroupOffsetsRequest.Topic[]? requested, GroupPositionsListed listed, Dictionary<TopicIdPartition, Offset> ends)
     {
         var image = offsets.Image;
-        var known = states.ToDictionary(state => (state.Topic, state.Partition));
+        var states = listed.Positions;
+        var known = states.Index().ToDictionary(each => (each.Item.Topic, each.Item.Partition), each => each.Index);
         requested ??= [.. states.Where(state => image.Topic(state.Topic) is not null)
             .GroupBy(state => state.Topic, state => state.Partition)
             .Select(topic => new DescribeShareGroupOffsetsRequest.Topic(image.Topic(topic.Key)!.Name, [.. topic.Order()]))];
@@ -112,8 +134,8 @@ internal sealed class DescribeShareGroupOffsetsHandler(ShareOffsets offsets)
             return new DescribeShareGroupOffsetsResponse.Topic(topic.TopicName, id, Array.ConvertAll(topic.Partitions, partition =>
                 image.Partition(new(topic.TopicName, partition)) is null
                     ? new(partition, Offset.None, Epoch.None, ErrorCode.UnknownTopicOrPartition, null)
-                    : known.TryGetValue((id, partition), out var state)
-                        ? new(partition, state.Start, state.LeaderEpoch, ErrorCode.None, null)
+                    : known.TryGetValue((id, partition), out var index)
+                        ? PartitionOf(listed, index, ends)
                         : new DescribeShareGroupOffsetsResponse.Partition(partition, Offset.None, Epoch.None, ErrorCode.None, null)));
         });
     }
