@@ -120,7 +120,7 @@ internal sealed class GroupAdmin(KafkaClient client)
     internal static List<TopicPartition> PartitionsOf(ConsumerGroupDescribeResponse.Topic[] topics) =>
         [.. topics.SelectMany(t => t.Partitions, (t, partition) => new TopicPartition(t.TopicName, partition))];
 
-    private static List<TopicPartition> AssignmentOf(DescribeGroupsResponse.Member member)
+    internal static List<TopicPartition> AssignmentOf(DescribeGroupsResponse.Member member)
     {
         try
         {

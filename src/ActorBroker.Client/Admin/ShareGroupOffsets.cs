@@ -25,18 +25,6 @@ internal static class ShareGroupOffsets
         return OffsetsOf(response.Groups[0]);
     }
 
-    /// <summary>Reads the offsets of many share groups with one request.</summary>
-    /// <param name="coordinator">The coordinator of all these groups.</param>
-    /// <returns>The offsets of each group. Groups with an error are left out.</returns>
-    public static async Task<Dictionary<string, Dictionary<TopicPartition, Offset>>> FetchAllAsync(
-        BrokerConnection coordinator, IEnumerable<string> groups, CancellationToken cancellation)
-    {
-        var response = await coordinator.SendAsync(
-            new DescribeShareGroupOffsetsRequest([.. groups.Select(id => new DescribeShareGroupOffsetsRequest.Group(id, null))]),
-            cancellation);
-        return response.Groups.Where(group => group.ErrorCode == ErrorCode.None).ToDictionary(group => group.GroupId, OffsetsOf);
-    }
-
     /// <summary>Sets the offsets of a group, which must have no members.</summary>
     /// <exception cref="KafkaException">The change failed for some partitions. The exception has the first error.</exception>
     public static async Task ChangeAsync(

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using ActorBroker.Client.Connections;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
@@ -8,32 +7,6 @@ namespace ActorBroker.Client.Consuming;
 /// <summary>Reads the timestamps of single records. ListOffsets only finds offsets by their timestamps.</summary>
 internal static class RecordTimes
 {
-    /// <summary>The maximum number of requests in flight. Each response has one record batch.</summary>
-    private const int MaxParallel = 16;
-
-    /// <param name="offsets">One offset of each partition, before its log end.</param>
-    /// <returns>The timestamp in milliseconds of the first record from this offset on that the log still has. Partitions without such a
-    /// record, or that the client may not read, are left out.</returns>
-    /// <exception cref="KafkaException">A partition has had no leader until the retries ended.</exception>
-    public static async Task<Dictionary<TopicPartition, long>> ReadAsync(
-        KafkaClient client, IReadOnlyDictionary<TopicPartition, Offset> offsets, CancellationToken cancellation)
-    {
-        var found = new ConcurrentDictionary<TopicPartition, long>();
-        var options = new ParallelOptions { MaxDegreeOfParallelism = MaxParallel, CancellationToken = cancellation };
-        await Parallel.ForEachAsync(offsets, options, async (wanted, token) =>
-        {
-            try
-            {
-                if (await ReadAsync(client, wanted.Key, wanted.Value, token) is { } timestampMs) found[wanted.Key] = timestampMs;
-            }
-            catch (KafkaException e) when (e.Code == ErrorCode.TopicAuthorizationFailed)
-            {
-                // Describing a topic does not need the right to read it.
-            }
-        });
-        return new(found);
-    }
-
     /// <returns>The timestamp in milliseconds of the first record from the offset on that the log still has; null if it has none.</returns>
     public static Task<long?> ReadAsync(
         KafkaClient client, TopicPartition partition, Offset offset, CancellationToken cancellation) =>

@@ -25,7 +25,13 @@ internal static class Cli
         if (args is not ["--version"] && !isSuggest
             && parsed is { CommandResult.Command: { Action: null, Subcommands.Count: > 0 }, UnmatchedTokens.Count: 0 })
             parsed = root.Parse([.. args, "--help"]);
-        if (parsed.Errors.Count > 0 && !isSuggest)
+        return await RunAsync(parsed, io, cancellation, ignoresErrors: isSuggest);
+    }
+
+    /// <summary>Runs a command line that was parsed by the <see cref="Commands"/> of the same <paramref name="io"/>.</summary>
+    public static async Task<int> RunAsync(ParseResult parsed, CommandIo io, CancellationToken cancellation, bool ignoresErrors = false)
+    {
+        if (parsed.Errors.Count > 0 && !ignoresErrors)
         {
             var command = parsed.CommandResult.Command;
             if (parsed.UnmatchedTokens is [var unknown, ..] && (command.Subcommands.Count > 0 || unknown.StartsWith('-')))
@@ -81,6 +87,7 @@ internal static class Cli
         },
         ProduceCommand.Create(io),
         ConsumeCommand.Create(io),
+        SearchCommand.Create(io),
         new("groups", "List, describe, alter, reset and delete consumer groups and share groups, show why they rebalanced")
         {
             GroupsList.Create(io), GroupsDescribe.Create(io), GroupsCommands.History(io), GroupsCommands.Alter(io),
@@ -140,9 +147,10 @@ internal static class Cli
             ClusterStatus.Create(io), BrokerCommands.List(io), BrokerCommands.Ids(io), BrokerCommands.Decommission(io),
             ClusterFeatures.Describe(io), ClusterFeatures.Upgrade(io),
             ClusterVoters.List(io), ClusterVoters.Add(io), ClusterVoters.Remove(io), ClusterRecover.Create(io),
-            BrokerCommands.Unregister(io), ClusterBalance.Create(io), BrokerCommands.ClusterId(io),
+            BrokerCommands.Unregister(io), ClusterBalance.Create(io), BrokerCommands.ClusterId(io), ClusterProblemsCommand.Create(io),
         },
         TopCommand.Create(io),
+        HistoryCommand.Create(io),
         LogDirsCommand.Create(io),
         LogCommand.Create(io),
         CompletionCommand.Create(io));
@@ -168,8 +176,12 @@ internal static class Cli
         return SimilarNames.Suggest(name, known) is { } suggestion ? $"{error}. {suggestion}" : error;
     }
 
+    /// <summary>True if the command line has <c>--</c>, after which no word is an option.</summary>
+    public static bool HasDoubleDash(SymbolResult result) =>
+        result.Tokens.Any(token => token.Type is TokenType.DoubleDash) || (result.Parent is { } parent && HasDoubleDash(parent));
+
     /// <summary>The commands that were recognized, such as <c>topics create</c>.</summary>
-    private static IEnumerable<string> Verbs(CommandResult command) =>
+    public static IEnumerable<string> Verbs(CommandResult command) =>
         command.Parent is CommandResult parent ? Verbs(parent).Append(command.Command.Name) : [];
 }
 

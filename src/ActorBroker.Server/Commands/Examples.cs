@@ -33,6 +33,11 @@ internal static class Examples
             "consume orders --from-beginning", "consume orders --group readers --property print.key=true",
             "consume orders --partition 0 --offset -10 --max-messages 10 --json",
         ],
+        ["search"] =
+        [
+            "search orders 4711", "search orders 4711 --json-path $.order.id --match equals --from 2026-01-31T12:00",
+            "search journal account-7 --in key --match equals --json",
+        ],
         ["groups list"] = ["groups list --state"],
         ["groups describe"] = ["groups describe readers", "groups describe --all-groups --state"],
         ["groups history"] = ["groups history readers"],
@@ -122,6 +127,7 @@ internal static class Examples
         ["users configs"] = ["users configs --user alice --add-config SCRAM-SHA-256=[password=secret]"],
         ["users delete"] = ["users delete alice"],
         ["cluster status"] = ["cluster status", "cluster status --can-stop 2"],
+        ["cluster problems"] = ["cluster problems", "cluster problems --json"],
         ["cluster brokers"] = ["cluster brokers"],
         ["cluster features"] = ["cluster features"],
         ["cluster upgrade"] = ["cluster upgrade --dry-run", "cluster upgrade"],
@@ -135,6 +141,7 @@ internal static class Examples
         ["cluster balance"] = ["cluster balance", "cluster balance --execute --throttle 10000000", "cluster balance --json"],
         ["cluster cluster-id"] = ["cluster cluster-id"],
         ["top"] = ["top", "top --interval 5", "top --json"],
+        ["history"] = ["history --hours 24", "history --consumer billing --hours 168", "history --topic orders --json"],
         ["log-dirs describe"] = ["log-dirs describe --topic-list orders"],
         ["log-dirs move"] = ["log-dirs move orders --partition 0 --broker 1 --to /disk2/actorbroker --wait"],
         ["log dump"] = ["log dump data/orders-0/00000000000000000000.log --print-data-log"],

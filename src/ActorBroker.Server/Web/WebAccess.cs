@@ -10,7 +10,9 @@ namespace ActorBroker.Server.Web;
 /// <param name="login">The login, or null if HTTP has none.</param>
 /// <param name="whyLogin">Why HTTP should have a login, or null if it needs none.</param>
 /// <param name="names">The hosts at which Kafka clients find this broker.</param>
-internal sealed class WebAccess(string host, WebLogin? login = null, string? whyLogin = null, IEnumerable<string>? names = null)
+/// <param name="isReadOnly">True if no request may change anything.</param>
+internal sealed class WebAccess(
+    string host, WebLogin? login = null, string? whyLogin = null, IEnumerable<string>? names = null, bool isReadOnly = false)
 {
     /// <summary>Returns null if the request is allowed.</summary>
     public async Task<ProblemHttpResult?> RefuseAsync(HttpContext context)
@@ -23,8 +25,14 @@ internal sealed class WebAccess(string host, WebLogin? login = null, string? why
                 : null);
         // Load balancers ask for the health without a login.
         if (request.Path.StartsWithSegments("/healthz")) return null;
-        return await login.RefuseAsync(context) ?? RefuseOtherSite(request);
+        return await login.RefuseAsync(context) ?? RefuseChange(request);
     }
+
+    /// <summary>Returns why the sender of this request may change nothing, or null if it may.</summary>
+    public string? WhyReadOnly(HttpRequest request) =>
+        isReadOnly ? "This broker's HTTP port is read-only (http.read.only)."
+        : login is null && !IsLocal(request) ? "Without authentication, only clients on the broker's machine may make changes."
+        : null;
 
     /// <summary>Returns null if the request is allowed.</summary>
     public ProblemHttpResult? Refuse(HttpRequest request)
@@ -34,17 +42,15 @@ internal sealed class WebAccess(string host, WebLogin? login = null, string? why
             && !(IsMonitoring(request) && ServesOtherMachines))
             return Problems.Of(StatusCodes.Status403Forbidden,
                 $"This server has no name '{request.Host.Host}'. Use its IP address, or add the name to advertised.listeners.");
-        if (HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method)) return null;
-        if (!IsLocal(request))
-            return Problems.Of(StatusCodes.Status403Forbidden, "Only programs on the broker's machine may change something.");
-        return RefuseOtherSite(request);
+        return RefuseChange(request);
     }
 
-    /// <summary>Refuses changes by a page of another site. Browsers send the origin of the page with each request that is not a
+    /// <summary>Also rejects changes by a page of another site. Browsers send the origin of the page with each request that is not a
     /// GET.</summary>
-    private static ProblemHttpResult? RefuseOtherSite(HttpRequest request)
+    private ProblemHttpResult? RefuseChange(HttpRequest request)
     {
         if (HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method)) return null;
+        if (WhyReadOnly(request) is { } why) return Problems.Of(StatusCodes.Status403Forbidden, why);
         return request.Headers.Origin is [{ } origin] && origin != $"{request.Scheme}://{request.Host}"
             ? Problems.Of(StatusCodes.Status403Forbidden, $"A page of {origin} may not change this cluster.")
             : null;

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Security.Claims;
 using System.Text;
 using ActorBroker.Configuration;
 using ActorBroker.Core.Configs;
@@ -44,6 +45,7 @@ internal sealed class WebLogin(SaslOptions options, UserDirectory users, AclPoli
         if (Parse(context.Request.Headers.Authorization.ToString()) is var (user, password))
         {
             isKnown = users.IsVerified(user, password) || await CheckAsync(user, password, context.RequestAborted);
+            if (isKnown) context.User = new(new ClaimsIdentity([new(ClaimTypes.Name, user)], "Basic"));
             if (!isKnown)
             {
                 if (_failed.Occurred(out var count)) AuditLog.LoginFailed(audit, user, address, count);

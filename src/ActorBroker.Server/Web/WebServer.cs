@@ -5,6 +5,7 @@ using ActorBroker.Configuration;
 using ActorBroker.Core.Configs;
 using ActorBroker.Gateway;
 using ActorBroker.Protocol.Tls;
+using ActorBroker.Server.Monitoring;
 using ActorBroker.Server.Web.Dashboard;
 using ActorBroker.Server.Web.Management;
 using ActorBroker.Server.Web.Metrics;
@@ -32,13 +33,14 @@ internal sealed class WebServer : IAsyncDisposable
 
     private readonly Task<WebApplication?> _started;
 
-    private WebServer(EmbeddedBroker broker, GroupMetrics groups, HostAndPort address, ILoggerFactory logging) =>
-        _started = Task.Run(() => StartAsync(broker, groups, address, logging));
+    private WebServer(Task<WebApplication?> started) => _started = started;
 
     /// <summary>Starts in the background, because the broker already serves its clients. If the port can't be used, the broker keeps
     /// running, and the log says why.</summary>
-    public static WebServer Start(EmbeddedBroker broker, GroupMetrics groups, HostAndPort address, ILoggerFactory logging) =>
-        new(broker, groups, address, logging);
+    /// <param name="monitor">The source of the history and the alarms, or null if the dashboard shows neither.</param>
+    public static WebServer Start(
+        EmbeddedBroker broker, GroupMetrics groups, HostAndPort address, ILoggerFactory logging, ClusterMonitor? monitor = null) =>
+        new(Task.Run(() => StartAsync(broker, groups, address, logging, monitor)));
 
     /// <summary>The address of the dashboard, or null if the port can't be used.</summary>
     public async Task<string?> UrlAsync() => (await _started)?.Urls.First();
@@ -51,13 +53,13 @@ internal sealed class WebServer : IAsyncDisposable
     }
 
     private static async Task<WebApplication?> StartAsync(
-        EmbeddedBroker broker, GroupMetrics groups, HostAndPort address, ILoggerFactory logging)
+        EmbeddedBroker broker, GroupMetrics groups, HostAndPort address, ILoggerFactory logging, ClusterMonitor? monitor)
     {
         var log = logging.CreateLogger<WebServer>();
         WebApplication? app = null;
         try
         {
-            app = Build(broker, groups, address, logging);
+            app = Build(broker, groups, address, logging, monitor);
             await app.StartAsync();
             var hasDashboard = !broker.Host.Options.IsOnlyController;
             Log.Started(log, hasDashboard ? "Dashboard, metrics and REST API" : "Metrics and health checks", app.Urls.First());
@@ -73,7 +75,8 @@ internal sealed class WebServer : IAsyncDisposable
         }
     }
 
-    private static WebApplication Build(EmbeddedBroker broker, GroupMetrics groups, HostAndPort address, ILoggerFactory logging)
+    private static WebApplication Build(
+        EmbeddedBroker broker, GroupMetrics groups, HostAndPort address, ILoggerFactory logging, ClusterMonitor? monitor)
     {
         var tls = broker.Host.Options.Http.Tls;
         var certificates = tls is null
@@ -90,6 +93,7 @@ internal sealed class WebServer : IAsyncDisposable
         {
             kestrel.AddServerHeader = false;
             kestrel.Limits.MaxConcurrentConnections = MaxConnections;
+            kestrel.Limits.MaxRequestLineSize = 32 << 10; // A page of records continues at an offset for each partition.
             kestrel.Listen(
                 IPAddress.TryParse(address.Host, out var ip) ? ip : Dns.GetHostAddresses(address.Host)[0], address.Port, listen =>
                 {
@@ -104,6 +108,7 @@ internal sealed class WebServer : IAsyncDisposable
         builder.Services.AddSingleton(broker).AddSingleton(groups).AddSingleton(TimeProvider.System).AddSingleton<WebUsers>()
             .AddScoped<WebUsers.Identity>()
             .AddScoped(provider => WebClients.Connect(broker, provider.GetRequiredService<WebUsers.Identity>().User));
+        if (monitor is not null) builder.Services.AddSingleton(monitor);
         builder.WebHost.UseKestrelHttpsConfiguration();
         builder.Services.AddRest();
         builder.Services.AddManagement();
@@ -114,7 +119,8 @@ internal sealed class WebServer : IAsyncDisposable
         app.UseStatusCodePages();
         var access = new WebAccess(
             address.Host, WebLogin.Of(broker, logging), WhyLogin(broker.Host.Options),
-            names: broker.Host.Options.Listeners.Select(listener => listener.Advertised?.Host ?? listener.Host));
+            names: broker.Host.Options.Listeners.Select(listener => listener.Advertised?.Host ?? listener.Host),
+            isReadOnly: BrokerConfigs.HttpReadOnly.Of(broker.Host.Options.Settings));
         app.Use(async (context, next) =>
             await (await access.RefuseAsync(context) is { } problem ? problem.ExecuteAsync(context) : next(context)));
         app.Use(app.Services.GetRequiredService<WebUsers>().ServeAsync);
@@ -132,7 +138,7 @@ internal sealed class WebServer : IAsyncDisposable
         if (broker.Host.Options.IsOnlyController) return app; // The other pages need a client of this node.
         app.MapRest();
         app.MapManagement();
-        app.MapDashboard();
+        app.MapDashboard(access);
         return app;
     }
 

@@ -13,7 +13,9 @@ internal static class ApplicationNames
 
     public static string Group(string application, string step) => $"{application}-{step}";
 
-    public static string Changelog(string application, string step) => $"{Group(application, step)}-changelog";
+    public static string Changelog(string application, string step) => ChangelogOf(Group(application, step));
+
+    public static string ChangelogOf(string group) => $"{group}-changelog";
 
     public static string Repartition(string application, string step) => $"{Group(application, step)}-repartition";
 

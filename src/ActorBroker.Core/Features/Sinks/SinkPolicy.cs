@@ -12,20 +12,13 @@ internal static class SinkPolicy
             return BrokerConfigs.SinksFilesDir.Of(settings) is { Length: > 0 }
                 ? null
                 : $"the broker's configuration has no {BrokerConfigs.SinksFilesDir}";
-        return Array.Exists(BrokerConfigs.SinksHttpAllowedOrigins.Of(settings), origin => Has(url, origin))
+        return Array.Exists(BrokerConfigs.SinksHttpAllowedOrigins.Of(settings), origin => HttpTargets.HasOrigin(url, origin))
             ? null
-            : $"{OriginOf(url)} is not in {BrokerConfigs.SinksHttpAllowedOrigins} of the broker's configuration";
+            : $"{HttpTargets.OriginOf(url)} is not in {BrokerConfigs.SinksHttpAllowedOrigins} of the broker's configuration";
     }
 
     /// <summary>Returns the value of the header Authorization, or null if the operator has set none. The secret belongs to the origin and
     /// not to a sink, so it is not in the metadata, and a changed URL can't send it to another server.</summary>
     public static string? AuthorizationFor(Uri url, BrokerSettings settings) =>
-        ConfigRule.Elements(BrokerConfigs.SinksHttpAuthorization.Of(settings) ?? "").Select(entry => entry.Split('=', 2))
-            .FirstOrDefault(entry => Has(url, entry[0]))?[1].Trim();
-
-    /// <summary>Returns scheme, host and port. Messages show only these, because a path or a query may contain a token.</summary>
-    public static string OriginOf(Uri url) => url.GetLeftPart(UriPartial.Authority);
-
-    private static bool Has(Uri url, string origin) =>
-        HttpTargets.UrlOf(origin.Trim()) is { } allowed && OriginOf(allowed) == OriginOf(url);
+        HttpTargets.AuthorizationFor(url, BrokerConfigs.SinksHttpAuthorization.Of(settings));
 }

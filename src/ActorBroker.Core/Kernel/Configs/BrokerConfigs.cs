@@ -223,6 +223,20 @@ internal static class BrokerConfigs
     public static readonly BrokerKey<string?> SinksHttpAuthorization =
         new(Secret("sinks.http.authorization") with { Rule = Each(HttpTargets.IsAuthorization, "ORIGIN=VALUE, separated by commas") });
 
+    // The dashboard and alarms.
+    public static readonly BrokerKey<bool> HttpReadOnly = new(Flag("http.read.only"));
+    public static readonly BrokerKey<TimeSpan> MonitorInterval = new(Time("monitor.interval.ms", Between(100, 3_600_000)));
+    public static readonly BrokerKey<long> MonitorHistoryBytes = new(Long("monitor.history.bytes", Between(0, 1 << 30)));
+    public static readonly DynamicKey<int> DashboardSearchCpuPercent = new(Int("dashboard.search.cpu.percent", Between(1, 100)));
+    public static readonly DynamicKey<TimeSpan> AlarmsLagThreshold = new(Time("alarms.lag.threshold.ms", Between(1, int.MaxValue)));
+    public static readonly DynamicKey<string[]> AlarmsLagExcludedConsumers = new(Items("alarms.lag.excluded.consumers"));
+    public static readonly BrokerKey<string?> AlarmsWebhookUrl = new(Secret("alarms.webhook.url") with
+    {
+        Rule = Each(url => HttpTargets.UrlOf(url.Trim()) is not null, "http:// or https:// URLs without credentials, separated by commas"),
+    });
+    public static readonly BrokerKey<string?> AlarmsWebhookAuthorization =
+        new(Secret("alarms.webhook.authorization") with { Rule = Each(HttpTargets.IsAuthorization, "ORIGIN=VALUE, separated by commas") });
+
     // Groups.
     public static readonly GroupKey<string> GroupAssignment =
         new(Text("group.assignment", OneOf("broker", "client")), name: "group.assignment");

@@ -73,7 +73,10 @@ internal sealed class Pattern
     public Pattern Copy() => new(this);
 
     /// <exception cref="PatternException">The texts so far have needed too many steps.</exception>
-    public bool IsMatch(string text)
+    public bool IsMatch(string text) => IsMatch(text.AsSpan());
+
+    /// <inheritdoc cref="IsMatch(string)"/>
+    public bool IsMatch(ReadOnlySpan<char> text)
     {
         _pending.Push(_start);
         var before = -1;

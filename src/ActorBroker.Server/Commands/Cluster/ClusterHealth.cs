@@ -1,7 +1,9 @@
+using System.Text.Json.Serialization;
 using ActorBroker.Client;
 using ActorBroker.Client.Admin;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Server.Monitoring;
 
 namespace ActorBroker.Server.Commands;
 
@@ -10,8 +12,15 @@ namespace ActorBroker.Server.Commands;
 /// <param name="UnreachableBrokers">Brokers that the controller has fenced, or that do not answer this process.</param>
 internal sealed record ClusterHealth(
     string ClusterId, int? Controller, int Brokers, int[] UnreachableBrokers, int Topics, int Partitions, int UnavailablePartitions,
-    int UnderReplicatedPartitions, int UnderMinIsrPartitions, int AtMinIsrPartitions, int MovingPartitions, string[] Problems)
+    int UnderReplicatedPartitions, int UnderMinIsrPartitions, int AtMinIsrPartitions, int MovingPartitions)
 {
+    private const string TopicsPage = "#/topics?internal=true";
+
+    [JsonIgnore]
+    public Problem[] Findings { get; private init; } = [];
+
+    public string[] Problems => Array.ConvertAll(Findings, problem => problem.Text);
+
     /// <summary>The cluster's level, or null if it was not requested or the broker's release has none.</summary>
     public Feature? MetadataVersion { get; init; }
 
@@ -81,8 +90,7 @@ internal sealed record ClusterHealth(
             partitions.Count(p => p.IsrNodes.Length < p.ReplicaNodes.Length),
             CountInSync(topics, minimum, (inSync, least) => inSync < least),
             CountInSync(topics, minimum, (inSync, least) => inSync == least),
-            moved.Count,
-            [])
+            moved.Count)
         {
             Voters = [.. quorum?.Voters.Select(voter => voter.Value) ?? []],
             VotersNotCounting = [.. quorum?.NotCounting.Select(voter => voter.Value) ?? []],
@@ -92,48 +100,56 @@ internal sealed record ClusterHealth(
         // The new replicas of a partition that is being reassigned still have to catch up.
         var isBehind = topics.Any(t => t.Partitions.Any(
             p => p.IsrNodes.Length < p.ReplicaNodes.Length && !moved.Contains(new(t.Name!, p.Index))));
-        return health with { Problems = [.. health.Find(isBehind, details, [.. report.Waiting]), .. report.Problems()] };
+        return health with { Findings = [.. health.Find(isBehind, details, [.. report.Waiting]), .. report.Findings()] };
     }
 
     /// <param name="explained">Partitions without a leader for which the <see cref="HealthReport"/> has better advice.</param>
-    private IEnumerable<string> Find(
+    private IEnumerable<Problem> Find(
         bool isBehind, Dictionary<TopicPartition, DescribeTopicPartitionsResponse.Partition> details, HashSet<TopicPartition> explained)
     {
         var missing = string.Join(", ", UnreachableBrokers);
         if (Controller is null)
         {
-            yield return "There is no controller: no partition gets a new leader, and no topic can be created or changed. A majority of "
+            yield return new("no-controller", "",
+                "There is no controller: no partition gets a new leader, and no topic can be created or changed. A majority of "
                 + "controller.quorum.voters must run"
                 + (missing.Length > 0
                     ? $": start the brokers that do not answer ({missing})."
-                    : "; the logs of the brokers name the missing ones.");
+                    : "; the logs of the brokers name the missing ones."));
             yield break; // All other problems follow from the missing controller.
         }
-        if (missing.Length > 0) yield return $"Unreachable: broker {missing}. Start it, or read in its log why it does not serve clients.";
+        if (missing.Length > 0)
+            yield return new(
+                "broker-unreachable", "", $"Unreachable: broker {missing}. Start it, or read in its log why it does not serve clients.");
         if (VotersNotCounting.Except(UnreachableBrokers).ToList() is { Count: > 0 } behind)
-            yield return $"The vote of broker {string.Join(", ", behind)} does not count. Start it if it does not run; "
+            yield return new("voter-behind", "",
+                $"The vote of broker {string.Join(", ", behind)} does not count. Start it if it does not run; "
                 + "otherwise it is catching up with the controller's journal, or its log says why not. "
-                + "Stop no other voter meanwhile: actorbroker cluster voters";
-        foreach (var advice in LeaderAdvice.For(details.Where(each => !explained.Contains(each.Key)))) yield return advice;
+                + "Stop no other voter meanwhile: actorbroker cluster voters");
+        foreach (var advice in LeaderAdvice.For(details.Where(each => !explained.Contains(each.Key))))
+            yield return new("no-leader", "", advice, TopicsPage);
         if (UnavailablePartitions > 0 && details.Count == 0)
-            yield return "Some partitions have no leader: actorbroker topics describe --unavailable-partitions";
+            yield return new(
+                "no-leader", "", "Some partitions have no leader: actorbroker topics describe --unavailable-partitions", TopicsPage);
         if (UnderMinIsrPartitions > 0)
-            yield return "Some partitions refuse writes with acks=all, as fewer than min.insync.replicas are in sync: "
-                + "actorbroker topics describe --under-min-isr-partitions";
+            yield return new("under-min-isr", "",
+                "Some partitions refuse writes with acks=all, as fewer than min.insync.replicas are in sync: "
+                + "actorbroker topics describe --under-min-isr-partitions", TopicsPage);
         if (isBehind && missing.Length == 0)
-            yield return "Some replicas are not in sync, although all brokers run. They are catching up, "
-                + "or their broker's log says why not: "
-                + "actorbroker topics describe --under-replicated-partitions";
+            yield return new("under-replicated", "",
+                "Some replicas are not in sync, although all brokers run. They are catching up, or their broker's log says why not: "
+                + "actorbroker topics describe --under-replicated-partitions", TopicsPage);
     }
 
     /// <summary>Adds these full data directories to the problems.</summary>
     public ClusterHealth WithFull(IEnumerable<(BrokerId Broker, string Directory)> directories) => this with
     {
-        Problems =
+        Findings =
         [
-            .. Problems,
-            .. directories.Select(d => $"The disk of broker {d.Broker} is full ({d.Directory}), so its replicas take no records. Delete "
-                + "topics, lower their retention or enlarge the disk: actorbroker log-dirs describe"),
+            .. Findings,
+            .. directories.Select(d => new Problem("disk-full", $"{d.Broker}:{d.Directory}",
+                $"The disk of broker {d.Broker} is full ({d.Directory}), so its replicas take no records. Delete "
+                + "topics, lower their retention or enlarge the disk: actorbroker log-dirs describe")),
         ],
     };
 

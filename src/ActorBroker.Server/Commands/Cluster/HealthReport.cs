@@ -2,6 +2,7 @@ using System.Globalization;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Server.Monitoring;
 
 namespace ActorBroker.Server.Commands;
 
@@ -17,8 +18,12 @@ internal sealed record HealthReport(DescribeHealthResponse.Partition[] Partition
     public IEnumerable<TopicPartition> Waiting => Partitions.Where(p => p.Awaited.Length > 0).Select(NameOf);
 
     /// <summary>Returns at least one problem if there is any fault or loss. Those that need a decision come first.</summary>
-    public IEnumerable<string> Problems() =>
-        [.. Losses(), .. Comparisons(), .. Stalls(), .. Repairs(), .. SuspendedRepairs(), .. OtherFaults(), .. Clocks()];
+    public IEnumerable<Problem> Findings() =>
+    [
+        .. Problem.OfCluster("data-loss", Losses()), .. Problem.OfCluster("log-comparison", Comparisons()),
+        .. Problem.OfCluster("disk-stalled", Stalls()), .. Problem.OfCluster("replica-corrupt", [.. Repairs(), .. SuspendedRepairs()]),
+        .. Problem.OfCluster("replica-fault", OtherFaults()), .. Problem.OfCluster("clock-skew", Clocks()),
+    ];
 
     private IEnumerable<string> Losses() => Limited(
         [

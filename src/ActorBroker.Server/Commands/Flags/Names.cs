@@ -17,8 +17,9 @@ internal sealed class Names
             alias is null ? $"--{noun}" : $"--{noun}, {alias}", $"The same as {kind}, as in Kafka's scripts", kind);
         command.Validators.Add(result =>
         {
-            // System.CommandLine treats an unknown option as an argument.
-            if (result.GetResult(_argument)?.Tokens.FirstOrDefault(t => t.Value.StartsWith('-')) is { } unknown)
+            // System.CommandLine treats an unknown option as an argument. A name that begins with a dash can follow "--".
+            var tokens = result.GetResult(_argument)?.Tokens ?? [];
+            if (tokens.FirstOrDefault(t => t.Value.StartsWith('-')) is { } unknown && !Cli.HasDoubleDash(result))
             {
                 result.AddError(Cli.ErrorOfUnknown(result.Command, unknown.Value));
                 return;

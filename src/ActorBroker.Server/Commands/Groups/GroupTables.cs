@@ -24,29 +24,30 @@ internal sealed class GroupTables(Output output, bool verbose)
 
     private static readonly string[] VerboseStateColumns = [.. StateColumns, "GROUP-EPOCH", "TARGET-ASSIGNMENT-EPOCH", "CONFIGS"];
 
-    public void Offsets(List<GroupLags> groups)
+    public void Offsets(List<GroupLag> groups)
     {
-        var rows = groups.SelectMany(g => g.Partitions, (g, lag) => (g.Group.Group.GroupId, Lag: lag));
+        var rows = groups.SelectMany(g => g.Partitions, (g, each) => (g.Group.Group.GroupId, State: each.Lag, each.Member));
         if (output.IsJson)
             output.Json(rows.Select(r => new
             {
                 group = r.GroupId,
-                topic = r.Lag.Partition.Topic,
-                partition = r.Lag.Partition.Partition,
-                currentOffset = r.Lag.Current?.Value,
-                logEndOffset = r.Lag.LogEnd?.Value,
-                lag = r.Lag.Records,
-                lagSeconds = r.Lag.Time?.TotalSeconds,
-                consumerId = r.Lag.Member?.MemberId,
-                host = r.Lag.Member?.ClientHost,
-                clientId = r.Lag.Member?.ClientId,
+                topic = r.State.Partition.Topic,
+                partition = r.State.Partition.Partition,
+                currentOffset = r.State.Position,
+                logEndOffset = r.State.LogEnd,
+                lag = r.State.Lag.Records,
+                lagAtMost = r.State.Lag.AtMost,
+                lagSeconds = r.State.Lag.Seconds,
+                consumerId = r.Member?.MemberId,
+                host = r.Member?.ClientHost,
+                clientId = r.Member?.ClientId,
             }));
         else
+            // Scripts for Kafka's tool expect a number or a dash in the column LAG, so this table shows no ranges.
             output.Table(OffsetColumns, rows.Select(r => new object?[]
             {
-                r.GroupId, r.Lag.Partition.Topic, r.Lag.Partition.Partition,
-                r.Lag.Current, r.Lag.LogEnd, r.Lag.Records,
-                r.Lag.Member?.MemberId, r.Lag.Member?.ClientHost, r.Lag.Member?.ClientId, Text(r.Lag.Time),
+                r.GroupId, r.State.Partition.Topic, r.State.Partition.Partition, r.State.Position, r.State.LogEnd, r.State.Lag.Records,
+                r.Member?.MemberId, r.Member?.ClientHost, r.Member?.ClientId, LagText.SecondsOf(r.State.Lag),
             }));
     }
 
@@ -84,12 +85,11 @@ internal sealed class GroupTables(Output output, bool verbose)
     }
 
     /// <param name="configs">The configs that each group has of its own.</param>
-    public void States(List<GroupLags> groups, Dictionary<string, List<DescribeConfigsResponse.Config>> configs)
+    public void States(List<GroupLag> groups, Dictionary<string, List<DescribeConfigsResponse.Config>> configs)
     {
         var rows = groups.Select(g => (
             g.Group.Group, g.Group.Coordinator, g.Group.Consumers,
-            Records: g.Partitions.Exists(p => p.Records is not null) ? g.Partitions.Sum(p => p.Records) : null,
-            Time: g.Partitions.Max(p => p.Time),
+            Lag: g.Lag.Partitions.Count == 0 ? Lag.Unknown : g.Lag.Total,
             Configs: configs.GetValueOrDefault(g.Group.Group.GroupId) ?? []));
         if (output.IsJson)
             output.Json(rows.Select(r => new
@@ -99,8 +99,10 @@ internal sealed class GroupTables(Output output, bool verbose)
                 assignmentStrategy = r.Group.ProtocolData,
                 state = r.Group.GroupState,
                 members = r.Group.Members.Length,
-                lag = r.Records,
-                lagSeconds = r.Time?.TotalSeconds,
+                lag = r.Lag.Records,
+                lagAtLeast = r.Lag.AtLeast,
+                lagAtMost = r.Lag.AtMost,
+                lagSeconds = r.Lag.Seconds,
                 type = TypeOf(r.Group, r.Consumers),
                 groupEpoch = r.Consumers?.GroupEpoch,
                 targetAssignmentEpoch = r.Consumers?.AssignmentEpoch,
@@ -110,8 +112,8 @@ internal sealed class GroupTables(Output output, bool verbose)
             Table(StateColumns, VerboseStateColumns, rows.Select(r => new object?[]
             {
                 r.Group.GroupId, r.Coordinator, r.Group.ProtocolData, r.Group.GroupState, r.Group.Members.Length,
-                r.Records, Text(r.Time), TypeOf(r.Group, r.Consumers), r.Consumers?.GroupEpoch, r.Consumers?.AssignmentEpoch,
-                string.Join(',', r.Configs.Select(c => $"{c.Name}={c.Value}")),
+                LagText.RecordsOf(r.Lag), LagText.SecondsOf(r.Lag), TypeOf(r.Group, r.Consumers), r.Consumers?.GroupEpoch,
+                r.Consumers?.AssignmentEpoch, string.Join(',', r.Configs.Select(c => $"{c.Name}={c.Value}")),
             }));
     }
 
@@ -140,6 +142,4 @@ internal sealed class GroupTables(Output output, bool verbose)
     private static string Text(List<TopicPartition> partitions) =>
         string.Join(',', partitions.GroupBy(p => p.Topic).OrderBy(t => t.Key, StringComparer.Ordinal)
             .Select(t => $"{t.Key}({string.Join(',', t.Select(p => p.Partition).Order())})"));
-
-    private static string? Text(TimeSpan? time) => time is { TotalSeconds: var seconds } ? $"{seconds:F1}" : null;
 }

@@ -10,8 +10,8 @@ namespace ActorBroker.Server.Commands;
 /// <summary><c>groups describe</c> shows the offsets and lag, the members, or the state of groups.</summary>
 internal static class GroupsDescribe
 {
-    /// <summary>The groups that are read in parallel, because each group needs about ten requests, one after the other.</summary>
-    private const int GroupsAtOnce = 50;
+    /// <summary>The groups that are read in parallel, because each group needs several requests, one after the other.</summary>
+    public const int GroupsAtOnce = 50;
 
     public static Command Create(CommandIo io)
     {
@@ -39,44 +39,52 @@ internal static class GroupsDescribe
             if (names.Length == 0 && !all.Value)
                 throw new UsageException("Give groups or --all-groups");
 
-            var groups = await ReadAsync(client, names, areListed: all.Value, needLags: !members.Value, cancellation);
+            var groups = await DescribeAsync(client, names, areListed: all.Value, cancellation);
             var tables = new GroupTables(output, verbose.Value);
-            if (members.Value) tables.Members(groups.ConvertAll(g => g.Group));
-            else if (state.Value)
-                tables.States(
-                    groups,
-                    verbose.Value || output.IsJson
-                        ? await new ConfigAdmin(client).OwnAsync(ConfigResourceType.Group, names, cancellation)
-                        : []);
-            else
+            if (members.Value)
             {
-                if (!output.IsJson)
-                    foreach (var idle in groups.Where(g => g.Group.Group.Members.Length == 0))
-                        io.Warn($"Consumer group '{idle.Group.Group.GroupId}' has no active members.");
-                tables.Offsets(groups);
+                if (!all.Value && groups.Find(each => each.IsUnknown) is { } unknown) throw NotFound(unknown);
+                tables.Members(groups);
+                return;
             }
+
+            var lags = await GroupLag.ReadAsync(client, groups, io.Warn, cancellation);
+            if (!all.Value && lags.Find(IsMissing) is { } missing) throw NotFound(missing.Group);
+            lags.RemoveAll(IsMissing);
+            if (state.Value)
+            {
+                var needsConfigs = verbose.Value || output.IsJson;
+                tables.States(lags, needsConfigs ? await new ConfigAdmin(client).OwnAsync(ConfigResourceType.Group, names, cancellation) : []);
+                return;
+            }
+            if (!output.IsJson)
+                foreach (var idle in groups.Where(g => g.Group.Members.Length == 0))
+                    io.Warn($"Consumer group '{idle.Group.GroupId}' has no active members.");
+            tables.Offsets(lags);
         });
     }
 
+    /// <summary>Older brokers describe a group that does not exist, and also one that only has offsets, as dead.</summary>
+    public static bool IsMissing(GroupLag group) => group.Group.IsUnknown && !group.Partitions.Any();
+
+    public static KafkaException NotFound(GroupDescription group) =>
+        new(ErrorCode.GroupIdNotFound, $"There is no group {group.Group.GroupId}");
+
     /// <param name="areListed">True if the broker has listed these groups. A group that was deleted since then is left out.</param>
-    /// <param name="needLags">True to read the lags. Otherwise the lists of partitions are empty.</param>
     /// <exception cref="KafkaException">There is no such group.</exception>
-    public static async Task<List<GroupLags>> ReadAsync(
-        KafkaClient client, string[] names, bool areListed, bool needLags, CancellationToken cancellation)
+    private static async Task<List<GroupDescription>> DescribeAsync(
+        KafkaClient client, string[] names, bool areListed, CancellationToken cancellation)
     {
-        var groups = new List<GroupLags>();
-        foreach (var some in names.Chunk(GroupsAtOnce)) groups.AddRange((await Task.WhenAll(some.Select(ReadAsync))).OfType<GroupLags>());
+        var groups = new List<GroupDescription>();
+        foreach (var some in names.Chunk(GroupsAtOnce))
+            groups.AddRange((await Task.WhenAll(some.Select(DescribeOneAsync))).OfType<GroupDescription>());
         return groups;
 
-        async Task<GroupLags?> ReadAsync(string name)
+        async Task<GroupDescription?> DescribeOneAsync(string name)
         {
             try
             {
-                var group = await new GroupAdmin(client).DescribeAsync(name, cancellation);
-                var partitions = needLags ? await GroupLag.ReadAsync(client, group, cancellation) : [];
-                return group.IsUnknown && partitions.Count == 0
-                    ? throw new KafkaException(ErrorCode.GroupIdNotFound, $"There is no group {name}")
-                    : new(group, partitions);
+                return await new GroupAdmin(client).DescribeAsync(name, cancellation);
             }
             catch (KafkaException e) when (areListed && e.Code == ErrorCode.GroupIdNotFound)
             {
@@ -85,6 +93,3 @@ internal static class GroupsDescribe
         }
     }
 }
-
-/// <summary>A group and its lag in each partition.</summary>
-internal sealed record GroupLags(GroupDescription Group, List<GroupLag> Partitions);

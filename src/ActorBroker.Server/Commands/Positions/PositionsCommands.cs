@@ -6,6 +6,7 @@ using ActorBroker.Core.Positions;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Server.Management;
+using ActorBroker.Server.Monitoring;
 
 namespace ActorBroker.Server.Commands;
 
@@ -26,7 +27,7 @@ internal static class PositionsCommands
             var name = topic.Value is { } given ? names.Resolve(QueueAdmin.DefaultHost, given) : null;
             if (name is not null) (await new TopicAdmin(client).ListAsync([name], cancellation)).RequireTopic(name);
             var positions = await ReadAsync(client, name, io, cancellation);
-            output.Objects(Columns, (await WithLagsAsync(client, positions, cancellation)).Select(each => new
+            output.Objects(Columns, (await WithLagsAsync(client, positions, io, cancellation)).Select(each => new
             {
                 Kind = each.Position.Kind.ToString().ToLowerInvariant(),
                 each.Position.Owner,
@@ -34,9 +35,9 @@ internal static class PositionsCommands
                 Topic = output.IsJson ? each.Position.Topic : names.Display(each.Position.Topic),
                 each.Position.Partition,
                 Offset = each.Position.Offset.Value,
-                End = each.Lag.LogEnd?.Value,
-                Lag = each.Lag.Records,
-                LagSeconds = (long?)each.Lag.Time?.TotalSeconds,
+                End = each.State.LogEnd,
+                Lag = each.State.Lag.Records,
+                LagSeconds = (long?)each.State.Lag.Seconds,
                 each.Position.Problem,
             }));
         });
@@ -97,22 +98,14 @@ internal static class PositionsCommands
     }
 
     /// <summary>Adds the lag to each position, in the order of kinds, owners and partitions.</summary>
-    public static async Task<List<(DescribedPosition Position, GroupLag Lag)>> WithLagsAsync(
-        KafkaClient client, IEnumerable<DescribedPosition> positions, CancellationToken cancellation)
+    public static async Task<List<(DescribedPosition Position, PartitionLag State)>> WithLagsAsync(
+        KafkaClient client, IEnumerable<DescribedPosition> positions, CommandIo io, CancellationToken cancellation)
     {
-        List<(DescribedPosition Position, GroupLag Lag)> lags = [];
-        // One round reads one position in each partition, so thousands of queues need only a few requests.
-        var rounds = positions.GroupBy(PartitionOf).SelectMany(same => same.Index()).GroupBy(each => each.Index, each => each.Item);
-        foreach (var round in rounds.Select(each => each.ToDictionary(PartitionOf)))
-        {
-            var offsets = round.ToDictionary(each => each.Key, each => each.Value.Offset);
-            foreach (var lag in await GroupLag.ReadAsync(client, offsets, owners: [], cancellation)) lags.Add((round[lag.Partition], lag));
-        }
-        return
-        [
-            .. lags.OrderBy(each => each.Position.Kind).ThenBy(each => each.Position.Owner, StringComparer.Ordinal)
-                .ThenBy(each => each.Position.Topic, StringComparer.Ordinal).ThenBy(each => each.Position.Partition),
-        ];
+        var owners = positions.GroupBy(each => (each.Kind, each.Owner))
+            .OrderBy(own => own.Key.Kind).ThenBy(own => own.Key.Owner, StringComparer.Ordinal).ToList();
+        var lags = await LagReader.MeasureOnceAsync(client, [.. owners.SelectMany(ConsumerState.OfOwners)], io.Warn, cancellation);
+        return [.. owners.Zip(lags).SelectMany(owner => owner.Second.Partitions.Join(
+            owner.First, state => state.Partition, PartitionOf, (state, position) => (position, state)))];
     }
 
     private static TopicPartition PartitionOf(DescribedPosition position) => new(position.Topic, position.Partition);

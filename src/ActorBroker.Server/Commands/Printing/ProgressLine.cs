@@ -31,9 +31,13 @@ internal sealed class ProgressLine(CommandIo io, string what, bool isShown = tru
         _width = text.Length;
     }
 
-    public void Dispose()
+    public void Dispose() => Erase();
+
+    /// <summary>Removes the line until the next update, so that other output starts in the first column.</summary>
+    public void Erase()
     {
         if (_width > 0) io.Error.Write("\r" + new string(' ', _width) + "\r");
+        _width = 0;
     }
 
     /// <summary>Formats a time as hours, minutes and seconds.</summary>

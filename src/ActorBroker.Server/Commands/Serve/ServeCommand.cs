@@ -6,6 +6,7 @@ using ActorBroker.Configuration;
 using ActorBroker.Hosting;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Journal.Files;
+using ActorBroker.Server.Monitoring;
 using ActorBroker.Server.Serving;
 using ActorBroker.Server.Web;
 using ActorBroker.Server.Web.Metrics;
@@ -96,7 +97,8 @@ internal static class ServeCommand
 
             await using var groups = new GroupMetrics(broker, logging);
             await using var export = OtlpExport.Start(broker, groups, logging);
-            await using var web = http is { } address ? WebServer.Start(broker, groups, address, logging) : null;
+            await using var monitor = ClusterMonitor.Start(broker, options.Logs.Directories[0], logging);
+            await using var web = http is { } address ? WebServer.Start(broker, groups, address, logging, monitor) : null;
             var stopRequested = Task.Delay(Timeout.Infinite, stop);
             await Task.WhenAny(stopRequested, broker.Stopped);
             return stopRequested.IsCompleted ? ExitCode.Ok : ExitCode.Failed; // If the broker stopped itself, its log says why.

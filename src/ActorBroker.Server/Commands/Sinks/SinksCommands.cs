@@ -3,6 +3,7 @@ using ActorBroker.Client.Admin;
 using ActorBroker.Client.Connections;
 using ActorBroker.Core.Sinks;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Server.Monitoring;
 
 namespace ActorBroker.Server.Commands;
 
@@ -49,12 +50,12 @@ internal static class SinksCommands
             var positions = await PositionsAsync(client, topic: null, io, cancellation);
             foreach (var (topic, _, sink) in (await new SinkAdmin(client).ListAsync(cancellation)).Select(Read))
             {
-                var partitions = await PartitionsAsync(client, topic, positions[sink.Name], cancellation);
+                var partitions = await PartitionsAsync(client, topic, positions[sink.Name], io, cancellation);
                 var state = partitions.Exists(p => p.Problem is not null) ? "failing"
-                    : partitions.Exists(p => p.Lag is null) ? "starting"
-                    : partitions.Exists(p => p.Lag!.LogEnd is null) ? "offline"
+                    : partitions.Exists(p => p.State is null) ? "starting"
+                    : partitions.Exists(p => p.State?.LogEnd is null) ? "offline"
                     : "running";
-                var lags = partitions.ConvertAll(p => p.Lag?.Records);
+                var lags = partitions.ConvertAll(p => p.State?.Lag.Records);
                 rows.Add([sink.Name, topic, TargetOf(sink), state, lags.Contains(null) ? null : lags.Sum()]);
             }
             output.Rows(["SINK", "TOPIC", "TARGET", "STATE", "LAG"], rows);
@@ -70,13 +71,13 @@ internal static class SinksCommands
             var (topic, options, sink) = await FindAsync(client, name.Required, cancellation);
             if (sink.Url is not null) options[Sink.UrlKey] = TargetOf(sink);
             var positions = await PositionsAsync(client, topic, io, cancellation);
-            var partitions = (await PartitionsAsync(client, topic, positions[sink.Name], cancellation)).Select(p => new
+            var partitions = (await PartitionsAsync(client, topic, positions[sink.Name], io, cancellation)).Select(p => new
             {
                 Partition = p.Index,
-                Offset = p.Lag?.Current?.Value,
-                End = p.Lag?.LogEnd?.Value,
-                Lag = p.Lag?.Records,
-                LagSeconds = (long?)p.Lag?.Time?.TotalSeconds,
+                Offset = p.State?.Position,
+                End = p.State?.LogEnd,
+                Lag = p.State?.Lag.Records,
+                LagSeconds = (long?)p.State?.Lag.Seconds,
                 p.Problem,
             });
             if (output.IsJson)
@@ -133,15 +134,16 @@ internal static class SinksCommands
         (await PositionsCommands.ReadAsync(client, topic, io, cancellation)).Where(p => p.Kind is OwnerKind.Sink).ToLookup(p => p.Owner);
 
     /// <summary>Returns all partitions of the topic. A partition has no lag until the sink has stored its first position.</summary>
-    private static async Task<List<(int Index, GroupLag? Lag, string? Problem)>> PartitionsAsync(
-        KafkaClient client, string topic, IEnumerable<DescribedPosition> positions, CancellationToken cancellation)
+    private static async Task<List<(int Index, PartitionLag? State, string? Problem)>> PartitionsAsync(
+        KafkaClient client, string topic, IEnumerable<DescribedPosition> positions, CommandIo io, CancellationToken cancellation)
     {
         var count = (await new TopicAdmin(client).ListAsync([topic], cancellation)).Response.Topics.Sum(t => t.Partitions.Length);
-        var known = (await PositionsCommands.WithLagsAsync(client, positions, cancellation)).ToDictionary(each => each.Position.Partition);
+        var known = (await PositionsCommands.WithLagsAsync(client, positions, io, cancellation))
+            .ToDictionary(each => each.Position.Partition);
         return
         [
-            .. Enumerable.Range(0, count).Select<int, (int, GroupLag?, string?)>(
-                index => known.TryGetValue(index, out var each) ? (index, each.Lag, each.Position.Problem) : (index, null, null)),
+            .. Enumerable.Range(0, count).Select<int, (int, PartitionLag?, string?)>(
+                index => known.TryGetValue(index, out var each) ? (index, each.State, each.Position.Problem) : (index, null, null)),
         ];
     }
 

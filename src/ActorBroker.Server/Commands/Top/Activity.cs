@@ -1,20 +1,30 @@
-using ActorBroker.Protocol;
+using System.Text.Json.Serialization;
+using ActorBroker.Client.Admin;
+using ActorBroker.Protocol.Kafka;
+using ActorBroker.Server.Monitoring;
 
 namespace ActorBroker.Server.Commands;
 
-/// <param name="In">Appended records per second.</param>
+/// <param name="In">Appended records per second, or null if the log end of a partition is unknown.</param>
 /// <param name="Out">Records per second that groups have consumed and committed.</param>
-internal sealed record TopicActivity(string Topic, int Partitions, double In, double Out, long SizeBytes);
+internal sealed record TopicActivity(string Topic, int Partitions, double? In, double Out, long SizeBytes);
 
-/// <param name="Lag">The number of records that the group has not consumed.</param>
 /// <param name="Consumed">The consumed records per second.</param>
-/// <param name="Trend">The growth of the lag per second, which is negative if the lag shrinks.</param>
-internal sealed record GroupActivity(string Group, string State, long Lag, double Consumed, double Trend)
+/// <param name="Trend">The growth per second of the lag's upper bound, which is negative if it shrinks, and null if it is unknown.</param>
+internal sealed record GroupActivity(string Group, string State, [property: JsonIgnore] Lag Behind, double Consumed, double? Trend)
 {
-    /// <summary>The time until the group has no lag at these rates. It is null if there is no lag, or the lag would last 99 days or
-    /// more.</summary>
-    public TimeSpan? CaughtUpIn =>
-        Lag > 0 && Trend < 0 && -Lag / Trend < TimeSpan.FromDays(99).TotalSeconds ? TimeSpan.FromSeconds(-Lag / Trend) : null;
+    /// <summary>The number of records that the group has not consumed, or null if only a range is known.</summary>
+    public long? Lag => Behind.Records;
+
+    public long LagAtLeast => Behind.AtLeast;
+
+    public long? LagAtMost => Behind.AtMost;
+
+    /// <summary>The time until the group has no lag at these rates. It is null if the lag is zero or not known exactly, or would last 99
+    /// days or more.</summary>
+    public TimeSpan? CaughtUpIn => Lag > 0 && Trend < 0 && -Lag / Trend is { } seconds && seconds < TimeSpan.FromDays(99).TotalSeconds
+        ? TimeSpan.FromSeconds(seconds)
+        : null;
 }
 
 /// <summary>What happened between two samples: the busiest topics and the groups with the largest lags first.</summary>
@@ -23,33 +33,40 @@ internal sealed record Activity(List<TopicActivity> Topics, List<GroupActivity> 
     public static Activity Between(TopSample earlier, TopSample later)
     {
         var seconds = Math.Max(0.001, (later.Time - earlier.Time).TotalSeconds);
+        var earlierGroups = earlier.Groups.ToDictionary(group => group.Consumer.Name);
         var consumed = new Dictionary<string, long>(StringComparer.Ordinal);
         var groups = new List<GroupActivity>();
-        foreach (var (name, (state, committed)) in later.Groups)
+        foreach (var group in later.Groups)
         {
-            var before = earlier.Groups.TryGetValue(name, out var known) ? known.Committed : [];
-            var (lag, read, growth) = (0L, 0L, 0L);
-            foreach (var (partition, offset) in committed)
+            var before = earlierGroups.GetValueOrDefault(group.Consumer.Name);
+            var positions = before?.Partitions.ToDictionary(each => each.Partition, each => each.Position) ?? [];
+            var read = 0L;
+            foreach (var now in group.Partitions)
             {
-                if (!later.Ends.TryGetValue(partition, out var end)) continue; // The topic was deleted, or has no leader.
-                lag += LagOf(offset, end);
-                if (!before.TryGetValue(partition, out var old) || !earlier.Ends.TryGetValue(partition, out var oldEnd)) continue;
-                var records = Math.Max(0, offset - old); // Offsets can be reset backwards.
+                var records = Math.Max(0, now.Position - positions.GetValueOrDefault(now.Partition) ?? 0); // Offsets can be reset.
                 read += records;
-                growth += LagOf(offset, end) - LagOf(old, oldEnd);
-                consumed[partition.Topic] = consumed.GetValueOrDefault(partition.Topic) + records;
+                consumed[now.Partition.Topic] = consumed.GetValueOrDefault(now.Partition.Topic) + records;
             }
-            groups.Add(new(name, state, lag, read / seconds, growth / seconds));
+            var trend = (group.Total.AtMost - before?.Total.AtMost) / seconds;
+            groups.Add(new(group.Consumer.Name, group.Consumer.State, group.Total, read / seconds, trend));
         }
-        var topics = later.Ends.GroupBy(e => e.Key.Topic, StringComparer.Ordinal).Select(topic => new TopicActivity(
-            topic.Key, topic.Count(),
-            topic.Sum(e => earlier.Ends.TryGetValue(e.Key, out var old) ? Math.Max(0, e.Value - old) : 0) / seconds,
-            consumed.GetValueOrDefault(topic.Key) / seconds, later.Sizes.GetValueOrDefault(topic.Key)));
+        var topics = later.Logs.Topics.Values.Where(topic => !topic.IsInternal).Select(topic => new TopicActivity(
+            topic.Name!, topic.Partitions.Length, AppendedTo(topic) / seconds, consumed.GetValueOrDefault(topic.Name!) / seconds,
+            later.Sizes.GetValueOrDefault(topic.Name!)));
         return new(
-            [.. topics.OrderByDescending(t => t.In + t.Out).ThenByDescending(t => t.SizeBytes)
-                .ThenBy(t => t.Topic, StringComparer.Ordinal)],
-            [.. groups.OrderByDescending(g => g.Lag).ThenByDescending(g => g.Consumed).ThenBy(g => g.Group, StringComparer.Ordinal)]);
-    }
+            [
+                .. topics.OrderByDescending(t => (t.In ?? 0) + t.Out).ThenByDescending(t => t.SizeBytes)
+                    .ThenBy(t => t.Topic, StringComparer.Ordinal),
+            ],
+            [
+                .. groups.OrderByDescending(g => g.LagAtMost ?? long.MaxValue).ThenByDescending(g => g.Consumed)
+                    .ThenBy(g => g.Group, StringComparer.Ordinal),
+            ]);
 
-    private static long LagOf(Offset committed, Offset end) => Math.Max(0, end - committed);
+        long? AppendedTo(MetadataResponse.Topic topic) => topic.Partitions.Aggregate((long?)0, (sum, partition) =>
+        {
+            var growth = later.Logs.Of(new(topic.Name!, partition.Index))?.End - earlier.Logs.Of(new(topic.Name!, partition.Index))?.End;
+            return sum + (growth < 0 ? 0 : growth);
+        });
+    }
 }

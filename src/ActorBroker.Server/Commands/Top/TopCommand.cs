@@ -111,9 +111,13 @@ internal static class TopCommand
 
     private static string[] Cells(GroupActivity group) =>
     [
-        group.Group, group.State, Number(group.Lag), Number(group.Consumed), $"{group.Trend:+0/s;-0/s;0/s}",
-        group.CaughtUpIn is { } time ? ProgressLine.TextOf(time) : group.Lag == 0 ? "-" : "never",
+        group.Group, group.State, LagText.RecordsOf(group.Behind) ?? "?", Number(group.Consumed),
+        group.Trend is { } trend ? $"{trend:+0/s;-0/s;0/s}" : "?",
+        group.CaughtUpIn is { } time ? ProgressLine.TextOf(time)
+        : group.Lag == 0 ? "-"
+        : group.Lag is null || group.Trend is null ? "?"
+        : "never",
     ];
 
-    private static string Number(double number) => $"{number:F0}";
+    private static string Number(double? number) => number is null ? "?" : $"{number:F0}";
 }

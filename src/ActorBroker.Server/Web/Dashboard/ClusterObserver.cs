@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using ActorBroker.Client.Connections;
+using ActorBroker.Server.Monitoring;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Server.Web.Dashboard;
@@ -19,8 +20,6 @@ internal sealed class ClusterObserver : IAsyncDisposable
     /// <summary>The limit of the pause. A reading that asks for a longer pause has waited for a broker that does not answer, which is no
     /// load.</summary>
     private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(10);
-
-    private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(20);
 
     private readonly KafkaClient _client;
     private readonly ILogger _log;
@@ -59,6 +58,19 @@ internal sealed class ClusterObserver : IAsyncDisposable
         }
     }
 
+    /// <summary>Waits until the first reading is complete.</summary>
+    /// <exception cref="IOException">The cluster can't be read.</exception>
+    public async Task LoadAsync(CancellationToken cancellation)
+    {
+        for (var seen = 0L; ;)
+        {
+            seen = await NextAsync(seen, cancellation);
+            var (isLoaded, failure) = Read(history => (history.IsLoaded, history.Failure));
+            if (isLoaded) return;
+            if (failure is not null) throw new IOException(failure);
+        }
+    }
+
     /// <summary>Starts reading. The server calls this when a browser loads the dashboard, so that the data is there when the browser
     /// asks.</summary>
     public void Start()
@@ -92,24 +104,13 @@ internal sealed class ClusterObserver : IAsyncDisposable
 
     private async Task RunAsync()
     {
-        var reader = new ClusterReader(_client, Update);
+        var reader = new ClusterReader(_client, Update, reason => Monitoring.Log.FiguresUnknown(_log, reason));
         while (!_stopping.IsCancellationRequested)
         {
             var start = _time.GetTimestamp();
             var isFirst = Read(h => h.Health is null);
-            string? failure = null;
-            using var limit = new CancellationTokenSource(ReadTimeout, _time);
-            using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, _stopping.Token);
-            try
-            {
-                await reader.ReadAsync(isFirst ? Publish : () => { }, either.Token);
-            }
-            catch (Exception e) // After any error the next reading may succeed. The dashboards show the error.
-            {
-                failure = e is OperationCanceledException ? "The brokers do not answer." : e.Message;
-                if (!_stopping.IsCancellationRequested) Log.NotRead(_log, failure);
-            }
-            Update(history => history.Failure = failure);
+            var failure = await reader.TryReadAsync(isFirst ? Publish : () => { }, _stopping.Token);
+            if (failure is not null && !_stopping.IsCancellationRequested) Log.NotRead(_log, failure);
             Publish();
             lock (_lock)
             {

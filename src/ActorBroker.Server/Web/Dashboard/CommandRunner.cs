@@ -1,47 +1,88 @@
 using System.Text;
 using ActorBroker.Client.Connections;
 using ActorBroker.Server.Commands;
+using Microsoft.AspNetCore.Http;
 
 namespace ActorBroker.Server.Web.Dashboard;
 
-/// <summary>Runs a command line of <c>actorbroker</c> that the dashboard has shown. So a person gets to know the command, and each change
-/// has only one implementation.</summary>
-internal sealed class CommandRunner(KafkaClient client)
+/// <summary>Runs the command lines that the dashboard shows, as the user who sends them. People learn the commands that way, and each view
+/// and change has only one implementation.</summary>
+internal sealed class CommandRunner(KafkaClient client) : IDisposable
 {
-    private static readonly HashSet<string> Verbs =
-    [
-        "topics create", "topics alter", "topics delete", "topics elect-leaders", "topics reassign", "groups reset-offsets",
-        "groups delete",
-    ];
+    public const int MaxRequestBytes = 4 << 20;
 
-    /// <summary>The allowed flags. None of them reads a file of the broker's machine, or connects to another machine.</summary>
-    private static readonly HashSet<string> Flags =
-    [
-        "--partitions", "--replication-factor", "--config", "--delete-config", "--partition", "--election-type", "--replica-assignment",
-        "--cancel", "--throttle",
-        "--topic", "--all-topics", "--to-earliest", "--to-latest", "--to-current", "--to-offset", "--to-datetime", "--by-duration",
-        "--shift-by", "--execute", "--dry-run",
-    ];
+    private const int MaxOutputBytes = 8 << 20;
+    private const int MaxErrorBytes = 256 << 10;
+    private const int MaxArguments = 200;
+    private const int MaxRunning = 4;
+    private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan ChangeTimeout = TimeSpan.FromMinutes(30);
 
-    /// <summary>Why the dashboard must not run the command, or null if it may.</summary>
-    public static string? Refuse(string[]? arguments)
+    /// <summary>Queries and changes have their own slots, so that slow pages can't keep an operator from fixing the cause.</summary>
+    private readonly SemaphoreSlim _queries = new(MaxRunning);
+    private readonly SemaphoreSlim _changes = new(MaxRunning);
+
+    /// <param name="isQuery">True if the command must change nothing.</param>
+    /// <exception cref="BadHttpRequestException">The dashboard may not run this command.</exception>
+    /// <exception cref="TimeoutException">The user's other commands have not ended in time.</exception>
+    public async Task<PageRows.CommandResult> RunAsync(PageRows.CommandLine line, bool isQuery, CancellationToken cancellation)
     {
-        if (arguments is not { Length: >= 2 } || !Verbs.Contains($"{arguments[0]} {arguments[1]}"))
-            return "The dashboard can't run this command.";
-        return Array.Find(
-            arguments, a => a is null || a.StartsWith('@') || (a.StartsWith('-') && !IsNumber(a) && !Flags.Contains(a))) is { } wrong
-            ? $"The dashboard can't run commands with {wrong}."
-            : null;
+        if (line.Arguments is not { Length: > 0 and <= MaxArguments } || Array.Exists(line.Arguments, argument => argument is null))
+            throw new BadHttpRequestException("The dashboard can't run this command.");
+        var slots = isQuery ? _queries : _changes;
+        if (!await slots.WaitAsync(QueryTimeout, cancellation))
+            throw new TimeoutException($"{MaxRunning} commands are still running. Try again when they have ended.");
+        try
+        {
+            using var timeout = new CancellationTokenSource(isQuery ? QueryTimeout : ChangeTimeout, client.Options.Time);
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
+            return await RunCheckedAsync(line, isQuery, either.Token);
+        }
+        finally
+        {
+            slots.Release();
+        }
     }
 
-    public async Task<PageRows.CommandResult> RunAsync(string[] arguments, CancellationToken cancellation)
+    public void Dispose()
     {
-        using var output = new MemoryStream();
-        await using var errors = new StringWriter();
-        var io = new CommandIo(Stream.Null, output, errors, InIsTerminal: false, ErrorIsTerminal: false) { Broker = client.Options };
-        var exitCode = await Cli.RunAsync(arguments, io, cancellation);
-        return new(exitCode, Encoding.UTF8.GetString(output.ToArray()), errors.ToString());
+        _queries.Dispose();
+        _changes.Dispose();
     }
 
-    private static bool IsNumber(string text) => text.Length > 1 && text.AsSpan(1).IndexOfAnyExceptInRange('0', '9') < 0;
+    private async Task<PageRows.CommandResult> RunCheckedAsync(PageRows.CommandLine line, bool isQuery, CancellationToken cancellation)
+    {
+        using var input = new MemoryStream(Encoding.UTF8.GetBytes(line.Input ?? ""));
+        using var output = new BoundedStream(MaxOutputBytes);
+        using var errors = new BoundedStream(MaxErrorBytes);
+        await using var errorWriter = new StreamWriter(errors) { AutoFlush = true };
+        var io = new CommandIo(input, output, TextWriter.Synchronized(errorWriter), InIsTerminal: false, ErrorIsTerminal: false)
+        {
+            Broker = client.Options,
+        };
+        // Without response files, an argument that begins with @ is a name and not a file of the broker's machine.
+        var parsed = Cli.Commands(io).Parse(line.Arguments, new() { ResponseFileTokenReplacer = null, EnablePosixBundling = false });
+        if (DashboardCommands.ProblemWith(parsed, isQuery) is { } problem) throw new BadHttpRequestException(problem);
+
+        var exitCode = await Cli.RunAsync(parsed, io, cancellation);
+        return isQuery && output.IsTruncated
+            ? new(ExitCode.Failed, "", "The result is too large for the dashboard. Run the command in a terminal.")
+            : new(exitCode, output.Text, errors.Text);
+    }
+
+    /// <summary>Keeps the beginning of what is written. It does not throw, because that could interrupt a change halfway.</summary>
+    private sealed class BoundedStream(int maxBytes) : MemoryStream
+    {
+        public bool IsTruncated { get; private set; }
+
+        public string Text => Encoding.UTF8.GetString(GetBuffer(), 0, (int)Length) + (IsTruncated ? "\n(truncated)" : "");
+
+        // In a derived class, MemoryStream sends spans and asynchronous writes through this method.
+        public override void Write(byte[] buffer, int offset, int count)
+        {
+            var fitting = (int)Math.Min(count, maxBytes - Length);
+            IsTruncated |= fitting < count;
+            base.Write(buffer, offset, fitting);
+        }
+    }
 }

@@ -1,72 +1,98 @@
 using System.Globalization;
-using System.Security.Cryptography;
+using System.Text.Json;
+using ActorBroker.Protocol;
 using ActorBroker.Server.Commands;
+using ActorBroker.Server.Records;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Net.Http.Headers;
+using Microsoft.Extensions.Hosting;
 
 namespace ActorBroker.Server.Web.Dashboard;
 
-/// <summary>The files of the dashboard, and the data that they request.</summary>
+/// <summary>The data that the dashboard requests. Only the dashboard depends on these paths, so they may change in any release.</summary>
 internal static class DashboardEndpoints
 {
-    /// <summary>The path of the only requests that change the cluster's topics and groups.</summary>
+    /// <summary>The path of the only requests that change something.</summary>
     public const string Commands = "/api/dashboard/commands";
 
-    /// <summary>The most dashboards and live views that may be open at the same time.</summary>
+    /// <summary>The most dashboards, live views and searches that may be open at the same time.</summary>
     private const int MaxStreams = 500;
-
-    /// <summary>Only files of this server run, and no page of another site can contain the dashboard.</summary>
-    private const string SecurityPolicy =
-        "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; base-uri 'none'; "
-        + "form-action 'none'; frame-ancestors 'none'";
 
     private static int _streams;
 
     public static IServiceCollection AddDashboard(this IServiceCollection services) => services
-        .AddScoped<ClusterObserver>().AddScoped<LivePages>().AddScoped<RecordPages>().AddScoped<CommandRunner>()
+        .AddSingleton(RecordDecoders.BuiltIn).AddSingleton<RecordRows>()
+        .AddScoped<ClusterObserver>().AddScoped<LivePages>().AddScoped<MonitorPages>().AddScoped<RecordPages>().AddScoped<SearchPages>()
+        .AddScoped<CommandRunner>()
         .ConfigureHttpJsonOptions(json => json.SerializerOptions.TypeInfoResolverChain.Insert(0, PageJson.Default));
 
-    public static void MapDashboard(this IEndpointRouteBuilder app)
+    public static void MapDashboard(this IEndpointRouteBuilder app, WebAccess access)
     {
-        foreach (var file in (ReadOnlySpan<string>)["index.html", "style.css", "app.js", "parts.js", "records.js", "changes.js"])
-            app.MapFile(file);
+        app.MapDashboardFiles();
         var api = app.MapGroup("/api/dashboard").ExcludeFromDescription();
+        api.MapGet("/session", (HttpContext context, EmbeddedBroker broker, MonitorPages monitor) => TypedResults.Json(
+            new PageRows.Session(
+                broker.Id, context.User.Identity?.Name, access.WhyReadOnly(context.Request),
+                IsRestricted: context.Features.Get<WebUser>() is not null, monitor.HasHistory),
+            PageJson.Default.Session));
         api.MapGet("/live/{page}", (string page, HttpContext context, LivePages pages) =>
             pages.Follow(page, context.Request, context.RequestAborted) is { } events
                 ? Stream(context, events)
                 : Problems.Of(StatusCodes.Status404NotFound, $"There is no page {page}."));
-        api.MapGet("/tail", (HttpContext context, RecordPages records) =>
-            Stream(context, records.TailAsync(QueryOf(context.Request.Query), context.RequestAborted)));
-        api.MapGet("/records", async (HttpContext context, RecordPages records) =>
-            TypedResults.Json(await records.ReadAsync(QueryOf(context.Request.Query), context.RequestAborted), PageJson.Default.Records));
-        app.MapPost(Commands, async (PageRows.CommandLine line, CommandRunner commands, CancellationToken cancellation) =>
-            CommandRunner.Refuse(line.Arguments) is { } why
-                ? (IResult)Problems.Of(StatusCodes.Status400BadRequest, why)
-                : TypedResults.Json(await commands.RunAsync(line.Arguments, cancellation), PageJson.Default.CommandResult))
-                    .ExcludeFromDescription();
+        api.MapGet("/history", async (string? topic, string? consumer, double hours, MonitorPages monitor, CancellationToken cancellation) =>
+            TypedResults.Json(await monitor.HistoryAsync(topic, consumer, hours, cancellation), PageJson.Default.Charts));
+        api.MapRecords();
+
+        api.MapGet("/query", async ([FromQuery(Name = "arg")] string[] arguments, CommandRunner commands, CancellationToken cancellation) =>
+            TypedResults.Json(await commands.RunAsync(new(arguments), isQuery: true, cancellation), PageJson.Default.CommandResult));
+        // A change continues if the browser disconnects, because half of a redrive or of a move helps nobody.
+        app.MapPost(Commands, async (PageRows.CommandLine line, CommandRunner commands, IHostApplicationLifetime lifetime) =>
+                TypedResults.Json(await commands.RunAsync(line, isQuery: false, lifetime.ApplicationStopping), PageJson.Default.CommandResult))
+            .WithMetadata(new RequestSizeLimitAttribute(CommandRunner.MaxRequestBytes)).ExcludeFromDescription();
     }
 
-    private static void MapFile(this IEndpointRouteBuilder app, string name)
+    private static void MapRecords(this IEndpointRouteBuilder api)
     {
-        using var resource = typeof(DashboardEndpoints).Assembly.GetManifestResourceStream($"dashboard/{name}")!;
-        var bytes = new byte[resource.Length];
-        resource.ReadExactly(bytes);
-        var tag = new EntityTagHeaderValue($"\"{Convert.ToHexStringLower(SHA256.HashData(bytes).AsSpan(0, 8))}\"");
-        var type = Path.GetExtension(name) switch { ".html" => "text/html", ".css" => "text/css", _ => "text/javascript" }
-            + "; charset=utf-8";
-        app.MapGet(name == "index.html" ? "/" : $"/{name}", (HttpContext context, ClusterObserver observer) =>
+        api.MapGet("/topics", async (ClusterObserver observer, CancellationToken cancellation) =>
         {
-            observer.Start();
-            var headers = context.Response.Headers;
-            headers.ContentSecurityPolicy = SecurityPolicy;
-            headers.XContentTypeOptions = "nosniff";
-            headers["Referrer-Policy"] = "no-referrer";
-            headers.CacheControl = "no-cache"; // The browser asks whether the file has changed.
-            return TypedResults.Bytes(bytes, type, entityTag: tag);
-        }).ExcludeFromDescription();
+            await observer.LoadAsync(cancellation);
+            return Results.Ok(observer.Read(history => history.Topics.Values.Where(topic => !topic.IsInternal)
+                .Select(topic => topic.Name).Order(StringComparer.Ordinal).ToArray()));
+        });
+        api.MapGet("/records", async (string topic, int? partition, string? from, int? take, RecordPages records, CancellationToken token) =>
+        {
+            var count = Math.Clamp(take ?? 100, 1, RecordPages.MaxRecords);
+            var page = await records.ReadAsync(topic, partition, ScanBound.Parse("From", from ?? "latest"), count, token);
+            return TypedResults.Json(page, PageJson.Default.Records);
+        });
+        api.MapGet("/tail", (string topic, int? partition, HttpContext context, RecordPages records) =>
+            Stream(context, records.TailAsync(topic, partition, context.RequestAborted)));
+        api.MapGet("/search", (HttpContext context, SearchPages searches) =>
+            Stream(context, searches.RunAsync(() => SearchOf(context.Request.Query), context.RequestAborted)));
+        api.MapGet("/record", async (string topic, int partition, long offset, RecordPages records, CancellationToken token) =>
+            TypedResults.Json(await records.DetailsAsync(new(topic, partition), offset, token), PageJson.Default.RecordDetails));
+        api.MapGet("/download", (string topic, int partition, long offset, string part, HttpContext context, RecordPages records) =>
+            DownloadAsync(context, records, new(topic, partition), offset, part));
+    }
+
+    /// <summary>The headers keep a browser from showing the bytes as a page of this server, whatever they are.</summary>
+    private static async Task<IResult> DownloadAsync(HttpContext context, RecordPages records, TopicPartition id, long offset, string part)
+    {
+        var record = await records.OneAsync(id, offset, context.RequestAborted);
+        var bytes = part switch
+        {
+            "key" => record.Key,
+            "value" => record.Value,
+            "json" => [.. JsonSerializer.SerializeToUtf8Bytes(RecordPrinter.ToJson(record)), (byte)'\n'],
+            _ => throw new UsageException($"part: '{part}' is not key, value or json."),
+        };
+        if (bytes is null) return Problems.Of(StatusCodes.Status404NotFound, $"The {part} of this record is null.");
+        context.Response.Headers.XContentTypeOptions = "nosniff";
+        context.Response.Headers.ContentSecurityPolicy = "sandbox; default-src 'none'";
+        return TypedResults.Bytes(bytes, "application/octet-stream", $"{id}-{offset}.{(part == "json" ? "jsonl" : $"{part}.bin")}");
     }
 
     private static IResult Stream(HttpContext context, IAsyncEnumerable<string> events)
@@ -84,17 +110,26 @@ internal static class DashboardEndpoints
         return TypedResults.ServerSentEvents(events);
     }
 
-    /// <exception cref="UsageException">The topic is missing, or a number is wrong.</exception>
-    private static RecordPages.Query QueryOf(IQueryCollection query)
+    /// <exception cref="UsageException">The topic is missing, or a parameter is invalid.</exception>
+    /// <exception cref="FormatException">The regular expression or the JSON path is invalid.</exception>
+    private static SearchQuery SearchOf(IQueryCollection query)
     {
+        var filter = new RecordFilter(
+            query["text"].ToString(), ChoiceOf<MatchMode>("match"), ChoiceOf<RecordPart>("in"), TextOf("path"), query["ignoreCase"] == "true");
         return new(
-            TextOf("topic") ?? throw new UsageException("The topic is missing."), NumberOf("partition"), TextOf("from") ?? "latest",
-            TextOf("key"), Math.Clamp(NumberOf("take") ?? 100, 1, RecordPages.MaxRecords), NumberOf("bytes") ?? 2_000);
+            TextOf("topic") ?? throw new UsageException("The topic is missing."), filter, NumberOf("partition"),
+            ScanBound.Parse("From", TextOf("from") ?? "earliest"), ScanBound.Parse("To", TextOf("to") ?? "latest"),
+            Math.Clamp(NumberOf("take") ?? 100, 1, SearchPages.MaxMatches), SearchPages.MaxBytes);
 
         string? TextOf(string name) => query[name].ToString() is { Length: > 0 } text ? text : null;
 
         int? NumberOf(string name) => TextOf(name) is not { } text ? null
             : int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number
-            : throw new UsageException($"{name}: '{text}' is no number.");
+            : throw new UsageException($"{name}: '{text}' is not a number.");
+
+        T ChoiceOf<T>(string name)
+            where T : struct, Enum => TextOf(name) is not { } text ? default
+            : Enum.TryParse<T>(text, ignoreCase: true, out var choice) && Enum.IsDefined(choice) ? choice
+            : throw new UsageException($"{name}: '{text}' is not one of {string.Join(", ", Enum.GetNames<T>())}.");
     }
 }

@@ -5,32 +5,55 @@ using ActorBroker.Client;
 using ActorBroker.Client.Admin;
 using ActorBroker.Client.Connections;
 using ActorBroker.Protocol;
-using ActorBroker.Protocol.Kafka;
+using ActorBroker.Protocol.Exchanges;
+using ActorBroker.Server.Commands;
+using ActorBroker.Server.Management;
+using ActorBroker.Server.Monitoring;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorBroker.Server.Web.Dashboard;
 
 /// <summary>The pages that follow the cluster's state: each new state is sent as a server-sent event.</summary>
-internal sealed class LivePages(KafkaClient client, ClusterObserver observer)
+internal sealed class LivePages(KafkaClient client, ClusterObserver observer, EmbeddedBroker broker, MonitorPages monitor)
 {
-    private long NowMs => client.Options.Time.GetUtcNow().ToUnixTimeMilliseconds();
-
     /// <returns>Null if there is no such page.</returns>
     public IAsyncEnumerable<string>? Follow(string page, HttpRequest request, CancellationToken cancellation)
     {
-        var query = request.Query;
-        var name = query["name"].ToString();
+        var query = RowQuery.Of(request.Query);
+        var name = request.Query["name"].ToString();
+        var json = PageJson.Default;
         Func<Task<string>>? render = page switch
         {
-            "overview" => () => Render(rows => rows.Overview(), PageJson.Default.OverviewPage),
-            "topics" => () => Render(rows => rows.Topics(QueryOf(query)), PageJson.Default.TopicsPage),
-            "groups" => () => Render(rows => rows.Groups(QueryOf(query)), PageJson.Default.GroupsPage),
-            "topic" => () => TopicAsync(name, QueryOf(query)),
-            "group" => () => GroupAsync(name, QueryOf(query)),
-            "exchanges" => () => RoutesAsync(QueryOf(query)),
+            "overview" => () => RenderAsync(json.OverviewPage, () => Read((_, rows) => rows.Overview(), needsAll: false)),
+            "cluster" => () => RenderAsync(json.ClusterPage, () => Read((_, rows) => rows.Cluster(), needsAll: false)),
+            "topics" => () => RenderAsync(json.TopicsPage, () => Read((_, rows) => rows.Topics.List(query), needsAll: query.Kind is not null)),
+            "topic" => () => RenderAsync(json.TopicPage, () => Read(
+                (history, rows) => history.Topics.TryGetValue(name, out var topic) ? rows.Topics.Details(topic, query) : null,
+                missing: $"Topic '{name}' does not exist, or you may not describe it.")),
+            "groups" => () => RenderAsync(json.GroupsPage, () => Read((_, rows) => rows.Consumers.List(query))),
+            "group" => () => RenderAsync(json.GroupPage, () => GroupAsync(name, query)),
+            "queues" => () => RenderAsync(json.QueuesPage, () => Read((_, rows) => rows.Consumers.Queues(query))),
+            "queue" => () => RenderAsync(json.QueuePage, () => Read(
+                (_, rows) => rows.Consumers.Queue(name), missing: $"Queue '{name}' does not exist, or you may not describe it.")),
+            "exchanges" => () => RenderAsync(json.RoutesPage, () => RoutesAsync(query)),
+            "alarms" => () => RenderAsync(json.AlarmsPage, () => monitor.AlarmsAsync(CancellationToken.None)),
             _ => null,
         };
         return render is null ? null : FollowAsync(page + request.QueryString, render, cancellation);
+    }
+
+    private static async Task<string> RenderAsync<T>(JsonTypeInfo<PageRows.Page<T>> type, Func<ValueTask<PageRows.Page<T>>> read)
+    {
+        PageRows.Page<T> page;
+        try
+        {
+            page = await read();
+        }
+        catch (Exception e) when (e is KafkaException or IOException or TimeoutException)
+        {
+            page = new(default, e.Message);
+        }
+        return JsonSerializer.Serialize(page, type);
     }
 
     private async IAsyncEnumerable<string> FollowAsync(
@@ -43,75 +66,53 @@ internal sealed class LivePages(KafkaClient client, ClusterObserver observer)
         }
     }
 
-    private Task<string> Render<T>(Func<RowBuilder, T> rows, JsonTypeInfo<PageRows.Page<T>> type) =>
-        Task.FromResult(JsonSerializer.Serialize(
-        observer.Read(h => new PageRows.Page<T>(h.Health is null ? default : rows(new(h, NowMs)), h.Failure)), type));
-
-    private async Task<string> TopicAsync(string name, RowBuilder.Query query)
+    /// <param name="needsAll">True if the page would be misleading before the first reading is complete.</param>
+    /// <param name="missing">The message if there are no rows.</param>
+    private ValueTask<PageRows.Page<T>> Read<T>(Func<ClusterHistory, ClusterRows, T?> rowsOf, bool needsAll = true, string? missing = null)
+        where T : class
     {
-        PageRows.Page<PageRows.TopicDetails> page;
-        try
+        var rules = ProblemRules.Of(broker);
+        var nowMs = client.Options.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        return new(observer.Read(history =>
         {
-            var configs = await new ConfigAdmin(client).OwnAsync(ConfigResourceType.Topic, [name], CancellationToken.None);
-            page = observer.Read(h => new PageRows.Page<PageRows.TopicDetails>(
-                h.Topics.TryGetValue(name, out var topic)
-                    ? new RowBuilder(h, NowMs).TopicDetails(topic, configs.GetValueOrDefault(name) ?? [], query)
-                    : null,
-                h.Failure, h.Topics.ContainsKey(name) ? null : $"There is no topic {name}."));
-        }
-        catch (Exception e) when (e is KafkaException or IOException or TimeoutException)
-        {
-            page = new(null, e.Message);
-        }
-        return JsonSerializer.Serialize(page, PageJson.Default.TopicPage);
+            if (history.Health is null || (needsAll && !history.IsLoaded)) return new PageRows.Page<T>(null, history.Failure);
+            var data = rowsOf(history, new(history, rules, nowMs));
+            return new(data, history.Failure, data is null ? missing : null);
+        }));
     }
 
-    private async Task<string> GroupAsync(string name, RowBuilder.Query query)
+    private async ValueTask<PageRows.Page<PageRows.GroupDetails>> GroupAsync(string key, RowQuery query)
     {
-        PageRows.Page<PageRows.GroupDetails> page;
+        var missing = $"Consumer '{key}' does not exist, or you may not describe it.";
+        var admin = new GroupAdmin(client);
+        var isGroup = observer.Read(history => history.Consumers.GetValueOrDefault(key)?.Consumer.IsGroup == true);
         try
         {
-            var admin = new GroupAdmin(client);
-            var isGroup = observer.Read(h => h.Groups.GetValueOrDefault(name)?.Owner is null);
-            var described = isGroup
-                ? await admin.DescribeAsync(name, CancellationToken.None)
-                : new(new() { GroupId = name }, default, new Dictionary<string, List<TopicPartition>>());
-            var rebalances = isGroup ? await admin.HistoryAsync(name, CancellationToken.None) : [];
-            page = observer.Read(h => new PageRows.Page<PageRows.GroupDetails>(
-                h.Groups.TryGetValue(name, out var group) ? new RowBuilder(h, NowMs)
-                    .GroupDetails(group, described, rebalances, query) : null, h.Failure));
+            var described = isGroup ? await admin.DescribeAsync(key, CancellationToken.None) : null;
+            var rebalances = isGroup ? await admin.HistoryAsync(key, CancellationToken.None) : [];
+            return await Read(
+                (history, rows) => history.Consumers.TryGetValue(key, out var consumer)
+                    ? rows.Consumers.Details(consumer, described, rebalances, query)
+                    : null,
+                missing: missing);
         }
         catch (KafkaException e) when (e.Code == ErrorCode.GroupIdNotFound)
         {
-            page = new(null, null, $"There is no group {name}.");
+            return new(null, null, missing);
         }
-        catch (Exception e) when (e is KafkaException or IOException or TimeoutException)
-        {
-            page = new(null, e.Message);
-        }
-        return JsonSerializer.Serialize(page, PageJson.Default.GroupPage);
     }
 
-    private async Task<string> RoutesAsync(RowBuilder.Query query)
+    private async ValueTask<PageRows.Page<PageRows.Routes>> RoutesAsync(RowQuery query)
     {
-        PageRows.Page<PageRows.Routes> page;
-        try
-        {
-            var routes = await new ExchangeAdmin(client).RoutesAsync(null, CancellationToken.None);
-            var queues = await new QueueAdmin(client).ListAsync(host: null, name: null, CancellationToken.None);
-            page = new(RowBuilder.Routes(routes, queues, query), null);
-        }
-        catch (Exception e) when (e is KafkaException or IOException or TimeoutException)
-        {
-            page = new(null, e.Message);
-        }
-        return JsonSerializer.Serialize(page, PageJson.Default.RoutesPage);
+        var routes = await new ExchangeAdmin(client).RoutesAsync(null, CancellationToken.None);
+        var queues = await new QueueAdmin(client).ListAsync(host: null, name: null, CancellationToken.None);
+        var names = new RouteNames(routes);
+        var bindings = routes.Exchanges.SelectMany(ExchangesCommands.BindingsOf, (exchange, binding) => new PageRows.Binding(
+            exchange.Name, exchange.VirtualHost, exchange.Label, Exchange.TypeNames[(int)exchange.Type], exchange.HasTopic, exchange.Delays,
+            binding.Target is null ? null : names.DisplayTarget(binding.Target), binding.Records));
+        var rows = new PageRows.Routes(
+            query.Page(bindings.Where(each => query.Matches(each.Name, each.Label, each.Target)).ToList(), row => row),
+            query.Page(queues.FindAll(queue => query.Matches(queue.ResourceName, queue.Name)), queue => ConsumerRows.QueueOf(queue)));
+        return new(rows, null);
     }
-
-    private static RowBuilder.Query QueryOf(IQueryCollection query) => new(
-        query["sort"], query["order"] == "desc", query["filter"], query["internal"] == "true",
-        Math.Max(0, NumberOf(query, "skip", 0)), Math.Clamp(NumberOf(query, "take", 50), 1, RowBuilder.MaxRows));
-
-    private static int NumberOf(IQueryCollection query, string name, int otherwise) =>
-        int.TryParse(query[name], System.Globalization.CultureInfo.InvariantCulture, out var number) ? number : otherwise;
 }

@@ -43,14 +43,14 @@ internal static class ViewEndpoints
         api.MapGet("/groups/{group}", async (string group, KafkaClient client, CancellationToken cancellation) =>
         {
             var described = await new GroupAdmin(client).DescribeAsync(group, cancellation);
-            var lags = await GroupLag.ReadAsync(client, described, cancellation);
-            if (described.IsUnknown && lags.Count == 0)
-                throw new Client.KafkaException(ErrorCode.GroupIdNotFound, $"There is no group {group}");
+            // The response has null for each figure that is unknown, so it needs no warnings.
+            var lag = (await GroupLag.ReadAsync(client, [described], warn: _ => { }, cancellation))[0];
+            if (GroupsDescribe.IsMissing(lag)) throw GroupsDescribe.NotFound(described);
             return Results.Ok(new GroupView(
                 group, described.Group.GroupState, [.. described.Group.Members.Select(m => m.MemberId)],
-                [.. lags.Select(l => new LagView(
-                    l.Partition.Topic, l.Partition.Partition, l.Current?.Value, l.LogEnd?.Value, l.Records, l.Time?.TotalSeconds,
-                    l.Member?.MemberId))]));
+                [.. lag.Partitions.Select(each => new LagView(
+                    each.Lag.Partition.Topic, each.Lag.Partition.Partition, each.Lag.Position, each.Lag.LogEnd, each.Lag.Lag.Records,
+                    each.Lag.Lag.Seconds, each.Member?.MemberId))]));
         }).WithSummary("Members and lag of a group").Produces<GroupView>();
     }
 

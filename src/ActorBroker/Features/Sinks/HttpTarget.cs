@@ -1,4 +1,5 @@
 using System.Net.Http.Headers;
+using ActorBroker.Core.Configs;
 using ActorBroker.Core.Sinks;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
@@ -9,7 +10,7 @@ namespace ActorBroker.Sinks;
 /// broker's memory, and a sink does not reveal what a server answers.</summary>
 internal sealed class HttpTarget(Sink sink, TopicPartition source, HttpConnections connections, SinksEnvironment environment) : ISinkTarget
 {
-    private readonly string _origin = SinkPolicy.OriginOf(sink.Url!);
+    private readonly string _origin = HttpTargets.OriginOf(sink.Url!);
     private readonly string? _authorization = SinkPolicy.AuthorizationFor(sink.Url!, environment.Settings);
 
     public async Task<SinkFailure?> DeliverAsync(List<RecordCopy> records, Offset from, Offset end, CancellationToken stopped)

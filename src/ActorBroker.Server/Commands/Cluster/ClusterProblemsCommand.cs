@@ -1,0 +1,55 @@
+using System.CommandLine;
+using ActorBroker.Client;
+using ActorBroker.Client.Admin;
+using ActorBroker.Client.Connections;
+using ActorBroker.Hosting.Options;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+using ActorBroker.Server.Monitoring;
+
+namespace ActorBroker.Server.Commands;
+
+/// <summary><c>cluster problems</c> lists what the dashboard's overview and the alarms report.</summary>
+internal static class ClusterProblemsCommand
+{
+    public static Command Create(CommandIo io) => new ClusterVerb(
+        io, "problems", "List the problems of brokers, disks, consumers and dead letters; exits with 1 if there are any")
+        .Runs(async (client, output, cancellation) =>
+        {
+            var history = new ClusterHistory();
+            var reader = new ClusterReader(client, update => update(history), Warn);
+            if (await reader.TryReadAsync(hasTopics: () => { }, cancellation) is { } failure) throw new IOException(failure);
+
+            var rules = await RulesAsync(client, history, cancellation);
+            var problems = new ClusterProblems(history, rules, io.Time.GetUtcNow().ToUnixTimeMilliseconds()).Find();
+            if (output.IsJson) output.Json(problems);
+            else if (problems.Count == 0) output.Line("No problems found.");
+            else foreach (var problem in problems) output.Line(problem.Text);
+
+            if (history.Consumers.Values.Count(consumer => consumer.Latest.Total.Records is null) is > 0 and var inexact)
+                io.Warn($"The lag of {inexact} consumers is not known exactly. See 'actorbroker groups describe --all-groups --state'.");
+            return problems.Count == 0 ? ExitCode.Ok : ExitCode.Failed;
+
+            void Warn(string reason)
+            {
+                lock (io) io.Warn($"Some figures are unknown: {reason}");
+            }
+        });
+
+    private static async Task<ProblemRules> RulesAsync(KafkaClient client, ClusterHistory history, CancellationToken cancellation)
+    {
+        Dictionary<string, string?> configs = [];
+        var running = history.Brokers.Where(each => !history.Health!.UnreachableBrokers.Contains(each.BrokerId.Value));
+        try
+        {
+            foreach (var broker in running.Take(1))
+                configs = (await new ConfigAdmin(client).DescribeAsync(ConfigResourceType.Broker, $"{broker.BrokerId}", cancellation))
+                    .ToDictionary(config => config.Name, config => config.Value);
+        }
+        catch (KafkaException e) when (e.Code == ErrorCode.ClusterAuthorizationFailed)
+        {
+            // The user may not read the operator's settings, so the defaults apply.
+        }
+        return ProblemRules.Of(key => configs.GetValueOrDefault(key) ?? Reference.Settings[key]);
+    }
+}

@@ -1,0 +1,86 @@
+using System.CommandLine;
+using System.Globalization;
+using ActorBroker.Client.Consuming;
+using ActorBroker.Protocol.Records;
+using ActorBroker.Server.Records;
+
+namespace ActorBroker.Server.Commands;
+
+/// <summary><c>search</c> finds records by their keys, values or headers, in all partitions of a topic.</summary>
+internal static class SearchCommand
+{
+    /// <summary>A line shows this much of a key or a value. The JSON has all bytes.</summary>
+    private const int MaxShownBytes = 4_096;
+
+    public static Command Create(CommandIo io)
+    {
+        var command = new ClusterVerb(io, "search", "Find records by text, regular expression or JSON path");
+        var topic = command.Argument<string>("TOPIC", "The topic to search");
+        var text = command.Argument<string?>(
+            "TEXT", "The text to find; a number also matches a big-endian integer. Default: any", ArgumentArity.ZeroOrOne);
+        var mode = command.Flag("--match", "How TEXT must match; regex has RE2's syntax", otherwise: () => MatchMode.Contains);
+        var part = command.Flag("--in", "The part of the record to search", otherwise: () => RecordPart.Anywhere);
+        var path = command.Flag<string?>("--json-path", "Search only these values of JSON documents, such as $.order.id or $..sku", "PATH");
+        var ignoresCase = command.Switch("--ignore-case, -i", "Treat upper and lower case as equal");
+        var partition = command.Flag<int?>("--partition", "Search only this partition");
+        var from = command.Flag(
+            "--from", "The first record: an offset, offsets such as 0:15,1:7, or a time (UTC if it has no zone)", "START", () => "earliest");
+        var to = command.Flag("--to", "The first record not to search, in the same forms", "END", () => "latest");
+        var maxMatches = command.Flag<long?>("--max-messages", "Stop after this many matches");
+        var maxBytes = command.Flag("--max-bytes", "Stop after reading this many bytes", otherwise: () => 10L << 30);
+        return command.Runs(async (client, output, cancellation) =>
+        {
+            if (maxMatches.Value < 1 || maxBytes.Value < 1) throw new UsageException("--max-messages and --max-bytes must be at least 1");
+            // System.CommandLine treats an unknown option as an argument. A text that begins with two dashes can follow "--".
+            if (text.Value is ['-', '-', ..] unknown && command.Parsed.Tokens.All(token => token.Value != "--"))
+                throw new UsageException(Cli.ErrorOfUnknown(command, unknown));
+            try
+            {
+                var query = new SearchQuery(
+                    topic.Value, new(text.Value ?? "", mode.Value, part.Value, path.Value, ignoresCase.Value), partition.Value,
+                    ScanBound.Parse(from.Name, from.Value), ScanBound.Parse(to.Name, to.Value), maxMatches.Value ?? long.MaxValue,
+                    maxBytes.Value);
+                return await RunAsync(io, output, await RecordSearch.OpenAsync(client, query, cancellation), cancellation);
+            }
+            catch (FormatException e)
+            {
+                throw new UsageException(e.Message);
+            }
+        });
+    }
+
+    private static async Task<int> RunAsync(CommandIo io, Output output, RecordSearch search, CancellationToken cancellation)
+    {
+        using (var progress = new ProgressLine(io, "records", isShown: true) { Done = () => search.Done })
+        {
+            while (search.State is SearchState.Running)
+            {
+                await search.StepAsync(record => Print(record, progress), cancellation);
+                progress.Set(search.Records, search.Bytes);
+            }
+        }
+        foreach (var warning in search.Warnings) io.Warn(warning);
+        if (!output.IsJson) io.Error.WriteLine($"{search.Matches} matches in {search.Records} records ({ByteSize.Text(search.Bytes)})");
+        if (search.State is not SearchState.Complete)
+            io.Warn($"The search stopped at {(search.State is SearchState.MatchLimit ? "--max-messages" : "--max-bytes")}. "
+                + $"To continue, use --from {search.Next}");
+        return search.Warnings.Count > 0 || search.State is SearchState.ByteLimit ? ExitCode.Failed : ExitCode.Ok;
+
+        void Print(ConsumedRecord record, ProgressLine progress)
+        {
+            if (io.OutIsTerminal) progress.Erase();
+            if (output.IsJson) output.Json(RecordPrinter.ToJson(record));
+            else output.Line(LineOf(record));
+        }
+    }
+
+    private static string LineOf(ConsumedRecord record)
+    {
+        var time = RecordView.TimeOf(record.TimestampMs).ToString("yyyy-MM-ddTHH:mm:ss.fffZ", CultureInfo.InvariantCulture);
+        var headers = string.Join(',', record.Headers.Select(header => $"{header.Key}={TextOf(header.Value)}"));
+        return $"{record.Partition}@{record.Offset}\t{time}\t{TextOf(record.Key)}\t{TextOf(record.Value)}\t{headers}".TrimEnd('\t');
+
+        string TextOf(byte[]? bytes) => RecordDecoders.BuiltIn.Detect(record.Partition.Topic, bytes, MaxShownBytes) is not { } form ? "null"
+            : $"{(form.Format is "json" or "text" ? "" : $"{form.Format}:")}{form.Text}{(form.IsTruncated ? "..." : "")}";
+    }
+}

@@ -1,0 +1,74 @@
+using System.CommandLine;
+using System.Globalization;
+using System.Net.Http.Headers;
+using System.Text;
+using System.Text.Json;
+using ActorBroker.Core.Configs;
+using ActorBroker.Server.Monitoring;
+using ActorBroker.Server.Web.Dashboard;
+
+namespace ActorBroker.Server.Commands;
+
+/// <summary><c>history</c> prints the stored rates and lags. Only a broker's HTTP port serves them.</summary>
+internal static class HistoryCommand
+{
+    public static Command Create(CommandIo io)
+    {
+        var command = new Verb("history", "Show up to a week of the rate of a topic, the lag of a consumer, or both for the whole cluster");
+        var topic = command.Flag<string?>("--topic, -t", "Show the records per second of this topic", "TOPIC");
+        var consumer = command.Flag<string?>(
+            "--consumer, --group, -g", "Show the lag of a group, or of queue:NAME, sink:NAME or exchange:NAME", "NAME");
+        var hours = command.Flag("--hours", "How far to go back, up to 168", otherwise: () => 1d);
+        var url = command.Flag("--url", "The address of a broker's dashboard", "URL", () => "http://127.0.0.1:8080");
+        var config = command.Flag<string?>("--command-config", "A file of client properties with sasl.username and sasl.password", "FILE");
+        var json = command.Switch("--json", "Write JSON, for programs");
+        return command.Runs(async cancellation =>
+        {
+            if (topic.Value is not null && consumer.Value is not null) throw new UsageException("Give either --topic or --consumer");
+            var server = HttpTargets.UrlOf(url.Value) ?? throw new UsageException($"--url: '{url.Value}' is not an HTTP or HTTPS URL");
+            var subject = topic.Value is { } name ? $"&topic={Uri.EscapeDataString(name)}"
+                : consumer.Value is { } key ? $"&consumer={Uri.EscapeDataString(key)}"
+                : "";
+            var path = string.Create(CultureInfo.InvariantCulture, $"/api/dashboard/history?hours={hours.Value}{subject}");
+            var charts = await ReadAsync(new(server, path), KeyValues.ReadFile(config.Value).ToLookup(p => p.Key, p => p.Value), cancellation);
+            Write(new(io, json.Value), charts);
+            return ExitCode.Ok;
+        });
+    }
+
+    /// <exception cref="IOException">The server can't be reached, or has rejected the request.</exception>
+    private static async Task<Dictionary<string, HistoryChart>> ReadAsync(
+        Uri url, ILookup<string, string> settings, CancellationToken cancellation)
+    {
+        using var http = new HttpClient(new SocketsHttpHandler { AllowAutoRedirect = false }) { MaxResponseContentBufferSize = 1 << 20 };
+        if (settings["sasl.username"].LastOrDefault() is { } user)
+            http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue(
+                "Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{settings["sasl.password"].LastOrDefault()}")));
+        try
+        {
+            using var response = await http.GetAsync(url, cancellation);
+            var body = await response.Content.ReadAsByteArrayAsync(cancellation);
+            if (response.IsSuccessStatusCode) return JsonSerializer.Deserialize(body, PageJson.Default.Charts)!;
+            using var problem = JsonDocument.Parse(body);
+            throw new IOException(problem.RootElement.TryGetProperty("detail", out var detail) ? $"{detail}" : $"{response.StatusCode}");
+        }
+        catch (Exception e) when (e is HttpRequestException or JsonException)
+        {
+            throw new IOException($"There is no dashboard at {HttpTargets.OriginOf(url)}. Give its address with --url. ({e.Message})", e);
+        }
+    }
+
+    /// <summary>All charts of a response have the same steps. Those before the first known value are left out.</summary>
+    private static void Write(Output output, Dictionary<string, HistoryChart> charts)
+    {
+        var first = charts.Values.First();
+        var steps = Enumerable.Range(0, first.Values.Length).SkipWhile(step => charts.Values.All(chart => chart.Values[step] is null));
+        output.Rows(
+            ["TIME", .. charts.Keys.Select(name => output.IsJson ? name : JsonNamingPolicy.KebabCaseUpper.ConvertName(name))],
+            steps.Select(object?[] (step) =>
+            [
+                DateTimeOffset.FromUnixTimeMilliseconds(first.StartMs + (step * first.StepMs)).UtcDateTime.ToString("s") + "Z",
+                .. charts.Values.Select(chart => chart.Values[step]),
+            ]));
+    }
+}

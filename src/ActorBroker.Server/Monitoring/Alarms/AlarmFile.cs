@@ -1,0 +1,37 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace ActorBroker.Server.Monitoring;
+
+/// <summary>Stores the alarms that have started, so that a broker neither repeats nor forgets them when it restarts. All methods block,
+/// and this class is not thread-safe.</summary>
+internal sealed class AlarmFile(string directory)
+{
+    private readonly string _path = Path.Combine(directory, "monitor-alarms.json");
+
+    /// <summary>The content of the file, or null if it is unknown.</summary>
+    private List<Alarm>? _stored;
+
+    /// <exception cref="IOException">The disk has failed.</exception>
+    /// <exception cref="JsonException">The file is corrupt.</exception>
+    public List<Alarm> Read() =>
+        _stored = File.Exists(_path) ? JsonSerializer.Deserialize(File.ReadAllBytes(_path), AlarmJson.Default.ListAlarm) ?? [] : [];
+
+    /// <summary>Does nothing if the alarms have not changed.</summary>
+    /// <exception cref="IOException">The disk has failed or is full.</exception>
+    public void Write(List<Alarm> alarms)
+    {
+        if (_stored?.SequenceEqual(alarms) == true) return;
+        var temporary = _path + ".tmp";
+        File.WriteAllBytes(temporary, JsonSerializer.SerializeToUtf8Bytes(alarms, AlarmJson.Default.ListAlarm));
+        File.Move(temporary, _path, overwrite: true);
+        _stored = alarms;
+    }
+}
+
+[JsonSourceGenerationOptions(
+    JsonSerializerDefaults.Web, UseStringEnumConverter = true, RespectNullableAnnotations = true,
+    RespectRequiredConstructorParameters = true)]
+[JsonSerializable(typeof(List<Alarm>))]
+[JsonSerializable(typeof(AlarmWebhook.Notification))]
+internal sealed partial class AlarmJson : JsonSerializerContext;

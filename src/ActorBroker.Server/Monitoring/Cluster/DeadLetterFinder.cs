@@ -1,0 +1,42 @@
+using ActorBroker.Client.Connections;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+using ActorBroker.Server.Commands;
+
+namespace ActorBroker.Server.Monitoring;
+
+/// <summary>Finds the dead-letter topics in repeated readings. No config marks those of applications, so each topic is examined once, when
+/// it first has records. This class is not thread-safe.</summary>
+internal sealed class DeadLetterFinder(KafkaClient client)
+{
+    private const int TopicsPerReading = 100;
+
+    private readonly Dictionary<TopicId, bool> _hasLetters = [];
+
+    public async Task<HashSet<string>> FindAsync(LogRanges logs, CancellationToken cancellation)
+    {
+        foreach (var gone in _hasLetters.Keys.Except(logs.Topics.Values.Select(topic => topic.TopicId)).ToList()) _hasLetters.Remove(gone);
+
+        // AMQP applications also use dead letters for delays and retries, so those in a queue count as its backlog instead.
+        var candidates = logs.Topics.Values.Where(topic => !topic.IsInternal && topic.Kind != TopicKind.Queue)
+            .Where(topic => RangesOf(topic).Any(log => log?.Start < log?.End)).ToList();
+        if (candidates.Count == 0) return [];
+
+        // A request to a leader that does not respond would be retried until the whole reading times out.
+        var unexamined = candidates.Where(topic => !_hasLetters.ContainsKey(topic.TopicId) && RangesOf(topic).All(log => log is not null));
+        foreach (var topic in unexamined.Take(TopicsPerReading).ToList())
+        {
+            var isKnown = true;
+            var hasLetters = await DeadLetterTopics.HasLettersAsync(client, topic.Name!, _ => isKnown = false, cancellation);
+            if (isKnown) _hasLetters[topic.TopicId] = hasLetters;
+        }
+        return
+        [
+            .. await DeadLetterTopics.AcceptingAsync(client, [.. candidates.Select(topic => topic.Name!)], cancellation),
+            .. candidates.Where(topic => _hasLetters.GetValueOrDefault(topic.TopicId)).Select(topic => topic.Name!),
+        ];
+
+        IEnumerable<LogRange?> RangesOf(MetadataResponse.Topic topic) =>
+            topic.Partitions.Select(partition => logs.Of(new(topic.Name!, partition.Index)));
+    }
+}

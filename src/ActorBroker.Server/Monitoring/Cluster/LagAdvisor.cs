@@ -1,0 +1,133 @@
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+using ActorBroker.Server.Commands;
+
+namespace ActorBroker.Server.Monitoring;
+
+/// <summary>A partition that a group reads.</summary>
+/// <param name="Member">The member that reads it, or null if it is not assigned.</param>
+/// <param name="StandsStill">How long the committed offset has been the same.</param>
+/// <param name="Arriving">Records that are appended in each second.</param>
+internal sealed record PartitionPace(PartitionLag State, DescribeGroupsResponse.Member? Member, TimeSpan StandsStill, double Arriving)
+{
+    public TopicPartition Id => State.Partition;
+
+    public long Records => State.Lag.AtLeast;
+}
+
+/// <param name="Command">The arguments of a command that helps, or null if there is none.</param>
+/// <param name="Record">The record that the advice is about, if it is about one.</param>
+internal sealed record Advice(string Text, string[]? Command = null, TopicPartition? Partition = null, long? Record = null);
+
+/// <summary>Says what helps a consumer that is behind.</summary>
+internal static class LagAdvisor
+{
+    /// <summary>A value is much larger than others if it exceeds them by this factor.</summary>
+    private const int Much = 4;
+
+    /// <summary>A younger lag needs no advice.</summary>
+    private static readonly TimeSpan MinLag = TimeSpan.FromSeconds(10);
+
+    /// <summary>Much longer than the usual interval of automatic commits.</summary>
+    private static readonly TimeSpan Stuck = TimeSpan.FromMinutes(1);
+
+    private static readonly Advice MoreThreads = new(
+        "Use more threads in each member: process several records at once, and keep the order only for each key.");
+
+    /// <summary>Advises on a sink or an exchange, which the broker itself runs.</summary>
+    public static IEnumerable<Advice> ForOwner(ConsumerState owner) => owner.Failure is null
+        ? []
+        : [new($"The {owner.Noun} keeps retrying, because {owner.Failure.TrimEnd('.')}.")];
+
+    public static List<Advice> ForGroup(ConsumerState group, IReadOnlyList<PartitionPace> partitions)
+    {
+        var uncommitted = partitions.Where(p => p.State is { Position: null, Lag.AtMost: > 0 }).ToList();
+        if (group.Members == 0)
+            return uncommitted.Count > 0 || partitions.Any(p => p.Records > 0)
+                ? [new("The group has no members. Start its application, or delete the group if it is no longer used.")]
+                : [];
+        List<Advice> advice = [.. ForCommitted(group, partitions)];
+        if (uncommitted is [var first, ..])
+            advice.Add(new(
+                $"The group has not committed an offset in {first.Id}{(uncommitted.Count > 1 ? $" and {uncommitted.Count - 1} more" : "")}, "
+                + "so its lag is a range. If the application starts at the end of the log, this is harmless. Otherwise it has not finished "
+                + "the first record there.",
+                Partition: first.Id, Record: first.State.LogEnd - first.State.Lag.AtMost));
+        return advice;
+    }
+
+    private static IEnumerable<Advice> ForCommitted(ConsumerState group, IReadOnlyList<PartitionPace> partitions)
+    {
+        var behind = partitions.Where(p => p.Records > 0 && !(p.State.Lag.Seconds < MinLag.TotalSeconds)).ToList();
+        if (behind.Count == 0) return [];
+        if (group.Kind is ConsumerKind.ShareGroup)
+            return [new("The members are too slow. Add consumers: a share group can have more members than partitions.")];
+        if (behind.Count > 1 && behind.TrueForAll(p => p.StandsStill >= Stuck))
+            return [new("No member has committed an offset for a while. They may be waiting for something that all of them need, "
+                + "such as a database.")];
+        if (StuckPartition(behind) is { } stuck) return [StuckAt(group.Name, stuck)];
+        if (SlowMember(behind, partitions) is { } slow) return [slow];
+        if (FrequentKey(behind, partitions) is { } key) return [key];
+
+        var topic = behind.GroupBy(p => p.Id.Topic).MaxBy(same => same.Sum(p => p.Records))!.Key;
+        var count = partitions.Count(p => p.Id.Topic == topic);
+        return [MoreConsumers(group.Members ?? 0, partitions.Count, topic, count), MoreThreads, Forward(topic, count)];
+    }
+
+    /// <summary>The partition that stands still for much longer than all others. A slow member reads its partitions in turn, so each of
+    /// them stands still for a while, and skipping a record would only lose it.</summary>
+    private static PartitionPace? StuckPartition(List<PartitionPace> behind)
+    {
+        var longest = behind.OrderByDescending(p => p.StandsStill).ToList();
+        return longest[0] is { Member: not null } first && first.StandsStill >= Stuck
+            && (longest.Count == 1 || first.StandsStill >= Much * longest[1].StandsStill) ? first : null;
+    }
+
+    private static Advice StuckAt(string group, PartitionPace partition)
+    {
+        var id = partition.Id;
+        var offset = partition.State.Position!.Value;
+        return new(
+            $"{id} is stuck at offset {offset}. Member '{partition.Member!.ClientId}' may be failing on this record again and again. "
+                + "Inspect the record. To skip it, stop the group's members and move the offset.",
+            ["groups", "reset-offsets", group, "--topic", $"{id.Topic}:{id.Partition}", "--to-offset", $"{offset + 1}", "--execute"],
+            id, offset);
+    }
+
+    /// <summary>Returns advice if one member's average lag per partition is much larger than that of the other members.</summary>
+    private static Advice? SlowMember(List<PartitionPace> behind, IReadOnlyList<PartitionPace> all)
+    {
+        var members = all.Where(p => p.Member is not null).GroupBy(p => p.Member!.MemberId)
+            .Select(m => (Member: m.First().Member!, Average: m.Average(p => p.Records), Arriving: m.Average(p => p.Arriving)))
+            .OrderByDescending(m => m.Average).ToList();
+        if (members.Count < 2 || members[0].Average <= Much * members.Skip(1).Average(m => m.Average)) return null;
+        // The member only has more records to process.
+        if (members[0].Arriving > Much * members.Skip(1).Average(m => m.Arriving)) return null;
+
+        var slow = members[0].Member;
+        var share = behind.Count(p => p.Member?.MemberId == slow.MemberId);
+        return new($"Member {slow.ClientId} at {slow.ClientHost.TrimStart('/')} is slower than the others: "
+            + $"its {share} partitions have most of the lag. Check this instance and its machine.");
+    }
+
+    private static Advice? FrequentKey(List<PartitionPace> behind, IReadOnlyList<PartitionPace> all)
+    {
+        var worst = behind.MaxBy(p => p.Records)!;
+        var others = all.Where(p => p != worst && p.Id.Topic == worst.Id.Topic).ToList();
+        if (others.Count == 0 || worst.Arriving < 1 || worst.Arriving <= Much * others.Average(p => p.Arriving)) return null;
+        return new(
+            $"{worst.Id} receives {worst.Arriving:F0} records/s, and the other partitions {others.Average(p => p.Arriving):F0} on "
+            + "average: many records have the same key. Use a key with more values, or none.", Partition: worst.Id);
+    }
+
+    private static Advice MoreConsumers(int members, int partitions, string topic, int topicPartitions) => members < partitions
+        ? new($"Add consumers: this group has {members} member{(members == 1 ? "" : "s")}, and up to {partitions} can work at once.")
+        : new(
+            "Add partitions, and then add consumers: each member already has at most one partition. This helps only with new records, "
+            + "and keys move to other partitions.",
+            ["topics", "alter", topic, "--partitions", $"{2 * topicPartitions}"]);
+
+    private static Advice Forward(string topic, int partitions) => new(
+        $"Forward the backlog to a topic with more partitions, and let more consumers read that: create '{topic}-wide' with "
+        + $"{4 * partitions} partitions, and run: actorbroker topics copy {Shell.Quote(topic)} {Shell.Quote($"{topic}-wide")} --by-key");
+}

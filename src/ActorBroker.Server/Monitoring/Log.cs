@@ -1,0 +1,25 @@
+using Microsoft.Extensions.Logging;
+
+namespace ActorBroker.Server.Monitoring;
+
+internal static partial class Log
+{
+    [LoggerMessage(9201, LogLevel.Information, "Alarm {Id} is firing: {Text}")]
+    public static partial void AlarmFiring(ILogger log, string id, string text);
+
+    [LoggerMessage(9202, LogLevel.Information, "Alarm {Id} is resolved")]
+    public static partial void AlarmResolved(ILogger log, string id);
+
+    [LoggerMessage(9203, LogLevel.Warning, "Alarms could not be delivered: {Reason} ({Count} such errors since the last line)")]
+    public static partial void AlarmsNotDelivered(ILogger log, string reason, int count);
+
+    [LoggerMessage(9204, LogLevel.Warning,
+        "The files of the history or the alarms could not be used: {Reason} ({Count} such errors since the last line)")]
+    public static partial void MonitorNotStored(ILogger log, string reason, int count);
+
+    [LoggerMessage(9205, LogLevel.Error, "Evaluating a reading of the cluster failed; the next reading will try again")]
+    public static partial void MonitorFailed(ILogger log, Exception cause);
+
+    [LoggerMessage(9206, LogLevel.Debug, "Some figures of the cluster are unknown: {Reason}")]
+    public static partial void FiguresUnknown(ILogger log, string reason);
+}

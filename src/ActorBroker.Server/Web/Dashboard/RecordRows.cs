@@ -1,0 +1,43 @@
+using System.Text.Json;
+using ActorBroker.Client.Consuming;
+using ActorBroker.Server.Commands;
+using ActorBroker.Server.Records;
+
+namespace ActorBroker.Server.Web.Dashboard;
+
+/// <summary>Turns records into what a page shows. The result has a limited size, however large the record is.</summary>
+internal sealed class RecordRows(RecordDecoders decoders)
+{
+    private const int PreviewBytes = 400;
+    private const int PreviewHeaders = 5;
+    private const int PreviewHeaderBytes = 80;
+
+    /// <summary>Larger keys and values are truncated, and can only be downloaded.</summary>
+    private const int DetailBytes = 512 << 10;
+    private const int DetailHeaders = 200;
+    private const int DetailHeaderBytes = 4 << 10;
+
+    public PageRows.Record RowOf(ConsumedRecord record) => new(
+        record.Partition.Partition, record.Offset.Value, record.TimestampMs,
+        decoders.Detect(record.Partition.Topic, record.Key, PreviewBytes), decoders.Detect(record.Partition.Topic, record.Value, PreviewBytes),
+        record.Value?.Length, HeadersOf(record, PreviewHeaders, PreviewHeaderBytes));
+
+    public PageRows.RecordDetails DetailsOf(ConsumedRecord record, PageRows.Reader[] readers)
+    {
+        var size = (record.Key?.Length ?? 0L) + (record.Value?.Length ?? 0)
+            + record.Headers.Sum(header => 1L + header.Key.Length + (header.Value?.Length ?? 0));
+        return new(
+            record.Partition.Topic, record.Partition.Partition, record.Offset.Value, record.TimestampMs, FieldOf(record.Key),
+            FieldOf(record.Value), HeadersOf(record, DetailHeaders, DetailHeaderBytes), record.Headers.Length,
+            size <= DetailBytes ? JsonSerializer.Serialize(RecordPrinter.ToJson(record)) : null, readers);
+
+        PageRows.Field? FieldOf(byte[]? bytes) =>
+            bytes is null ? null : new(bytes.Length, [.. decoders.Decode(record.Partition.Topic, bytes, DetailBytes)]);
+    }
+
+    private PageRows.Header[] HeadersOf(ConsumedRecord record, int count, int maxBytes) =>
+    [
+        .. record.Headers.Take(count).Select(header => new PageRows.Header(
+            string.Concat(header.Key.EnumerateRunes().Take(maxBytes)), decoders.Detect(record.Partition.Topic, header.Value, maxBytes))),
+    ];
+}

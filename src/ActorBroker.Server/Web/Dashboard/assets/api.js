@@ -1,0 +1,59 @@
+// Requests to the broker, and the command lines that most of them run.
+
+/** Who is signed in, and whether this browser may make changes. app.js fills it before it shows a page. */
+export const session = {};
+
+export async function request(path, body) {
+  const options = body && { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body) };
+  // The origin leaves out credentials in the page's address, which fetch would reject.
+  const response = await fetch(`${location.origin}/api/dashboard/${path}`, options)
+    .catch(() => { throw new Error('There is no connection to the broker.'); });
+  const result = await response.json().catch(() => ({}));
+  if (!response.ok) throw new Error(result.detail ?? `The broker responded with status ${response.status}.`);
+  return result;
+}
+
+/** A query string without the parameters that are not set. */
+export const parameters = values =>
+  new URLSearchParams(Object.entries(values).filter(([, value]) => value !== '' && value !== null && value !== undefined && value !== false));
+
+/**
+ * The arguments of a command: command('queues move', [from, to], { vhost, 'dry-run': true }). An array repeats its flag, and flags
+ * without a value are left out. Clients choose names, so one that looks like a flag must never act as one.
+ */
+export function command(verb, operands = [], flags = {}) {
+  const words = Object.entries(flags).flatMap(([name, values]) => [values].flat().flatMap(value => {
+    if (value === true) return [`--${name}`];
+    if (value === false || value === '' || value === null || value === undefined) return [];
+    return String(value).startsWith('-') ? [`--${name}=${value}`] : [`--${name}`, String(value)];
+  }));
+  const names = operands.map(String);
+  return [...verb.split(' '), ...names.some(name => name.startsWith('-')) ? [...words, '--', ...names] : [...names, ...words]];
+}
+
+/** Adds flags to the arguments of a command. */
+export function withFlags(words, ...flags) {
+  const end = words.includes('--') ? words.indexOf('--') : words.length;
+  return words.toSpliced(end, 0, ...flags);
+}
+
+const withoutPrefixes = errors => errors.replace(/^(error|warning): /gm, '').trim();
+
+/** Runs a command that changes nothing. Returns { command, data, warning } or { command, error }. */
+export async function query(words) {
+  try {
+    const { exitCode, output, errors } = await request('query?' + new URLSearchParams(withFlags(words, '--json').map(word => ['arg', word])));
+    if (exitCode !== 0 && output === '') return { command: words, error: withoutPrefixes(errors) };
+    return { command: words, data: JSON.parse(output), warning: withoutPrefixes(errors) };
+  } catch (error) {
+    return { command: words, error: error.message };
+  }
+}
+
+/** Runs a command that changes something. Returns what it has printed, or throws that. */
+export async function run(words, input) {
+  const { exitCode, output, errors } = await request('commands', { arguments: words, input });
+  const text = `${output}\n${withoutPrefixes(errors)}`.trim();
+  if (exitCode !== 0) throw new Error(text);
+  return text;
+}
