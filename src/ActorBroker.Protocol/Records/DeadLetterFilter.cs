@@ -1,4 +1,5 @@
 using System.Text;
+using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Protocol.Records;
 
@@ -9,15 +10,25 @@ namespace ActorBroker.Protocol.Records;
 /// <param name="Key">The record's key as text.</param>
 /// <param name="SinceMs">The earliest time of the failure, inclusive.</param>
 /// <param name="UntilMs">The latest time of the failure, exclusive.</param>
+/// <param name="Cause">The id of a <see cref="FailureCause"/>.</param>
+/// <param name="Offsets">The positions of the letters in their dead-letter topic or queue, without duplicates.</param>
 internal sealed record DeadLetterFilter(
     string? Origin = null, string? Group = null, string? Reason = null, string? Key = null, long SinceMs = long.MinValue,
-    long UntilMs = long.MaxValue)
+    long UntilMs = long.MaxValue, [Versions("1+")] string? Cause = null, [Versions("1+")] DeadLetterFilter.Position[]? Offsets = null)
 {
+    /// <summary>The limit for <see cref="Offsets"/>, which is searched for each letter.</summary>
+    public const int MaxOffsets = 1000;
+
+    /// <param name="Partition">The partition, which is 0 in a queue.</param>
+    public readonly record struct Position(int Partition, Offset Offset);
+
     /// <param name="info">Null if the record is not a dead letter.</param>
-    public bool Matches(DeadLetterInfo? info, byte[]? key, long timestampMs) =>
-        (Origin is null || Origin == info?.Topic) && (Group is null || Group == info?.Group) && HasReason(info)
+    public bool Matches(Position position, DeadLetterInfo? info, byte[]? key, long timestampMs) =>
+        (Offsets is null || Array.IndexOf(Offsets, position) >= 0)
+        && (Origin is null || Origin == info?.Topic) && (Group is null || Group == info?.Group) && HasReason(info)
         && (Key is null || (key is not null && Encoding.UTF8.GetBytes(Key).AsSpan().SequenceEqual(key)))
-        && timestampMs >= SinceMs && (timestampMs < UntilMs || UntilMs == long.MaxValue);
+        && timestampMs >= SinceMs && (timestampMs < UntilMs || UntilMs == long.MaxValue)
+        && (Cause is null || Cause == FailureCause.IdOf(info));
 
     private bool HasReason(DeadLetterInfo? info)
     {

@@ -8,7 +8,7 @@ internal interface IQueueScan
 {
     bool WantsMore { get; }
 
-    /// <summary>How the messages without a copy are settled.</summary>
+    /// <summary>How the last examined message is settled, if <see cref="Examine"/> returned no copy of it.</summary>
     Settlement Settlement => Settlement.Unsent;
 
     /// <summary>Notes the number of ready messages. Only the first call counts.</summary>

@@ -27,14 +27,28 @@ internal sealed class QueueRedrive(RedriveQueueRequest request, Func<string, str
     /// <summary>The ready messages at the start, or null before the first message.</summary>
     private long? _messages;
     private long _examined;
+    private long _selected;
     private long _moved;
     private long _returnedBytes;
 
     /// <summary>Returns how an obstacle names an origin.</summary>
     public Func<string, string> DisplayNameOf { get; init; } = static name => name;
 
+    public Settlement Settlement { get; private set; } = Settlement.Unsent;
+
     public bool WantsMore => _examined < Math.Min(request.MaxExamined, _messages ?? long.MaxValue) && _examined - _moved < MaxHeld
+        && _selected < (request.Filter.Offsets?.Length ?? long.MaxValue)
         && (request.MaxReturned <= 0 || (_letters.Count < request.MaxReturned && _returnedBytes < MaxReturnedBytes));
+
+    /// <summary>Returns why the fields of a request contradict each other or exceed a limit, or null if the request is valid.</summary>
+    public static string? ProblemWith(RedriveQueueRequest request) => request switch
+    {
+        { Filter.Offsets.Length: > DeadLetterFilter.MaxOffsets } => $"A request can select at most {DeadLetterFilter.MaxOffsets} offsets.",
+        { Discards: true, Targets.Length: > 0 } or { Discards: true, Replacement: not null } =>
+            "A request can't both discard messages and send them to their origins.",
+        { Replacement: not null, Filter.Offsets: not [_] } => "A request with a replacement value must select exactly one offset.",
+        _ => null,
+    };
 
     /// <summary>Returns the headers of the record that a redrive sends.</summary>
     public static RecordHeader[] HeadersOf(RecordHeader[] letter, DeadLetterInfo info, byte[]? key) =>
@@ -42,17 +56,26 @@ internal sealed class QueueRedrive(RedriveQueueRequest request, Func<string, str
 
     public void Counted(long messages) => _messages ??= messages;
 
-    /// <returns>The record that the caller must publish before it calls <see cref="Published"/>, or null if the message stays.</returns>
+    /// <returns>The record that the caller must publish before it calls <see cref="Published"/>, or null if it publishes none.</returns>
     public (string Origin, RecordCopy Record)? Examine(Offset offset, RecordCopy record, long nowMs)
     {
         _examined++;
+        Settlement = Settlement.Unsent;
         var view = record.View;
         var headers = view.Headers.ToArray();
         var key = view.HasKey ? view.Key.ToArray() : null;
         var value = view.HasValue ? view.Value.ToArray() : null;
         var info = DeadLetterInfo.Read(headers);
-        if (!request.Filter.Matches(info, key, view.TimestampMs)) return null;
-        if (request.MaxReturned > 0) Describe(offset, view.TimestampMs, key, info);
+        if (!request.Filter.Matches(new(0, offset), info, key, view.TimestampMs)) return null;
+        _selected++;
+        if (request.MaxReturned > 0) Describe(offset, view.TimestampMs, key, value, info);
+        if (request.Discards)
+        {
+            Settlement = Settlement.Accept;
+            Count(origin: null, obstacle: null, isMoved: true);
+            return null;
+        }
+
         if (Redrive.ObstacleOf(info, key, value) is { } unsendable)
         {
             Count(origin: null, unsendable, isMoved: false);
@@ -68,7 +91,7 @@ internal sealed class QueueRedrive(RedriveQueueRequest request, Func<string, str
         }
 
         key = Redrive.KeyOf(info, key);
-        return (origin, RecordCopy.Of(offset, nowMs, Optional(key), Optional(value), HeadersOf(headers, info, key)));
+        return (origin, RecordCopy.Of(offset, nowMs, Optional(key), Optional(request.Replacement ?? value), HeadersOf(headers, info, key)));
     }
 
     (string Target, RecordCopy Record)? IQueueScan.Examine(Delivered message, RecordCopy record, long nowMs) =>
@@ -90,10 +113,12 @@ internal sealed class QueueRedrive(RedriveQueueRequest request, Func<string, str
     private void Count(string? origin, string? obstacle, bool isMoved) =>
         _outcomes[(origin, obstacle, isMoved)] = _outcomes.GetValueOrDefault((origin, obstacle, isMoved)) + 1;
 
-    private void Describe(Offset offset, long timestampMs, byte[]? key, DeadLetterInfo? info)
+    private void Describe(Offset offset, long timestampMs, byte[]? key, byte[]? value, DeadLetterInfo? info)
     {
         var headers = info is null ? [] : (info with { History = null }).ToHeaders([], topic: null);
-        _letters.Add(new(offset, timestampMs, key, Array.ConvertAll(headers, header => new Header(header.Key, header.Value))));
-        _returnedBytes += (key?.Length ?? 0) + headers.Sum(header => header.Key.Length + header.Value!.Length);
+        var described = Array.ConvertAll(headers, header => new Header(header.Key, header.Value));
+        var start = request.MaxValueBytes > 0 ? value?[..Math.Min(value.Length, request.MaxValueBytes)] : null;
+        _letters.Add(new(offset, timestampMs, key, described, start, value?.Length ?? 0));
+        _returnedBytes += (key?.Length ?? 0) + (start?.Length ?? 0) + headers.Sum(header => header.Key.Length + header.Value!.Length);
     }
 }

@@ -42,6 +42,43 @@ public sealed class QueueRedriveProperties
         }).Check(Runs.Of(100));
 
     [Fact]
+    public void A_discard_removes_only_the_selected_offsets_and_ends_after_the_last() => Prop.ForAll<byte, byte[]>((first, others) =>
+    {
+        long[] selected = [.. others.Append(first).Distinct().Order().Select(offset => (long)offset)];
+        var filter = new DeadLetterFilter(Offsets: Array.ConvertAll(selected, offset => new DeadLetterFilter.Position(0, new(offset))));
+        var discard = new QueueRedrive(new("parked", filter, [], long.MaxValue, 0, 0, Discards: true), _ => null);
+        discard.Counted(1000);
+        List<long> removed = [];
+        for (var i = 0; discard.WantsMore; i++)
+        {
+            Assert.Null(discard.Examine(new(i), LetterOf("open", DeadLetterReason.Rejected), 0));
+            if (discard.Settlement is Settlement.Accept) removed.Add(i);
+        }
+
+        Assert.Equal(selected, removed);
+        Assert.Equal(selected[^1] + 1, discard.ToResponse().Examined);
+    }).Check(Runs.Of(100));
+
+    [Fact]
+    public void A_request_that_an_older_broker_would_widen_needs_version_1_and_a_contradictory_one_is_rejected()
+    {
+        var plain = new RedriveQueueRequest("parked", new(Origin: "open"), ["open"], long.MaxValue, 0, 0);
+        RedriveQueueRequest[] invalid =
+        [
+            plain with { Discards = true }, plain with { Replacement = [1] },
+            plain with { Filter = new(Offsets: new DeadLetterFilter.Position[DeadLetterFilter.MaxOffsets + 1]) },
+        ];
+        Assert.Equal(0, plain.MinVersion);
+        Assert.Null(QueueRedrive.ProblemWith(plain));
+        Assert.All(invalid, request => Assert.NotNull(QueueRedrive.ProblemWith(request)));
+        Assert.All(invalid.Append(plain with { Filter = new(Cause: "c") }), request => Assert.Equal(1, request.MinVersion));
+    }
+
+    [Fact]
+    public void The_id_of_a_cause_is_the_same_in_every_release() =>
+        Assert.Equal("0e40d3911102676f", FailureCause.IdOf(new(DeadLetterReason.Failed, "boom") { Topic = "jobs" }));
+
+    [Fact]
     public void A_scan_holds_a_limited_number_of_messages()
     {
         var redrive = new QueueRedrive(new RedriveQueueRequest("parked", new(), [], long.MaxValue, 0, 0), _ => null);

@@ -20,6 +20,7 @@ internal sealed class RedriveQueueHandler(LocalQueues queues) : ApiHandler<Redri
 
     protected override async ValueTask<RedriveQueueResponse> HandleAsync(RedriveQueueRequest request, RequestContext context)
     {
+        if (QueueRedrive.ProblemWith(request) is { } problem) return RedriveQueueResponse.Failed(ErrorCode.InvalidRequest, problem);
         if (queues.Image.Queue(request.Queue) is not { } queue)
             return RedriveQueueResponse.Failed(ErrorCode.UnknownTopicOrPartition, $"Queue '{request.Queue}' does not exist.");
         if (queue.Owner.Length > 0 && request.MaxExamined > 0)
