@@ -16,6 +16,12 @@ internal sealed record ClusterLoad(ImmutableArray<ClusterLoad.Broker> Brokers, I
     {
         /// <summary>The plan adds replicas up to this number, if there are enough brokers.</summary>
         public int MinReplicas { get; init; }
+
+        /// <summary>The plan removes replicas down to this number.</summary>
+        public int MaxReplicas { get; init; } = int.MaxValue;
+
+        /// <summary>The current leader, if it is known. A plan that removes replicas keeps this one where possible.</summary>
+        public BrokerId Leader { get; init; } = BrokerId.None;
     }
 
     /// <summary>The partitions for which a balance must wait, because a replica that could catch up is not in sync. Copying would slow

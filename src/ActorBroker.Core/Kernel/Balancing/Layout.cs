@@ -110,6 +110,12 @@ internal sealed class Layout
             host.Add(this);
         }
 
+        public void Remove(Host host)
+        {
+            _hosts.Remove(host);
+            host.Remove(this);
+        }
+
         public void Move(Host from, Host to)
         {
             _hosts[_hosts.IndexOf(from)] = to;

@@ -4,7 +4,7 @@ using static ActorBroker.Core.Balancing.Layout;
 
 namespace ActorBroker.Core.Balancing;
 
-/// <summary>The one rule for moving existing replicas: for a balance, a decommission, and the growth of internal topics.</summary>
+/// <summary>The one rule for moving existing replicas: for a balance, a decommission, and a change of the replication factor.</summary>
 /// <remarks>
 /// The goals, of which a later one never harms an earlier one:
 /// <list type="number">
@@ -52,6 +52,18 @@ internal sealed class ReplicaBalance
         return balance.Moves(balance.Replicas());
     }
 
+    /// <summary>Gives each partition of a topic this number of replicas, as far as there are usable brokers. It only adds or only removes
+    /// replicas of a partition, and changes no other topic.</summary>
+    public static ImmutableArray<ReplicaMove> Resize(ClusterLoad load, string topic, int replicationFactor)
+    {
+        Invariant.Holds(replicationFactor >= 1);
+        // A decommission moves the replicas of its broker itself.
+        var brokers = load.Brokers.Select(b => b.Use == BrokerUse.Leaving ? b with { Use = BrokerUse.Away } : b);
+        var partitions = load.Partitions.Select(
+            p => p.Id.Topic == topic ? p with { MinReplicas = replicationFactor, MaxReplicas = replicationFactor } : p);
+        return Repair(new([.. brokers], [.. partitions]));
+    }
+
     /// <summary>Reaches all goals.</summary>
     /// <param name="maxSteps">Limits the work for the last three goals. The next plan continues the work.</param>
     public static ImmutableArray<ReplicaMove> Plan(ClusterLoad load, int maxSteps = int.MaxValue)
@@ -73,7 +85,13 @@ internal sealed class ReplicaBalance
         foreach (var leaving in partition.Hosts.Where(h => h.Use == BrokerUse.Leaving).ToList())
             if (BestFor(partition, leaving) is { } other) partition.Move(leaving, other);
         while (partition.Hosts.Count < partition.Before.MinReplicas && BestFor(partition, null) is { } added) partition.Add(added);
+        while (partition.Hosts.Count > partition.Before.MaxReplicas) partition.Remove(LeastNeeded(partition));
     }
+
+    /// <summary>Replicas that are out of sync go first, so the remaining ones have all acknowledged records.</summary>
+    private static Host LeastNeeded(Placed partition) => partition.Hosts.MaxBy(h => (
+        !partition.Before.Isr.Contains(h.Id), h.Use != BrokerUse.Usable, h.Id != partition.Before.Leader, partition.InRackOf(h, h),
+        h != partition.Hosts[0], h.Count, h.CountOfTopic(partition)))!;
 
     /// <returns>Null if all usable brokers have a replica of the partition.</returns>
     private Host? BestFor(Placed partition, Host? replaced) => _layout.Usable.Where(h => !partition.IsOn(h))
