@@ -36,6 +36,45 @@ internal sealed class TopicAdmin(KafkaClient client)
         client.ControllerAsync, new CreatePartitionsRequest([new(name, count, null)], TimeoutMs) { AsOwner = asOwner },
         r => ThrowIfError(name, r.Results[0].ErrorCode, r.Results[0].ErrorMessage), cancellation);
 
+    /// <summary>Deletes the records below an offset in each partition. The request is idempotent, so a retry repeats all of it.</summary>
+    /// <returns>The result of each partition: its new log start offset, or its last error.</returns>
+    public async Task<Dictionary<TopicPartition, DeleteRecordsResponse.Partition>> DeleteRecordsAsync(
+        IReadOnlyDictionary<TopicPartition, Offset> before, CancellationToken cancellation)
+    {
+        Dictionary<TopicPartition, DeleteRecordsResponse.Partition> results = [];
+        try
+        {
+            return await Retry.RunAsync(client.Options, async token =>
+            {
+                var metadata = await client.RefreshAsync([.. before.Keys.Select(p => p.Topic).Distinct()], token);
+                foreach (var led in before.Keys.GroupBy(metadata.LeaderOf)) await SendAsync(led.Key, led, token);
+                KafkaException.ThrowIfError(results.Values.Select(result => result.ErrorCode).FirstOrDefault(ErrorTexts.IsRetriable));
+                return results;
+            }, cancellation);
+        }
+        catch (KafkaException) when (results.Count == before.Count)
+        {
+            return results; // The retries have ended. Some partitions may have lost their records, which the caller must learn.
+        }
+
+        async Task SendAsync(BrokerId leader, IEnumerable<TopicPartition> partitions, CancellationToken token)
+        {
+            if (leader.IsNone)
+            {
+                foreach (var id in partitions) results[id] = new(id.Partition, Offset.None, ErrorCode.LeaderNotAvailable);
+                return;
+            }
+
+            var topics = partitions.GroupBy(p => p.Topic, p => new DeleteRecordsRequest.Partition(p.Partition, before[p]))
+                .Select(topic => new DeleteRecordsRequest.Topic(topic.Key, [.. topic]));
+            var connection = await client.BrokerAsync(leader, Purpose.General, token);
+            // The broker must give up first, so that its response says which partitions have timed out.
+            var response = await connection.SendAsync(new DeleteRecordsRequest([.. topics], TimeoutMs / 2), token);
+            foreach (var topic in response.Topics)
+                foreach (var partition in topic.Partitions) results[new(topic.Name, partition.Index)] = partition;
+        }
+    }
+
     public Task SetKindAsync(string name, TopicKind kind, string owner, CancellationToken cancellation) => client.SendAsync(
         client.ControllerAsync, new AlterTopicKindRequest(name, kind, owner), r => ThrowIfError(name, r.ErrorCode, r.ErrorMessage),
         cancellation);

@@ -77,7 +77,7 @@ internal static class Cli
         {
             TopicsCreate.Create(io), TopicsCommands.List(io), TopicsDescribe.Create(io), TopicsCommands.Alter(io),
             TopicsReassign.Create(io), TopicsElectLeaders.Create(io), TopicsCopy.Create(io), TopicsKind.Set(io), TopicsKind.Remove(io),
-            TopicsCommands.Delete(io),
+            TopicsDeleteRecords.Create(io), TopicsCommands.Delete(io),
         },
         ProduceCommand.Create(io),
         ConsumeCommand.Create(io),
@@ -86,9 +86,9 @@ internal static class Cli
             GroupsList.Create(io), GroupsDescribe.Create(io), GroupsCommands.History(io), GroupsCommands.Alter(io),
             GroupsResetOffsets.Create(io), GroupsDeleteOffsets.Create(io), GroupsCommands.Delete(io),
         },
-        new("dlq", "List and show dead letters, and send them back to their topics or queues")
+        new("dlq", "Inspect dead letters, and send them back to their topics or queues, or discard them")
         {
-            DlqCommands.List(io), DlqCommands.Show(io), DlqRedrive.Create(io),
+            DlqList.Create(io), DlqSummary.Create(io), DlqShow.Create(io), DlqRedrive.Create(io), DlqDiscard.Create(io),
         },
         new("exchanges", "Create, list, bind and delete exchanges, which send records on to topics")
         {
@@ -145,6 +145,10 @@ internal static class Cli
         TopCommand.Create(io),
         LogDirsCommand.Create(io),
         LogCommand.Create(io),
+        new("profiles", "Store the addresses and credentials of clusters under names")
+        {
+            ProfilesCommands.Set(io), ProfilesCommands.List(io), ProfilesCommands.Use(io), ProfilesCommands.Delete(io),
+        },
         CompletionCommand.Create(io));
 
     private static RootCommand Root(params Command[] commands)

@@ -8,10 +8,11 @@ namespace ActorBroker.Server.Commands;
 internal sealed class ClusterVerb(CommandIo io, string name, string description) : Verb(name, description)
 {
     /// <summary>The environment variable with the brokers of commands without <c>--bootstrap-server</c>.</summary>
-    private const string DefaultServers = "ACTORBROKER_BOOTSTRAP_SERVERS";
+    public const string DefaultServers = "ACTORBROKER_BOOTSTRAP_SERVERS";
 
     // The method Runs sets these fields before any code reads them.
     private Flag<string?> _bootstrap = null!, _zookeeper = null!, _config = null!;
+    private Flag<string?> _profile = null!;
     private Flag<bool> _json = null!;
 
     public bool IsJson => _json.Value;
@@ -49,16 +50,23 @@ internal sealed class ClusterVerb(CommandIo io, string name, string description)
         _zookeeper = Flag<string?>(
             "--zookeeper", "Deprecated: there is no ZooKeeper; the command connects to a broker on the same host", hidden: true);
         _config = Flag<string?>("--command-config, --consumer.config, --producer.config", "A file of client properties, key=value", "FILE");
+        _profile = Flag<string?>(
+            "--profile", $"A stored connection profile; default: {ProfileChoice.Variable}, or the one set by profiles use", "NAME");
         _json = Switch("--json", "Write JSON, for programs");
         return base.Runs(run);
     }
 
-    /// <summary>The settings of the environment and of the file.</summary>
+    /// <summary>The settings of the environment, the profile and the file.</summary>
     /// <param name="flag">A flag with further settings, which override those of the environment and the file.</param>
     /// <exception cref="UsageException">The file can't be read, or the flag is not KEY=VALUE.</exception>
     /// <exception cref="ClientConfigException">There is no such key.</exception>
-    public ClientSettings Settings(Flag<string[]>? flag = null) =>
-        SettingsOf(ServersOfEnvironment, KeyValues.ReadFile(_config.Value).Concat(flag is null ? [] : KeyValues.Of(flag)));
+    public ClientSettings Settings(Flag<string[]>? flag = null)
+    {
+        List<KeyValuePair<string, string>> given = [.. KeyValues.ReadFile(_config.Value), .. flag is null ? [] : KeyValues.Of(flag)];
+        var namesServers = (_bootstrap.Value ?? _zookeeper.Value) is not null || Profile.ServersOf(given) is not null;
+        var profile = ProfileChoice.Of(io.Variables, _profile.Value, namesServers);
+        return SettingsOf(ServersOfEnvironment, [.. profile?.Properties ?? [], .. given]);
+    }
 
     /// <exception cref="UsageException">The bootstrap servers are not a list of addresses.</exception>
     /// <exception cref="ClientConfigException">A value is not allowed.</exception>

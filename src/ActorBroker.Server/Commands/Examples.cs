@@ -13,7 +13,11 @@ internal static class Examples
             ["topics create orders --partitions 3", "topics create prices --config cleanup.policy=compact", "topics create topic --delays"],
         ["topics list"] = ["topics list --bootstrap-server broker1:9092,broker2:9092", "topics list --kinds"],
         ["topics describe"] = ["topics describe orders", "topics describe --under-replicated-partitions"],
-        ["topics alter"] = ["topics alter orders --partitions 6", "topics alter orders --config retention.ms=86400000"],
+        ["topics alter"] =
+        [
+            "topics alter orders --partitions 6", "topics alter orders --config retention.ms=86400000",
+            "topics alter orders --replication-factor 3 --throttle 10000000 --wait",
+        ],
         ["topics reassign"] =
         [
             "topics reassign orders --partition 0 --replica-assignment 2:3:1 --throttle 10000000 --wait", "topics reassign --list",
@@ -23,15 +27,22 @@ internal static class Examples
         ["topics copy"] = ["topics copy orders orders-wide --by-key", "topics copy orders orders --to-bootstrap-server other:9092"],
         ["topics set-kind"] = ["topics set-kind shop-counts-changelog --kind changelog --owner shop-counts"],
         ["topics remove-kind"] = ["topics remove-kind shop-counts-changelog"],
+        ["topics delete-records"] =
+        [
+            "topics delete-records orders --before-time 2026-01-31T00:00:00", "topics delete-records orders --all --execute",
+            "topics delete-records orders --partition 0 --before-offset 1000 --execute",
+        ],
         ["topics delete"] = ["topics delete orders"],
         ["produce"] =
         [
             "produce orders", "produce orders --key-separator : --file orders.txt", "produce orders --acks all --compression-codec zstd",
+            "produce orders --input-format json --file orders.jsonl",
+            "produce images --input-format binary --file logo.png --key logo --header content-type=image/png",
         ],
         ["consume"] =
         [
             "consume orders --from-beginning", "consume orders --group readers --property print.key=true",
-            "consume orders --partition 0 --offset -10 --max-messages 10 --json",
+            "consume orders --partition 0 --offset -10 --max-messages 10 --json", "consume orders --from-time 2026-01-31T12:00:00",
         ],
         ["groups list"] = ["groups list --state"],
         ["groups describe"] = ["groups describe readers", "groups describe --all-groups --state"],
@@ -45,8 +56,15 @@ internal static class Examples
         ["groups delete-offsets"] = ["groups delete-offsets readers --topic orders:2"],
         ["groups delete"] = ["groups delete readers"],
         ["dlq list"] = ["dlq list"],
-        ["dlq show"] = ["dlq show dlq.orders", "dlq show dlq.orders --group workers --max-messages 10"],
-        ["dlq redrive"] = ["dlq redrive dlq.orders --dry-run", "dlq redrive parked --origin mails --reason expired"],
+        ["dlq summary"] = ["dlq summary", "dlq summary dlq.orders --max-examined 100000"],
+        ["dlq show"] =
+            ["dlq show dlq.orders --pending", "dlq show dlq.orders --group workers --max-messages 10", "dlq show parked --values"],
+        ["dlq redrive"] =
+        [
+            "dlq redrive dlq.orders --dry-run", "dlq redrive parked --origin mails --reason expired",
+            "dlq redrive dlq.orders --offsets 0:17 --edit",
+        ],
+        ["dlq discard"] = ["dlq discard dlq.orders --reason expired --dry-run", "dlq discard parked --offsets 0:17,0:21"],
         ["exchanges create"] =
         [
             "exchanges create orders --type topic", "exchanges create mails --type fanout --alternate unrouted",
@@ -141,6 +159,14 @@ internal static class Examples
         ["log verify"] = ["log verify", "log verify orders --partition 0 --compare"],
         ["log accept-loss"] = ["log accept-loss --all", "log accept-loss orders --partition 0 --execute"],
         ["log export-quarantine"] = ["log export-quarantine --data data", "log export-quarantine orders --data data --json"],
+        ["profiles set"] =
+        [
+            "profiles set local --bootstrap-server 127.0.0.1:9092",
+            "profiles set prod --bootstrap-server broker1:9093 --command-config admin.properties",
+        ],
+        ["profiles list"] = ["profiles list"],
+        ["profiles use"] = ["profiles use prod", "profiles use --none"],
+        ["profiles delete"] = ["profiles delete prod"],
         ["completion"] = ["completion bash >> ~/.bashrc"],
     };
 

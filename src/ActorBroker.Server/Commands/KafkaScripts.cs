@@ -56,6 +56,7 @@ internal static class KafkaScripts
         if (script == "kafka-server-start") return ServerStart(args[1..]);
         if (script == "kafka-features") return Features(args[1..]);
         if (script == "kafka-reassign-partitions") return ["topics", "reassign", .. args[1..]];
+        if (script == "kafka-delete-records") return ["topics", "delete-records", "--kafka-lines", "--execute", .. args[1..]];
         if (script == "kafka-cluster") args = [.. args.Select(arg => arg is "--config" or "-c" ? "--command-config" : arg)];
         if (script == "zookeeper-shell" && args is [_, var server, "ls", "/brokers/ids"]) return ["cluster", "ids", "--zookeeper", server];
         if (script == "kafka-metadata-quorum") return QuorumOf(args[1..]);

@@ -159,6 +159,53 @@ public sealed class QueueRedriveTests : IAsyncLifetime
         Assert.InRange(response.ThrottleTimeMs, 1, int.MaxValue);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Letters_are_grouped_inspected_edited_and_discarded(bool isDurable)
+    {
+        await _user.Channel.QueueDeclareAsync("parked", isDurable, exclusive: false, autoDelete: false);
+        await _user.DeclareAsync("Shop:Mails", ToParked);
+        await _user.DeclareAsync("jobs", ToParked);
+        await _user.PublishAsync("Shop:Mails", "m0", "m1");
+        await RejectAsync("Shop:Mails", 2, parked: 2);
+        await _user.PublishAsync("jobs", "j2", "j3", "j4");
+        await RejectAsync("jobs", 3, parked: 5);
+
+        var causes = (await RunAsync("dlq summary --json")).Json.EnumerateArray().ToList();
+        Assert.Equal([3, 2], causes.Select(cause => cause.GetProperty("count").GetInt32()));
+        Assert.True(causes[1].GetProperty("isQueue").GetBoolean());
+        var mails = $"{causes[1].GetProperty("source")} {string.Join(' ', causes[1].GetProperty("filter").EnumerateArray())}";
+        Assert.StartsWith("Would discard 2 ", (await RunAsync($"dlq discard {mails} --dry-run")).Out, StringComparison.Ordinal);
+        Assert.StartsWith("Discarded 2 ", (await RunAsync($"dlq discard {mails}")).Out, StringComparison.Ordinal);
+
+        var shown = await RunAsync("dlq show parked --offsets 0:3 --values --json");
+        Assert.Equal("j3", Assert.Single(shown.Json.EnumerateArray()).GetProperty("value").GetString());
+        var edited = await RunAsync("dlq redrive parked --offsets 0:3 --edit --json", input: "repaired");
+        Assert.Equal(1, edited.Json.GetProperty("sent").GetInt32());
+        Assert.Empty(shown.Error + edited.Error);
+        await RunAsync("dlq discard parked --offsets 0:3", exit: 1);
+        await RunAsync("dlq discard parked --offsets 0:4");
+
+        Assert.Contains("queues purge", (await RunAsync("dlq discard jobs --all", exit: 1)).Error, StringComparison.Ordinal);
+        Assert.Equal(["repaired"], await _user.DrainAsync("jobs"));
+        Assert.Equal(["j2"], await _user.DrainAsync("parked"));
+    }
+
+    [Fact]
+    public async Task A_queue_with_more_letters_than_one_scan_holds_is_discarded_completely()
+    {
+        const int count = 10_500;
+        await _user.DeclareAsync("parked");
+        var letters = string.Concat(Enumerable.Repeat("__dlq.errors.topic:jobs\tx\n", count));
+        await RunAsync("produce parked --property parse.headers=true", input: letters);
+        await UntilParkedAsync(count);
+
+        foreach (var line in (string[])["dlq discard parked --all --dry-run --json", "dlq discard parked --origin jobs --json"])
+            Assert.Equal(count, (await RunAsync(line)).Json.GetProperty("discarded").GetInt32());
+        await UntilParkedAsync(0);
+    }
+
     private static string[] Words(string line) => line.Split(' ', StringSplitOptions.RemoveEmptyEntries);
 
     private async Task RejectAsync(string queue, int count, int parked)

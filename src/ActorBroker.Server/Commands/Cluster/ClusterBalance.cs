@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using System.CommandLine;
 using ActorBroker.Client;
 using ActorBroker.Client.Admin;
-using ActorBroker.Client.Connections;
 using ActorBroker.Core.Balancing;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
@@ -31,7 +30,7 @@ internal static class ClusterBalance
                 throw new KafkaException(
                     ErrorCode.ReassignmentInProgress,
                     $"{moving} partitions are being reassigned. Wait until topics reassign --list is empty.");
-            var load = await ReadAsync(client, reassignments, cancellation);
+            var load = await reassignments.LoadAsync(cancellation);
             if (load.Lagging().FirstOrDefault() is { } lagging)
             {
                 io.Fail($"A balance needs all replicas in sync, and those of {lagging.Id} are not. actorbroker cluster status says why.");
@@ -56,20 +55,6 @@ internal static class ClusterBalance
             if (!output.IsJson) output.Line("The cluster is balanced.");
             return ExitCode.Ok;
         });
-    }
-
-    private static async Task<ClusterLoad> ReadAsync(KafkaClient client, Reassignments reassignments, CancellationToken cancellation)
-    {
-        var brokers = (await new ClusterAdmin(client).DescribeAsync(cancellation)).Brokers;
-        var topics = await new TopicAdmin(client).AllAsync(cancellation);
-        var sizes = await reassignments.SizesAsync(null, cancellation);
-        return new(
-            [.. brokers.Select(b => new ClusterLoad.Broker(
-                b.BrokerId, b.Rack, b.IsDraining ? BrokerUse.Leaving : b.IsFenced ? BrokerUse.Away : BrokerUse.Usable))],
-            [.. from topic in topics
-                from p in topic.Partitions
-                let id = new TopicPartition(topic.Name!, p.Index)
-                select new ClusterLoad.Partition(id, [.. p.ReplicaNodes], [.. p.IsrNodes], sizes[id].Max(size => (long?)size.Bytes) ?? 0)]);
     }
 
     private static void Write(Output output, ClusterLoad load, ImmutableArray<ReplicaMove> moves, bool isExecuted)

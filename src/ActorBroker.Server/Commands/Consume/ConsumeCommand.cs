@@ -32,6 +32,8 @@ internal static class ConsumeCommand
         var partition = command.Flag<int?>("--partition", "Read only this partition");
         var offset = command.Flag<string?>(
             "--offset", "Where to start: a number, earliest or latest; a negative number counts from the end");
+        var fromTime = command.Flag<string?>(
+            "--from-time", "Start with the first record at or after this time, such as 2026-01-31T12:00:00; UTC without a zone", "TIME");
         var key = command.Flag<string?>("--key", "Print only records with this key; fast if the topic has key.index.enable");
         var maxMessages = command.Flag<long?>("--max-messages", "End after this number of records");
         var timeout = command.Flag<long?>("--timeout-ms", "End when no record arrives for this time");
@@ -59,7 +61,12 @@ internal static class ConsumeCommand
                 topic.SplitAtCommas(),
                 include.Value, partition.Value, offset.Value,
                 key.Value is { } text ? Encoding.UTF8.GetBytes(text) : null,
-                maxMessages.Value ?? long.MaxValue, timeout.Value, new ConsumerOptions(settings));
+                maxMessages.Value ?? long.MaxValue, timeout.Value, new ConsumerOptions(settings))
+            {
+                FromTimeMs = TimeFlag.MillisecondsOf(fromTime),
+            };
+            if (fromTime.Value is not null && (sharing is not null || fromBeginning.Value || offset.Value is not null))
+                throw new UsageException("--from-time can't be combined with --share-group, --from-beginning or --offset");
             if (sharing is not null && fromBeginning.Value)
                 throw new UsageException(
                     $"A share group decides itself where it starts: groups alter {sharing} --config share.auto.offset.reset=earliest");

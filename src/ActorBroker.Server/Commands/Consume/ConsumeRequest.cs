@@ -14,6 +14,9 @@ internal sealed record ConsumeRequest(
     string[] Topics, string? Include, int? Partition, string? StartAt, byte[]? Key, long MaxMessages, long? TimeoutMs,
     ConsumerOptions Options)
 {
+    /// <summary>The value of --from-time, or null.</summary>
+    public long? FromTimeMs { get; init; }
+
     /// <summary>True if the group assigns the partitions.</summary>
     public bool Subscribes => Include is not null || (Options.GroupId is not null && Partition is null);
 
@@ -26,6 +29,8 @@ internal sealed record ConsumeRequest(
         if (Include is not null && Options.GroupId is null) throw new UsageException("--include needs a --group");
         if (StartAt is not null && Options.GroupId is not null && Partition is null)
             throw new UsageException("--offset with a --group needs --partition");
+        if (FromTimeMs is not null && Subscribes)
+            throw new UsageException("--from-time with a --group needs --partition. To move a group: groups reset-offsets --to-datetime");
         if (StartAt is not (null or "earliest" or "latest")
             && !long.TryParse(StartAt, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out _))
             throw new UsageException($"--offset: '{StartAt}' is neither a number nor earliest nor latest");
@@ -35,6 +40,8 @@ internal sealed record ConsumeRequest(
     public async Task<Dictionary<TopicPartition, Offset>> StartsAsync(KafkaClient client, CancellationToken cancellation)
     {
         List<TopicPartition> partitions = [.. Topics.Distinct().SelectMany(topic => TopicLookup.PartitionsOf(client, topic, Partition))];
+        if (FromTimeMs is { } timeMs)
+            return await (await TopicRange.OfAsync(client, partitions, Options, cancellation)).OffsetsAtAsync(timeMs, cancellation);
         if (StartAt is null) return partitions.ToDictionary(p => p, _ => Offset.None);
         // For earliest and latest, the number stays 0.
         _ = long.TryParse(StartAt, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number);

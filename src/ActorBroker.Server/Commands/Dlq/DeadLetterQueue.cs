@@ -2,6 +2,7 @@ using ActorBroker.Client;
 using ActorBroker.Client.Admin;
 using ActorBroker.Client.Connections;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Server.Management;
@@ -13,6 +14,9 @@ internal sealed class DeadLetterQueue(KafkaClient client, DescribeExchangesRespo
 {
     /// <summary>The broker may need twice this time and some seconds, which must be less than <c>request.timeout.ms</c>.</summary>
     private const int ScanMs = 8_000;
+
+    /// <summary>The name in the cluster.</summary>
+    public string Name => queue.Name;
 
     public string DisplayName => DisplayNames.Of(queue.Name, queue.VirtualHost, queue.Label);
 
@@ -32,18 +36,32 @@ internal sealed class DeadLetterQueue(KafkaClient client, DescribeExchangesRespo
 
     /// <summary>Returns the number of ready messages if the first is a dead letter, and otherwise 0. It disturbs no consumer.</summary>
     public async Task<long> CountAsync(CancellationToken cancellation) =>
-        (await ScanAsync(new(), [], maxExamined: 0, maxReturned: 0, cancellation)).Messages;
+        (await ScanAsync(Request(new()) with { MaxExamined = 0 }, cancellation)).Messages;
 
-    /// <inheritdoc cref="RedriveQueueRequest"/>
-    public Task<RedriveQueueResponse> ScanAsync(
-        DeadLetterFilter filter, string[] targets, long maxExamined, int maxReturned, CancellationToken cancellation) => client.SendAsync(
-        ConnectAsync, new RedriveQueueRequest(queue.Name, filter, targets, maxExamined, maxReturned, ScanMs),
-        response => KafkaException.ThrowIfError(response.ErrorCode, response.ErrorMessage), cancellation);
+    /// <summary>Returns a request that counts the selected messages and changes nothing.</summary>
+    public RedriveQueueRequest Request(DeadLetterFilter filter) =>
+        new(queue.Name, filter, Targets: [], MaxExamined: long.MaxValue, MaxReturned: 0, ScanMs);
 
-    /// <returns>A warning if the scan has not reached all messages, or null.</returns>
-    public string? Shortfall(RedriveQueueResponse scan) => scan.Examined < scan.Messages
-        ? $"Only the first {scan.Examined} of {scan.Messages} messages in {DisplayName} were examined"
-        : null;
+    /// <exception cref="KafkaException">The broker has rejected the request, or is too old for it.</exception>
+    public Task<RedriveQueueResponse> ScanAsync(RedriveQueueRequest request, CancellationToken cancellation) => client.SendAsync(
+        async token =>
+        {
+            var connection = await ConnectAsync(token);
+            return connection.Versions.Pick(ApiKey.RedriveQueue) >= request.MinVersion
+                ? connection
+                : throw new KafkaException(
+                    ErrorCode.UnsupportedVersion,
+                    $"The broker of queue '{DisplayName}' does not support discard, --cause, --offsets, --values or --edit. Upgrade it");
+        },
+        request, response => KafkaException.ThrowIfError(response.ErrorCode, response.ErrorMessage), cancellation);
+
+    public static long CountSelected(RedriveQueueResponse scan) => scan.Outcomes.Sum(outcome => outcome.Count);
+
+    /// <returns>A warning if the scan has not reached all messages that the filter might select, or null.</returns>
+    public string? Shortfall(DeadLetterFilter filter, RedriveQueueResponse scan) =>
+        scan.Examined < scan.Messages && CountSelected(scan) != filter.Offsets?.Length
+            ? $"Only the first {scan.Examined} of {scan.Messages} messages in {DisplayName} were examined"
+            : null;
 
     /// <summary>Any broker can scan a queue, but its own is the fastest.</summary>
     private async Task<BrokerConnection> ConnectAsync(CancellationToken cancellation)

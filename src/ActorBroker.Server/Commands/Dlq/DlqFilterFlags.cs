@@ -1,3 +1,4 @@
+using System.Globalization;
 using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Server.Commands;
@@ -16,15 +17,52 @@ internal sealed class DlqFilterFlags(Verb command)
     private readonly Flag<string?> _since = command.Flag<string?>(
         "--since", "Only letters written at or after this time, such as 2026-01-31T12:00:00; UTC if no zone is given", "TIME");
     private readonly Flag<string?> _until = command.Flag<string?>("--until", "Only letters written before this time", "TIME");
+    private readonly Flag<string?> _cause = command.Flag<string?>("--cause", "Only letters of this cause, as dlq summary shows it", "ID");
+    private readonly Flag<string?> _offsets = command.Flag<string?>(
+        "--offsets", "Only the letters at these positions, as dlq show prints them, such as 0:17,1:4", "PARTITION:OFFSET,...");
+
+    /// <summary>False if the flags select all letters. An empty reason, as from an unset shell variable, matches every letter.</summary>
+    public bool HasSelection => _reason.Value is [_, ..]
+        || Array.Exists([_origin, _group, _key, _since, _until, _cause, _offsets], flag => flag.Value is not null);
+
+    /// <summary>Reports the positions of <c>--offsets</c> at which no letter was found. Another user may have handled them.</summary>
+    /// <param name="selected">The number of letters that the filter has selected.</param>
+    /// <exception cref="InvalidDataException">None was found.</exception>
+    public static void CheckOffsets(CommandIo io, DeadLetterFilter filter, long selected, string source)
+    {
+        if (filter.Offsets is not { Length: var wanted } || selected >= wanted) return;
+        if (selected == 0)
+            throw new InvalidDataException(
+                $"No matching letter at --offsets in '{source}'. It may have been redriven, discarded or consumed. "
+                + $"See: actorbroker dlq show {Shell.Quote(source)} --pending");
+        io.Warn($"Found matching letters at only {selected} of {wanted} offsets in '{source}'");
+    }
 
     /// <param name="resolve">Returns the name in the cluster for the name of a topic or queue.</param>
-    /// <exception cref="UsageException">A time is malformed.</exception>
+    /// <exception cref="UsageException">A time, a cause or an offset is malformed.</exception>
     public DeadLetterFilter Read(Func<string, string> resolve) => new(
-        _origin.Value is { } origin ? resolve(origin) : null, _group.Value, _reason.Value, _key.Value, TimeOf(_since) ?? long.MinValue,
-        TimeOf(_until) ?? long.MaxValue);
+        _origin.Value is { } origin ? resolve(origin) : null, _group.Value, _reason.Value, _key.Value,
+        TimeFlag.MillisecondsOf(_since) ?? long.MinValue, TimeFlag.MillisecondsOf(_until) ?? long.MaxValue, CauseOf(_cause),
+        OffsetsOf(_offsets));
 
-    private static long? TimeOf(Flag<string?> flag) =>
-        flag.Value is not { } text ? null
-        : OffsetTarget.TryParseTime(text, out var time) ? time.ToUnixTimeMilliseconds()
-        : throw new UsageException($"{flag.Name}: '{text}' is not a time such as 2026-01-31T12:00:00");
+    private static string? CauseOf(Flag<string?> flag) =>
+        flag.Value is not { } id ? null
+        : id.Length == FailureCause.IdLength && id.All(char.IsAsciiHexDigitLower) ? id
+        : throw new UsageException($"{flag.Name}: '{id}' is not the id of a cause. See: actorbroker dlq summary");
+
+    private static DeadLetterFilter.Position[]? OffsetsOf(Flag<string?> flag)
+    {
+        if (flag.Value is not { } text) return null;
+        DeadLetterFilter.Position[] positions = [.. text.Split(',', StringSplitOptions.TrimEntries).Select(Parse).Distinct()];
+        return positions.Length <= DeadLetterFilter.MaxOffsets
+            ? positions
+            : throw new UsageException($"{flag.Name} takes at most {DeadLetterFilter.MaxOffsets} offsets. Select more with --cause");
+
+        DeadLetterFilter.Position Parse(string position) =>
+            position.Split(':') is [var first, var second]
+            && int.TryParse(first, NumberStyles.None, CultureInfo.InvariantCulture, out var partition)
+            && long.TryParse(second, NumberStyles.None, CultureInfo.InvariantCulture, out var offset)
+                ? new(partition, new(offset))
+                : throw new UsageException($"{flag.Name}: '{position}' is not PARTITION:OFFSET, such as 0:17");
+    }
 }

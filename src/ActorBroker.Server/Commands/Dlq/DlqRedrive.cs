@@ -1,4 +1,6 @@
 using System.CommandLine;
+using ActorBroker.Client.Connections;
+using ActorBroker.Client.Producing;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Server.Management;
 
@@ -20,12 +22,16 @@ internal static class DlqRedrive
         var to = command.Flag<string[]>("--to", "A topic or queue that may get records; may be repeated. Needed with ACLs", "NAME");
         var skipOthers = command.Switch(
             "--skip-others", "Skip the selected records that can't be sent, or that --to does not permit; in a topic, for good");
+        var edit = command.Switch("--edit", "Send standard input instead of the stored value of the one letter that --offsets selects");
         var source = Names.One(command, "TOPIC", "The dead-letter topic or queue", "-t");
         var host = QueuesCommands.HostFlag(command);
-        return command.Runs(async (client, _, cancellation) =>
+        return command.Runs(async (client, output, cancellation) =>
         {
             var names = await RouteNames.ReadAsync(client, cancellation);
             var selected = filter.Read(Resolve);
+            if (edit.Value && selected.Offsets is not [_]) throw new UsageException("--edit needs --offsets with exactly one letter");
+            // Otherwise a corrected value that is invalid too would discard the letter.
+            if (edit.Value && skipOthers.Value) throw new UsageException("--edit can't be combined with --skip-others");
             string[] named = selected.Origin is { } origin && to.Value.Length == 0 ? [origin] : Array.ConvertAll(to.Value, Resolve);
             var queue = await DeadLetterQueue.ResolveAsync(client, names, host.Value, source.Required, cancellation);
             var run = new RedriveRun(io, queue?.DisplayName ?? source.Required, names)
@@ -34,20 +40,38 @@ internal static class DlqRedrive
                 Targets = await RedriveTargets.OfAsync(client, named, cancellation),
                 IsDryRun = dryRun.Value,
                 SkipsOthers = skipOthers.Value,
+                Replacement = edit.Value ? await ReadValueAsync(io, client, cancellation) : null,
             };
             if (queue is not null) await MoveAsync(io, queue, run, cancellation);
-            else await new TopicRedrive(client, source.Required, run).RunAsync(cancellation);
-            run.Summarize();
+            else
+            {
+                var letters = await TopicLetters.OpenAsync(client, source.Required, cancellation);
+                await new TopicRedrive(client, letters, run).RunAsync(cancellation);
+            }
+
+            run.Summarize(output, new(queue?.Name ?? source.Required, queue));
 
             string Resolve(string given) => names.Resolve(host.Value, given);
         });
+    }
+
+    private static async Task<byte[]> ReadValueAsync(CommandIo io, KafkaClient client, CancellationToken cancellation)
+    {
+        if (io.InIsTerminal) io.Error.WriteLine("Enter the corrected value; end with Ctrl-D.");
+        var value = await WholeInput.ReadAsync(io.In, new ProducerOptions(client.Options.Settings).MaxRequestBytes, cancellation);
+        // Empty input is far more likely a forgotten redirection than a correction.
+        return value.Length > 0 ? value : throw new UsageException("--edit reads the corrected value from standard input, which is empty");
     }
 
     /// <summary>A request has a time limit, so a long queue needs several rounds. Each round finds the origins, and then moves their
     /// messages.</summary>
     private static async Task MoveAsync(CommandIo io, DeadLetterQueue queue, RedriveRun run, CancellationToken cancellation)
     {
-        var scan = await queue.ScanAsync(run.Filter, [], long.MaxValue, maxReturned: 0, cancellation);
+        var count = queue.Request(run.Filter);
+        var scan = await queue.ScanAsync(count, cancellation);
+        var selected = DeadLetterQueue.CountSelected(scan);
+        if (selected == 0 && run.Filter.Offsets is not null && queue.Shortfall(run.Filter, scan) is { } unexamined) io.Warn(unexamined);
+        run.CheckOffsets(selected);
         foreach (var outcome in Sendable(scan).Where(outcome => !run.Targets.IsPermitted(outcome.Origin!)))
             run.NotPermitted(outcome.Origin!, outcome.Count);
         run.CheckForged();
@@ -56,13 +80,14 @@ internal static class DlqRedrive
         var left = scan.Messages;
         while (!run.IsDryRun && OriginsOf(scan) is [_, ..] origins)
         {
-            scan = await queue.ScanAsync(run.Filter, origins, left, maxReturned: 0, cancellation);
+            var move = count with { Targets = origins, MaxExamined = left, Replacement = run.Replacement };
+            scan = await queue.ScanAsync(move, cancellation);
             var moved = Array.FindAll(scan.Outcomes, outcome => outcome.IsMoved);
             foreach (var outcome in moved) run.Sent(outcome.Origin!, outcome.Count);
             scan = scan with { Messages = Math.Min(scan.Messages, left) };
-            if (moved.Length == 0 || scan.Examined >= scan.Messages) break;
+            if (moved.Length == 0 || queue.Shortfall(run.Filter, scan) is null) break;
             left -= moved.Sum(outcome => outcome.Count);
-            scan = await queue.ScanAsync(run.Filter, [], left, maxReturned: 0, cancellation);
+            scan = await queue.ScanAsync(count with { MaxExamined = left }, cancellation);
             scan = scan with { Messages = Math.Min(scan.Messages, left) };
         }
 
@@ -70,7 +95,11 @@ internal static class DlqRedrive
             run.Sent(outcome.Origin!, outcome.Count);
         foreach (var outcome in scan.Outcomes.Where(outcome => outcome.Obstacle is not null))
             run.Skipped(outcome.Count == 1 ? "1 message" : $"Each of {outcome.Count} messages", outcome.Obstacle!, outcome.Count);
-        if (queue.Shortfall(scan) is { } warning) io.Warn(warning);
+        if (queue.Shortfall(run.Filter, scan) is { } warning)
+        {
+            run.IsPartial = true;
+            io.Warn(warning);
+        }
 
         string[] OriginsOf(RedriveQueueResponse found) => [.. Sendable(found).Select(each => each.Origin!).Where(run.Targets.IsPermitted)];
     }

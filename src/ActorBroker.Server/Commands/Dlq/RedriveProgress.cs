@@ -5,9 +5,9 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Server.Commands;
 
-/// <summary>The letters in one partition of a dead-letter topic that <c>dlq redrive</c> has not sent yet. The group
+/// <summary>The letters in one partition of a dead-letter topic that were neither redriven nor discarded. The group
 /// <see cref="DlqRedrive.Group"/> stores it: the committed offset is the first pending letter, so that <c>retention.consumed</c> keeps that
-/// letter, and the metadata has the later ranges that a filter has selected and sent.</summary>
+/// letter, and the metadata has the later ranges that a filter has selected and handled.</summary>
 internal sealed class RedriveProgress
 {
     /// <summary>The default of <c>offset.metadata.max.bytes</c>.</summary>
@@ -62,6 +62,24 @@ internal sealed class RedriveProgress
     /// <summary>Counts the pending offsets from <paramref name="start"/> to before <paramref name="end"/>.</summary>
     public long CountPending(long start, long end) => _bounds.Chunk(2)
         .Sum(range => Math.Max(0, Math.Min(range is [_, var last] ? last : end, end) - Math.Max(range[0], start)));
+
+    /// <summary>Returns ascending ranges that cover all pending offsets from <paramref name="start"/> to before
+    /// <paramref name="end"/>.</summary>
+    /// <param name="maxGap">Ranges with at most this many handled offsets between them are joined.</param>
+    public List<(Offset Start, Offset End)> PendingRuns(Offset start, Offset end, long maxGap)
+    {
+        List<(Offset Start, Offset End)> runs = [];
+        foreach (var range in _bounds.Chunk(2))
+        {
+            var from = Offset.Max(new(range[0]), start);
+            var to = range is [_, var last] ? Offset.Min(new(last), end) : end;
+            if (from >= to) continue;
+            if (runs.Count > 0 && from - runs[^1].End <= maxGap) runs[^1] = (runs[^1].Start, to);
+            else runs.Add((from, to));
+        }
+
+        return runs;
+    }
 
     public string ToMetadata()
     {

@@ -17,6 +17,8 @@ internal sealed class RedriveRun(CommandIo io, string name, RouteNames names)
     /// <summary>The letters that their origins have not stored, and that the next run will send again.</summary>
     private long _failed;
 
+    public string Name => name;
+
     public required DeadLetterFilter Filter { get; init; }
 
     public required RedriveTargets Targets { get; init; }
@@ -24,6 +26,12 @@ internal sealed class RedriveRun(CommandIo io, string name, RouteNames names)
     public required bool IsDryRun { get; init; }
 
     public required bool SkipsOthers { get; init; }
+
+    /// <summary>The value to send instead of that of the one selected letter, or null.</summary>
+    public byte[]? Replacement { get; init; }
+
+    /// <summary>True if some messages of a queue were not examined.</summary>
+    public bool IsPartial { get; set; }
 
     public string Display(string origin) => names.Display(origin);
 
@@ -44,6 +52,9 @@ internal sealed class RedriveRun(CommandIo io, string name, RouteNames names)
 
     public void Warn(string text) => io.Warn(text);
 
+    /// <inheritdoc cref="DlqFilterFlags.CheckOffsets"/>
+    public void CheckOffsets(long selected) => DlqFilterFlags.CheckOffsets(io, Filter, selected, name);
+
     /// <summary>Reports the origins that the administrator has not named.</summary>
     /// <exception cref="InvalidDataException">There are such origins, and the user has not asked to skip them.</exception>
     public void CheckForged()
@@ -56,17 +67,37 @@ internal sealed class RedriveRun(CommandIo io, string name, RouteNames names)
                 + "and add --skip-others to skip the other records");
     }
 
-    /// <exception cref="IOException">An origin has not stored a letter.</exception>
-    public void Summarize()
+    /// <exception cref="IOException">An origin has not stored a letter, or the edited letter was not sent.</exception>
+    public void Summarize(Output output, DeadLetterSource source)
     {
-        Report(
-            $"{_sent.Values.Sum()} records of {name} {(IsDryRun ? "would be" : "were")} sent back"
-            + string.Concat(_sent.Select(origin => $"\n  {origin.Value} to {Display(origin.Key)}")));
+        var sent = _sent.Values.Sum();
+        if (output.IsJson)
+            output.Json(new
+            {
+                source = source.Name,
+                displayName = name,
+                isQueue = source.Queue is not null,
+                isDryRun = IsDryRun,
+                sent,
+                kept = _kept,
+                failed = _failed,
+                isPartial = IsPartial,
+                origins = JsonOf(_sent),
+                notPermitted = JsonOf(_notPermitted),
+            });
+        else
+            Report(
+                $"{sent} records of {name} {(IsDryRun ? "would be" : "were")} sent back"
+                + string.Concat(_sent.Select(origin => $"\n  {origin.Value} to {Display(origin.Key)}")));
         var argument = Shell.Quote(name);
         if (_kept > 0) Report($"{_kept} records can't be sent, and stay in {name}. See: actorbroker dlq show {argument}");
         if (_failed > 0)
             throw new IOException($"{_failed} records of {name} were not stored by their origins. The next run sends them again");
+        if (Replacement is not null && sent == 0 && !IsDryRun) throw new IOException($"The edited letter of '{name}' was not sent");
     }
+
+    private IEnumerable<object> JsonOf(SortedDictionary<string, long> counts) =>
+        counts.Select(each => new { origin = each.Key, displayName = Display(each.Key), count = each.Value });
 
     /// <summary>Clients choose the names in these lines, so they may contain escape sequences of the terminal.</summary>
     private void Report(string text) => io.Error.WriteLine(PrintableText.Of(text, kept: "\n"));

@@ -1,7 +1,6 @@
 using ActorBroker.Client.Connections;
 using ActorBroker.Client.Consuming;
 using ActorBroker.Client.Producing;
-using ActorBroker.Core.Configs;
 using ActorBroker.Core.DeadLetters;
 using ActorBroker.Core.Queues;
 using ActorBroker.Protocol;
@@ -11,62 +10,32 @@ namespace ActorBroker.Server.Commands;
 
 /// <summary>Sends the pending letters of a dead-letter topic back. It reads them twice: to plan, and to send. The progress is stored last,
 /// so an interruption repeats letters and never skips one.</summary>
-internal sealed class TopicRedrive(KafkaClient client, string topic, RedriveRun run)
+internal sealed class TopicRedrive(KafkaClient client, TopicLetters letters, RedriveRun run)
 {
-    private Dictionary<TopicPartition, RedriveProgress> _before = [];
+    /// <summary>The pending letters that the filter has selected.</summary>
+    private long _selected;
 
     public async Task RunAsync(CancellationToken cancellation)
     {
-        var range = await TopicRange.OfAsync(client, topic, cancellation);
-        _before = await RedriveProgress.FetchAsync(client, [.. range.Starts.Keys], cancellation);
-        foreach (var (partition, progress) in _before) range.Starts[partition] = Offset.Max(range.Starts[partition], progress.Position);
-        var planned = await PlanAsync(range, cancellation);
+        var planned = await letters.PlanAsync((record, info) => StaysAsync(record, info, cancellation), cancellation);
+        run.CheckOffsets(_selected);
         run.CheckForged();
-        if (planned.Values.Any(progress => progress.ToMetadata().Length > RedriveProgress.MaxMetadataLength))
-            throw new InvalidDataException(
-                $"No record was sent: the selected letters of {topic} alternate with others too often to remember which were sent. "
-                + "Select fewer with --until, or send the others too");
         if (run.IsDryRun) return;
-        var sent = await SendAsync(range, planned, cancellation);
+        var sent = await SendAsync(letters.FromFirstPending, planned, cancellation);
         var after = sent.ToDictionary(each => each.Key, each => each.Value.Shortened());
         if (after.Any(each => each.Value != sent[each.Key]))
-            run.Warn($"The failed letters of {topic} alternate with others too often, so the next run will send some records again");
-        var metadata = after.ToDictionary(each => each.Key, each => each.Value.ToMetadata());
-        // Only partitions with records get an offset. In an empty topic with retention.consumed that the user has named by mistake, an
-        // offset would keep later records forever.
-        await GroupOffsets.CommitAsync(
-            new(client, DlqRedrive.Group), Committer.NoMember, after.ToDictionary(each => each.Key, each => each.Value.Position),
-            cancellation, metadata: metadata);
+            run.Warn($"The failed letters of {run.Name} alternate with others too often, so the next run will send some records again");
+        await letters.CommitAsync(after, cancellation);
     }
 
-    private RedriveProgress Before(TopicPartition partition) => _before.GetValueOrDefault(partition, RedriveProgress.None);
-
-    /// <summary>Counts and reports the letters, and returns the progress if all origins store them.</summary>
-    private async Task<Dictionary<TopicPartition, RedriveProgress>> PlanAsync(TopicRange range, CancellationToken cancellation)
-    {
-        Dictionary<TopicPartition, RedriveProgress.Builder> after = [];
-        var isDeadLetterTopic = _before.Count > 0;
-        await foreach (var record in range.ReadAsync(cancellation))
-        {
-            var info = DeadLetterInfo.Read(record.Headers);
-            // The dead-letter topics of the .NET client have no config that marks them.
-            isDeadLetterTopic = isDeadLetterTopic || info is not null
-                || (await DeadLetterTopics.AcceptingAsync(client, [topic], cancellation)).Count > 0;
-            if (!isDeadLetterTopic)
-                throw new InvalidDataException(
-                    $"{topic} is no dead-letter topic: it does not have {TopicConfigs.AcceptsDeadLetters}=true, "
-                    + $"and {record.Partition}@{record.Offset} is not a dead letter. See: actorbroker dlq list");
-            if (!after.TryGetValue(record.Partition, out var progress)) after.Add(record.Partition, progress = new());
-            progress.Add(record.Offset, Before(record.Partition).IsPending(record.Offset) && await StaysAsync(record, info, cancellation));
-        }
-
-        return after.ToDictionary(each => each.Key, each => each.Value.Build(range.Ends[each.Key]));
-    }
+    private bool IsSelected(ConsumedRecord record, DeadLetterInfo? info) =>
+        run.Filter.Matches(TopicLetters.PositionOf(record), info, record.Key, record.TimestampMs);
 
     /// <summary>Counts a pending record, and returns whether it is still pending after the run.</summary>
     private async Task<bool> StaysAsync(ConsumedRecord record, DeadLetterInfo? info, CancellationToken cancellation)
     {
-        if (!run.Filter.Matches(info, record.Key, record.TimestampMs)) return true;
+        if (!IsSelected(record, info)) return true;
+        _selected++;
         if (await ObstacleAsync(record, info, cancellation) is { } obstacle)
         {
             var stays = info is not null && !run.SkipsOthers;
@@ -103,12 +72,13 @@ internal sealed class TopicRedrive(KafkaClient client, string topic, RedriveRun 
     /// <returns>Null if this run does not send the record.</returns>
     private async Task<ProducerRecord?> OriginalOfAsync(ConsumedRecord record, CancellationToken cancellation)
     {
-        if (!Before(record.Partition).IsPending(record.Offset) || DeadLetterInfo.Read(record.Headers) is not { Topic: { } origin } info
-            || !run.Filter.Matches(info, record.Key, record.TimestampMs) || !run.Targets.IsPermitted(origin)
+        if (!letters.IsPending(record) || DeadLetterInfo.Read(record.Headers) is not { Topic: { } origin } info
+            || !IsSelected(record, info) || !run.Targets.IsPermitted(origin)
             || await ObstacleAsync(record, info, cancellation) is not null)
             return null;
         var key = Redrive.KeyOf(info, record.Key);
-        var original = record with { Key = key, Headers = QueueRedrive.HeadersOf(record.Headers, info, key) };
+        var headers = QueueRedrive.HeadersOf(record.Headers, info, key);
+        var original = record with { Key = key, Value = run.Replacement ?? record.Value, Headers = headers };
         return original.To(origin) with
         {
             Partition = Redrive.PartitionOf(info, run.Targets.PartitionsOf(origin)),

@@ -34,6 +34,8 @@ internal sealed class LineParser
         if (_keySeparator.Length == 0) throw new UsageException("The key separator is empty");
     }
 
+    public bool ParsesKey => _parseKey;
+
     /// <returns>A record without a topic. It refers to the bytes of the line, which are not copied.</returns>
     /// <exception cref="FormatException">A separator is missing, and ignore.error is not set.</exception>
     public ProducerRecord Parse(ReadOnlyMemory<byte> line)

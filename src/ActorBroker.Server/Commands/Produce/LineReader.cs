@@ -1,8 +1,12 @@
 namespace ActorBroker.Server.Commands;
 
 /// <summary>Splits a stream into lines at <c>\n</c>; all other bytes stay as they are. This class is not thread-safe.</summary>
-internal sealed class LineReader(Stream stream)
+/// <param name="maxLineBytes">The buffer stops growing when it can hold a line of this size.</param>
+internal sealed class LineReader(Stream stream, int maxLineBytes = LineReader.MaxLineBytes)
 {
+    /// <summary>The buffer doubles, and twice this size still fits into an array.</summary>
+    public const int MaxLineBytes = 512 << 20;
+
     private byte[] _buffer = new byte[256 << 10];
     private int _start;
     private int _end;
@@ -11,9 +15,11 @@ internal sealed class LineReader(Stream stream)
 
     /// <summary>Waits for more bytes, after <see cref="TryTake"/> has found no line. Overwrites the lines taken before.</summary>
     /// <returns>False if there are no more lines.</returns>
+    /// <exception cref="FormatException">A line is too long.</exception>
     public async ValueTask<bool> ReadAsync(CancellationToken cancellation)
     {
         if (_isComplete) return false;
+        if (_end - _start > maxLineBytes) throw new FormatException($"A line is longer than {maxLineBytes} bytes");
         if (_start == 0 && _end == _buffer.Length) Array.Resize(ref _buffer, 2 * _buffer.Length);
         _buffer.AsSpan(_start.._end).CopyTo(_buffer);
         (_start, _end) = (0, _end - _start);

@@ -7,7 +7,7 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Server.Commands;
 
-/// <summary>Starts reassignments and shows their progress, for <c>topics reassign</c> and <c>cluster balance</c>.</summary>
+/// <summary>Starts and watches reassignments, for <c>topics reassign</c>, <c>topics alter</c> and <c>cluster balance</c>.</summary>
 internal sealed class Reassignments(CommandIo io, KafkaClient client)
 {
     private readonly ClusterAdmin _admin = new(client);
@@ -58,6 +58,22 @@ internal sealed class Reassignments(CommandIo io, KafkaClient client)
 
     public async Task<HashSet<TopicPartition>> MovingAsync(CancellationToken cancellation) =>
         [.. (await _admin.MovingAsync(cancellation)).SelectMany(t => t.Partitions, (t, p) => new TopicPartition(t.Name, p.Index))];
+
+    /// <summary>The brokers and partitions of the cluster, for a plan of <see cref="ReplicaBalance"/>.</summary>
+    public async Task<ClusterLoad> LoadAsync(CancellationToken cancellation)
+    {
+        var brokers = (await _admin.DescribeAsync(cancellation)).Brokers;
+        var topics = await new TopicAdmin(client).AllAsync(cancellation);
+        var sizes = await SizesAsync(null, cancellation);
+        return new(
+            [.. brokers.Select(b => new ClusterLoad.Broker(
+                b.BrokerId, b.Rack, b.IsDraining ? BrokerUse.Leaving : b.IsFenced ? BrokerUse.Away : BrokerUse.Usable))],
+            [.. from topic in topics
+                from p in topic.Partitions
+                let id = new TopicPartition(topic.Name!, p.Index)
+                let bytes = sizes[id].Max(size => (long?)size.Bytes) ?? 0
+                select new ClusterLoad.Partition(id, [.. p.ReplicaNodes], [.. p.IsrNodes], bytes) { Leader = p.LeaderId }]);
+    }
 
     /// <summary>The size of each replica on the running brokers.</summary>
     /// <param name="topics">The topics, or null for all topics.</param>

@@ -30,6 +30,20 @@ internal static class TopicLookup
         }, cancellation);
     }
 
+    /// <returns>The effective configs of a topic, or null if the user may not describe them.</returns>
+    public static async Task<Dictionary<string, string?>?> ConfigsOfAsync(KafkaClient client, string topic, CancellationToken cancellation)
+    {
+        try
+        {
+            var configs = await new ConfigAdmin(client).DescribeAsync(ConfigResourceType.Topic, topic, cancellation);
+            return configs.ToDictionary(config => config.Name, config => config.Value);
+        }
+        catch (KafkaException e) when (e.Code == ErrorCode.TopicAuthorizationFailed)
+        {
+            return null; // Callers use the configs only for advice, and their operations need other permissions.
+        }
+    }
+
     /// <summary>Returns all partitions of a topic that was looked up, or only the wanted one.</summary>
     /// <exception cref="KafkaException">There is no such topic or partition, or the user may not see it.</exception>
     public static List<TopicPartition> PartitionsOf(KafkaClient client, string topic, int? wanted = null)

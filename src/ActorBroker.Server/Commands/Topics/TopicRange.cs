@@ -32,6 +32,16 @@ internal sealed record TopicRange(
             OffsetQueries.ListAsync(client, partitions.ToDictionary(p => p, _ => timestamp), cancellation, options.IsolationLevel);
     }
 
+    /// <summary>Returns the first offset of each partition whose record has this timestamp or a later one. If the range has no such
+    /// record, the result is its end.</summary>
+    public async Task<Dictionary<TopicPartition, Offset>> OffsetsAtAsync(long timestampMs, CancellationToken cancellation)
+    {
+        if (timestampMs < 0) return new(Starts); // ListOffsets can't ask for a time before 1970.
+        var found = await OffsetQueries.ListAsync(
+            Client, Ends.ToDictionary(end => end.Key, _ => timestampMs), cancellation, Options.IsolationLevel);
+        return Ends.ToDictionary(end => end.Key, end => found[end.Key].IsNone ? end.Value : Offset.Min(found[end.Key], end.Value));
+    }
+
     /// <summary>Reads all records of the range, each partition in its order. The partitions must belong to one topic.</summary>
     /// <exception cref="KafkaException">Retention has deleted records before they were read.</exception>
     /// <exception cref="TimeoutException">No record has arrived for <c>default.api.timeout.ms</c>.</exception>

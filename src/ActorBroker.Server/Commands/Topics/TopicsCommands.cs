@@ -28,20 +28,30 @@ internal static class TopicsCommands
 
     public static Command Alter(CommandIo io)
     {
-        var command = new ClusterVerb(io, "alter", "Add partitions to a topic, or change its configuration");
+        var command = new ClusterVerb(io, "alter", "Add partitions to a topic, or change its replication factor or its configuration");
         var partitions = command.Flag<int?>("--partitions", "New number of partitions, which can only grow");
+        var factor = command.Flag<int?>("--replication-factor", "New number of replicas of each partition; starts a reassignment");
+        var throttle = Reassignments.Throttle(command, "Bytes per second that each broker may send, and receive, for the new replicas");
+        var wait = command.Switch("--wait", "With --replication-factor: wait until the reassignment is complete");
         var topic = Names.One(command, "TOPIC", "The topic's name");
         var configs = new ConfigFlags(command);
         return command.Runs(async (client, output, cancellation) =>
         {
             var name = topic.Required;
             var changes = configs.Changes();
-            if (partitions.Value is null && changes.Length == 0)
-                throw new UsageException("Give --partitions, --config or --delete-config");
+            if (partitions.Value is null && factor.Value is null && changes.Length == 0)
+                throw new UsageException("Give --partitions, --replication-factor, --config or --delete-config");
+            if (factor.Value is null && (throttle.Value is not null || wait.Value))
+                throw new UsageException("--throttle and --wait need --replication-factor");
+            if (factor.Value is not null && partitions.Value is not null)
+                throw new UsageException("Change --partitions and --replication-factor in separate commands");
 
+            // The plan comes first, so that an impossible replication factor changes nothing.
+            var resize = factor.Value is { } n ? await ReplicationFactorChange.PlanAsync(io, client, name, n, cancellation) : null;
             if (partitions.Value is { } count) await new TopicAdmin(client).AddPartitionsAsync(name, count, cancellation);
             if (changes.Length > 0) await new ConfigAdmin(client).AlterAsync(ConfigResourceType.Topic, name, changes, cancellation);
-            output.Result(new { topic = name, altered = true }, $"Altered topic {name}.");
+            if (resize is not null) await resize.RunAsync(output, throttle.Value, wait.Value, cancellation);
+            else output.Result(new { topic = name, altered = true }, $"Altered topic {name}.");
         });
     }
 

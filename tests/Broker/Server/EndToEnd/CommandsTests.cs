@@ -322,7 +322,9 @@ public sealed class CommandsTests(RunningBroker broker) : IClassFixture<RunningB
     [Fact]
     [Trait("Category", "Process")]
     public async Task Without_standard_input_nothing_is_produced() =>
-        Assert.Equal("{\"records\":0,\"failed\":0,\"bytes\":0}\n", await OutputAsync("produce --topic closed --json", "<&-"));
+        Assert.Equal(
+            """{"records":0,"failed":0,"bytes":0,"partition":null,"offset":null}""" + "\n",
+            await OutputAsync("produce --topic closed --json", "<&-"));
 
     [Fact]
     [Trait("Category", "Process")]

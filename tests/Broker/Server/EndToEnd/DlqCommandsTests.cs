@@ -138,6 +138,7 @@ public sealed class DlqCommandsTests(RunningBroker broker) : IClassFixture<Runni
         Assert.Contains("1 records of dead claim to come from payroll", (await RunAsync(0, "dlq redrive dead --dry-run")).Error);
         await RunAsync(1, "dlq redrive dead");
         await RunAsync(1, "dlq redrive dead --to jobs");
+        await RunAsync(1, "dlq redrive dead --offsets 0:0,0:1");
         await RunAsync(0, "dlq redrive dead --to jobs --skip-others");
         Assert.Equal(["job"], (await RunAsync(0, "consume jobs,payroll --from-beginning --timeout-ms 600")).Lines);
 

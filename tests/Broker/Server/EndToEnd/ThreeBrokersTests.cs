@@ -105,6 +105,29 @@ public sealed class ThreeBrokersTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_replication_factor_grows_and_shrinks_while_the_leaders_stay()
+    {
+        var at = $"--bootstrap-server {_brokers[0].BootstrapServers}";
+        await UntilAsync(async () => (await RunAsync($"cluster ids {at}")).Lines is ["[0, 1, 2]"]);
+        await RunAsync($"topics create t --replica-assignment 0,1,2 {at}");
+        await RunAsync($"produce t --acks all {at}", "a\nb\nc\n");
+        var (exit, rejected) = await TestIo.RunAsync("", $"topics alter t --replication-factor 4 {at}".Split(' '));
+        Assert.Equal(1, exit);
+        Assert.Contains("larger than the number of available brokers (3)", rejected.Error, StringComparison.Ordinal);
+
+        var grown = await RunAsync($"topics alter t --replication-factor 3 --throttle 10000000 --wait --json {at}");
+        Assert.All(NewReplicas(grown), replicas => Assert.Equal([0, 1, 2], replicas.Order()));
+        var shrunk = await RunAsync($"topics alter t --replication-factor 1 --config min.insync.replicas=2 --wait --json {at}");
+
+        Assert.Equal([0, 1, 2], NewReplicas(shrunk).Select(replicas => Assert.Single(replicas)));
+        Assert.Contains("below min.insync.replicas=2", shrunk.Error, StringComparison.Ordinal);
+        Assert.Empty(NewReplicas(await RunAsync($"topics alter t --replication-factor 1 --json {at}")));
+
+        static IEnumerable<int[]> NewReplicas(TestIo io) => io.Json.GetProperty("reassignments").EnumerateArray()
+            .Select(move => move.GetProperty("newReplicas").EnumerateArray().Select(broker => broker.GetInt32()).ToArray());
+    }
+
+    [Fact]
     public async Task A_balance_is_planned_run_and_verified_by_its_json()
     {
         var at = $"--bootstrap-server {_brokers[0].BootstrapServers}";

@@ -18,13 +18,16 @@ internal sealed class TestIo
 
     public string[] Lines => Out.Split('\n', StringSplitOptions.RemoveEmptyEntries);
 
-    public static async Task<(int Exit, TestIo Io)> RunAsync(string input, params string[] args)
+    public static Task<(int Exit, TestIo Io)> RunAsync(string input, params string[] args) =>
+        RunAsync(Encoding.UTF8.GetBytes(input), variables: [], args);
+
+    public static async Task<(int Exit, TestIo Io)> RunAsync(byte[] input, Dictionary<string, string> variables, string[] args)
     {
         var io = new TestIo();
-        using var stdin = new MemoryStream(Encoding.UTF8.GetBytes(input));
+        using var stdin = new MemoryStream(input);
         using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(180));
         var exit = await Cli.RunAsync(
-            args, new(stdin, io._out, io._error, InIsTerminal: false, ErrorIsTerminal: false), limit.Token);
+            args, new(stdin, io._out, io._error, InIsTerminal: false, ErrorIsTerminal: false) { Variables = variables }, limit.Token);
         return (exit, io);
     }
 }

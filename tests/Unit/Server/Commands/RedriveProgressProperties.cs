@@ -20,6 +20,17 @@ public sealed class RedriveProgressProperties
         }).Check(Runs.Of(200));
 
     [Fact]
+    public void Runs_without_gaps_are_exactly_the_pending_letters_and_joined_runs_cover_them() => Prop.ForAll<bool[]>(pending =>
+    {
+        var expected = pending.Index().Where(each => each.Item).Select(each => each.Index).ToList();
+        Assert.Equal(expected, OffsetsIn(maxGap: 0));
+        Assert.Equal(expected, OffsetsIn(maxGap: 2).Where(offset => pending[offset]));
+
+        IEnumerable<int> OffsetsIn(long maxGap) => Build(pending, start: 0).PendingRuns(Offset.Zero, new(pending.Length), maxGap)
+            .SelectMany(run => Enumerable.Range((int)run.Start.Value, (int)(run.End - run.Start)));
+    }).Check(Runs.Of(200));
+
+    [Fact]
     public void Foreign_metadata_never_makes_a_redrive_skip_a_letter() => Prop.ForAll<byte[], string>((bytes, text) =>
     {
         foreach (var metadata in new[] { Convert.ToBase64String(bytes), text, Build([true, false, true], start: 0).ToMetadata() })

@@ -1,0 +1,108 @@
+using System.CommandLine;
+using ActorBroker.Client.Connections;
+using ActorBroker.Protocol.Records;
+using ActorBroker.Server.Management;
+
+namespace ActorBroker.Server.Commands;
+
+/// <summary><c>dlq discard</c> drops pending dead letters instead of sending them back.</summary>
+internal static class DlqDiscard
+{
+    public static Command Create(CommandIo io)
+    {
+        var command = new ClusterVerb(
+            io, "discard", "Discard dead letters. They are removed from a queue; in a topic, they are marked as handled and not redriven");
+        var dryRun = command.Switch("--dry-run", "Only count the letters that would be lost");
+        var flags = new DlqFilterFlags(command);
+        var all = command.Switch("--all", "Discard all pending letters");
+        var source = Names.One(command, "TOPIC", "The dead-letter topic or queue", "-t");
+        var host = QueuesCommands.HostFlag(command);
+        return command.Runs(async (client, output, cancellation) =>
+        {
+            if (flags.HasSelection == all.Value)
+                throw new UsageException("Give either --all, or a selection such as --cause, --origin, --reason or --offsets");
+            var names = await RouteNames.ReadAsync(client, cancellation);
+            var filter = flags.Read(origin => names.Resolve(host.Value, origin));
+            var queue = await DeadLetterQueue.ResolveAsync(client, names, host.Value, source.Required, cancellation);
+            var name = queue?.DisplayName ?? source.Required;
+            var (count, shortfall) = queue is null
+                ? new(await MarkAsync(client, name, filter, dryRun.Value, cancellation), Shortfall: null)
+                : await DiscardAsync(queue, filter, all.Value, dryRun.Value, cancellation);
+            if (shortfall is not null) io.Warn(shortfall);
+            DlqFilterFlags.CheckOffsets(io, filter, count, name);
+            var letters = $"{count} dead letter{(count == 1 ? "" : "s")}";
+            output.Result(
+                new
+                {
+                    source = queue?.Name ?? name,
+                    displayName = name,
+                    isQueue = queue is not null,
+                    isDryRun = dryRun.Value,
+                    discarded = count,
+                    isPartial = shortfall is not null,
+                },
+                dryRun.Value ? $"Would discard {letters} of '{name}'." : $"Discarded {letters} of '{name}'.");
+        });
+    }
+
+    private static async Task<long> MarkAsync(
+        KafkaClient client, string topic, DeadLetterFilter filter, bool isDryRun, CancellationToken cancellation)
+    {
+        var letters = await TopicLetters.OpenAsync(client, topic, cancellation);
+        var count = 0L;
+        var after = await letters.PlanAsync(
+            (record, info) =>
+            {
+                var isSelected = filter.Matches(TopicLetters.PositionOf(record), info, record.Key, record.TimestampMs);
+                if (isSelected) count++;
+                return Task.FromResult(!isSelected);
+            },
+            cancellation);
+        if (count > 0 && !isDryRun) await letters.CommitAsync(after, cancellation);
+        return count;
+    }
+
+    private static async Task<Result> DiscardAsync(
+        DeadLetterQueue queue, DeadLetterFilter filter, bool isAll, bool isDryRun, CancellationToken cancellation)
+    {
+        long? ready = isAll ? await CountAllAsync(queue, cancellation) : null;
+        if (!isDryRun) return await RemoveAsync(queue, filter, cancellation);
+        if (ready is { } count) return new(count, Shortfall: null);
+        var scan = await queue.ScanAsync(queue.Request(filter), cancellation);
+        return new(DeadLetterQueue.CountSelected(scan), queue.Shortfall(filter, scan));
+    }
+
+    /// <summary>Returns the number of ready messages.</summary>
+    /// <exception cref="InvalidDataException">The first is not a dead letter, so the user may have named a work queue by
+    /// mistake.</exception>
+    private static async Task<long> CountAllAsync(DeadLetterQueue queue, CancellationToken cancellation)
+    {
+        var scan = await queue.ScanAsync(queue.Request(new()) with { MaxReturned = 1 }, cancellation);
+        return scan.Letters is [var first] && StoredLetter.Of(first).Info is null
+            ? throw new InvalidDataException(
+                $"The first message of queue '{queue.DisplayName}' is not a dead letter. "
+                + "To remove all messages anyway, use: actorbroker queues purge")
+            : scan.Messages;
+    }
+
+    /// <summary>A request examines a limited number of messages, so a long queue needs several rounds.</summary>
+    private static async Task<Result> RemoveAsync(DeadLetterQueue queue, DeadLetterFilter filter, CancellationToken cancellation)
+    {
+        var total = 0L;
+        // The messages that were ready at the start and are not removed yet. Letters that arrive meanwhile are behind them.
+        var left = long.MaxValue;
+        while (true)
+        {
+            var scan = await queue.ScanAsync(queue.Request(filter) with { MaxExamined = left, Discards = true }, cancellation);
+            var removed = DeadLetterQueue.CountSelected(scan);
+            total += removed;
+            left = Math.Min(left, scan.Messages);
+            var shortfall = total == filter.Offsets?.Length ? null : queue.Shortfall(filter, scan with { Messages = left });
+            if (shortfall is null || removed == 0) return new(total, shortfall);
+            left -= removed;
+        }
+    }
+
+    /// <param name="Shortfall">A warning if some messages of a queue were not examined, or null.</param>
+    private readonly record struct Result(long Count, string? Shortfall);
+}

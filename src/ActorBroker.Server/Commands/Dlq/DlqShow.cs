@@ -1,0 +1,146 @@
+using System.Buffers;
+using System.CommandLine;
+using System.Text;
+using System.Text.Json;
+using System.Text.Unicode;
+using ActorBroker.Client;
+using ActorBroker.Client.Connections;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
+using ActorBroker.Server.Management;
+
+namespace ActorBroker.Server.Commands;
+
+/// <summary><c>dlq show</c> prints dead letters with their reasons.</summary>
+internal static class DlqShow
+{
+    private const int DefaultValueBytes = 4096;
+
+    private static readonly string[] Columns = ["PARTITION", "OFFSET", "FROM", "GROUP", "DELIVERIES", "KEY", "TIME", "REASON"];
+
+    public static Command Create(CommandIo io)
+    {
+        var command = new ClusterVerb(io, "show", "Show the records of a dead-letter topic or queue, and why they are there");
+        var flags = new DlqFilterFlags(command);
+        var pending = command.Switch("--pending", "Omit letters that were redriven or discarded; a queue has only pending letters");
+        var values = command.Switch("--values", "Also show the value of each letter");
+        var maxValue = command.Flag<int?>(
+            "--max-value-bytes", $"With --values: truncate each value to this size; default: {DefaultValueBytes}", "BYTES");
+        var max = command.Flag<int>("--max-messages", "Show at most this many records", otherwise: () => 100);
+        var source = Names.One(command, "TOPIC", "The dead-letter topic or queue", "-t");
+        var host = QueuesCommands.HostFlag(command);
+        return command.Runs(async (client, output, cancellation) =>
+        {
+            if (maxValue.Value is not null && !values.Value) throw new UsageException($"{maxValue.Name} needs {values.Name}");
+            if (maxValue.Value < 1) throw new UsageException($"{maxValue.Name} must be at least 1");
+            var names = await RouteNames.ReadAsync(client, cancellation);
+            var query = new Query(
+                flags.Read(origin => names.Resolve(host.Value, origin)), Math.Max(max.Value, 1),
+                values.Value ? maxValue.Value ?? DefaultValueBytes : 0);
+            var queue = await DeadLetterQueue.ResolveAsync(client, names, host.Value, source.Required, cancellation);
+            var letters = queue is null
+                ? await ReadAsync(client, source.Required, query, pending.Value, cancellation)
+                : await ReadAsync(io, queue, query, cancellation);
+            if (letters.Count < query.MaxLetters)
+                DlqFilterFlags.CheckOffsets(io, query.Filter, letters.Count, queue?.DisplayName ?? source.Required);
+            if (output.IsJson) output.Json(letters.Select(letter => JsonOf(letter, names, values.Value)));
+            else if (!values.Value) output.Table(Columns, letters.Select(letter => RowOf(letter, names)));
+            else output.Table([.. Columns, "VALUE"], letters.Select(object?[] (letter) => [.. RowOf(letter, names), CellOf(letter)]));
+        });
+    }
+
+    private static async Task<List<StoredLetter>> ReadAsync(
+        CommandIo io, DeadLetterQueue queue, Query query, CancellationToken cancellation)
+    {
+        var request = queue.Request(query.Filter) with { MaxReturned = query.MaxLetters, MaxValueBytes = query.MaxValueBytes };
+        var scan = await queue.ScanAsync(request, cancellation);
+        if (scan.Letters.Length < query.MaxLetters && queue.Shortfall(query.Filter, scan) is { } warning) io.Warn(warning);
+        return [.. scan.Letters.Select(StoredLetter.Of)];
+    }
+
+    private static async Task<List<StoredLetter>> ReadAsync(
+        KafkaClient client, string topic, Query query, bool onlyPending, CancellationToken cancellation)
+    {
+        // Reading all letters needs no permission for the group that stores the progress.
+        var pending = onlyPending ? await TopicLetters.OpenAsync(client, topic, cancellation) : null;
+        var range = pending?.Log ?? await TopicRange.OfAsync(client, topic, cancellation);
+        if (query.Filter.Offsets is { } offsets) range = Around(range, offsets);
+        List<StoredLetter> letters = [];
+        await foreach (var record in pending?.ReadPendingAsync(range, cancellation) ?? range.ReadAsync(cancellation))
+        {
+            var letter = StoredLetter.Of(record, query.MaxValueBytes);
+            if (query.Filter.Matches(letter.Position, letter.Info, letter.Key, letter.TimestampMs)) letters.Add(letter);
+            if (letters.Count >= query.MaxLetters) break;
+        }
+
+        return letters;
+    }
+
+    /// <summary>Returns the smallest part of a range that contains the offsets.</summary>
+    private static TopicRange Around(TopicRange range, DeadLetterFilter.Position[] offsets)
+    {
+        var narrowed = range with { Starts = [], Ends = [] };
+        foreach (var (partition, start) in range.Starts)
+        {
+            var inLog = offsets.Where(at => at.Partition == partition.Partition && at.Offset >= start && at.Offset < range.Ends[partition])
+                .Select(at => at.Offset).ToList();
+            if (inLog.Count == 0) continue;
+            narrowed.Starts[partition] = inLog.Aggregate(Offset.Min);
+            narrowed.Ends[partition] = inLog.Aggregate(Offset.Max) + 1;
+        }
+
+        return narrowed;
+    }
+
+    private static object?[] RowOf(StoredLetter letter, RouteNames names) =>
+    [
+        letter.Position.Partition, letter.Position.Offset.Value, OriginOf(letter.Info, names), letter.Info?.Group,
+        letter.Info?.DeliveryCount, ((RecordKey?)letter.Key)?.ToString(), StoredLetter.TimeOf(letter.TimestampMs),
+        letter.Info switch
+        {
+            null or { Reason: DeadLetterReason.Unknown } => letter.Info?.Message,
+            { Message: null } info => DeadLetterInfo.NameOf(info.Reason),
+            var info => $"{DeadLetterInfo.NameOf(info.Reason)}: {info.Message}",
+        },
+    ];
+
+    private static Dictionary<string, object?> JsonOf(StoredLetter letter, RouteNames names, bool hasValue)
+    {
+        var json = Columns.Zip(RowOf(letter, names))
+            .ToDictionary(cell => JsonNamingPolicy.CamelCase.ConvertName(cell.First), cell => cell.Second);
+        json["origin"] = letter.Info?.Topic;
+        if (!hasValue) return json;
+        var (text, isBase64) = TextOf(letter);
+        json[isBase64 ? "valueBase64" : "value"] = text;
+        json["size"] = letter.Value is null ? null : letter.ValueBytes;
+        json["isTruncated"] = IsTruncated(letter);
+        return json;
+    }
+
+    private static string CellOf(StoredLetter letter)
+    {
+        var (text, isBase64) = TextOf(letter);
+        return (isBase64 ? "base64:" : "") + text + (IsTruncated(letter) ? $"... ({letter.ValueBytes} bytes)" : "");
+    }
+
+    private static bool IsTruncated(StoredLetter letter) => letter.Value?.Length < letter.ValueBytes;
+
+    private static (string? Text, bool IsBase64) TextOf(StoredLetter letter)
+    {
+        if (letter.Value is not { } value) return (null, false);
+        var text = value.AsSpan();
+        // The truncation may have split the last character, which does not make the value binary.
+        if (IsTruncated(letter) && Rune.DecodeLastFromUtf8(text, out _, out var split) is OperationStatus.NeedMoreData)
+            text = text[..^split];
+        return Utf8.IsValid(text) ? (Encoding.UTF8.GetString(text), false) : (Convert.ToBase64String(value), true);
+    }
+
+    private static string? OriginOf(DeadLetterInfo? info, RouteNames names)
+    {
+        var origin = info?.Topic is { } topic ? names.Display(topic) : null;
+        return info?.Offset is null ? origin : $"{origin}-{info.Partition}@{info.Offset}";
+    }
+
+    /// <param name="MaxValueBytes">0 if the values are not wanted.</param>
+    private sealed record Query(DeadLetterFilter Filter, int MaxLetters, int MaxValueBytes);
+}

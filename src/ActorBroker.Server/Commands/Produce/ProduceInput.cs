@@ -1,0 +1,95 @@
+using System.CommandLine;
+using System.Text;
+using ActorBroker.Client.Producing;
+using ActorBroker.Protocol.Records;
+
+namespace ActorBroker.Server.Commands;
+
+/// <summary>The flags of <c>produce</c> that say how its input becomes records.</summary>
+internal sealed class ProduceInput
+{
+    private const string Lines = "lines";
+    private const string Json = "json";
+    private const string Binary = "binary";
+
+    /// <summary>JSON needs up to this many bytes for one byte of a record, as in <c>\u0000</c>.</summary>
+    private const int MaxJsonGrowth = 6;
+
+    private readonly Flag<string> _format;
+    private readonly Flag<int?> _partition;
+    private readonly Flag<bool> _repartition;
+    private readonly Flag<string?> _key;
+    private readonly Flag<string[]> _headers;
+    private readonly Flag<string?> _keySeparator;
+    private readonly Flag<string[]> _properties;
+
+    public ProduceInput(Verb command)
+    {
+        _format = command.Flag<string>(
+            "--input-format",
+            "lines: one record per line; json: one record per line, as consume --json writes it; binary: all input is one value",
+            otherwise: () => Lines);
+        _format.AcceptOnlyFromAmong(Lines, Json, Binary);
+        _partition = command.Flag<int?>("--partition", "Send all records to this partition");
+        _repartition = command.Switch("--repartition", "With JSON input: ignore the partition of each record, so that its key decides");
+        _key = command.Flag<string?>("--key", "The key of all records", "KEY");
+        _headers = command.Flag<string[]>("--header", "A header to add to all records; may be repeated", "NAME=VALUE");
+        _keySeparator = command.Flag<string?>("--key-separator", "Lines have a key, this separator and a value");
+        _properties = command.Flag<string[]>(
+            "--property, --reader-property",
+            "How to parse lines: parse.key, key.separator, parse.headers, headers.delimiter, headers.separator, "
+            + "headers.key.separator, null.marker, ignore.error",
+            "KEY=VALUE");
+    }
+
+    public bool IsBinary => _format.Value == Binary;
+
+    /// <summary>The partition of all records, or null.</summary>
+    public int? Partition => _partition.Value;
+
+    /// <summary>Rejects wrong flags before the command connects, which can create the topic.</summary>
+    /// <exception cref="UsageException">A value is malformed, or the flags contradict each other.</exception>
+    public void Validate()
+    {
+        if (_format.Value != Lines && (_keySeparator.Value is not null || _properties.Value.Length > 0))
+            throw new UsageException($"{_keySeparator.Name} and {_properties.Name} need {_format.Name} {Lines}");
+        if (_repartition.Value && (_format.Value != Json || Partition is not null))
+            throw new UsageException($"{_repartition.Name} needs {_format.Name} {Json}, and can't be combined with {_partition.Name}");
+        if (_key.Value is not null && (_format.Value == Json || NewLineParser().ParsesKey))
+            throw new UsageException($"{_key.Name} can't be used when the input has keys");
+        _ = ParserFor(topic: "", partitions: 1);
+    }
+
+    /// <summary>A line of text that is too large for a record fails alone, so only the memory limits its length.</summary>
+    public int MaxLineBytes(int maxRecordBytes) =>
+        _format.Value == Json ? (int)Math.Min((long)MaxJsonGrowth * maxRecordBytes, LineReader.MaxLineBytes) : LineReader.MaxLineBytes;
+
+    /// <summary>Returns the function that turns a line, or all binary input, into a record. It returns null for a line without
+    /// one.</summary>
+    /// <param name="partitions">The number of partitions in the topic.</param>
+    public Func<ReadOnlyMemory<byte>, ProducerRecord?> ParserFor(string topic, int partitions)
+    {
+        var partition = Partition;
+        var key = _key.Value is { } text ? Encoding.UTF8.GetBytes(text) : null;
+        RecordHeader[] headers = [.. KeyValues.Of(_headers).Select(each => new RecordHeader(each.Key, Encoding.UTF8.GetBytes(each.Value)))];
+        if (IsBinary) return value => Complete(new(topic, Key: null, value));
+        if (_format.Value == Json)
+        {
+            var json = new JsonRecordParser(_repartition.Value || partition is not null ? null : partitions);
+            return line => json.Parse(line) is { } record ? Complete(record) : null;
+        }
+
+        var lines = NewLineParser();
+        return line => Complete(lines.Parse(line));
+
+        ProducerRecord Complete(ProducerRecord record) => record with
+        {
+            Topic = topic,
+            Partition = partition ?? record.Partition,
+            Key = key is null ? record.Key : key.AsMemory(),
+            Headers = headers.Length == 0 ? record.Headers : [.. record.Headers ?? [], .. headers],
+        };
+    }
+
+    private LineParser NewLineParser() => new(new(KeyValues.Of(_properties)), _keySeparator.Value);
+}

@@ -1,0 +1,91 @@
+using System.Text.Json;
+
+namespace ActorBroker.Server.Commands;
+
+/// <summary>The file with a user's connection profiles. Only its owner may read it, because it can contain passwords.</summary>
+internal sealed class ProfileStore(string path)
+{
+    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+
+    private static readonly JsonSerializerOptions Style = new()
+    {
+        PropertyNamingPolicy = JsonNamingPolicy.CamelCase,
+        RespectNullableAnnotations = true,
+        RespectRequiredConstructorParameters = true,
+        WriteIndented = true,
+    };
+
+    /// <param name="Current">The profile of commands that name none, or null.</param>
+    public sealed record Content(Dictionary<string, Profile> Profiles, string? Current = null)
+    {
+        /// <exception cref="UsageException">There is no such profile.</exception>
+        public Profile Require(string name) => Profiles.GetValueOrDefault(name)
+            ?? throw new UsageException($"Profile '{name}' does not exist. See: actorbroker profiles list");
+    }
+
+    /// <summary>Locates the file by the variables alone, so a command that runs inside a broker or a test finds no profiles.</summary>
+    /// <returns>Null if the variables name no directory for configuration.</returns>
+    public static ProfileStore? Find(IReadOnlyDictionary<string, string> variables)
+    {
+        var directory = DirectoryIn("XDG_CONFIG_HOME") ?? DirectoryIn("APPDATA")
+            ?? (DirectoryIn("HOME") is { } home ? Path.Combine(home, ".config") : null);
+        return directory is null ? null : new(Path.Combine(directory, "actorbroker", "profiles.json"));
+
+        // The XDG specification says to ignore a relative path.
+        string? DirectoryIn(string name) => variables.GetValueOrDefault(name) is { } value && Path.IsPathRooted(value) ? value : null;
+    }
+
+    /// <exception cref="UsageException">The variables name no directory for configuration.</exception>
+    public static ProfileStore Require(IReadOnlyDictionary<string, string> variables) =>
+        Find(variables) ?? throw new UsageException("Profiles need a configuration directory. Set XDG_CONFIG_HOME, HOME or APPDATA");
+
+    /// <exception cref="UsageException">The file exists, but can't be read or is malformed.</exception>
+    public Content Read()
+    {
+        if (!File.Exists(path)) return new([]);
+        try
+        {
+            var content = JsonSerializer.Deserialize<Content>(File.ReadAllBytes(path), Style);
+            // A profile without addresses would send its credentials to the default broker.
+            return content is not null && content.Profiles.Values.All(HasServers)
+                ? content
+                : throw new UsageException($"Each profile in '{path}' needs {Profile.ServersKey}. Correct or delete the file");
+        }
+        catch (JsonException e)
+        {
+            // The exception's message can quote the file, and so a secret.
+            throw new UsageException($"'{path}' is malformed in line {e.LineNumber + 1}. Correct or delete the file");
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new UsageException($"Can't read the profiles in '{path}': {e.Message}");
+        }
+
+        static bool HasServers(Profile? profile) => profile?.Properties.GetValueOrDefault(Profile.ServersKey) is [_, ..];
+    }
+
+    /// <summary>Replaces the file atomically. Of two concurrent changes, the later one wins.</summary>
+    public void Write(Content content)
+    {
+        var directory = Path.GetDirectoryName(path)!;
+        Directory.CreateDirectory(directory);
+        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
+        // On Windows, the file inherits the permissions of the user's own directory.
+        if (!OperatingSystem.IsWindows()) options.UnixCreateMode = OwnerOnly;
+        var temporary = Path.Combine(directory, Path.GetRandomFileName());
+        try
+        {
+            using (var file = new FileStream(temporary, options))
+            {
+                JsonSerializer.Serialize(file, content, Style);
+                file.Flush(flushToDisk: true);
+            }
+
+            File.Move(temporary, path, overwrite: true);
+        }
+        finally
+        {
+            File.Delete(temporary);
+        }
+    }
+}
