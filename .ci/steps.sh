@@ -15,7 +15,8 @@ install_programs() {
   if [ ! -e "$policy" ]; then printf '#!/bin/sh\nexit 101\n' > "$policy" && chmod +x "$policy" && own_policy=true; fi
   apt-get update -qq &&
     apt-get install -y -qq --no-install-recommends kcat python3-kafka python3-confluent-kafka python3-pika python3-celery \
-      python3-lz4 python3-snappy python3-zstandard postgresql prometheus redis-server rsyslog rsyslog-kafka chromium iproute2 >/dev/null
+      python3-lz4 python3-snappy python3-zstandard postgresql prometheus redis-server rsyslog rsyslog-kafka chromium iproute2 \
+      burrow libzookeeper-java default-jre-headless >/dev/null
   status=$?
   if "$own_policy"; then rm "$policy"; fi
   [ "$status" -eq 0 ] || abort "apt-get failed."

@@ -6,7 +6,7 @@ namespace ActorBroker.Protocol.Kafka;
 internal readonly record struct ApiVersionRange(ApiKey Key, short Min, short Max, short AdvertisedMin, short FlexibleFrom);
 
 /// <summary>The supported versions of all APIs, from the <see cref="KafkaRequestAttribute{TResponse}"/> of their requests.</summary>
-/// <remarks>The minima are those of Kafka 4 (KIP-896).</remarks>
+/// <remarks>The minima are those of Kafka 4 (KIP-896), except that of <see cref="ListOffsetsRequest"/>.</remarks>
 internal static partial class ApiVersionTable
 {
     private static readonly ApiVersionRange[] Ranges = Declared();

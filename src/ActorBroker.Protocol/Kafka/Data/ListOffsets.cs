@@ -1,7 +1,9 @@
 namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>Finds offsets by timestamp (KIP-320, KIP-734, KIP-1075). The codec also fits v11, which only tiered storage needs.</summary>
-[KafkaRequest<ListOffsetsResponse>(2, "1-10", Flexible = "6+")]
+/// <remarks>Kafka 4 has removed v0, but monitors such as Burrow 1.2 send no other version. Here v0 finds only the earliest and the latest
+/// offset, and does not list the offsets of segments.</remarks>
+[KafkaRequest<ListOffsetsResponse>(2, "0-10", Flexible = "6+")]
 internal sealed partial record ListOffsetsRequest
 {
     /// <summary>This timestamp asks for the high watermark, or with ReadCommitted for the last stable offset.</summary>
@@ -34,7 +36,9 @@ internal sealed partial record ListOffsetsRequest
     public readonly record struct Topic(string Name, Partition[] Partitions);
 
     /// <param name="Timestamp">Milliseconds since 1970, or one of the negative constants of the request.</param>
-    public readonly record struct Partition(int Index, [Versions("4+")] Epoch CurrentLeaderEpoch, long Timestamp);
+    /// <param name="MaxNumOffsets">The maximum length of <see cref="ListOffsetsResponse.Partition.OldStyleOffsets"/>.</param>
+    public readonly record struct Partition(
+        int Index, [Versions("4+")] Epoch CurrentLeaderEpoch, long Timestamp, [Versions("0-0")] int MaxNumOffsets = 1);
 }
 
 internal sealed partial record ListOffsetsResponse(ListOffsetsResponse.Topic[] Topics, [First, Versions("2+")] int ThrottleTimeMs = 0)
@@ -44,8 +48,11 @@ internal sealed partial record ListOffsetsResponse(ListOffsetsResponse.Topic[] T
     /// <param name="Timestamp">The timestamp of the record at <paramref name="Offset"/>. It is -1 if there is no record, or if the request
     /// had no timestamp.</param>
     public readonly record struct Partition(
-        int Index, ErrorCode ErrorCode, long Timestamp, Offset Offset, [Versions("4+")] Epoch LeaderEpoch)
+        int Index, ErrorCode ErrorCode, [Versions("1+")] long Timestamp, [Versions("1+")] Offset Offset, [Versions("4+")] Epoch LeaderEpoch)
     {
+        /// <summary>In v0 this list replaces <see cref="Offset"/>. It is empty after an error.</summary>
+        [Versions("0-0")] public Offset[] OldStyleOffsets { get; init; } = [];
+
         /// <summary>The response if there is no such offset, or an error.</summary>
         public static Partition None(int index, ErrorCode error = ErrorCode.None) =>
             new(index, error, -1, Offset.None, Epoch.None);

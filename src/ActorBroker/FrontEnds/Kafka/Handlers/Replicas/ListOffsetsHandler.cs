@@ -49,13 +49,17 @@ internal sealed class ListOffsetsHandler(LocalReplicas replicas) : ApiHandler<Li
         var error = found.Error is ErrorCode.OffsetNotAvailable && version < FirstVersionWithOffsetNotAvailable
             ? ErrorCode.LeaderNotAvailable
             : found.Error;
-        return new(requested.Index, error, found.TimestampMs, found.Offset, found.Epoch);
+        return new(requested.Index, error, found.TimestampMs, found.Offset, found.Epoch)
+        {
+            OldStyleOffsets = version == 0 && error == ErrorCode.None && requested.MaxNumOffsets > 0 ? [found.Offset] : [],
+        };
     }
 
     /// <summary>No version allows other negative numbers.</summary>
     private static short FirstVersionWith(long timestamp) => timestamp switch
     {
-        >= ListOffsetsRequest.EarliestTimestamp => 1,
+        ListOffsetsRequest.EarliestTimestamp or ListOffsetsRequest.LatestTimestamp => 0,
+        >= 0 => 1,
         ListOffsetsRequest.MaxTimestamp => 7,
         ListOffsetsRequest.EarliestLocalTimestamp => 8,
         ListOffsetsRequest.LatestTieredTimestamp => 9,
