@@ -140,7 +140,7 @@ internal static class Cli
             ClusterStatus.Create(io), BrokerCommands.List(io), BrokerCommands.Ids(io), BrokerCommands.Decommission(io),
             ClusterFeatures.Describe(io), ClusterFeatures.Upgrade(io),
             ClusterVoters.List(io), ClusterVoters.Add(io), ClusterVoters.Remove(io), ClusterRecover.Create(io),
-            BrokerCommands.Unregister(io), ClusterBalance.Create(io), BrokerCommands.ClusterId(io),
+            BrokerCommands.Unregister(io), ClusterBalance.Create(io), BrokerCommands.ClusterId(io), RegistryShell.Create(io),
         },
         TopCommand.Create(io),
         LogDirsCommand.Create(io),

@@ -98,9 +98,7 @@ internal sealed class ClusterVerb(CommandIo io, string name, string description)
     private string? FromZooKeeper(CommandIo warnings)
     {
         if (_zookeeper.Value is not { } text) return null;
-        if (!HostAndPort.TryParse(text.Split(',')[0].Split('/')[0], out var address))
-            throw new UsageException($"--zookeeper: '{text}' is not HOST:PORT");
-        var broker = ServersOfEnvironment ?? $"{address with { Port = HostAndPort.DefaultPort }}";
+        var broker = ServersOfEnvironment ?? ZooKeeperLookup.Find(text, Serving.LocalBrokers.OfUser(io.Variables)?.Running() ?? []);
         warnings.Warn($"--zookeeper is deprecated, as there is no ZooKeeper. Connecting to the broker {broker}; "
             + $"use --bootstrap-server {broker} instead.");
         return broker;

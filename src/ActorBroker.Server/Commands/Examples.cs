@@ -126,6 +126,7 @@ internal static class Examples
         ["cluster features"] = ["cluster features"],
         ["cluster upgrade"] = ["cluster upgrade --dry-run", "cluster upgrade"],
         ["cluster ids"] = ["cluster ids"],
+        ["cluster registry"] = ["cluster registry ls /brokers/ids", "cluster registry get /brokers/topics/orders/partitions/0/state"],
         ["cluster decommission"] = ["cluster decommission 4", "cluster decommission 4 --cancel"],
         ["cluster voters"] = ["cluster voters"],
         ["cluster add-voter"] = ["cluster add-voter 4"],

@@ -57,7 +57,7 @@ internal static class KafkaScripts
         if (script == "kafka-features") return Features(args[1..]);
         if (script == "kafka-reassign-partitions") return ["topics", "reassign", .. args[1..]];
         if (script == "kafka-cluster") args = [.. args.Select(arg => arg is "--config" or "-c" ? "--command-config" : arg)];
-        if (script == "zookeeper-shell" && args is [_, var server, "ls", "/brokers/ids"]) return ["cluster", "ids", "--zookeeper", server];
+        if (script == "zookeeper-shell") return ZooKeeperShell(args[1..]);
         if (script == "kafka-metadata-quorum") return QuorumOf(args[1..]);
         if (!Commands.TryGetValue(script, out var command)) return VerbFirst(args);
         if (args is [_, "--version"]) return ["--version"];
@@ -81,6 +81,14 @@ internal static class KafkaScripts
         args is [var file, ..] && !file.StartsWith("--", StringComparison.Ordinal) && file != "-h"
             ? ["serve", $"--config={file}", .. args[1..]]
             : ["serve", .. args];
+
+    /// <summary>zookeeper-shell takes the address as its first argument.</summary>
+    private static string[] ZooKeeperShell(string[] args) => args switch
+    {
+        [] => ["cluster", "registry", "--help"],
+        [['-', ..], ..] => ["cluster", "registry", .. args],
+        _ => ["cluster", "registry", "--zookeeper", .. args],
+    };
 
     /// <summary>A downgrade is a request for a lower level, and the broker says why it refuses that.</summary>
     private static string[] Features(string[] args)

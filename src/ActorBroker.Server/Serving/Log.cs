@@ -6,4 +6,7 @@ internal static partial class Log
 {
     [LoggerMessage(9102, LogLevel.Warning, "Metrics are not sent by OTLP: {Reason} ({Count} such errors since the last line)")]
     public static partial void NotExported(ILogger log, string reason, int count);
+
+    [LoggerMessage(9120, LogLevel.Warning, "Commands with --zookeeper can't find this broker; use --bootstrap-server {Address}. {Reason}")]
+    public static partial void NotListed(ILogger log, string address, string reason);
 }

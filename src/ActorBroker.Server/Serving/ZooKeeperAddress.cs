@@ -10,7 +10,7 @@ namespace ActorBroker.Server.Serving;
 /// only a single broker may start with that key and without voters.</summary>
 internal static class ZooKeeperAddress
 {
-    private const string Key = "zookeeper.connect";
+    public const string Key = "zookeeper.connect";
 
     /// <summary>The first port of the suggested voters. Kafka's tutorials use the ports after 9092 for further brokers.</summary>
     private const int VoterPort = 4053;

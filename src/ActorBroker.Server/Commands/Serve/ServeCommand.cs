@@ -90,6 +90,7 @@ internal static class ServeCommand
             var environment = BrokerEnvironment.Real(new PhysicalFileSystem(), logging) with { AmqpListener = AmqpListener.Bind };
             await using var alone = ZooKeeperAddress.Claim(options);
             await using var broker = await EmbeddedBroker.StartAsync(options, environment, stop);
+            using var listing = options.IsOnlyController ? null : AddToLocalBrokers(io, broker, options, logging);
             var served = options.IsOnlyController ? "controller" : $"kafka://{broker.BootstrapServers}";
             io.Out.Write(Encoding.UTF8.GetBytes($"ActorBroker ready: {served}\n"));
             io.Out.Flush();
@@ -108,6 +109,22 @@ internal static class ServeCommand
         catch (BrokerConfigException e)
         {
             throw new UsageException(e.Message);
+        }
+    }
+
+    /// <summary>Lets commands with <c>--zookeeper</c> find this broker.</summary>
+    private static IDisposable? AddToLocalBrokers(CommandIo io, EmbeddedBroker broker, BrokerOptions options, ILoggerFactory logging)
+    {
+        var zooKeeper = options.Settings[ZooKeeperAddress.Key] ?? "";
+        try
+        {
+            return LocalBrokers.OfUser(io.Variables)?.Add(new(broker.BootstrapServers, broker.Host.Metadata.Current.ClusterId, zooKeeper));
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // Services often have no writable home directory. That matters only to users who still rely on ZooKeeper's address.
+            if (zooKeeper.Length > 0) Serving.Log.NotListed(logging.CreateLogger<LocalBrokers>(), broker.BootstrapServers, e.Message);
+            return null;
         }
     }
 

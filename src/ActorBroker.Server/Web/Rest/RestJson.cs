@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using ActorBroker.Server.Registry;
 
 namespace ActorBroker.Server.Web.Rest;
 

@@ -181,7 +181,9 @@ public sealed class CommandLineTests
     [InlineData("kafka-features.sh downgrade --unsafe --metadata 1", "cluster upgrade --metadata 1")]
     [InlineData("kafka-features.sh downgrade", "cluster upgrade --metadata 0")]
     [InlineData("kafka-features.sh disable --feature share.version", "cluster upgrade --feature share.version=0")]
-    [InlineData("zookeeper-shell h:2181 ls /brokers/ids", "cluster ids --zookeeper h:2181")]
+    [InlineData("zookeeper-shell h:2181 ls /brokers/ids", "cluster registry --zookeeper h:2181 ls /brokers/ids")]
+    [InlineData("zookeeper-shell.sh h:2181", "cluster registry --zookeeper h:2181")]
+    [InlineData("zookeeper-shell.sh", "cluster registry --help")]
     public void A_verb_can_be_a_flag_as_in_Kafkas_scripts(string given, string expected) =>
         Assert.Equal(expected.Split(' '), KafkaScripts.Normalize(given.Split(' ')));
 
