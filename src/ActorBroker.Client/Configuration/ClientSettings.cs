@@ -10,9 +10,9 @@ public sealed class ClientSettings
 {
     private readonly Dictionary<string, string?> _given = new(StringComparer.Ordinal);
 
-    /// <summary>Settings with one request in flight per connection, so a batch is sent only after the previous batch was stored or has
-    /// failed. The default settings also keep the order of a partition's records.</summary>
-    public static ClientSettings StrictOrder => new() { ["max.in.flight.requests.per.connection"] = "1" };
+    /// <summary>The strict-order preset: <c>acks=all</c> and one request in flight per connection, so a batch is sent only after the
+    /// previous batch was stored or has failed. The default settings also keep the order of a partition's records.</summary>
+    public static ClientSettings StrictOrder => new() { ["acks"] = "all", ["max.in.flight.requests.per.connection"] = "1" };
 
     /// <summary>Settings with which a record is sent only once and the broker does not answer. Records may be lost without an
     /// error.</summary>

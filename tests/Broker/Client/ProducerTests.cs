@@ -82,6 +82,22 @@ public sealed class ProducerTests : IAsyncLifetime
     }
 
     [Fact]
+    public void The_strict_order_preset_is_idempotent_with_acks_all_and_one_request_in_flight() =>
+        Assert.True(new ProducerOptions(ClientSettings.StrictOrder) is { Acks: -1, Idempotent: true, MaxInFlight: 1 });
+
+    [Fact]
+    public async Task Strict_order_without_retries_reports_an_error_instead_of_sending_a_batch_again()
+    {
+        var settings = ClientSettings.StrictOrder;
+        settings["retries"] = "0";
+        _errors.Enqueue(ErrorCode.None);
+        _errors.Enqueue(ErrorCode.NotEnoughReplicas);
+        var deliveries = await SendAsync(new(settings) { BatchBytes = 1 }, ["a", "b", "c"]);
+        await Assert.ThrowsAsync<KafkaException>(() => deliveries[1].OffsetAsync());
+        Assert.Equal(["a", "b", "c"], _batches.Select(b => ValuesOf(b).Single()));
+    }
+
+    [Fact]
     public async Task With_acks_0_the_producer_does_not_wait_for_a_response()
     {
         _broker.OnRaw(ApiKey.Produce, _ => []);

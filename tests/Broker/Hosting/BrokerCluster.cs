@@ -26,6 +26,7 @@ internal sealed class BrokerCluster : IAsyncDisposable
     private readonly Dictionary<int, JumpingTime> _times = [];
     private readonly ConcurrentDictionary<int, string> _failedFolders = [];
     private readonly ConcurrentDictionary<int, FaultyFileSystem> _files = [];
+    private readonly ConcurrentDictionary<int, bool> _blockedFollowers = [];
     private readonly int _count;
     private readonly int _voters;
 
@@ -66,6 +67,9 @@ internal sealed class BrokerCluster : IAsyncDisposable
 
     /// <summary>No broker can fetch from this port. Zero blocks none.</summary>
     public int BlockedPort { get; set; }
+
+    /// <summary>True once a fetch of this broker has failed because of <see cref="BlockedPort"/>.</summary>
+    public bool HasBlockedFetchOf(int id) => _blockedFollowers.ContainsKey(id);
 
     public EmbeddedBroker this[int id] => _running[id];
 
@@ -137,6 +141,13 @@ internal sealed class BrokerCluster : IAsyncDisposable
         await Task.WhenAll(_running.Values.Select(b => b.Stopped)).WaitAsync(Patience);
     }
 
+    private bool BlocksFetch(int follower, int port)
+    {
+        if (port != BlockedPort) return false;
+        _blockedFollowers[follower] = true;
+        return true;
+    }
+
     private Task<EmbeddedBroker> StartAsync(int id, ILogFileSystem disk, int port)
     {
         var voters = string.Join(",", Enumerable.Range(1, _voters).Select(i => $"{i}@127.0.0.1:{_ports[i]}"));
@@ -169,7 +180,7 @@ internal sealed class BrokerCluster : IAsyncDisposable
             AmqpListener = AmqpListener.Bind,
             ResolveOwnHost = ResolveOwnHost,
             FetchSources = (options, time) =>
-                new FirewalledSources(new SocketFetchSources(options, time), leader => leader.Port == BlockedPort),
+                new FirewalledSources(new SocketFetchSources(options, time), leader => BlocksFetch(id, leader.Port)),
         };
         return EmbeddedBroker.StartAsync(OptionsLoader.Load(null, keys), environment);
     }

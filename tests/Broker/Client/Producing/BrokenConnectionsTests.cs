@@ -11,11 +11,17 @@ public sealed class BrokenConnectionsTests
     private const int Senders = 8;
     private const int Records = 4000;
 
-    [Fact]
-    public async Task Each_record_is_stored_once_and_those_of_a_sender_are_in_order()
+    /// <param name="isStrict">False for the defaults: an idempotent producer with five requests in flight.</param>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Each_record_is_stored_once_and_those_of_a_sender_are_in_order(bool isStrict)
     {
         await using var broker = await EmbeddedBroker.StartAsync(new() { Configs = { ["num.partitions"] = "3" } });
-        var settings = new ClientSettings { ["batch.size"] = "500", ["buffer.memory"] = "20000", ["retry.backoff.ms"] = "1" };
+        var settings = isStrict ? ClientSettings.StrictOrder : new ClientSettings();
+        settings["batch.size"] = "500";
+        settings["buffer.memory"] = "20000";
+        settings["retry.backoff.ms"] = "1";
         Assert.True(HostAndPort.TryParse(broker.BootstrapServers, out var address));
         var breaks = 0;
         await using var client = new ActorBrokerClient(new ClientOptions(settings)
