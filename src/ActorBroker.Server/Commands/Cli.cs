@@ -148,6 +148,7 @@ internal static class Cli
             ClusterFeatures.Describe(io), ClusterFeatures.Upgrade(io),
             ClusterVoters.List(io), ClusterVoters.Add(io), ClusterVoters.Remove(io), ClusterRecover.Create(io),
             BrokerCommands.Unregister(io), ClusterBalance.Create(io), BrokerCommands.ClusterId(io), ClusterProblemsCommand.Create(io),
+            RegistryShell.Create(io),
         },
         TopCommand.Create(io),
         HistoryCommand.Create(io),
