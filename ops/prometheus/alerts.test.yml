@@ -57,6 +57,20 @@ tests:
           - exp_labels: { severity: warning, instance: kafka, consumergroup: slow, topic: t }
             exp_annotations: { summary: "Group slow falls further behind in topic t, by 1 records/s." }
 
+  - name: A group that is stuck before its first commit, and one that started at the end of an idle partition
+    interval: 1m
+    input_series:
+      - { series: 'actorbroker_consumergroup_uncommitted_records{instance="kafka", consumergroup="stuck", topic="t"}', values: "0+60x30" }
+      - { series: 'actorbroker_consumergroup_uncommitted_records{instance="kafka", consumergroup="idle", topic="t"}', values: "500x30" }
+      - { series: 'kafka_consumergroup_members{instance="kafka", consumergroup="stuck"}', values: "1x30" }
+      - { series: 'kafka_consumergroup_members{instance="kafka", consumergroup="idle"}', values: "1x30" }
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: KafkaGroupNotCommitting
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: kafka, consumergroup: stuck, topic: t }
+            exp_annotations: { summary: "Records keep arriving in partitions of topic t in which group stuck has no offset." }
+
   - name: A sink that falls behind, and a queue that has lost records
     interval: 1m
     input_series:

@@ -47,6 +47,16 @@ groups:
         annotations:
           summary: Group {{ $labels.consumergroup }} falls further behind in topic {{ $labels.topic }}, by {{ $value | humanize }} records/s.
 
+      # The lag omits the partitions without a committed offset, so the previous alert misses a consumer that is stuck at its first record.
+      - alert: KafkaGroupNotCommitting
+        expr: |
+          deriv(sum by (instance, consumergroup, topic) (actorbroker_consumergroup_uncommitted_records)[15m:1m]) > 0
+          and on (instance, consumergroup) kafka_consumergroup_members > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: Records keep arriving in partitions of topic {{ $labels.topic }} in which group {{ $labels.consumergroup }} has no offset.
+
       - alert: KafkaPositionFallsBehind
         expr: |
           deriv(sum by (instance, kind, owner) (actorbroker_position_lag)[15m:1m]) > 0

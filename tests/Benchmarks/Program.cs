@@ -135,6 +135,7 @@ var benchmarks = new (string Name, Func<Task> Run)[]
     ("exchanges", () => Exchanges.RunAsync(Console.Out, rounds)),
     ("commits", () => Commits.RunAsync(pairs)),
     ("replication", () => Replication.RunAsync(pairs, Console.Out, rounds)),
+    ("search", () => Searches.RunAsync(Console.Out, rounds)),
     ("dashboards", () => Dashboards.RunAsync(Console.Out, rounds)),
 };
 

@@ -1,11 +1,18 @@
 using System.Diagnostics;
 using System.Net.Sockets;
+using System.Text.Json.Nodes;
 
 namespace ActorBroker.Tests.Benchmarks.Web;
 
 /// <summary>Requests what a browser with the dashboard requests.</summary>
 internal sealed class Browser(int port) : IDisposable
 {
+    private static readonly string[] Assets =
+    [
+        .. new DirectoryInfo(Repository.PathOf("src", "ActorBroker.Server", "Web", "Dashboard", "assets"))
+            .EnumerateFiles("*", SearchOption.AllDirectories).Where(file => file.Extension is ".js" or ".css").Select(file => file.Name),
+    ];
+
     private readonly HttpClient _http = new() { BaseAddress = new($"http://127.0.0.1:{port}") };
 
     public void Dispose() => _http.Dispose();
@@ -32,8 +39,8 @@ internal sealed class Browser(int port) : IDisposable
     {
         var started = Stopwatch.GetTimestamp();
         await _http.GetByteArrayAsync("/");
-        await Task.WhenAll(
-            new[] { "style.css", "app.js", "parts.js", "records.js", "changes.js" }.Select(file => _http.GetByteArrayAsync(file)));
+        await Task.WhenAll(Assets.Select(file => _http.GetByteArrayAsync($"/assets/{file}")));
+        await _http.GetByteArrayAsync("/api/dashboard/session");
         using var events = new StreamReader(await _http.GetStreamAsync("/api/dashboard/live/overview"));
         var data = await events.ReadLineAsync();
         return data?.Contains("\"controller\":0", StringComparison.Ordinal) == true
@@ -46,6 +53,32 @@ internal sealed class Browser(int port) : IDisposable
     {
         using var events = await _http.GetStreamAsync($"/api/dashboard/live/{page}", cancellation);
         await events.CopyToAsync(Stream.Null, cancellation);
+    }
+
+    /// <summary>Searches a topic from its start again and again, until the task is cancelled.</summary>
+    /// <returns>The bytes that were searched.</returns>
+    public async Task<long> SearchAsync(string query, CancellationToken cancellation)
+    {
+        var finished = 0L;
+        var current = 0L;
+        try
+        {
+            for (; ; finished += current)
+            {
+                current = 0;
+                using var events = new StreamReader(await _http.GetStreamAsync($"/api/dashboard/search?{query}", cancellation));
+                while (await events.ReadLineAsync(cancellation) is { } line)
+                {
+                    if (!line.StartsWith("data:", StringComparison.Ordinal)) continue;
+                    var update = JsonNode.Parse(line["data:".Length..])!;
+                    current = update["failure"] is { } failure ? throw new InvalidOperationException($"{failure}") : (long)update["bytes"]!;
+                }
+            }
+        }
+        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
+        {
+            return finished + current;
+        }
     }
 
     /// <summary>Reads the metrics each second, as a Prometheus does, until the task is cancelled.</summary>

@@ -1,3 +1,4 @@
+using System.CommandLine;
 using System.Text;
 using ActorBroker.Client.Connections;
 using ActorBroker.Server.Commands;
@@ -44,6 +45,10 @@ internal sealed class CommandRunner(KafkaClient client) : IDisposable
         }
     }
 
+    /// <summary>Without response files, an argument that begins with @ is a name and not a file of the broker's machine.</summary>
+    public static ParseResult Parse(CommandIo io, string[] arguments) =>
+        Cli.Commands(io).Parse(arguments, new() { ResponseFileTokenReplacer = null, EnablePosixBundling = false });
+
     public void Dispose()
     {
         _queries.Dispose();
@@ -60,8 +65,7 @@ internal sealed class CommandRunner(KafkaClient client) : IDisposable
         {
             Broker = client.Options,
         };
-        // Without response files, an argument that begins with @ is a name and not a file of the broker's machine.
-        var parsed = Cli.Commands(io).Parse(line.Arguments, new() { ResponseFileTokenReplacer = null, EnablePosixBundling = false });
+        var parsed = Parse(io, line.Arguments);
         if (DashboardCommands.ProblemWith(parsed, isQuery) is { } problem) throw new BadHttpRequestException(problem);
 
         var exitCode = await Cli.RunAsync(parsed, io, cancellation);

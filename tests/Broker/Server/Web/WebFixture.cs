@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using ActorBroker.Client.Connections;
 using ActorBroker.Server.Web;
 using ActorBroker.Server.Web.Metrics;
@@ -9,6 +10,9 @@ namespace ActorBroker.Tests.Broker.Server.Web;
 /// <summary>A broker in memory with its web server, for all tests of a class.</summary>
 public sealed class WebFixture : IAsyncLifetime
 {
+    /// <summary>A server that sinks may post to, and that accepts no connection.</summary>
+    public const string DeadServer = "http://127.0.0.1:1";
+
     private WebServer _server = null!;
 
     internal GroupMetrics Groups { get; private set; } = null!;
@@ -21,7 +25,8 @@ public sealed class WebFixture : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        Broker = await EmbeddedBroker.StartAsync();
+        var options = new EmbeddedBrokerOptions { Configs = { ["sinks.http.allowed.origins"] = DeadServer } };
+        Broker = await EmbeddedBroker.StartAsync(options.WithAmqp());
         Groups = new GroupMetrics(Broker, NullLoggerFactory.Instance);
         _server = WebServer.Start(Broker, Groups, new HostAndPort("127.0.0.1", 0), NullLoggerFactory.Instance);
         Client = new(InProcessConnector.OptionsFor(Broker.Gateway, new()));
@@ -33,6 +38,14 @@ public sealed class WebFixture : IAsyncLifetime
     {
         var (exit, io) = await TestIo.RunAsync(input, [.. args, "--bootstrap-server", Broker.BootstrapServers]);
         Assert.True(exit == 0, io.Error);
+    }
+
+    /// <summary>Runs a command with <c>--json</c>, which must succeed.</summary>
+    internal async Task<JsonNode> QueryAsync(string line)
+    {
+        var (exit, io) = await TestIo.RunAsync("", [.. line.Split(' '), "--json", "--bootstrap-server", Broker.BootstrapServers]);
+        Assert.True(exit == 0, io.Error);
+        return JsonNode.Parse(io.Out)!;
     }
 
     public async Task DisposeAsync()

@@ -28,8 +28,8 @@ public sealed class HealthReportTests
         var report = new HealthReport([stalled, stalled with { Index = 1, Leader = Two }], [new(One, ["/data"])]);
         Assert.StartsWith(
             "The disk of broker 1 has stalled (/data): writes or flushes do not complete in time. It still leads orders-0, because",
-            Assert.Single(report.Problems()), StringComparison.Ordinal);
-        Assert.Single((report with { Partitions = [] }).Problems());
+            Assert.Single(report.Findings().Select(problem => problem.Text)), StringComparison.Ordinal);
+        Assert.Single((report with { Partitions = [] }).Findings().Select(problem => problem.Text));
     }
 
     [Fact]
@@ -72,7 +72,7 @@ public sealed class HealthReportTests
     public void A_replica_is_not_said_to_catch_up_past_offsets_that_its_leader_lacks()
     {
         var blocked = Orders with { Faults = [Fault(One, ReplicaFaultKind.Unrepairable), Fault(Two, ReplicaFaultKind.DiskReplaced)] };
-        var problems = new HealthReport([blocked], []).Problems();
+        var problems = new HealthReport([blocked], []).Findings().Select(problem => problem.Text);
         Assert.EndsWith("It can't catch up past the unrepairable offsets of orders-0.", problems.Last(), StringComparison.Ordinal);
     }
 
@@ -97,7 +97,8 @@ public sealed class HealthReportTests
     public void Thousands_of_faulty_partitions_make_a_short_report()
     {
         var faulty = Orders with { Faults = [Fault(Two, ReplicaFaultKind.DiskReplaced), Fault(Three, ReplicaFaultKind.Diverged)] };
-        var problems = new HealthReport([.. Enumerable.Range(0, 5000).Select(i => faulty with { Index = i })], []).Problems().ToList();
+        var problems = new HealthReport([.. Enumerable.Range(0, 5000).Select(i => faulty with { Index = i })], [])
+            .Findings().Select(problem => problem.Text).ToList();
         Assert.Equal(12, problems.Count);
         Assert.StartsWith("4990 more losses", problems[10], StringComparison.Ordinal);
         Assert.Contains("orders-0 and 4999 more partitions", problems[11], StringComparison.Ordinal);
@@ -106,11 +107,11 @@ public sealed class HealthReportTests
     [Fact]
     public void A_skewed_clock_is_a_problem() => Assert.StartsWith(
         "Clock skew: the clock of broker 2 is 90 s behind the cluster's.",
-        Assert.Single(new HealthReport([], [new(One, []), new(Two, [], -90_000)]).Problems()), StringComparison.Ordinal);
+        Assert.Single(new HealthReport([], [new(One, []), new(Two, [], -90_000)]).Findings()).Text, StringComparison.Ordinal);
 
     private static DescribeHealthResponse.Fault Fault(BrokerId replica, ReplicaFaultKind kind) =>
         new(replica, (short)kind, new(10), new(20));
 
     private static string ProblemOf(DescribeHealthResponse.Partition partition) =>
-        Assert.Single(new HealthReport([partition], []).Problems());
+        Assert.Single(new HealthReport([partition], []).Findings().Select(problem => problem.Text));
 }

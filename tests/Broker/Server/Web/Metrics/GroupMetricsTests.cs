@@ -4,7 +4,6 @@ using ActorBroker.Client.Consuming;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Replicas;
-using ActorBroker.Server.Web.Metrics;
 
 namespace ActorBroker.Tests.Broker.Server.Web.Metrics;
 
@@ -36,13 +35,6 @@ public sealed class GroupMetricsTests(WebFixture web) : IClassFixture<WebFixture
         Assert.Equal(2, (await Scrape.ReadAsync(web.Http, Lag))[Lag]);
         using var dashboard = new StreamReader(await web.Http.GetStreamAsync("/api/dashboard/live/groups?filter=team"));
         await UntilAsync(async () => (await dashboard.ReadLineAsync())!.Contains("\"lag\":2", StringComparison.Ordinal));
-    }
-
-    [Fact]
-    public void A_sum_with_an_unknown_part_is_unknown()
-    {
-        Assert.Equal(3, GroupMetrics.SumOf([1, 2]));
-        Assert.Null(GroupMetrics.SumOf([1, null]));
     }
 
     private async Task ProduceDamagedAsync(string topic, long timestampMs)

@@ -1,0 +1,145 @@
+using System.Net;
+using System.Net.Http.Json;
+using System.Text.Json.Nodes;
+using ActorBroker.Tests.Broker.Server.Support;
+
+namespace ActorBroker.Tests.Broker.Server.Web;
+
+/// <summary>Finding and reading records, by the command and by the dashboard's requests.</summary>
+public sealed class SearchTests(WebFixture web) : IClassFixture<WebFixture>
+{
+    private const long FirstMs = 1_700_000_000_000;
+
+    [Theory]
+    [InlineData("4711 --json-path $.id --match equals", "4711")]
+    [InlineData("^order-47[0-2]1$ --in key --match regex", "4701 4711 4721")]
+    [InlineData("--from 2023-11-14T22:13:25Z --to 2023-11-14T22:13:28Z", "4705 4706 4707")]
+    [InlineData("--partition 1 --from 2 --to 4", "4707 4710")]
+    [InlineData("--from 2:32", "4798")]
+    [InlineData("CUSTOMER-98 --in headers --ignore-case", "4798")]
+    [InlineData("nothing", "")]
+    public async Task The_command_searches_all_partitions_within_a_range(string arguments, string ids)
+    {
+        var (exit, io) = await SearchAsync($"{await OrdersAsync()} {arguments}");
+        Assert.Equal((0, ids), (exit, string.Join(' ', IdsOf(io).Order())));
+    }
+
+    [Theory]
+    [InlineData("--max-messages 7", 0)]
+    [InlineData("--max-bytes 500", 1)]
+    public async Task A_search_that_stops_at_a_limit_continues_without_gaps_or_repetitions(string limit, int exitAtLimit)
+    {
+        var topic = await OrdersAsync();
+        List<int> found = [];
+        for (var from = "earliest"; ;)
+        {
+            var (exit, io) = await SearchAsync($"{topic} order --from {from} {limit}");
+            found.AddRange(IdsOf(io));
+            if (!io.Error.Contains("To continue", StringComparison.Ordinal)) break;
+            Assert.Equal(exitAtLimit, exit);
+            from = io.Error.Trim().Split(' ')[^1];
+        }
+        Assert.Equal(Enumerable.Range(4700, 100), found.Order());
+    }
+
+    [Theory]
+    [InlineData("( --match regex", "regular expression")]
+    [InlineData("1 --json-path $.a[?(@.b)]", "not a supported JSON path")]
+    [InlineData("--from yesterday", "--from: 'yesterday'")]
+    [InlineData("--ignorecase", "--ignore-case")]
+    public async Task A_wrong_search_is_explained(string arguments, string message)
+    {
+        var (exit, io) = await SearchAsync($"{await OrdersAsync()} {arguments}");
+        Assert.Equal(2, exit);
+        Assert.Contains(message, io.Error);
+    }
+
+    [Fact]
+    public async Task A_text_may_look_like_a_flag()
+    {
+        await web.RunAsync("run --force\n", "produce", "flags");
+        var (_, io) = await TestIo.RunAsync("", "search", "-b", web.Broker.BootstrapServers, "--", "flags", "--force");
+        Assert.EndsWith("run --force", Assert.Single(io.Lines));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_search_finds_all_records_of_a_key_and_reads_only_those_if_there_is_an_index(bool hasIndex)
+    {
+        var topic = $"keyed-{hasIndex}";
+        await web.RunAsync("", "topics", "create", topic, "--partitions", "10", "--config", $"key.index.enable={hasIndex}");
+        await web.RunAsync("k:1\nother:2\nk:3\nkk:4\nk:5\n", "produce", topic, "--key-separator", ":");
+        var updates = await web.Http.EventsAsync($"search?topic={topic}&text=k&in=key&match=equals").ToListAsync();
+        Assert.Equal(["1", "3", "5"], updates.SelectMany(update => update["rows"]!.AsArray()).Select(row => $"{row!["value"]!["text"]}"));
+        Assert.Equal(("complete", 1, hasIndex ? 3 : 5), ($"{updates[^1]["state"]}", (int)updates[^1]["done"]!, (int)updates[^1]["records"]!));
+    }
+
+    [Theory]
+    [InlineData("topic=missing", "does not exist")]
+    [InlineData("topic=t&match=regex&text=(", "regular expression")]
+    [InlineData("topic=t&in=7", "is not one of")]
+    public async Task A_search_that_fails_says_why_in_its_last_event(string query, string message) =>
+        Assert.Contains(message, (string?)Assert.Single(await web.Http.EventsAsync($"search?{query}").ToListAsync())["failure"]);
+
+    /// <summary>A user may run four searches, so the fifth would fail if those of vanished browsers continued.</summary>
+    [Fact]
+    public async Task A_search_ends_when_its_browser_vanishes()
+    {
+        await web.RunAsync(string.Concat(Enumerable.Repeat(new string('a', 50_000) + "\n", 400)), "produce", "long");
+        for (var i = 0; i < 8; i++)
+            await UntilAsync(async () =>
+                (string?)(await web.Http.EventsAsync("search?topic=long&match=regex&text=(a*)*b").FirstAsync())["state"] == "running");
+    }
+
+    [Fact]
+    public async Task Pages_and_details_have_a_limited_size_and_a_download_has_all_bytes()
+    {
+        var value = "<script>alert(1)</script>".PadRight(700_000, '"');
+        await web.RunAsync($"{value}\n{value}\n", "produce", "large", "--partition", "0");
+        var page = await web.Http.GetStringAsync("/api/dashboard/records?topic=large&take=500&from=earliest");
+        Assert.InRange(page.Length, 0, 10_000);
+        Assert.Equal(2, JsonNode.Parse(page)!["rows"]!.AsArray().Count);
+
+        var record = (await web.Http.GetFromJsonAsync<JsonNode>("/api/dashboard/record?topic=large&partition=0&offset=1"))!;
+        Assert.Equal((null, true), (record["exact"], (bool)record["value"]!["forms"]![0]!["isTruncated"]!));
+
+        using var download = await web.Http.GetAsync("/api/dashboard/download?topic=large&partition=0&offset=1&part=value");
+        var headers = download.Content.Headers;
+        Assert.Equal(("application/octet-stream", "attachment"), (headers.ContentType?.MediaType, headers.ContentDisposition?.DispositionType));
+        Assert.Equal(value, await download.Content.ReadAsStringAsync());
+    }
+
+    [Fact]
+    public async Task The_link_to_a_deleted_record_says_so()
+    {
+        await web.RunAsync("a\nb\n", "produce", "trimmed", "--partition", "0");
+        await web.RunAsync("", "topics", "delete-records", "trimmed", "--partition", "0", "--before-offset", "1", "--execute");
+        using var response = await web.Http.GetAsync("/api/dashboard/record?topic=trimmed&partition=0&offset=0");
+        Assert.Equal(HttpStatusCode.NotFound, response.StatusCode);
+        Assert.Contains("It was deleted.", await response.Content.ReadAsStringAsync());
+    }
+
+    private static IEnumerable<int> IdsOf(TestIo io) =>
+        io.Lines.Select(line => (int)JsonNode.Parse((string)JsonNode.Parse(line)!["value"]!)!["id"]!);
+
+    private Task<(int Exit, TestIo Io)> SearchAsync(string arguments) =>
+        TestIo.RunAsync("", ["search", .. arguments.Split(' '), "--json", "-b", web.Broker.BootstrapServers]);
+
+    /// <summary>Creates a topic with the orders 4700 to 4799, one each second, spread over three partitions.</summary>
+    private async Task<string> OrdersAsync()
+    {
+        var topic = $"orders-{Guid.NewGuid():N}";
+        await web.RunAsync("", "topics", "create", topic, "--partitions", "3", "--config", "retention.ms=-1");
+        var lines = Enumerable.Range(0, 100).Select(i => new JsonObject
+        {
+            ["key"] = $"order-{4700 + i}",
+            ["value"] = $$"""{"id":{{4700 + i}}}""",
+            ["headers"] = new JsonArray(new JsonObject { ["key"] = "by", ["value"] = $"customer-{i}" }),
+            ["partition"] = i % 3,
+            ["timestamp"] = FirstMs + (i * 1000),
+        }.ToJsonString());
+        await web.RunAsync(string.Join('\n', lines), "produce", topic, "--input-format", "json", "--compression-codec", "zstd");
+        return topic;
+    }
+}
