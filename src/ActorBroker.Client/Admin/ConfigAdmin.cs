@@ -36,6 +36,19 @@ internal sealed class ConfigAdmin(KafkaClient client)
             r => r.ResourceName, r => r.Configs.Where(c => c.ConfigSource == own).ToList());
     }
 
+    /// <summary>The groups that have configs of their own, even if they have no members. The list is empty if the broker is too old to
+    /// tell, or the client lacks the DescribeConfigs permission on the cluster.</summary>
+    public Task<List<string>> ListConfiguredGroupsAsync(CancellationToken cancellation) => Retry.RunAsync(client.Options, async token =>
+    {
+        var connection = await client.AnyAsync(token);
+        // Version 0 can't list groups.
+        if (!connection.Versions.Supports(ApiKey.ListConfigResources) || connection.Versions.Pick(ApiKey.ListConfigResources) == 0)
+            return [];
+        var response = await connection.SendAsync(new ListConfigResourcesRequest([ConfigResourceType.Group]), token);
+        if (response.ErrorCode is not ErrorCode.ClusterAuthorizationFailed) KafkaException.ThrowIfError(response.ErrorCode);
+        return response.ConfigResources.Select(resource => resource.ResourceName).ToList();
+    }, cancellation);
+
     /// <summary>Changes the given configs and keeps the others.</summary>
     /// <exception cref="KafkaException">The broker refused a change, so it made none.</exception>
     public Task AlterAsync(

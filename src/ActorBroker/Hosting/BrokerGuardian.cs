@@ -63,7 +63,7 @@ internal sealed class BrokerGuardian : ReceiveActor, IBrokerActors
             : new LocalReplicaRegion(Start(LocalReplicaRegion.Props(replicas), "replicas"));
         _metadata = Start(MetadataActor.Props(MetadataPartsOf(parts, region)), "metadata");
         Subscribe(fetchers, alterPartition, offline);
-        Start(
+        StartWithMetadata(
             LogManager.Props(
                 parts.Directories, parts.Disks, region, parts.Options.Logs, parts.Environment.Time, parts.LogOf<LogManager>(), parts.Clock),
             "logs");

@@ -86,7 +86,7 @@ internal static class BrokerConfigs
     public static readonly BrokerKey<long> LogQuarantineRetentionMs = new(Long("log.quarantine.retention.ms", AtLeast(0)));
     public static readonly BrokerKey<long> LogScrubIntervalMs = new(Long("log.scrub.interval.ms", AtLeast(1)));
     public static readonly BrokerKey<long> LogScrubIoMaxBytesPerSecond = new(Long("log.scrub.io.max.bytes.per.second", AtLeast(1)));
-    public static readonly BrokerKey<TimeSpan> LogCleanerBackoff = new(LongTime("log.cleaner.backoff.ms", AtLeast(1)));
+    public static readonly DynamicKey<TimeSpan> LogCleanerBackoff = new(LongTime("log.cleaner.backoff.ms", AtLeast(1)));
     public static readonly BrokerKey<long> LogCleanerDedupeBufferSize = new(Long("log.cleaner.dedupe.buffer.size", AtLeast(1024)));
     public static readonly BrokerKey<bool> LogCleanerEnable = new(Flag("log.cleaner.enable"));
     public static readonly BrokerKey<double?> LogCleanerIoMaxBytesPerSecond =

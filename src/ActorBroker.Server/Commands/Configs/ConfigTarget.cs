@@ -49,7 +49,12 @@ internal sealed class ConfigTarget(Verb command)
     /// <summary>All names of a type. Brokers also have a common configuration, whose name is empty.</summary>
     public static async Task<List<string>> AllAsync(KafkaClient client, ConfigResourceType type, CancellationToken cancellation)
     {
-        if (type == ConfigResourceType.Group) return [.. (await new GroupAdmin(client).ListAsync(cancellation)).Select(g => g.GroupId)];
+        if (type == ConfigResourceType.Group)
+        {
+            var existing = (await new GroupAdmin(client).ListAsync(cancellation)).Select(g => g.GroupId);
+            var configured = await new ConfigAdmin(client).ListConfiguredGroupsAsync(cancellation);
+            return [.. existing.Union(configured, StringComparer.Ordinal).Order(StringComparer.Ordinal)];
+        }
         if (type == ConfigResourceType.Topic)
             return [.. (await new TopicAdmin(client).AllAsync(cancellation)).Select(t => t.Name!)];
         var brokers = (await new ClusterAdmin(client).DescribeAsync(cancellation)).Brokers.Where(b => !b.IsFenced)

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Configs;
+using ActorBroker.Core.Metadata;
 
 namespace ActorBroker.Configuration;
 
@@ -23,8 +24,12 @@ internal sealed record LogOptions(ImmutableArray<string> Directories, BrokerSett
 
     /// <summary>The options of compaction, or null if logs are not compacted.</summary>
     public CleanerOptions? Cleaner => !BrokerConfigs.LogCleanerEnable.Of(Settings) ? null : new(
-        BrokerConfigs.LogCleanerBackoff.Of(Settings), BrokerConfigs.LogCleanerDedupeBufferSize.Of(Settings) / Directories.Length,
+        CleanerBackoffAt(MetadataImage.Empty), BrokerConfigs.LogCleanerDedupeBufferSize.Of(Settings) / Directories.Length,
         BrokerConfigs.LogCleanerIoMaxBytesPerSecond.Of(Settings) is { } rate ? (long)Math.Min(rate, long.MaxValue) : long.MaxValue);
+
+    /// <inheritdoc cref="CleanerOptions.Backoff"/>
+    public TimeSpan CleanerBackoffAt(MetadataImage image) =>
+        BrokerConfigs.LogCleanerBackoff.Of(image, new(BrokerConfigs.Id.Of(Settings)), Settings);
 
     /// <summary>The number of threads for one data directory.</summary>
     internal int ThreadsPerDirectory =>
@@ -43,7 +48,7 @@ internal sealed record LogOptions(ImmutableArray<string> Directories, BrokerSett
 }
 
 /// <summary>The options of log compaction.</summary>
-/// <param name="Backoff">The time between two searches for logs to compact.</param>
+/// <param name="Backoff">The time between two searches for logs to compact. It can change while the broker runs.</param>
 /// <param name="KeyBytes">The memory for the keys of one log, in bytes.</param>
 /// <param name="BytesPerSecond">The I/O limit for all data directories together. <see cref="long.MaxValue"/> means no limit.</param>
 internal sealed record CleanerOptions(TimeSpan Backoff, long KeyBytes, long BytesPerSecond);

@@ -5,8 +5,9 @@ using Microsoft.Extensions.Logging;
 namespace ActorBroker.Diagnostics;
 
 /// <summary>Gives loggers levels that Kafka's admin clients can change while the broker runs (KIP-412).</summary>
-/// <remarks>A logger without its own level has the root's level. A filter of the wrapped factory still applies. All log lines of a broker
-/// pass these loggers, so the loggers also escape the names that clients have chosen.</remarks>
+/// <remarks>As in Log4j, a logger without its own level has that of its parent: <c>A.B</c> is the parent of <c>A.B.C</c>. A filter of the
+/// wrapped factory still applies. All log lines of a broker pass these loggers, so the loggers also escape the names that clients have
+/// chosen.</remarks>
 internal sealed class LoggerLevels : ILoggerFactory
 {
     /// <summary>The name of the root, whose level applies to all loggers without their own.</summary>
@@ -20,7 +21,7 @@ internal sealed class LoggerLevels : ILoggerFactory
     public LoggerLevels(ILoggerFactory inner, LogLevel? root = null)
     {
         _inner = inner;
-        _root = new LeveledLogger(inner.CreateLogger(RootName), root: null) { Own = root };
+        _root = new LeveledLogger(inner.CreateLogger(RootName), parent: null) { Own = root };
         _loggers[RootName] = _root;
     }
 
@@ -31,8 +32,7 @@ internal sealed class LoggerLevels : ILoggerFactory
     /// <summary>Wraps a factory, or returns the factory itself if it has levels already.</summary>
     internal static LoggerLevels Of(ILoggerFactory factory) => factory as LoggerLevels ?? new LoggerLevels(factory);
 
-    public ILogger CreateLogger(string categoryName) => _loggers.GetOrAdd(
-        categoryName, static (name, levels) => new LeveledLogger(levels._inner.CreateLogger(name), levels._root), this);
+    public ILogger CreateLogger(string categoryName) => GetOrCreate(categoryName);
 
     public void AddProvider(ILoggerProvider provider) => _inner.AddProvider(provider);
 
@@ -40,10 +40,18 @@ internal sealed class LoggerLevels : ILoggerFactory
 
     internal bool Exists(string name) => _loggers.ContainsKey(name);
 
-    /// <param name="level">The level, or null to use the root's level.</param>
+    /// <summary>Gives a logger a second name. Both names have the same level.</summary>
+    internal void AddAlias(string alias, string name) => _loggers.TryAdd(alias, GetOrCreate(name));
+
+    /// <param name="level">The level, or null to use the parent's level.</param>
     internal void Set(string name, LogLevel? level) => _loggers[name].Own = level;
 
-    private sealed class LeveledLogger(ILogger inner, LeveledLogger? root) : ILogger
+    private LeveledLogger GetOrCreate(string name) => _loggers.GetOrAdd(
+        name, static (name, levels) => new LeveledLogger(levels._inner.CreateLogger(name), levels.ParentOf(name)), this);
+
+    private LeveledLogger ParentOf(string name) => name.LastIndexOf('.') is > 0 and var dot ? GetOrCreate(name[..dot]) : _root;
+
+    private sealed class LeveledLogger(ILogger inner, LeveledLogger? parent) : ILogger
     {
         private const int None = -1;
 
@@ -51,7 +59,7 @@ internal sealed class LoggerLevels : ILoggerFactory
 
         public LogLevel? Own
         {
-            get => _own == None ? null : (LogLevel)_own;
+            get => _own is not None and var level ? (LogLevel)level : null;
             set => _own = value is { } level ? (int)level : None;
         }
 
@@ -59,12 +67,14 @@ internal sealed class LoggerLevels : ILoggerFactory
         {
             get
             {
-                if ((Own ?? root?.Own) is { } set) return set;
+                if (Effective is { } set) return set;
                 var level = LogLevel.Trace;
                 while (level < LogLevel.None && !inner.IsEnabled(level)) level++;
                 return level;
             }
         }
+
+        private LogLevel? Effective => Own ?? parent?.Effective;
 
         public bool IsEnabled(LogLevel logLevel) => Allows(logLevel) && inner.IsEnabled(logLevel);
 
@@ -79,7 +89,7 @@ internal sealed class LoggerLevels : ILoggerFactory
         public IDisposable? BeginScope<TState>(TState state)
             where TState : notnull => inner.BeginScope(state);
 
-        private bool Allows(LogLevel level) => (int)level >= (_own == None ? root?._own ?? None : _own);
+        private bool Allows(LogLevel level) => Effective is not { } lowest || level >= lowest;
     }
 
     /// <summary>Stands in for an exception whose message has control characters, because log providers print exceptions

@@ -55,6 +55,9 @@ internal sealed class LogCleaner : ReceiveActor, IWithTimers
         Continue,
     }
 
+    /// <summary><c>log.cleaner.backoff.ms</c> has changed. The wait for the next search begins again.</summary>
+    public sealed record ChangeBackoff(TimeSpan Backoff);
+
     /// <param name="Delay">The time between the failure and <paramref name="At"/>.</param>
     private readonly record struct Retry(TimeSpan At, TimeSpan Delay);
 
@@ -83,6 +86,7 @@ internal sealed class LogCleaner : ReceiveActor, IWithTimers
             // The replica has stopped, so it may not answer.
             else if (_state == State.AwaitsReplica && _compaction!.IsOutdated) End();
         });
+        Receive<ChangeBackoff>(change => Timers.StartPeriodicTimer(Tick.Search, Tick.Search, change.Backoff));
         Receive<Found>(On);
         Receive<Stepped>(On);
         Receive<Replica.SegmentsReplaced>(replaced =>

@@ -1,5 +1,6 @@
 using ActorBroker.Configuration;
 using ActorBroker.Core.Configs;
+using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Replicas;
 using ActorBroker.Journal;
 using ActorBroker.Journal.Directories;
@@ -46,6 +47,10 @@ internal sealed class LogManager : ReceiveActor, IWithTimers
     private readonly TimeProvider _time;
     private readonly ClusterClock _clock;
     private readonly ILogger _log;
+    private readonly List<IActorRef> _cleaners = [];
+
+    /// <summary>The value of <c>log.cleaner.backoff.ms</c> that the cleaners use.</summary>
+    private TimeSpan _cleanerBackoff;
 
     private sealed record Done(LogDirectory Directory, Tick Tick);
 
@@ -61,6 +66,7 @@ internal sealed class LogManager : ReceiveActor, IWithTimers
         _clock = clock;
         (_directories, _disks, _region, _options, _time, _log) = (directories, disks, region, options, time, log);
         Receive<DirectoryFailed>(On);
+        Receive<MetadataImage>(UpdateCleaners);
         Receive<Done>(done =>
         {
             _running.Remove((done.Directory, done.Tick));
@@ -112,14 +118,23 @@ internal sealed class LogManager : ReceiveActor, IWithTimers
 
     private void StartCleaners(CleanerOptions options)
     {
+        _cleanerBackoff = options.Backoff;
         var quota = new RateQuota { PerSecond = options.BytesPerSecond };
         for (var i = 0; i < _directories.All.Length; i++)
         {
             var directory = _directories.All[i];
             IEnumerable<PartitionLog> Logs() => _directories.HasFailed(directory.Path) ? [] : directory.Logs;
             var parts = new CleanerParts(directory.Path, Logs, _disks, _region, quota, _time, _log) { Clock = _clock };
-            Context.ActorOf(LogCleaner.Props(parts, options), $"cleaner-{i}");
+            _cleaners.Add(Context.ActorOf(LogCleaner.Props(parts, options), $"cleaner-{i}"));
         }
+    }
+
+    private void UpdateCleaners(MetadataImage image)
+    {
+        var backoff = _options.CleanerBackoffAt(image);
+        if (backoff == _cleanerBackoff) return;
+        _cleanerBackoff = backoff;
+        foreach (var cleaner in _cleaners) cleaner.Tell(new LogCleaner.ChangeBackoff(backoff));
     }
 
     private void OnEachDisk(Tick tick, Action<LogDirectory> work)

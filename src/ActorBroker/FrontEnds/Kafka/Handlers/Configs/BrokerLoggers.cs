@@ -2,6 +2,7 @@ using ActorBroker.Core.Controller;
 using ActorBroker.Diagnostics;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Security;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Kafka.Handlers.Configs;
@@ -12,6 +13,28 @@ internal sealed class BrokerLoggers(BrokerId self, LoggerLevels levels)
 {
     /// <summary>Kafka's names of the values of <see cref="LogLevel"/>. Clients can't set the last level.</summary>
     private static readonly string[] Names = ["TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL", "OFF"];
+
+    /// <summary>The loggers that Kafka's documentation and its log4j2.yaml name, and their counterparts. Kafka's tool changes only
+    /// loggers that the broker lists.</summary>
+    private static readonly (string Kafka, string Own)[] Aliases =
+    [
+        ("kafka", "ActorBroker"), ("kafka.server", "ActorBroker"), ("org.apache.kafka", "ActorBroker"),
+        ("kafka.network", "ActorBroker.Kafka"), ("kafka.request.logger", "ActorBroker.Kafka"),
+        ("kafka.server.KafkaApis", "ActorBroker.Kafka"),
+        ("kafka.controller", "ActorBroker.Controller"), ("org.apache.kafka.controller", "ActorBroker.Controller"),
+        ("kafka.log", "ActorBroker.Logs"), ("kafka.log.LogCleaner", "ActorBroker.Logs"),
+        ("org.apache.kafka.storage.internals.log.LogCleaner", "ActorBroker.Logs"),
+        ("state.change.logger", "ActorBroker.Replicas"), ("kafka.server.ReplicaManager", "ActorBroker.Replicas"),
+        ("kafka.coordinator.group", "ActorBroker.Groups"), ("org.apache.kafka.coordinator.group", "ActorBroker.Groups"),
+        ("kafka.coordinator.transaction", "ActorBroker.Transactions"), ("kafka.authorizer.logger", AuditLog.Category),
+    ];
+
+    /// <summary>Makes the loggers available under Kafka's names too.</summary>
+    public static BrokerLoggers Create(BrokerId self, LoggerLevels levels)
+    {
+        foreach (var (kafka, own) in Aliases) levels.AddAlias(kafka, own);
+        return new(self, levels);
+    }
 
     public Verdict Check(string broker) => broker == self.ToString()
         ? Verdict.Ok
@@ -43,7 +66,9 @@ internal sealed class BrokerLoggers(BrokerId self, LoggerLevels levels)
 
     private Verdict Check(IncrementalAlterConfigsRequest.Config edit)
     {
-        if (!levels.Exists(edit.Name)) return new Verdict(ErrorCode.InvalidConfig, $"There is no logger '{edit.Name}'.");
+        if (!levels.Exists(edit.Name))
+            return new Verdict(
+                ErrorCode.InvalidConfig, $"Logger '{edit.Name}' does not exist. See 'actorbroker configs describe broker-logger {self}'.");
         return edit.ConfigOperation switch
         {
             ConfigOperation.Set when LevelOf(edit.Value) is null => new Verdict(

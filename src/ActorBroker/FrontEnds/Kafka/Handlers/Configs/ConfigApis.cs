@@ -10,10 +10,11 @@ internal static class ConfigApis
 {
     public static IApiHandler[] All(BrokerParts parts, IController controller)
     {
-        var loggers = new BrokerLoggers(parts.Options.Id, LoggerLevels.Of(parts.Environment.Logging));
+        var loggers = BrokerLoggers.Create(parts.Options.Id, LoggerLevels.Of(parts.Environment.Logging));
         return
         [
             new DescribeConfigsHandler(parts.Metadata, parts.Options, loggers),
+            new ListConfigResourcesHandler(parts.Metadata),
             new AlterConfigsHandler(controller),
             new IncrementalAlterConfigsHandler(controller, loggers),
         ];
