@@ -4,6 +4,7 @@ using ActorBroker.Amqp.Management;
 using ActorBroker.Hosting;
 using ActorBroker.Kafka;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 using ActorBroker.Sockets;
 
 namespace ActorBroker.Amqp;
@@ -37,8 +38,7 @@ internal sealed class AmqpListener : IClientListener
     public void Start()
     {
         _server.Start();
-        var management = new AmqpManagement(_server, new(_server, Address.Port, isEncrypted: _parts.Tls is not null));
-        _server.Queues.FrontEnds = [.. _server.Queues.FrontEnds, management];
+        _server.Queues.FrontEnds = [.. _server.Queues.FrontEnds, new AmqpManagement(_server)];
         _port.Start(Accept);
     }
 
@@ -56,9 +56,9 @@ internal sealed class AmqpListener : IClientListener
         if (!_parts.Limits.HasHandle(socket, address) || _parts.Limits.LimitFor(address, host, _counts) is not null) return false;
         // A consumer without heartbeats may be idle forever, so only TCP can detect that its machine is gone.
         socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
-        var served = _server.ServeAsync(
-            (ClientSocket?)_parts.Tls?.Open(socket) ?? new TcpClientSocket(socket),
-            new(++_ids, address, "/" + host, _parts.Name, AddressText.Of(local.Address)));
+        var accepted = (ClientSocket?)_parts.Tls?.Open(socket) ?? new TcpClientSocket(socket);
+        accepted.Status = new(ClientProtocol.Amqp, _parts.Name, remote, local, _server.Time) { IsEncrypted = _parts.Tls is not null };
+        var served = _server.ServeAsync(accepted, new(++_ids, address, "/" + host, _parts.Name, AddressText.Of(local.Address)));
         _counts.Add(host);
         served.ContinueWith(_ => _counts.Remove(host), TaskScheduler.Default);
         return true;

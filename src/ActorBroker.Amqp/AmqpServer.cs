@@ -20,8 +20,7 @@ internal sealed class AmqpServer(BrokerParts parts, ApiHandlers handlers, LocalQ
 
     public LocalQueues Queues => queues;
 
-    /// <summary>The <see cref="ListenerActor"/>, or null unless the listener runs.</summary>
-    public IActorRef? Listener => _actor;
+    public ConnectionRegistry Registry => handlers.Connections;
 
     /// <summary>The clock of heartbeats and timeouts. A test that advances the broker's clock must not disconnect its clients.</summary>
     public TimeProvider Time => parts.Environment.ClientTime;

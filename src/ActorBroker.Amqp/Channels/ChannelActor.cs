@@ -37,7 +37,7 @@ internal sealed class ChannelActor : UntypedActor
     public ChannelActor(Session session, ushort number)
     {
         var parts = session.Server.Parts;
-        (_number, _channel, _throttle) = (number, new(session, number, Self), new(session.Server.Time, Self));
+        (_number, _channel, _throttle) = (number, new(session, number, Self), new(session.Server.Time, Self, session.Status));
         (_publishing, _consuming) = (new(_channel), new(_channel));
         _declarations = new(_channel.Host, parts.Options.Id, session.User.Principal.Name, parts.Environment.NewId);
         session.Server.Counts.Add(Counted.Channels);
@@ -154,7 +154,7 @@ internal sealed class ChannelActor : UntypedActor
         if (!_isCharged && command.Id is BasicGet.Number or BasicConsume.Number) _throttle.Pause(_channel.Client.Quotas?.Fetched(0));
         _isCharged = true;
         // Without the lease, this broker may lack a new binding, and would confirm a message that a bound queue does not have.
-        if (_hasClient && !_throttle.IsPaused && !_channel.Server.Parts.Metadata.Lease.IsHeld) _throttle.Pause(LeaseRetryDelay);
+        if (_hasClient && !_throttle.IsPaused && !_channel.Server.Parts.Metadata.Lease.IsHeld) _throttle.Delay(LeaseRetryDelay);
         return !_throttle.IsPaused && (command.Id == BasicPublish.Number ? !_publishing.IsFull : _publishing.IsIdle);
     }
 

@@ -26,7 +26,7 @@ internal readonly record struct Outstanding(long Tag, QueueDelivery Delivery, Co
 internal sealed class Deliveries(ChannelState channel, QueueConsumers queues) : IDisposable
 {
     private readonly ContentWriter _content = new(channel.Session.Agreed.FrameMax);
-    private readonly Throttle _throttle = new(channel.Server.Time, channel.Self);
+    private readonly Throttle _throttle = new(channel.Server.Time, channel.Self, channel.Session.Status);
     private readonly Unsettled<Outstanding> _unsettled = new();
     private readonly DeliveryMemory _memory = new(channel.Memory);
     private readonly Queue<Held> _held = new(), _heldNoAck = new(); // The prefetch limit does not apply without acknowledgements.

@@ -100,7 +100,7 @@ internal sealed class ConnectionActor : UntypedActor, IConnectionEffects
 
     public void Start(ushort channel)
     {
-        _session ??= new(_server, _client, _user!, _machine.Agreed, Self.Path.Name, _memory);
+        _session ??= new(_server, _client, _user!, _machine.Agreed, Self.Path.Name, _memory) { Status = _socket.Status };
         _channels[channel] = Context.ActorOf(Props.Create<ChannelActor>(_session, channel));
     }
 
@@ -116,6 +116,7 @@ internal sealed class ConnectionActor : UntypedActor, IConnectionEffects
 
     protected override void PostStop()
     {
+        Unlist();
         _socket.Dispose();
         _memory.Dispose();
         if (_isBlocked) _server.Counts.Add(Counted.Blocked, -1);
@@ -128,6 +129,7 @@ internal sealed class ConnectionActor : UntypedActor, IConnectionEffects
         if (_machine.Pause != Pause.None) ParseInput();
         _machine.UpdateMemory();
         ReadIfPossible();
+        if (_machine.Phase == Phase.Running) UpdateStatus();
         if (_machine.Phase > Phase.Running) ContinueEnding();
         if (_outbox.Bytes == 0 || _liveness.IsWriting || _cannotWrite) return;
         _liveness.Writes(true, Now);
@@ -150,6 +152,7 @@ internal sealed class ConnectionActor : UntypedActor, IConnectionEffects
     {
         try
         {
+            socket.Status?.CountSent(bytes.Length);
             await socket.SendAllAsync(bytes).ConfigureAwait(false);
             self.Tell(new Written(true), ActorRefs.NoSender);
         }
@@ -166,6 +169,7 @@ internal sealed class ConnectionActor : UntypedActor, IConnectionEffects
             case Received(var count):
                 _liveness.Reads(false, Now);
                 _input.Received(count);
+                _socket.Status?.CountReceived(count);
                 if (count == 0) Drop(null);
                 else ParseInput();
                 break;
@@ -211,11 +215,6 @@ internal sealed class ConnectionActor : UntypedActor, IConnectionEffects
             case Refused(var cause):
                 Refuse(cause);
                 break;
-            case OpenConnections.Describe:
-                Sender.Tell(new OpenConnections.State(
-                    _client, _machine.Phase == Phase.Running ? _user : null, _machine.Agreed, _channels.Count, _isBlocked,
-                    Now - _liveness.StartedAt));
-                break;
             case Force(var why):
                 _machine.Fail(ReplyCode.ConnectionForced.Because(why));
                 break;
@@ -224,6 +223,26 @@ internal sealed class ConnectionActor : UntypedActor, IConnectionEffects
                 _machine.Finished();
                 break;
         }
+    }
+
+    /// <summary>As in RabbitMQ, a connection is listed from the end of its handshake until it begins to close.</summary>
+    private void UpdateStatus()
+    {
+        if (_socket.Status is not { } status) return;
+        status.Channels = _channels.Count;
+        status.IsBlocked = _isBlocked;
+        if (status.Amqp is not null) return;
+        var agreed = _machine.Agreed;
+        status.User = _user!.Name;
+        status.ClientId = agreed.ClientId;
+        status.Software = agreed.Software;
+        status.Amqp = new(agreed.Host, agreed.Mechanism, (int)agreed.Heartbeat.TotalSeconds, agreed.FrameMax);
+        _server.Registry.Add(status, why => _self.Tell(new Force(why), ActorRefs.NoSender));
+    }
+
+    private void Unlist()
+    {
+        if (_socket.Status is { } status) _server.Registry.Remove(status);
     }
 
     /// <summary>No receive may be pending, because this moves the bytes of the buffer.</summary>
@@ -326,6 +345,7 @@ internal sealed class ConnectionActor : UntypedActor, IConnectionEffects
         if (_deadline is null)
         {
             _deadline = Now + Liveness.FinishLimit;
+            Unlist();
             TellChannels(new ChannelActor.Finish(HasClient: _machine.Phase == Phase.Closing));
             if (_machine.Error is { Code: not (ReplyCode.ConnectionForced or ReplyCode.AccessRefused) } error)
                 _server.Log.Closed(_client, error.Message);

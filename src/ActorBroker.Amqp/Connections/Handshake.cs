@@ -19,6 +19,9 @@ internal sealed record Handshake
     /// <summary>The client's name for the connection. Quotas use it as the client id.</summary>
     public string ClientId { get; private init; } = "";
 
+    /// <summary>The product and version of the client's library, or null if it has not named them.</summary>
+    public string? Software { get; private init; }
+
     public bool KnowsBlocked { get; private init; }
 
     public bool KnowsCancel { get; private init; }
@@ -48,6 +51,7 @@ internal sealed record Handshake
         {
             Mechanism = start.Mechanism,
             ClientId = start.Client["connection_name"].Text ?? "",
+            Software = start.Client["product"].Text is [_, ..] product ? $"{product} {start.Client["version"].Text}".TrimEnd() : null,
             KnowsBlocked = capabilities["connection.blocked"].IsTrue,
             KnowsCancel = capabilities["consumer_cancel_notify"].IsTrue,
             HasChannelQos = start.Client["product"].Text == "py-amqp",

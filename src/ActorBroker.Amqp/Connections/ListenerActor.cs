@@ -53,9 +53,6 @@ internal sealed class ListenerActor(AmqpServer server) : UntypedActor
             case Terminated ended:
                 _connections.Remove(ended.ActorRef.Path.Name);
                 break;
-            case OpenConnections.ListActors:
-                Sender.Tell(_connections.Values.ToArray());
-                break;
             case Stop:
                 _stopAt = now + StopLimit;
                 TellAll(new ConnectionActor.Force("broker forced connection closure with reason 'shutdown'"));

@@ -1,6 +1,7 @@
 using ActorBroker.Core.Quotas;
 using ActorBroker.Kafka;
 using ActorBroker.Security;
+using ActorBroker.Sockets;
 
 namespace ActorBroker.Amqp.Connections;
 
@@ -10,6 +11,9 @@ internal sealed record Session(AmqpServer Server, ClientConnection Client, User 
 {
     private int _consumers;
     private int _blockedChannels;
+
+    /// <inheritdoc cref="ClientSocket.Status"/>
+    public ConnectionStatus? Status { get; init; }
 
     /// <summary>True if a channel has declared an exclusive queue. It is final when the channels have ended.</summary>
     public bool OwnsQueues { get; set; }

@@ -1,4 +1,3 @@
-using ActorBroker.Amqp.Connections;
 using ActorBroker.Amqp.Messages;
 using ActorBroker.Amqp.Topology;
 using ActorBroker.Amqp.Wire;
@@ -18,7 +17,7 @@ namespace ActorBroker.Amqp.Management;
 
 /// <summary>Serves the admin APIs for queues. A request sees the queues through a <see cref="VirtualHost"/> with its client's permissions,
 /// as a channel does.</summary>
-internal sealed class AmqpManagement(AmqpServer server, OpenConnections connections) : IQueueFrontEnd
+internal sealed class AmqpManagement(AmqpServer server) : IQueueFrontEnd
 {
     /// <summary>A request ends after this time, which is below the default <c>request.timeout.ms</c> of clients.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(25);
@@ -73,10 +72,6 @@ internal sealed class AmqpManagement(AmqpServer server, OpenConnections connecti
             return TakeMessagesResponse.Failed(error.KafkaCode(), error.Message);
         }
     }
-
-    public Task<ListConnectionsResponse.Connection[]> ListConnectionsAsync() => connections.ListAsync();
-
-    public Task<bool> CloseConnectionAsync(string name, string reason) => connections.CloseAsync(name, reason);
 
     /// <summary>The request owns no exclusive queue.</summary>
     private VirtualHost HostOf(string name, RequestContext context)

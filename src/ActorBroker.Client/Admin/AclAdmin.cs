@@ -16,6 +16,24 @@ internal sealed class AclAdmin(KafkaClient client)
                 r.ResourceType, r.ResourceName, r.PatternType, a.Principal, a.Host, a.Operation, a.PermissionType))).ToList();
         }, cancellation);
 
+    /// <exception cref="KafkaException">The request is invalid, or concerns another user without the permission for that.</exception>
+    public async Task<AccessDecision> CheckAsync(CheckAccessRequest request, CancellationToken cancellation)
+    {
+        var response = await client.SendToAnyAsync(request, cancellation);
+        KafkaException.ThrowIfError(response.ErrorCode, response.ErrorMessage);
+        return response.Decision ?? throw new InvalidDataException("The broker's response to CheckAccess has no decision.");
+    }
+
+    /// <summary>Returns the recent denials of the brokers that are available.</summary>
+    /// <param name="principal">Null means all principals that the client may see.</param>
+    /// <inheritdoc cref="CheckAsync"/>
+    public Task<PartialResult<DescribeDenialsResponse.Denial>> ListDenialsAsync(string? principal, CancellationToken cancellation) =>
+        EveryBroker.AskAsync(client, new DescribeDenialsRequest(principal), response =>
+        {
+            KafkaException.ThrowIfError(response.ErrorCode, response.ErrorMessage);
+            return response.Denials.AsEnumerable();
+        }, cancellation);
+
     /// <summary>Creates the ACLs. Existing ACLs stay unchanged.</summary>
     /// <inheritdoc cref="ListAsync"/>
     public Task CreateAsync(IEnumerable<Acl> acls, CancellationToken cancellation) => client.SendAsync(

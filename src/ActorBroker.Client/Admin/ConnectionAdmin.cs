@@ -4,7 +4,7 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Client.Admin;
 
-/// <summary>Lists and closes the AMQP connections of all brokers.</summary>
+/// <summary>Lists and closes the connections of all brokers.</summary>
 internal sealed class ConnectionAdmin(KafkaClient client)
 {
     public const string DefaultReason = "Closed by an administrator";
@@ -13,6 +13,28 @@ internal sealed class ConnectionAdmin(KafkaClient client)
         connection.Name, broker.Value, connection.User, connection.VirtualHost, connection.ClientName, connection.Channels,
         connection.IsBlocked, TimeSpan.FromMilliseconds(connection.AgeMs));
 
+    /// <summary>Lists the connections of any protocol, on the brokers that are available.</summary>
+    /// <param name="host">The virtual host, or null for all connections.</param>
+    public Task<PartialResult<ListConnectionsResponse.Connection>> ListAvailableAsync(
+        ClientProtocol protocol, string? host, CancellationToken cancellation) =>
+        EveryBroker.AskAsync(client, new ListConnectionsRequest(host, protocol), response =>
+        {
+            KafkaException.ThrowIfError(response.ErrorCode, "Listing connections needs the Describe permission on the cluster.");
+            // A broker of the previous release ignores the protocol, and lists its AMQP connections.
+            return response.Connections.Where(each => protocol is ClientProtocol.Any || each.Protocol == protocol);
+        }, cancellation);
+
+    /// <summary>Closes a connection of any protocol.</summary>
+    /// <returns>The name as an item of the broker that has closed the connection, or no item if no available broker has it.</returns>
+    public Task<PartialResult<string>> CloseAnyAsync(string name, string reason, CancellationToken cancellation) =>
+        EveryBroker.AskAsync(client, new CloseConnectionRequest(name, reason, ClientProtocol.Any), IEnumerable<string> (response) =>
+        {
+            if (response.ErrorCode is ErrorCode.ResourceNotFound) return [];
+            KafkaException.ThrowIfError(response.ErrorCode, "Closing a connection needs the Alter permission on the cluster.");
+            return [name];
+        }, cancellation);
+
+    /// <summary>Lists the AMQP connections. All brokers must respond.</summary>
     /// <param name="host">The virtual host, or null for all.</param>
     /// <returns>The connections, ordered by name.</returns>
     public Task<List<(BrokerId Broker, ListConnectionsResponse.Connection Connection)>> ListAsync(
@@ -29,6 +51,7 @@ internal sealed class ConnectionAdmin(KafkaClient client)
         return all.OrderBy(each => each.Connection.Name, StringComparer.Ordinal).ToList();
     }, cancellation);
 
+    /// <summary>Closes an AMQP connection.</summary>
     /// <returns>False if no broker has the connection.</returns>
     public Task<bool> CloseAsync(string name, string reason, CancellationToken cancellation) =>
         Retry.RunAsync(client.Options, async token =>

@@ -24,7 +24,9 @@ internal sealed class InProcessConnector(IActorRef firstGateway, Connect toOther
     /// <param name="Stream">The broker's end of the connection.</param>
     /// <param name="User">The user that the client acts for, or null for an anonymous client.</param>
     /// <param name="Address">The address of this user without the port, or null for this process.</param>
-    public sealed record Open(DuplexStream Stream, string? User = null, string? Address = null) : INoSerializationVerificationNeeded;
+    /// <param name="Throttled">See <see cref="InProcessConnector.Throttled"/>.</param>
+    public sealed record Open(DuplexStream Stream, string? User = null, string? Address = null, Action<TimeSpan>? Throttled = null)
+        : INoSerializationVerificationNeeded;
 
     /// <summary>The broker serves the connection.</summary>
     /// <param name="Host">The host that, with <paramref name="Port"/>, names this broker in Metadata responses on this connection.</param>
@@ -32,6 +34,9 @@ internal sealed class InProcessConnector(IActorRef firstGateway, Connect toOther
 
     /// <param name="Reason">A sentence for the client's error.</param>
     public sealed record Refused(string Reason) : INoSerializationVerificationNeeded;
+
+    /// <summary>The broker in this process calls this with each pause that a quota imposes on the client.</summary>
+    public Action<TimeSpan>? Throttled { get; init; }
 
     /// <summary>Redirects the clients of an old gateway to the gateway of the broker's new actor system.</summary>
     public static void Replace(IActorRef old, IActorRef gateway)
@@ -57,7 +62,7 @@ internal sealed class InProcessConnector(IActorRef firstGateway, Connect toOther
         var (client, served) = InProcessStream.Create();
         try
         {
-            var answer = gateway.Ask(new Open(served, user, address), cancellation);
+            var answer = gateway.Ask(new Open(served, user, address, Throttled), cancellation);
             if (await Task.WhenAny(answer, stopped).ConfigureAwait(false) == stopped)
                 throw new IOException("The broker in this process has stopped");
             switch (await answer.ConfigureAwait(false))

@@ -104,7 +104,7 @@ internal static class Cli
         {
             PoliciesCommands.List(io), PoliciesCommands.Set(io), PoliciesCommands.Delete(io),
         },
-        new("connections", "List and close AMQP connections") { ConnectionsCommands.List(io), ConnectionsCommands.Close(io) },
+        new("connections", "List and close connections of clients") { ConnectionsCommands.List(io), ConnectionsCommands.Close(io) },
         new("definitions", "Export and import queues, exchanges, bindings and policies in RabbitMQ's format")
         {
             DefinitionsCommands.Export(io), DefinitionsCommands.Import(io),
@@ -121,9 +121,9 @@ internal static class Cli
         new("positions", "Show how far queues, exchanges and sinks have consumed their topics") { PositionsCommands.List(io) },
         new("configs",
             "Describe and alter the configs of topics, brokers and groups") { ConfigsDescribe.Create(io), ConfigsAlter.Create(io) },
-        new("acls", "List, add and remove ACLs, the rights of users")
+        new("acls", "List, add and remove ACLs, and explain why a request was denied")
         {
-            AclsCommands.List(io), AclsCommands.Add(io), AclsCommands.Remove(io),
+            AclsCommands.List(io), AclsCommands.Add(io), AclsCommands.Remove(io), AclsExplain.Check(io), AclsExplain.Denials(io),
         },
         new("quotas", "Describe and alter the quotas of clients") { QuotasCommands.Describe(io), QuotasCommands.Alter(io) },
         new("transactions", "List and describe transactions, find and abort those that never end")

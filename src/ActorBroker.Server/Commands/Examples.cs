@@ -71,7 +71,7 @@ internal static class Examples
         ["policies list"] = ["policies list"],
         ["policies set"] = ["policies set limits '^orders' '{\"max-length\":100000}' --apply-to queues"],
         ["policies delete"] = ["policies delete limits"],
-        ["connections list"] = ["connections list"],
+        ["connections list"] = ["connections list", "connections list --protocol kafka --user alice"],
         ["connections close"] = ["connections close \"$name\" --reason maintenance"],
         ["definitions export"] = ["definitions export", "definitions export --vhost shop"],
         ["definitions import"] = ["definitions import definitions.json"],
@@ -105,6 +105,8 @@ internal static class Examples
             "acls add --allow-principal User:bob --consumer --topic orders --group readers",
             "acls add --deny-principal User:* --operation Delete --topic billing- --resource-pattern-type prefixed",
         ],
+        ["acls check"] = ["acls check --principal User:alice --operation Write --topic orders"],
+        ["acls denials"] = ["acls denials", "acls denials --principal User:alice"],
         ["acls remove"] = ["acls remove --allow-principal User:alice --producer --topic orders", "acls remove --topic orders"],
         ["quotas describe"] = ["quotas describe", "quotas describe --user alice"],
         ["quotas alter"] =

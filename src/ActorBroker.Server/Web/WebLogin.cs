@@ -8,6 +8,7 @@ using ActorBroker.Protocol;
 using ActorBroker.Security;
 using ActorBroker.Server.Web.Dashboard;
 using ActorBroker.Server.Web.Management;
+using ActorBroker.Sockets;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.Extensions.Logging;
@@ -44,6 +45,7 @@ internal sealed class WebLogin(SaslOptions options, UserDirectory users, AclPoli
         if (Parse(context.Request.Headers.Authorization.ToString()) is var (user, password))
         {
             isKnown = users.IsVerified(user, password) || await CheckAsync(user, password, context.RequestAborted);
+            if (isKnown) context.Features.Get<ConnectionStatus>()?.User = user;
             if (!isKnown)
             {
                 if (_failed.Occurred(out var count)) AuditLog.LoginFailed(audit, user, address, count);

@@ -112,6 +112,7 @@ internal sealed class WebServer : IAsyncDisposable
         var app = builder.Build();
         app.UseExceptionHandler(); // The handler logs the fault, and also answers with problem details.
         app.UseStatusCodePages();
+        app.Use(ConnectionLimits.NoteSoftware);
         var access = new WebAccess(
             address.Host, WebLogin.Of(broker, logging), WhyLogin(broker.Host.Options),
             names: broker.Host.Options.Listeners.Select(listener => listener.Advertised?.Host ?? listener.Host));

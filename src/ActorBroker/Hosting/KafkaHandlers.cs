@@ -2,6 +2,7 @@ using ActorBroker.Controller;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Handlers.Appending;
 using ActorBroker.Kafka.Handlers.Configs;
+using ActorBroker.Kafka.Handlers.Connections;
 using ActorBroker.Kafka.Handlers.Controller;
 using ActorBroker.Kafka.Handlers.Logs;
 using ActorBroker.Kafka.Handlers.Metadata;
@@ -12,6 +13,7 @@ using ActorBroker.Modules;
 using ActorBroker.Scheduling;
 using ActorBroker.Security;
 using ActorBroker.Security.Acls;
+using ActorBroker.Sockets;
 
 namespace ActorBroker.Hosting;
 
@@ -21,9 +23,12 @@ internal static class KafkaHandlers
     public static ApiHandlers Of(
         BrokerParts parts, BrokerEnvironment environment, IController controller, BrokerModules modules, WaitingRecords waiting)
     {
+        var connections = new ConnectionRegistry();
         return new ApiHandlers(
             new ProduceHandler(parts.Replicas, parts.Appender, environment.ProduceFailure),
             [
+                new ListConnectionsHandler(connections),
+                new CloseConnectionHandler(connections),
                 .. ConfigApis.All(parts, controller),
                 .. ControllerApis.All(parts, controller),
                 .. LogApis.All(parts, waiting),
@@ -34,11 +39,12 @@ internal static class KafkaHandlers
                 .. modules.All.SelectMany(module => module.CreateHandlers()),
             ])
         {
-            Authorizer = Authorizer.From(parts.Options.Settings, parts.Metadata),
+            Authorizer = Authorizer.From(parts.Options.Settings, parts.Metadata, environment.Time),
             Refusals = new RefusalLines(environment.ClientTime),
             Audit = environment.Logging.CreateLogger(AuditLog.Category),
             Quotas = parts.ClientQuotas,
             Memory = parts.Memory,
+            Connections = connections,
         };
     }
 }

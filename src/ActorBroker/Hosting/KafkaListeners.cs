@@ -99,7 +99,10 @@ internal sealed class KafkaListeners : IKafkaListeners
                 return environment.AmqpListener!(new(listener.Name, address, frontEnd, Connections(listener), TlsOf(listener)));
             return listener.IsAkka
                 ? new AkkaListener(
-                    address, new(listener, options, environment, LoginsOf(listener), peerClients, outcomes, readers, parts.Memory),
+                    address,
+                    new(
+                        listener, options, environment, LoginsOf(listener), peerClients, outcomes, readers, parts.Memory,
+                        handlers.Connections),
                     Connections(listener), TlsOf(listener))
                 {
                     Failed = () => parts.System.StopAsync(BrokerFailedReason.Instance),

@@ -12,9 +12,4 @@ internal interface IQueueFrontEnd
     Task<PublishMessageResponse> PublishAsync(PublishMessageRequest request, RequestContext context);
 
     Task<TakeMessagesResponse> TakeAsync(TakeMessagesRequest request, RequestContext context);
-
-    Task<ListConnectionsResponse.Connection[]> ListConnectionsAsync();
-
-    /// <returns>False if the listener has no such connection.</returns>
-    Task<bool> CloseConnectionAsync(string name, string reason);
 }

@@ -29,8 +29,8 @@ internal sealed class QueuesModule(
     public IEnumerable<IApiHandler> CreateHandlers() =>
     [
         new RedriveQueueHandler(Queues), new DescribeQueuesHandler(Queues), new AlterTopologyHandler(Queues),
-        new PublishMessageHandler(Queues), new TakeMessagesHandler(Queues), new ListConnectionsHandler(Queues),
-        new CloseConnectionHandler(Queues), new AlterPolicyHandler(Queues), new DescribePoliciesHandler(Queues),
+        new PublishMessageHandler(Queues), new TakeMessagesHandler(Queues), new AlterPolicyHandler(Queues),
+        new DescribePoliciesHandler(Queues),
     ];
 
     public void AddMetrics(Meter meter) => Queues.Gauges.AddTo(meter, Queues.Memory);

@@ -1,10 +1,12 @@
+using ActorBroker.Sockets;
 using ActorBroker.Threads;
 using Akka.Actor;
 
 namespace ActorBroker.Queues;
 
 /// <summary>Pauses a part of an actor for a quota, where the broker can't tell a client to wait.</summary>
-internal sealed class Throttle(TimeProvider time, IActorRef owner) : IDisposable
+/// <param name="connection">The connection that the pauses count for, if there is one.</param>
+internal sealed class Throttle(TimeProvider time, IActorRef owner, ConnectionStatus? connection = null) : IDisposable
 {
     private readonly Alarm _end = new(time, owner);
 
@@ -14,6 +16,13 @@ internal sealed class Throttle(TimeProvider time, IActorRef owner) : IDisposable
     public void Pause(TimeSpan? wait)
     {
         if (wait is not { Ticks: > 0 } length || IsPaused) return;
+        connection?.CountThrottled(length);
+        Delay(length);
+    }
+
+    /// <summary>Pauses for a reason other than a quota. No pause may be running.</summary>
+    public void Delay(TimeSpan length)
+    {
         IsPaused = true;
         _end.RingWithin(length);
     }

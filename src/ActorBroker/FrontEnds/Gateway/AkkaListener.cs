@@ -2,11 +2,13 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using ActorBroker.Core.Quotas;
+using ActorBroker.Core.Security;
 using ActorBroker.Diagnostics;
 using ActorBroker.Gateway.Remoting;
 using ActorBroker.Kafka;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Connections;
+using ActorBroker.Protocol.Kafka;
 using ActorBroker.Security;
 using ActorBroker.Sockets;
 using ActorBroker.Threads;
@@ -103,8 +105,9 @@ internal sealed class AkkaListener : IClientListener
         var address = (IPEndPoint)socket.RemoteEndPoint!;
         var (name, host, id) = (address.ToString(), AddressText.Of(address.Address), ++_ids);
         if (!_limits.HasHandle(socket, name) || _limits.LimitFor(name, host, _counts) is not null) return false;
+        var local = socket.LocalEndPoint!;
         _counts.Add(host);
-        (_served[id] = ServeAsync(socket, id, address, system, associations)).ContinueWith(
+        (_served[id] = ServeAsync(socket, id, address, local, system, associations)).ContinueWith(
             served =>
             {
                 _served.TryRemove(id, out _);
@@ -115,7 +118,8 @@ internal sealed class AkkaListener : IClientListener
     }
 
     /// <summary>Returns when the connection has ended and its work is done, so that the connection limits also bound that work.</summary>
-    private async Task ServeAsync(Socket socket, long id, IPEndPoint address, ActorSystem system, IAssociationEventListener associations)
+    private async Task ServeAsync(
+        Socket socket, long id, IPEndPoint address, EndPoint local, ActorSystem system, IAssociationEventListener associations)
     {
         await _parts.Environment.Pool.SwitchTo(); // The accepting loop must not read this peer's frames.
         var slot = _slots.Take();
@@ -124,6 +128,10 @@ internal sealed class AkkaListener : IClientListener
         using var memory = new ClientMemory(_parts.Memory, host, PeerConnection.ConnectionBytes, MemoryUse.Gateway);
         Peer? peer = null;
         IActorRef? actor = null;
+        var status = new ConnectionStatus(ClientProtocol.Akka, _parts.Listener.Name, address, local, _parts.Time)
+        {
+            IsEncrypted = _tls is not null,
+        };
         try
         {
             if (!memory.TryStart()) throw PeerConnection.NoMemory();
@@ -132,7 +140,8 @@ internal sealed class AkkaListener : IClientListener
             var uid = (ulong)(_parts.Environment.NewId() % (int.MaxValue - 1)) + 1;
             using var connection = new PeerConnection(
                 encrypted?.Stream ?? new NetworkStream(socket), paths, uid, _parts.Options.Sockets.AuthenticationTimeout, _parts.Time,
-                memory);
+                memory, status);
+            _parts.Connections.Add(status, _ => connection.Close(null));
             using var stop = _stopping.Token.Register(() =>
             {
                 if (Volatile.Read(ref actor) is { } running) running.Tell(new PeerActor.BrokerStopping(), ActorRefs.NoSender);
@@ -140,8 +149,13 @@ internal sealed class AkkaListener : IClientListener
             });
             var refusal = await connection.RunAsync(associations, peerSystem =>
             {
-                if (_parts.Logins is null) connection.ConfirmLogin(user?.Name ?? host);
-                var started = new Peer(connection, address, peerSystem, user?.Name);
+                status.ClientId = peerSystem;
+                if (_parts.Logins is null)
+                {
+                    status.User = (user ?? KafkaPrincipal.Anonymous).Name;
+                    connection.ConfirmLogin(user?.Name ?? host);
+                }
+                var started = new Peer(connection, address, peerSystem, user?.Name, status);
                 actor = system.ActorOf(PeerActor.Props(_parts, started), paths.ActorName);
                 peer = started;
                 return actor;
@@ -152,6 +166,7 @@ internal sealed class AkkaListener : IClientListener
         {
             if (e is not StreamEndedException) _parts.ReportRefusal(address, e.Message);
         }
+        _parts.Connections.Remove(status);
         socket.Dispose();
         if (peer is not null) await peer.Done.Task.ConfigureAwait(false);
         _slots.Return(slot);

@@ -6,6 +6,7 @@ using ActorBroker.Gateway.Remoting;
 using ActorBroker.Gateway.Requests;
 using ActorBroker.Modules;
 using ActorBroker.Security;
+using ActorBroker.Sockets;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Gateway;
@@ -14,7 +15,7 @@ namespace ActorBroker.Gateway;
 /// <param name="Logins">The listener's logins, or null if peers need no login.</param>
 internal sealed record GatewayParts(
     ListenerOptions Listener, BrokerOptions Options, KernelEnvironment Environment, Logins? Logins, PeerClients Clients,
-    ProduceOutcomes Outcomes, ReaderSlots Readers, MemoryBudget Memory)
+    ProduceOutcomes Outcomes, ReaderSlots Readers, MemoryBudget Memory, ConnectionRegistry Connections)
 {
     private readonly RepeatedEvent _refused = new(Environment.ClientTime), _failed = new(Environment.ClientTime);
 
@@ -39,7 +40,7 @@ internal sealed record GatewayParts(
 /// <param name="Address">The address of its socket, not the address that it has named in the handshake.</param>
 /// <param name="System">The name of its actor system, which is its client id.</param>
 /// <param name="CertifiedUser">The user that its certificate names, or null without a certificate.</param>
-internal sealed record Peer(IPeerLink Link, IPEndPoint Address, string System, string? CertifiedUser)
+internal sealed record Peer(IPeerLink Link, IPEndPoint Address, string System, string? CertifiedUser, ConnectionStatus Status)
 {
     /// <summary>Completes when the peer's actor has stopped and its clients are closed.</summary>
     public TaskCompletionSource Done { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -148,7 +148,7 @@ internal sealed class PeerActor : ReceiveActor, IWithTimers
     private (PeerRequests, PeerSubscriptions) StartWork()
     {
         var (self, host) = (Self, AddressText.Of(_peer.Address.Address));
-        var clients = _parts.Clients.For(_login.User, host, _peer.System);
+        var clients = _parts.Clients.For(_login.User, host, _peer.System, _peer.Status.CountThrottled);
         Timers.StartPeriodicTimer(nameof(Tick), new Tick(), TickInterval);
         var tenant = _login.User is { } user ? $"User:{user}" : host;
         return (

@@ -34,11 +34,15 @@ internal sealed class PeerClients(BrokerOptions options, Func<IActorRef> gateway
 
     /// <param name="user">The peer's user, or null if the peer is anonymous.</param>
     /// <param name="host">The peer's address without the port.</param>
+    /// <param name="throttled">Is called with each pause that the quotas of this broker impose.</param>
     /// <returns>A source of clients, each with connections of its own.</returns>
-    public Func<KafkaClient> For(string? user, string host, string clientId) => () => new(_ofBroker.Value with
+    public Func<KafkaClient> For(string? user, string host, string clientId, Action<TimeSpan> throttled) => () => new(_ofBroker.Value with
     {
         BootstrapServers = [InProcessConnector.Address],
-        Connect = new InProcessConnector(gateway(), Within(FileHandles.OfProcess, _ofBroker.Value.Connect), user, host).ConnectAsync,
+        Connect = new InProcessConnector(gateway(), Within(FileHandles.OfProcess, _ofBroker.Value.Connect), user, host)
+        {
+            Throttled = throttled,
+        }.ConnectAsync,
         ActsFor = new(user, host),
         ClientId = clientId,
     });

@@ -43,6 +43,7 @@ internal sealed class PeerLogin(GatewayParts parts, Peer peer)
                 // The user must not change, because the connection's subscriptions continue with the rights of their user.
                 Failures.Require(_session is null || _session.Principal == login.Principal, $"This connection belongs to {User}.");
                 _session = login;
+                peer.Status.User = User;
                 peer.Link.ConfirmLogin(User!);
                 return new(id, User!, lifetime);
             }

@@ -21,7 +21,7 @@ internal sealed class InProcessGateway : ReceiveActor
                 Sender.Tell(new InProcessConnector.Refused($"The broker has too many connections ({limit})."));
             else
             {
-                connections.Serve(new InProcessSocket(open.Stream, open.User), client, clientHost, host);
+                connections.Serve(new InProcessSocket(open.Stream, open.User, open.Throttled), client, clientHost, host);
                 Sender.Tell(new InProcessConnector.Opened(host, port));
             }
         });

@@ -6,7 +6,8 @@ namespace ActorBroker.InProcess;
 
 /// <summary>The connection of a client in the broker's process.</summary>
 /// <param name="user">The user that the client acts for, without a login, or null if the client is anonymous.</param>
-internal sealed class InProcessSocket(DuplexStream stream, string? user) : ClientSocket
+/// <param name="throttled">Counts the pauses for the listed connection that this one works for, if there is one.</param>
+internal sealed class InProcessSocket(DuplexStream stream, string? user, Action<TimeSpan>? throttled) : ClientSocket
 {
     public override ValueTask<KafkaPrincipal?> OpenAsync() => new(user is null ? null : new KafkaPrincipal(KafkaPrincipal.User, user));
 
@@ -15,6 +16,8 @@ internal sealed class InProcessSocket(DuplexStream stream, string? user) : Clien
     public override ValueTask SendAllAsync(ReadOnlyMemory<byte> bytes) => stream.SendAsync(bytes);
 
     public override void AnnounceMetadata() => stream.AnnounceMetadata();
+
+    public override void CountThrottled(TimeSpan pause) => throttled?.Invoke(pause);
 
     public override void Dispose() => stream.Dispose();
 }

@@ -6,6 +6,7 @@ using ActorBroker.Protocol.Kafka;
 using ActorBroker.Security;
 using ActorBroker.Security.Acls;
 using ActorBroker.Security.Quotas;
+using ActorBroker.Sockets;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -44,6 +45,8 @@ internal sealed class ApiHandlers
     public ClientQuotas? Quotas { get; init; }
 
     public MemoryBudget Memory { get; init; } = MemoryBudget.Unlimited();
+
+    public ConnectionRegistry Connections { get; init; } = new();
 
     /// <summary>Counts the requests of all connections.</summary>
     public RequestCounts Requests { get; } = new();

@@ -88,8 +88,9 @@ internal sealed class ClientConnections : IAsyncDisposable
         var served = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         _connections[id] = (connection, served.Task);
         _counts.Add(host);
+        if (socket.Status is { } status) _handlers.Connections.Add(status, _ => connection.Close(ByAdministrator()));
         if (_isClosed) connection.Close(Stopping());
-        _ = ServeAsync(connection, () => host, served);
+        _ = ServeAsync(connection, socket.Status, () => host, served);
 
         // The connection counts for the host that it acts for. Otherwise one peer of another broker's gateway could use up the limit of
         // that broker, whose replicas then could not connect.
@@ -120,15 +121,18 @@ internal sealed class ClientConnections : IAsyncDisposable
 
     private static OperationCanceledException Stopping() => new("the broker stops");
 
+    private static OperationCanceledException ByAdministrator() => new("by an administrator");
+
     private string Refused(string client, int count, string limit, int value)
     {
         if (_refused.Occurred(out var refused)) Log.Refused(_log, refused, client, count, limit, value);
         return limit;
     }
 
-    private async Task ServeAsync(KafkaConnection connection, Func<string> host, TaskCompletionSource served)
+    private async Task ServeAsync(KafkaConnection connection, ConnectionStatus? status, Func<string> host, TaskCompletionSource served)
     {
         await connection.RunAsync().ConfigureAwait(false);
+        if (status is not null) _handlers.Connections.Remove(status);
         _connections.TryRemove(connection.Client.Id, out _);
         _counts.Remove(host());
         served.SetResult();

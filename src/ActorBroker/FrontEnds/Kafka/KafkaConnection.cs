@@ -70,6 +70,7 @@ internal sealed class KafkaConnection : IDisposable
         _context = new RequestContext(client, new ResponseStream(socket, buffers, _memory), _closed.Token)
         {
             Idle = _idle,
+            Status = socket.Status,
             Authorizer = handlers.Authorizer,
             Audit = handlers.Audit,
             Refusals = handlers.Refusals,
@@ -138,7 +139,9 @@ internal sealed class KafkaConnection : IDisposable
     /// <summary>Charges the connection to its user, once the client has authenticated or acts for another user.</summary>
     private void AssignMemory()
     {
-        if (_loginLimit is null && !_memory.TryAssign(_context.Tenant)) throw NoMemory();
+        if (_loginLimit is not null) return;
+        if (!_memory.TryAssign(_context.Tenant)) throw NoMemory();
+        _socket.Status?.User = _context.Principal.Name;
     }
 
     /// <remarks>Other connections may need the thread. In the executable, the thread that completes receives also polls the sockets of
@@ -175,6 +178,7 @@ internal sealed class KafkaConnection : IDisposable
     private async ValueTask ThrottleAsync()
     {
         _idle.Pause();
+        _socket.CountThrottled(_context.Throttle);
         await Task.Delay(_context.TakeThrottle(), _time, _closed.Token).ConfigureAwait(false);
         _idle.Resume();
     }
@@ -263,7 +267,7 @@ internal sealed class KafkaConnection : IDisposable
                 await handled.ConfigureAwait(false);
             }
             var reserved = ReserveResponse();
-            if (_context.Output.Length > 0) await _socket.SendAllAsync(_context.Output.WrittenMemory).ConfigureAwait(false);
+            if (_context.Output.Length > 0) await SendOutputAsync().ConfigureAwait(false);
             _memory.Responses.Release(reserved);
             _handlers.Requests.Answered(_context.Key, _time.GetElapsedTime(started), _context.Output.TakeError());
             if (_login is not null && _context.Key == ApiKey.SaslAuthenticate) ApplyLogin(_login);
@@ -275,6 +279,12 @@ internal sealed class KafkaConnection : IDisposable
             frame.Release();
             _context.Output.Clear();
         }
+    }
+
+    private ValueTask SendOutputAsync()
+    {
+        _socket.Status?.CountSent(_context.Output.Length);
+        return _socket.SendAllAsync(_context.Output.WrittenMemory);
     }
 
     /// <returns>The bytes to release when the client has read the response.</returns>
@@ -326,7 +336,7 @@ internal sealed class KafkaConnection : IDisposable
         var start = _context.Output.BeginFrame();
         _context.Output.Raw(answer.AuthBytes);
         _context.Output.EndFrame(start);
-        await _socket.SendAllAsync(_context.Output.WrittenMemory).ConfigureAwait(false);
+        await SendOutputAsync().ConfigureAwait(false);
     }
 
     private void ApplyLogin(Login login)

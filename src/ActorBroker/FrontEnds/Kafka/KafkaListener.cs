@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using ActorBroker.Configuration;
 using ActorBroker.Journal.Files;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 using ActorBroker.Security;
 using ActorBroker.Sockets;
 using Microsoft.Extensions.Logging;
@@ -27,6 +28,8 @@ internal interface IClientListener : IAsyncDisposable
 /// <summary>Accepts Kafka clients on one TCP port.</summary>
 internal sealed class KafkaListener : IClientListener
 {
+    private readonly string _name;
+    private readonly TimeProvider _time;
     private readonly PortListener _port;
     private readonly ClientConnections _connections;
 
@@ -34,6 +37,8 @@ internal sealed class KafkaListener : IClientListener
     public KafkaListener(
         string name, IPEndPoint address, SocketOptions options, ApiHandlers handlers, TimeProvider time, ILogger log)
     {
+        _name = name;
+        _time = time;
         _port = new PortListener(name, address, options, time, log);
         _connections = new ClientConnections(name, options, handlers, time, log);
     }
@@ -80,9 +85,10 @@ internal sealed class KafkaListener : IClientListener
         var remote = (IPEndPoint)socket.RemoteEndPoint!;
         var (client, host) = (remote.ToString(), AddressText.Of(remote.Address));
         if (!_connections.HasHandle(socket, client) || _connections.LimitFor(client, host) is not null) return false;
-        _connections.Serve(
-            (ClientSocket?)Tls?.Open(socket) ?? new TcpClientSocket(socket), client, host,
-            AddressText.Of(((IPEndPoint)socket.LocalEndPoint!).Address));
+        var local = (IPEndPoint)socket.LocalEndPoint!;
+        var accepted = (ClientSocket?)Tls?.Open(socket) ?? new TcpClientSocket(socket);
+        accepted.Status = new(ClientProtocol.Kafka, _name, remote, local, _time) { IsEncrypted = Tls is not null };
+        _connections.Serve(accepted, client, host, AddressText.Of(local.Address));
         return true;
     }
 }

@@ -142,6 +142,7 @@ internal sealed class ProducePipeline : IDisposable
     {
         try
         {
+            _socket.Status?.CountSent(_output.Length);
             if (!_broken) await _socket.SendAllAsync(_output.WrittenMemory).ConfigureAwait(false);
             _idle.Restart();
         }

@@ -20,6 +20,9 @@ internal sealed class RequestContext(ClientConnection client, ResponseStream str
     /// <summary>The connection's login, or null if the listener has no authentication by SASL.</summary>
     public Login? Login { get; init; }
 
+    /// <inheritdoc cref="ClientSocket.Status"/>
+    public ConnectionStatus? Status { get; init; }
+
     /// <summary><see cref="ActFor"/> calls this with the new host.</summary>
     public Action<string>? HostChanged { get; init; }
 
@@ -71,6 +74,7 @@ internal sealed class RequestContext(ClientConnection client, ResponseStream str
     {
         (Client, Principal) = (Client with { Address = $"{host} (through {Peer})", Host = $"/{host}" }, principal);
         HostChanged?.Invoke(host);
+        Status?.IsBroker = true;
     }
 
     /// <summary>Decodes the request.</summary>
@@ -148,5 +152,6 @@ internal sealed class RequestContext(ClientConnection client, ResponseStream str
         // An invalid byte becomes a character of three bytes.
         if (Encoding.UTF8.GetByteCount(clientId) > short.MaxValue) throw new WireException("The client id is too long.");
         ClientId = clientId;
+        Status?.ClientId = clientId;
     }
 }

@@ -11,6 +11,10 @@ internal abstract class ClientSocket : IDisposable
     /// <summary>True if <see cref="OpenAsync"/> waits for the client.</summary>
     public virtual bool HasHandshake => false;
 
+    /// <summary>What operators see of the connection, or null if it is not listed. Callers count the bytes that they receive and send,
+    /// because a wrapper around the socket would add a continuation to each receive.</summary>
+    public ConnectionStatus? Status { get; set; }
+
     /// <summary>Prepares the connection for its first bytes. It is called once, before any other method.</summary>
     /// <returns>The user that the client's certificate names, or null without a certificate.</returns>
     /// <exception cref="Security.LoginException">The client does not complete its handshake in time.</exception>
@@ -38,6 +42,9 @@ internal abstract class ClientSocket : IDisposable
     public virtual void AnnounceMetadata()
     {
     }
+
+    /// <inheritdoc cref="ConnectionStatus.CountThrottled"/>
+    public virtual void CountThrottled(TimeSpan pause) => Status?.CountThrottled(pause);
 
     public abstract void Dispose();
 }

@@ -83,6 +83,7 @@ internal sealed class FrameReader(
         if (IsLargeFrameNext() && !_isAdmitted) await AdmitAsync().ConfigureAwait(false);
         var room = MakeRoom();
         var received = await socket.ReceiveAsync(room).ConfigureAwait(false);
+        socket.Status?.CountReceived(received);
         if (received == 0)
             return _start == _end
                 ? false : throw new FrameException($"closed in the middle of a request, after {_end - _start} bytes of it");

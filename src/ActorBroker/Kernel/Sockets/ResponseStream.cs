@@ -31,6 +31,7 @@ internal sealed class ResponseStream(ClientSocket socket, SocketBufferPool buffe
         if (socket.SendsFrom(range))
         {
             await FlushAsync().ConfigureAwait(false);
+            socket.Status?.CountSent(range.LengthBytes);
             await socket.SendAsync(range).ConfigureAwait(false);
             return;
         }
@@ -49,6 +50,7 @@ internal sealed class ResponseStream(ClientSocket socket, SocketBufferPool buffe
     public async ValueTask FlushAsync()
     {
         if (_length == 0) return;
+        socket.Status?.CountSent(_length);
         await socket.SendAllAsync(_buffer!.Bytes.AsMemory(0, _length)).ConfigureAwait(false);
         _length = 0;
     }

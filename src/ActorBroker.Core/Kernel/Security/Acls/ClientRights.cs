@@ -29,8 +29,10 @@ internal readonly record struct Right(AclOperation Operation, AclResourceType Ty
 /// <param name="host">The client's address.</param>
 /// <param name="acls">Returns the present ACLs.</param>
 /// <param name="denied">Reports a refusal: once for each right and resource, until the ACLs change.</param>
+/// <param name="counted">Reports every refusal, with the ACLs that caused it.</param>
 internal sealed class ClientRights(
-    AclPolicy policy, KafkaPrincipal principal, string host, Func<AclSet> acls, Action<Right, string>? denied = null)
+    AclPolicy policy, KafkaPrincipal principal, string host, Func<AclSet> acls, Action<Right, string>? denied = null,
+    Action<Attempt, AclSet>? counted = null)
 {
     /// <summary>The limits of the cache: the resources of each type, and the characters in a name. Longer names are checked each
     /// time.</summary>
@@ -48,12 +50,18 @@ internal sealed class ClientRights(
     private readonly HashSet<(Right, string)> _reported = [];
     private AclSet _acls = AclSet.Empty;
 
+    /// <summary>The client's identity, such as <c>User:alice</c>.</summary>
+    public string Principal => _principal;
+
+    public string Host => host;
+
     /// <summary>Checks a right without which the client gets an error.</summary>
     public bool Check(Right right, string name)
     {
         if (Has(right, name)) return true;
         if (_reported.Count >= MaxNames) _reported.Clear();
         if (name.Length > MaxNameLength) name = name[..MaxNameLength];
+        counted?.Invoke(new(_principal, host, right, name), _acls);
         if (denied is not null && _reported.Add((right, name))) denied(right, name);
         return false;
     }
@@ -74,7 +82,7 @@ internal sealed class ClientRights(
         if (_hasAll) return true;
         var known = AllowedOf(right.Type).Dictionary;
         if (known.TryGetValue(name, out var operations) && (operations & Bit(right)) != 0) return true;
-        if (!(_acls.Allows(_principal, host, right.Operation, right.Type, name) ?? policy.AllowsWithoutAcl)) return false;
+        if (!policy.Allows(_acls, _principal, host, right, name)) return false;
         if (name.Length > MaxNameLength) return true;
         if (known.Count >= MaxNames) known.Clear();
         CollectionsMarshal.GetValueRefOrAddDefault(known, name, out _) |= Bit(right);

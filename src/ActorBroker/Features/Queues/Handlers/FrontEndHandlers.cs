@@ -1,7 +1,6 @@
 using ActorBroker.Apis;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
-using ActorBroker.Security;
 
 namespace ActorBroker.Queues.Handlers;
 
@@ -50,33 +49,4 @@ internal sealed class TakeMessagesHandler(LocalQueues queues) : FrontEndHandler<
         frontEnd.TakeAsync(request, context);
 
     protected override TakeMessagesResponse Failed(ErrorCode error, string message) => TakeMessagesResponse.Failed(error, message);
-}
-
-internal sealed class ListConnectionsHandler(LocalQueues queues) : ApiHandler<ListConnectionsRequest, ListConnectionsResponse>
-{
-    protected override Rule Rights => new Rule().Cluster(AclOperation.Describe, (_, need) => new(need.Error, []));
-
-    protected override async ValueTask<ListConnectionsResponse> HandleAsync(ListConnectionsRequest request, RequestContext context)
-    {
-        List<ListConnectionsResponse.Connection> all = [];
-        foreach (var frontEnd in queues.FrontEnds) all.AddRange(await frontEnd.ListConnectionsAsync().ConfigureAwait(false));
-        return new(ErrorCode.None, [.. all.Where(each => request.VirtualHost is null || each.VirtualHost == request.VirtualHost)]);
-    }
-}
-
-internal sealed class CloseConnectionHandler(LocalQueues queues) : ApiHandler<CloseConnectionRequest, CloseConnectionResponse>
-{
-    protected override Rule Rights => new Rule().Cluster(AclOperation.Alter, (_, need) => new(need.Error));
-
-    protected override async ValueTask<CloseConnectionResponse> HandleAsync(CloseConnectionRequest request, RequestContext context)
-    {
-        foreach (var frontEnd in queues.FrontEnds)
-        {
-            if (!await frontEnd.CloseConnectionAsync(request.Name, request.Reason).ConfigureAwait(false)) continue;
-            AuditLog.Changed(context, $"closing of AMQP connection '{request.Name}'", ErrorCode.None);
-            return new(ErrorCode.None);
-        }
-
-        return new(ErrorCode.ResourceNotFound);
-    }
 }

@@ -4,6 +4,7 @@ using ActorBroker.Core.Quotas;
 using ActorBroker.Messages.Wire;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Security;
+using ActorBroker.Sockets;
 using Akka.Actor;
 using Akka.Remote.Transport;
 using Google.Protobuf;
@@ -41,6 +42,7 @@ internal sealed class PeerConnection : AssociationHandle, IPeerLink, IDisposable
     private readonly AkkaAllowList _allowList;
     private readonly PeerOutput _output;
     private readonly ClientMemory _memory;
+    private readonly ConnectionStatus? _status;
     private readonly TimeProvider _time;
     private readonly Signal _changed = new();
     // This source has no timer. It is never disposed, because Close may be called late.
@@ -53,7 +55,9 @@ internal sealed class PeerConnection : AssociationHandle, IPeerLink, IDisposable
     private volatile bool _isLoggedIn;
     private Exception? _refusal;
 
-    public PeerConnection(Stream stream, PeerPaths paths, ulong uid, TimeSpan loginTimeout, TimeProvider time, ClientMemory memory)
+    public PeerConnection(
+        Stream stream, PeerPaths paths, ulong uid, TimeSpan loginTimeout, TimeProvider time, ClientMemory memory,
+        ConnectionStatus? status = null)
         : base(GatewayTransport.OwnAddress, new Address("tcp", PeerPaths.PeerSystem, paths.PeerHost, PeerPaths.Port))
     {
         _stream = stream;
@@ -61,6 +65,7 @@ internal sealed class PeerConnection : AssociationHandle, IPeerLink, IDisposable
         _output = new(stream, memory, _changed.Set);
         _time = time;
         _memory = memory;
+        _status = status;
         _loginLimit = time.CreateTimer(
             _ => Close(new LoginException($"no handshake of Akka.Remote, or no Login, within {loginTimeout.TotalSeconds:0.#} s")), null,
             loginTimeout, Timeout.InfiniteTimeSpan);
@@ -187,6 +192,7 @@ internal sealed class PeerConnection : AssociationHandle, IPeerLink, IDisposable
         if (length > Frames.DefaultBytes) await RequireLoginAsync(length).ConfigureAwait(false);
         var account = length > ReadBytes ? await ReserveFrameAsync(length).ConfigureAwait(false) : null;
         var admission = _allowList.Admit(await ReadFrameAsync(input, length, _closed.Token).ConfigureAwait(false));
+        _status?.CountReceived(size.Length + length);
         _memory.Requests.Reserve(admission.Cost);
         account?.Release(length);
         return admission;
@@ -257,6 +263,7 @@ internal sealed class PeerConnection : AssociationHandle, IPeerLink, IDisposable
 
     private void Send(byte[] frame)
     {
+        _status?.CountSent(frame.Length);
         if (!_output.Add(frame)) Close(new IOException("it does not read its messages"));
     }
 

@@ -19,10 +19,12 @@ internal sealed class ApiVersionsHandler(MetadataCache? metadata = null) : ApiHa
 
     protected override Rule Rights => Rule.Anyone;
 
-    protected override ValueTask<ApiVersionsResponse> HandleAsync(ApiVersionsRequest request, RequestContext context) => new(
-        !request.HasValidSoftware(context.Version) ? InvalidSoftware
-        : metadata is null ? Advertised
-        : At((short)metadata.Current.MetadataVersion));
+    protected override ValueTask<ApiVersionsResponse> HandleAsync(ApiVersionsRequest request, RequestContext context)
+    {
+        if (!request.HasValidSoftware(context.Version)) return new(InvalidSoftware);
+        if (request.ClientSoftwareName is [_, ..] name) context.Status?.Software = $"{name} {request.ClientSoftwareVersion}";
+        return new(metadata is null ? Advertised : At((short)metadata.Current.MetadataVersion));
+    }
 
     private static ApiVersionsResponse At(short level) => Advertised with
     {

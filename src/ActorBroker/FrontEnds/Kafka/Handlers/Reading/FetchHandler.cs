@@ -46,6 +46,7 @@ internal sealed class FetchHandler(
         }
         if (!request.ReplicaId.IsNone)
         {
+            context.Status?.IsBroker = true;
             if (LeaderProbes.IsProbe(request)) replicas.Followers.Probes(request.ReplicaId);
             else replicas.Followers.Fetches(request.ReplicaId);
         }

@@ -17,6 +17,8 @@ internal static class SecurityApis
         new DescribeAclsHandler(parts.Metadata),
         new CreateAclsHandler(controller),
         new DeleteAclsHandler(controller),
+        new CheckAccessHandler(),
+        new DescribeDenialsHandler(),
         new DescribeClientQuotasHandler(parts.Metadata),
         new AlterClientQuotasHandler(controller),
     ];

@@ -1,0 +1,53 @@
+using System.Runtime.ExceptionServices;
+using ActorBroker.Client.Connections;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+
+namespace ActorBroker.Client.Admin;
+
+/// <summary>What the brokers that responded have returned.</summary>
+/// <param name="Unavailable">The other brokers, each with the reason.</param>
+internal sealed record PartialResult<T>(List<(BrokerId Broker, T Value)> Items, List<(BrokerId Broker, string Reason)> Unavailable);
+
+/// <summary>Sends a request about each broker's own state to all brokers at once. A broker that is down does not fail it.</summary>
+internal static class EveryBroker
+{
+    /// <summary>Such requests are served from memory, and a person waits for them.</summary>
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
+
+    /// <param name="itemsOf">Returns the items of a response, or throws its error.</param>
+    /// <exception cref="KafkaException">No broker has responded. <see cref="IOException"/> and <see cref="TimeoutException"/> mean the
+    /// same.</exception>
+    public static async Task<PartialResult<T>> AskAsync<TRequest, TResponse, T>(
+        KafkaClient client, IRequest<TRequest, TResponse> request, Func<TResponse, IEnumerable<T>> itemsOf, CancellationToken cancellation)
+        where TRequest : IRequest<TRequest, TResponse>
+        where TResponse : class, IWireValue<TResponse>
+    {
+        var brokers = (await new ClusterAdmin(client).DescribeAsync(cancellation)).Brokers.OrderBy(each => each.BrokerId.Value);
+        await Retry.RunAsync(client.Options, token => client.RefreshAsync([], token), cancellation);
+        var outcomes = await Task.WhenAll(brokers.Select(each => AskOneAsync(each.BrokerId)));
+        if (outcomes is [var first, ..] && Array.TrueForAll(outcomes, each => each.Failure is not null))
+            ExceptionDispatchInfo.Throw(first.Failure!);
+        var result = new PartialResult<T>([], []);
+        foreach (var (broker, response, failure) in outcomes)
+        {
+            if (response is null) result.Unavailable.Add((broker, failure!.Message.TrimEnd('.')));
+            else result.Items.AddRange(itemsOf(response).Select(item => (broker, item)));
+        }
+        return result;
+
+        async Task<(BrokerId Broker, TResponse? Response, Exception? Failure)> AskOneAsync(BrokerId broker)
+        {
+            try
+            {
+                var connection = await client.BrokerAsync(broker, Purpose.General, cancellation)
+                    .WaitAsync(Timeout, client.Options.Time, cancellation);
+                return (broker, await connection.SendAsync(request, cancellation, timeout: Timeout), null);
+            }
+            catch (Exception e) when (e is IOException or TimeoutException or KafkaException)
+            {
+                return (broker, null, e); // The broker is down or fenced, or its release lacks the API.
+            }
+        }
+    }
+}
