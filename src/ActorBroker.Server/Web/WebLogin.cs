@@ -9,6 +9,7 @@ using ActorBroker.Protocol;
 using ActorBroker.Security;
 using ActorBroker.Server.Web.Dashboard;
 using ActorBroker.Server.Web.Management;
+using ActorBroker.Sockets;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.Extensions.Logging;
@@ -45,8 +46,12 @@ internal sealed class WebLogin(SaslOptions options, UserDirectory users, AclPoli
         if (Parse(context.Request.Headers.Authorization.ToString()) is var (user, password))
         {
             isKnown = users.IsVerified(user, password) || await CheckAsync(user, password, context.RequestAborted);
-            if (isKnown) context.User = new(new ClaimsIdentity([new(ClaimTypes.Name, user)], "Basic"));
-            if (!isKnown)
+            if (isKnown)
+            {
+                context.User = new(new ClaimsIdentity([new(ClaimTypes.Name, user)], "Basic"));
+                context.Features.Get<ConnectionStatus>()?.User = user;
+            }
+            else
             {
                 if (_failed.Occurred(out var count)) AuditLog.LoginFailed(audit, user, address, count);
                 await Task.Delay(options.FailureDelay, time, context.RequestAborted);
