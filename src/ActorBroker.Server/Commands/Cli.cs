@@ -18,24 +18,26 @@ internal static class Cli
         args = KafkaScripts.Normalize(args);
         // A broker starts a little faster without the other commands.
         var root = args is ["serve", ..] ? Root(ServeCommand.Create(io)) : Commands(io);
-        var parsed = root.Parse(args);
+        var parsed = Parse(root, args);
         // A shell asks for completions of an unfinished command line.
         var isSuggest = args is [var first, ..] && first.StartsWith("[suggest", StringComparison.Ordinal);
         // `actorbroker` and `actorbroker topics` do nothing by themselves: show their help.
         if (args is not ["--version"] && !isSuggest
             && parsed is { CommandResult.Command: { Action: null, Subcommands.Count: > 0 }, UnmatchedTokens.Count: 0 })
-            parsed = root.Parse([.. args, "--help"]);
+            parsed = Parse(root, [.. args, "--help"]);
         return await RunAsync(parsed, io, cancellation, ignoresErrors: isSuggest);
     }
+
+    /// <summary>Parses without response files, because the name of a group or a queue may begin with @.</summary>
+    public static ParseResult Parse(RootCommand root, string[] args) => root.Parse(args, new() { ResponseFileTokenReplacer = null });
 
     /// <summary>Runs a command line that was parsed by the <see cref="Commands"/> of the same <paramref name="io"/>.</summary>
     public static async Task<int> RunAsync(ParseResult parsed, CommandIo io, CancellationToken cancellation, bool ignoresErrors = false)
     {
-        if (parsed.Errors.Count > 0 && !ignoresErrors)
+        var unknown = UnknownWordOf(parsed);
+        if ((parsed.Errors.Count > 0 || unknown is not null) && !ignoresErrors)
         {
-            var command = parsed.CommandResult.Command;
-            if (parsed.UnmatchedTokens is [var unknown, ..] && (command.Subcommands.Count > 0 || unknown.StartsWith('-')))
-                io.Fail(ErrorOfUnknown(command, unknown));
+            if (unknown is not null) io.Fail(ErrorOfUnknown(parsed.CommandResult.Command, unknown));
             else foreach (var error in parsed.Errors) io.Fail(error.Message);
             io.Error.WriteLine($"Try: {string.Join(' ', ["actorbroker", .. Verbs(parsed.CommandResult), "--help"])}");
             return ExitCode.Usage;
@@ -170,7 +172,7 @@ internal static class Cli
     }
 
     /// <summary>The error message for a word that is neither an option nor a command, with a suggestion if it is mistyped.</summary>
-    public static string ErrorOfUnknown(Command command, string word)
+    private static string ErrorOfUnknown(Command command, string word)
     {
         var isOption = word.StartsWith('-');
         var name = isOption ? word.Split('=')[0] : word;
@@ -181,9 +183,18 @@ internal static class Cli
         return SimilarNames.Suggest(name, known) is { } suggestion ? $"{error}. {suggestion}" : error;
     }
 
-    /// <summary>True if the command line has <c>--</c>, after which no word is an option.</summary>
-    public static bool HasDoubleDash(SymbolResult result) =>
-        result.Tokens.Any(token => token.Type is TokenType.DoubleDash) || (result.Parent is { } parent && HasDoubleDash(parent));
+    /// <returns>The first word that should be an option or a command but is not, or null.</returns>
+    private static string? UnknownWordOf(ParseResult parsed)
+    {
+        if (parsed.Action is HelpAction) return null;
+        // System.CommandLine treats an unknown option as an operand. A name that begins with a hyphen can follow "--".
+        var operands = parsed.CommandResult.Children.OfType<ArgumentResult>().SelectMany(operand => operand.Tokens).ToList();
+        var option = parsed.Tokens.TakeWhile(token => token.Type is not TokenType.DoubleDash)
+            .FirstOrDefault(token => token.Value is ['-', not (>= '0' and <= '9'), ..] && operands.Contains(token));
+        if (option is not null) return option.Value;
+        return parsed is { Errors.Count: > 0, UnmatchedTokens: [var word, ..] }
+            && (parsed.CommandResult.Command.Subcommands.Count > 0 || word.StartsWith('-')) ? word : null;
+    }
 
     /// <summary>The commands that were recognized, such as <c>topics create</c>.</summary>
     public static IEnumerable<string> Verbs(CommandResult command) =>

@@ -19,6 +19,9 @@ internal sealed class ClusterMonitor : IAsyncDisposable
     /// <summary>A disk that has stalled must not delay the broker's stop or the alarm about that disk.</summary>
     private static readonly TimeSpan DiskWait = TimeSpan.FromSeconds(2);
 
+    /// <summary>Without the stored alarms, their ends would never be announced.</summary>
+    private static readonly TimeSpan FirstDiskWait = TimeSpan.FromMinutes(1);
+
     private readonly EmbeddedBroker _broker;
     private readonly ILogger _log;
     private readonly TimeProvider _time = TimeProvider.System;
@@ -83,7 +86,7 @@ internal sealed class ClusterMonitor : IAsyncDisposable
             var history = new ClusterHistory();
             var reader = new ClusterReader(client, update => update(history), reason => Log.FiguresUnknown(_log, reason));
             List<Alarm> stored = [];
-            await StoreAsync(() => stored = _alarmFile.Read());
+            await StoreAsync(() => stored = _alarmFile.Read(), FirstDiskWait);
             var alarms = new AlarmTable(stored);
             do await StepAsync(reader, history, alarms);
             while (await timer.WaitForNextTickAsync(_stopping.Token));
@@ -107,7 +110,7 @@ internal sealed class ClusterMonitor : IAsyncDisposable
             _status = status;
 
             var sample = failure is null && History is not null ? HistorySample.Of(history, nowMs, History.MaxValues) : null;
-            await StoreAsync(() => Store(sample, status.Alarms));
+            await StoreAsync(() => Store(sample, status.Alarms), DiskWait);
         }
         catch (Exception e) when (!_stopping.IsCancellationRequested) // After an error of any type, alarms must still be raised.
         {
@@ -120,9 +123,10 @@ internal sealed class ClusterMonitor : IAsyncDisposable
 
     private async Task<Status> AnnounceAsync(ClusterHistory history, AlarmTable alarms, long nowMs)
     {
-        // A broker that can't read the cluster does not know whether another one reports that.
-        var isSender = history.Failure is not null || !Array.Exists(
-            history.Brokers, other => other.BrokerId.Value < _broker.Id && !history.Health!.UnreachableBrokers.Contains(other.BrokerId.Value));
+        // A broker that keeps failing to read the cluster does not know whether another one reports that.
+        var isSender = alarms.Started.Exists(alarm => alarm.Problem.Kind is ClusterProblems.UnreadableKind)
+            || (history.Health is { } health && !history.Brokers.Select(other => other.BrokerId.Value).Except(health.UnreachableBrokers)
+                .Any(running => running < _broker.Id));
         var status = _status with { IsSender = isSender };
         var changes = alarms.TakeChanges(isSender).Take(AlarmWebhook.MaxChanges).ToList();
         if (changes.Count > 0 && _webhook is not null)
@@ -151,7 +155,7 @@ internal sealed class ClusterMonitor : IAsyncDisposable
     }
 
     /// <summary>Runs work on the files on a thread of its own, because the threads of the pool serve clients.</summary>
-    private async Task StoreAsync(Action work)
+    private async Task StoreAsync(Action work, TimeSpan wait)
     {
         if (!_storing.IsCompleted)
         {
@@ -159,7 +163,7 @@ internal sealed class ClusterMonitor : IAsyncDisposable
             return;
         }
         _storing = Task.Factory.StartNew(Run, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
-        await _storing.WaitAsync(DiskWait, _time, _stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _storing.WaitAsync(wait, _time, _stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
         void Run()
         {

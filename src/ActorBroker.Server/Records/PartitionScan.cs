@@ -13,6 +13,9 @@ internal sealed class PartitionScan(KafkaClient client, TopicPartition partition
     /// <summary>How long a fetch may wait for a leader. A person is waiting for the result.</summary>
     private static readonly TimeSpan LeaderWait = TimeSpan.FromSeconds(10);
 
+    /// <summary>After this time, a step ends within its batch, so that an expensive search lets other scans have their turn.</summary>
+    private static readonly TimeSpan MaxTurn = TimeSpan.FromMilliseconds(50);
+
     /// <summary>All scans of a process decode on one thread at a time, so that producers have the other threads, and only one large batch
     /// is decompressed.</summary>
     private static readonly SemaphoreSlim Decoding = new(1, 1);
@@ -44,7 +47,7 @@ internal sealed class PartitionScan(KafkaClient client, TopicPartition partition
         await Decoding.WaitAsync(cancellation);
         try
         {
-            for (var continues = true; continues && fetched.MoveNext(); fetched.Accept(fetched.Current.Offset)) continues = visit(fetched);
+            Visit(fetched, visit);
         }
         catch (CorruptRecordException e)
         {
@@ -58,6 +61,19 @@ internal sealed class PartitionScan(KafkaClient client, TopicPartition partition
         Position = Math.Min((fetched.IsAtEnd ? Offset.Max(fetched.Accepted, fetched.End) : fetched.Accepted).Value, end);
         if (Position <= before) Position = end; // Compaction has removed the last records, or the log was truncated.
         return fetched.SizeBytes;
+    }
+
+    private void Visit(FetchedRecords fetched, Func<FetchedRecords, bool> visit)
+    {
+        var time = client.Options.Time;
+        long? began = null;
+        while (fetched.MoveNext())
+        {
+            began ??= time.GetTimestamp(); // Decompressing the first batch does not count, so that each step makes progress.
+            var continues = visit(fetched);
+            fetched.Accept(fetched.Current.Offset);
+            if (!continues || time.GetElapsedTime(began.Value) >= MaxTurn) return;
+        }
     }
 
     /// <returns>Null if the log no longer has the position, which has then moved on.</returns>

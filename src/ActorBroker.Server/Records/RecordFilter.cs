@@ -27,7 +27,8 @@ internal enum RecordPart
     Headers,
 }
 
-/// <summary>Decides whether a record matches a search. The time for a record is linear in its size, whatever the search is.</summary>
+/// <summary>Decides whether a record matches a search. The time for a record is linear in its size, whatever the search is. This
+/// class is not thread-safe.</summary>
 internal sealed class RecordFilter
 {
     public const int MaxTextLength = 1_000;
@@ -72,6 +73,7 @@ internal sealed class RecordFilter
     /// <exception cref="FormatException">The regular expression needs too much time for this record.</exception>
     public bool Matches(in RecordView record)
     {
+        _pattern?.Reset();
         if (_part is RecordPart.Anywhere or RecordPart.Key && record.HasKey && MatchesField(record.Key)) return true;
         if (_part is RecordPart.Anywhere or RecordPart.Value && record.HasValue && MatchesField(record.Value)) return true;
         if (_part is RecordPart.Anywhere or RecordPart.Headers)
@@ -111,7 +113,7 @@ internal sealed class RecordFilter
         try
         {
             ReadOnlySpan<char> text = buffer.AsSpan(0, Encoding.UTF8.GetChars(bytes, buffer));
-            return _pattern is not null ? _pattern.Copy().IsMatch(text)
+            return _pattern is not null ? _pattern.IsMatch(text)
                 : _mode is MatchMode.Equals ? text.Equals(_text, StringComparison.OrdinalIgnoreCase)
                 : text.Contains(_text, StringComparison.OrdinalIgnoreCase);
         }

@@ -74,6 +74,8 @@ internal sealed class RecordSearch
                 .Select(start => new PartitionScan(client, start.Key, start.Value, ends[start.Key]) { IndexedKey = query.Filter.OnlyKey }),
         ]);
         foreach (var partition in offsets.Unavailable) search.Warn($"{partition} was not searched, because it has no available leader.");
+        foreach (var partition in offsets.InTransaction.Where(id => ends[id] == offsets.Ends[id]))
+            search.Warn($"{partition} was not searched from offset {ends[partition]} on, because a transaction is still open there.");
         return search;
     }
 

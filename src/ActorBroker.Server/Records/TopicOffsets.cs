@@ -10,8 +10,10 @@ namespace ActorBroker.Server.Records;
 /// <summary>The committed offsets of a topic at one time, for the partitions whose leaders respond.</summary>
 /// <param name="Ends">The last stable offsets, so that an open transaction makes no reader wait.</param>
 /// <param name="Unavailable">The partitions that can't be read now.</param>
+/// <param name="InTransaction">The partitions in which an open transaction hides the records from the last stable offset on.</param>
 internal sealed record TopicOffsets(
-    KafkaClient Client, Dictionary<TopicPartition, long> Starts, Dictionary<TopicPartition, long> Ends, List<TopicPartition> Unavailable)
+    KafkaClient Client, Dictionary<TopicPartition, long> Starts, Dictionary<TopicPartition, long> Ends, List<TopicPartition> Unavailable,
+    List<TopicPartition> InTransaction)
 {
     /// <summary>How long to wait for a leader that is new or has just failed. A person is waiting for the result.</summary>
     private static readonly TimeSpan LeaderWait = TimeSpan.FromSeconds(5);
@@ -29,21 +31,25 @@ internal sealed record TopicOffsets(
             .GroupBy(each => each.LeaderId, each => new TopicPartition(topic, each.Index)).Select(led => OfLeaderAsync([.. led])));
         var starts = parts.SelectMany(part => part.Starts).ToDictionary();
         var ends = parts.SelectMany(part => part.Ends).ToDictionary();
-        return new(client, starts, ends, [.. wanted.Select(each => new TopicPartition(topic, each.Index)).Except(ends.Keys)]);
+        return new(
+            client, starts, ends, [.. wanted.Select(each => new TopicPartition(topic, each.Index)).Except(ends.Keys)],
+            [.. parts.SelectMany(part => part.HighWatermarks).Where(each => each.Value > ends[each.Key]).Select(each => each.Key)]);
 
-        async Task<(Dictionary<TopicPartition, long> Starts, Dictionary<TopicPartition, long> Ends)> OfLeaderAsync(TopicPartition[] led)
+        async Task<LeaderOffsets> OfLeaderAsync(TopicPartition[] led)
         {
             using var timeout = new CancellationTokenSource(LeaderWait, client.Options.Time);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
             try
             {
-                return (
+                // The high watermarks come first, so that records that arrive meanwhile don't look like an open transaction.
+                return new(
+                    await ListAsync(client, led, OffsetQueries.Latest, either.Token, IsolationLevel.ReadUncommitted),
                     await ListAsync(client, led, OffsetQueries.Earliest, either.Token),
                     await ListAsync(client, led, OffsetQueries.Latest, either.Token));
             }
             catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
             {
-                return ([], []); // The caller names these partitions as unavailable.
+                return new([], [], []); // The caller names these partitions as unavailable.
             }
         }
     }
@@ -68,10 +74,14 @@ internal sealed record TopicOffsets(
     }
 
     private static async Task<Dictionary<TopicPartition, long>> ListAsync(
-        KafkaClient client, IEnumerable<TopicPartition> partitions, long timestamp, CancellationToken cancellation)
+        KafkaClient client, IEnumerable<TopicPartition> partitions, long timestamp, CancellationToken cancellation,
+        IsolationLevel isolation = IsolationLevel.ReadCommitted)
     {
         var wanted = partitions.ToDictionary(id => id, _ => timestamp);
-        var found = await OffsetQueries.ListAsync(client, wanted, cancellation, IsolationLevel.ReadCommitted);
+        var found = await OffsetQueries.ListAsync(client, wanted, cancellation, isolation);
         return found.ToDictionary(each => each.Key, each => each.Value.Value);
     }
+
+    private sealed record LeaderOffsets(
+        Dictionary<TopicPartition, long> HighWatermarks, Dictionary<TopicPartition, long> Starts, Dictionary<TopicPartition, long> Ends);
 }

@@ -49,6 +49,9 @@ internal sealed class WebAccess(
     /// GET.</summary>
     private ProblemHttpResult? RefuseChange(HttpRequest request)
     {
+        // Another site can't read the response, but could still start searches and scans.
+        if (request.Path.StartsWithSegments("/api/dashboard") && request.Headers["Sec-Fetch-Site"] is ["cross-site" or "same-site"])
+            return Problems.Of(StatusCodes.Status403Forbidden, "A page of another site may not use the dashboard.");
         if (HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method)) return null;
         if (WhyReadOnly(request) is { } why) return Problems.Of(StatusCodes.Status403Forbidden, why);
         return request.Headers.Origin is [{ } origin] && origin != $"{request.Scheme}://{request.Host}"

@@ -51,7 +51,7 @@ internal sealed class WebLogin(SaslOptions options, UserDirectory users, AclPoli
                 context.User = new(new ClaimsIdentity([new(ClaimTypes.Name, user)], "Basic"));
                 context.Features.Get<ConnectionStatus>()?.User = user;
             }
-            else
+            if (!isKnown)
             {
                 if (_failed.Occurred(out var count)) AuditLog.LoginFailed(audit, user, address, count);
                 await Task.Delay(options.FailureDelay, time, context.RequestAborted);

@@ -193,6 +193,18 @@ public sealed class QueueRedriveTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task New_work_behind_a_retried_message_is_not_discarded()
+    {
+        await _user.DeclareAsync("parked");
+        await RunAsync("produce parked --property parse.headers=true", input: "__dlq.errors.topic:jobs\tretried\nkind:job\tnew\n");
+        await UntilParkedAsync(2);
+
+        foreach (var line in (string[])["dlq discard parked --since 2020-01-01 --dry-run --json", "dlq discard parked --all --json"])
+            Assert.Equal(1, (await RunAsync(line)).Json.GetProperty("discarded").GetInt32());
+        Assert.Equal(["new"], await _user.DrainAsync("parked"));
+    }
+
+    [Fact]
     public async Task A_queue_with_more_letters_than_one_scan_holds_is_discarded_completely()
     {
         const int count = 10_500;

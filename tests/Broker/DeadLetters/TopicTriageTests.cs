@@ -1,4 +1,5 @@
 using System.Text.Json;
+using ActorBroker.Server.Commands;
 using ActorBroker.Tests.Broker.Server.EndToEnd;
 using ActorBroker.Tests.Broker.Server.Support;
 
@@ -72,6 +73,19 @@ public sealed class TopicTriageTests(RunningBroker broker) : IClassFixture<Runni
         Assert.Equal(2, (await broker.RunAsync("dlq redrive dropped --json")).Json.GetProperty("sent").GetInt32());
         Assert.Equal(["a", "c"], (await broker.RunAsync("consume kept --from-beginning --max-messages 2")).Lines);
         Assert.Contains("is no dead-letter topic", await broker.FailAsync("dlq discard kept --all"));
+    }
+
+    [Fact]
+    public async Task A_slow_command_does_not_bring_back_the_letters_that_another_one_has_discarded()
+    {
+        await CreateAsync("shared", Letter("t", "a"), Letter("t", "b"), Letter("t", "c"), Letter("t", "d"));
+        await using var client = broker.Connect();
+        var slow = await TopicLetters.OpenAsync(client, "shared", default);
+        var planned = await slow.PlanAsync((record, _) => Task.FromResult(record.Offset.Value != 2), default);
+
+        await broker.RunAsync("dlq discard shared --offsets 0:0");
+        await slow.CommitAsync(planned, default);
+        Assert.Equal(["b", "d"], await PendingAsync("shared"));
     }
 
     [Fact]

@@ -67,6 +67,8 @@ internal sealed class QueueRedrive(RedriveQueueRequest request, Func<string, str
         var value = view.HasValue ? view.Value.ToArray() : null;
         var info = DeadLetterInfo.Read(headers);
         if (!request.Filter.Matches(new(0, offset), info, key, view.TimestampMs)) return null;
+        // A queue that retries by dead-lettering also holds new work, which only its offset can select for deletion.
+        if (request.Discards && info is null && request.Filter.Offsets is null) return null;
         _selected++;
         if (request.MaxReturned > 0) Describe(offset, view.TimestampMs, key, value, info);
         if (request.Discards)

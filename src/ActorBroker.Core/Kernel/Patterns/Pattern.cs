@@ -72,6 +72,15 @@ internal sealed class Pattern
     /// <summary>Returns the same pattern with an unused budget of steps, without compiling it again. This method is thread-safe.</summary>
     public Pattern Copy() => new(this);
 
+    /// <summary>Renews the budget of steps without allocating.</summary>
+    public void Reset()
+    {
+        _pending.Clear();
+        Array.Clear(_reachedAt);
+        _position = 0;
+        _steps = 0;
+    }
+
     /// <exception cref="PatternException">The texts so far have needed too many steps.</exception>
     public bool IsMatch(string text) => IsMatch(text.AsSpan());
 

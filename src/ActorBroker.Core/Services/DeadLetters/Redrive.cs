@@ -6,12 +6,15 @@ namespace ActorBroker.Core.DeadLetters;
 /// <summary>Decides whether a dead letter can go back to its origin, and as which record.</summary>
 internal static class Redrive
 {
+    /// <summary>The obstacle of an ordinary message.</summary>
+    public const string NotALetter = "is not a dead letter";
+
     /// <summary>Checks the letter alone. The caller must also check that the origin exists and allows a redrive.</summary>
     /// <param name="info">Null if the record is not a dead letter.</param>
     /// <returns>Why the letter can't be sent, as the predicate of a sentence, or null if it can.</returns>
     public static string? ObstacleOf(DeadLetterInfo? info, byte[]? key, byte[]? value) => info switch
     {
-        null => "is not a dead letter",
+        null => NotALetter,
         { Reason: DeadLetterReason.TimerFailed } => "comes from a failed timer, so it has no input record to go back to,",
         { Topic: null } => "names no origin",
         _ when !HasCopy(info, key, value) => "has no copy of the record",

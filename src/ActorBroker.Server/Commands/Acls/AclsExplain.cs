@@ -96,7 +96,7 @@ internal static class AclsExplain
         if (fix.PatternType is AclPatternType.Prefixed) Add("--resource-pattern-type", "prefixed");
         return arguments;
 
-        // The denied client has chosen the name. It must not be parsed as a flag, or as a file of arguments.
+        // The denied client has chosen the name. It must not be parsed as a flag.
         void Add(string flag, string value) => arguments.AddRange(value is ['-' or '@' or '/', ..] ? [$"{flag}={value}"] : [flag, value]);
     }
 }

@@ -118,9 +118,9 @@ internal sealed record ClusterHealth(
                     : "; the logs of the brokers name the missing ones."));
             yield break; // All other problems follow from the missing controller.
         }
-        if (missing.Length > 0)
-            yield return new(
-                "broker-unreachable", "", $"Unreachable: broker {missing}. Start it, or read in its log why it does not serve clients.");
+        foreach (var broker in UnreachableBrokers)
+            yield return new("broker-unreachable", $"{broker}",
+                $"Unreachable: broker {broker}. Start it, or read in its log why it does not serve clients.");
         if (VotersNotCounting.Except(UnreachableBrokers).ToList() is { Count: > 0 } behind)
             yield return new("voter-behind", "",
                 $"The vote of broker {string.Join(", ", behind)} does not count. Start it if it does not run; "
@@ -136,7 +136,7 @@ internal sealed record ClusterHealth(
                 "Some partitions refuse writes with acks=all, as fewer than min.insync.replicas are in sync: "
                 + "actorbroker topics describe --under-min-isr-partitions", TopicsPage);
         if (isBehind && missing.Length == 0)
-            yield return new("under-replicated", "",
+            yield return new(ClusterProblems.UnderReplicatedKind, "",
                 "Some replicas are not in sync, although all brokers run. They are catching up, or their broker's log says why not: "
                 + "actorbroker topics describe --under-replicated-partitions", TopicsPage);
     }
@@ -147,7 +147,7 @@ internal sealed record ClusterHealth(
         Findings =
         [
             .. Findings,
-            .. directories.Select(d => new Problem("disk-full", $"{d.Broker}:{d.Directory}",
+            .. directories.Select(d => Problem.OfDisk("disk-full", d.Broker, d.Directory,
                 $"The disk of broker {d.Broker} is full ({d.Directory}), so its replicas take no records. Delete "
                 + "topics, lower their retention or enlarge the disk: actorbroker log-dirs describe")),
         ],

@@ -12,22 +12,25 @@ namespace ActorBroker.Server.Commands;
 /// <summary><c>cluster problems</c> lists what the dashboard's overview and the alarms report.</summary>
 internal static class ClusterProblemsCommand
 {
+    /// <summary>The command reads only once, so it spends more time on this than the dashboard.</summary>
+    private static readonly TimeSpan DeadLetterSearch = TimeSpan.FromSeconds(15);
+
     public static Command Create(CommandIo io) => new ClusterVerb(
         io, "problems", "List the problems of brokers, disks, consumers and dead letters; exits with 1 if there are any")
         .Runs(async (client, output, cancellation) =>
         {
             var history = new ClusterHistory();
-            var reader = new ClusterReader(client, update => update(history), Warn);
+            var reader = new ClusterReader(client, update => update(history), Warn) { DeadLetterSearch = DeadLetterSearch };
             if (await reader.TryReadAsync(hasTopics: () => { }, cancellation) is { } failure) throw new IOException(failure);
 
             var rules = await RulesAsync(client, history, cancellation);
-            var problems = new ClusterProblems(history, rules, io.Time.GetUtcNow().ToUnixTimeMilliseconds()).Find();
+            var finder = new ClusterProblems(history, rules, io.Time.GetUtcNow().ToUnixTimeMilliseconds());
+            var problems = finder.Find();
             if (output.IsJson) output.Json(problems);
             else if (problems.Count == 0) output.Line("No problems found.");
             else foreach (var problem in problems) output.Line(problem.Text);
 
-            if (history.Consumers.Values.Count(consumer => consumer.Latest.Total.Records is null) is > 0 and var inexact)
-                io.Warn($"The lag of {inexact} consumers is not known exactly. See 'actorbroker groups describe --all-groups --state'.");
+            foreach (var caveat in finder.Caveats()) io.Warn(caveat);
             return problems.Count == 0 ? ExitCode.Ok : ExitCode.Failed;
 
             void Warn(string reason)

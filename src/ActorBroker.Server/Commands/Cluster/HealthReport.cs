@@ -13,6 +13,7 @@ internal sealed record HealthReport(DescribeHealthResponse.Partition[] Partition
 
     /// <summary>Further problems with offsets are only counted.</summary>
     private const int MaxListed = 10;
+    private const string CorruptKind = "replica-corrupt";
 
     /// <summary>The partitions that wait for a log comparison.</summary>
     public IEnumerable<TopicPartition> Waiting => Partitions.Where(p => p.Awaited.Length > 0).Select(NameOf);
@@ -20,15 +21,15 @@ internal sealed record HealthReport(DescribeHealthResponse.Partition[] Partition
     /// <summary>Returns at least one problem if there is any fault or loss. Those that need a decision come first.</summary>
     public IEnumerable<Problem> Findings() =>
     [
-        .. Problem.OfCluster("data-loss", Losses()), .. Problem.OfCluster("log-comparison", Comparisons()),
-        .. Problem.OfCluster("disk-stalled", Stalls()), .. Problem.OfCluster("replica-corrupt", [.. Repairs(), .. SuspendedRepairs()]),
-        .. Problem.OfCluster("replica-fault", OtherFaults()), .. Problem.OfCluster("clock-skew", Clocks()),
+        .. Losses(), .. Comparisons().Select(text => new Problem("log-comparison", "", text)), .. Stalls(), .. Repairs(),
+        .. SuspendedRepairs(), .. OtherFaults(), .. Clocks(),
     ];
 
-    private IEnumerable<string> Losses() => Limited(
+    private IEnumerable<Problem> Losses() => Limited(
         [
-            .. Partitions.SelectMany(LostRecords.Of).Select(lost => $"{lost.Cause} Accepting the loss {lost.Effect}: "
-                + $"actorbroker log accept-loss {lost.Partition.Topic} --partition {lost.Partition.Partition}"),
+            .. Partitions.SelectMany(LostRecords.Of).Select(lost => new Problem("data-loss", $"{lost.Partition}",
+                $"{lost.Cause} Accepting the loss {lost.Effect}: "
+                + $"actorbroker log accept-loss {lost.Partition.Topic} --partition {lost.Partition.Partition}")),
         ],
         "losses need a decision. To list all of them: actorbroker log accept-loss --all");
 
@@ -46,7 +47,7 @@ internal sealed record HealthReport(DescribeHealthResponse.Partition[] Partition
         });
 
     /// <summary>A broker knows that its disk has stalled even if the controller, whose disk may be the same, can't record that.</summary>
-    private IEnumerable<string> Stalls()
+    private IEnumerable<Problem> Stalls()
     {
         var faulty = Faults().Where(each => each.Kind == ReplicaFaultKind.Stalled).ToLookup(e => e.Fault.Replica, e => e.Partition);
         var directories = Brokers.SelectMany(b => b.StalledDirectories, (b, path) => (b.Id, path)).ToLookup(e => e.Id, e => e.path);
@@ -54,27 +55,29 @@ internal sealed record HealthReport(DescribeHealthResponse.Partition[] Partition
         {
             var where = directories.Contains(broker) ? $" ({string.Join(", ", directories[broker])})" : "";
             var effect = faulty.Contains(broker) ? $" {LeadershipOf(broker, [.. faulty[broker]])}" : "";
-            yield return $"The disk of broker {broker} has stalled{where}: writes or flushes do not complete in time.{effect} "
-                + "Check the disk and its load; the broker recovers by itself when the disk does.";
+            yield return Problem.OfBroker("disk-stalled", broker,
+                $"The disk of broker {broker} has stalled{where}: writes or flushes do not complete in time.{effect} "
+                + "Check the disk and its load; the broker recovers by itself when the disk does.");
         }
     }
 
-    private IEnumerable<string> Repairs() => Limited(
+    private IEnumerable<Problem> Repairs() => Limited(
         [
-            .. Faults().Where(each => each.Kind == ReplicaFaultKind.Corrupt).Select(each =>
+            .. Faults().Where(each => each.Kind == ReplicaFaultKind.Corrupt).Select(each => Problem.OfBroker(
+                CorruptKind, each.Fault.Replica,
                 $"Repairing {NameOf(each.Partition)} on broker {each.Fault.Replica}: corrupt records are being copied from another "
-                + $"replica; remaining: {LostRecords.OffsetsText(each.Fault.From, each.Fault.To)}. Check that broker's disk."),
+                + $"replica; remaining: {LostRecords.OffsetsText(each.Fault.From, each.Fault.To)}. Check that broker's disk.")),
         ],
         "corrupt ranges are being repaired. The brokers' logs list them.");
 
-    private IEnumerable<string> SuspendedRepairs() => Faults()
+    private IEnumerable<Problem> SuspendedRepairs() => Faults()
         .Where(each => each is { Kind: ReplicaFaultKind.Unrepairable, Fault.IsAccepted: false })
         .Where(each => each.Partition.Down.Contains(each.Fault.Replica))
-        .GroupBy(each => each.Fault.Replica, each => each.Partition, (broker, partitions) =>
+        .GroupBy(each => each.Fault.Replica, each => each.Partition, (broker, partitions) => Problem.OfBroker(CorruptKind, broker,
             $"Broker {broker} is down, and has corrupt records in {ListOf([.. partitions.DistinctBy(NameOf)])}. "
-            + "Start it, so that it can try to repair them.");
+            + "Start it, so that it can try to repair them."));
 
-    private IEnumerable<string> OtherFaults() => Faults()
+    private IEnumerable<Problem> OtherFaults() => Faults()
         .Where(each => each.Kind switch
         {
             ReplicaFaultKind.Stalled or ReplicaFaultKind.Corrupt => false,
@@ -86,12 +89,14 @@ internal sealed record HealthReport(DescribeHealthResponse.Partition[] Partition
         .OrderBy(each => each.Fault.Replica.Value)
         .GroupBy(
             each => (each.Fault.Replica, each.Kind), each => each.Partition,
-            (key, partitions) => Describe(key.Replica, key.Kind, [.. partitions.DistinctBy(NameOf)]));
+            (key, partitions) =>
+                Problem.OfBroker("replica-fault", key.Replica, Describe(key.Replica, key.Kind, [.. partitions.DistinctBy(NameOf)])));
 
-    private IEnumerable<string> Clocks() => Brokers.Where(broker => broker.ClockSkewMs != 0).Select(broker => string.Create(
-        CultureInfo.InvariantCulture,
-        $"Clock skew: the clock of broker {broker.Id} is {Math.Abs(broker.ClockSkewMs / 1000.0):N0} s "
-        + $"{(broker.ClockSkewMs > 0 ? "ahead of" : "behind")} the cluster's. Check its time synchronization (NTP)."));
+    private IEnumerable<Problem> Clocks() => Brokers.Where(broker => broker.ClockSkewMs != 0)
+        .Select(broker => Problem.OfBroker("clock-skew", broker.Id, string.Create(
+            CultureInfo.InvariantCulture,
+            $"Clock skew: the clock of broker {broker.Id} is {Math.Abs(broker.ClockSkewMs / 1000.0):N0} s "
+            + $"{(broker.ClockSkewMs > 0 ? "ahead of" : "behind")} the cluster's. Check its time synchronization (NTP).")));
 
     private static string Describe(BrokerId broker, ReplicaFaultKind kind, List<DescribeHealthResponse.Partition> partitions)
     {
@@ -135,8 +140,9 @@ internal sealed record HealthReport(DescribeHealthResponse.Partition[] Partition
     private IEnumerable<(DescribeHealthResponse.Partition Partition, DescribeHealthResponse.Fault Fault, ReplicaFaultKind Kind)> Faults() =>
         Partitions.SelectMany(partition => partition.Faults, (partition, fault) => (partition, fault, (ReplicaFaultKind)fault.Kind));
 
-    private static IEnumerable<string> Limited(List<string> problems, string rest) =>
-        problems.Count <= MaxListed ? problems : problems.Take(MaxListed).Append($"{problems.Count - MaxListed} more {rest}");
+    private static IEnumerable<Problem> Limited(List<Problem> problems, string rest) => problems.Count <= MaxListed
+        ? problems
+        : problems.Take(MaxListed).Append(new(problems[0].Kind, "", $"{problems.Count - MaxListed} more {rest}"));
 
     private static TopicPartition NameOf(DescribeHealthResponse.Partition partition) => new(partition.Topic, partition.Index);
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using ActorBroker.Client.Connections;
+using ActorBroker.Core.DeadLetters;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Server.Management;
 
@@ -69,7 +70,9 @@ internal static class DlqDiscard
         if (!isDryRun) return await RemoveAsync(queue, filter, cancellation);
         if (ready is { } count) return new(count, Shortfall: null);
         var scan = await queue.ScanAsync(queue.Request(filter), cancellation);
-        return new(DeadLetterQueue.CountSelected(scan), queue.Shortfall(filter, scan));
+        var letters = scan.Outcomes.Where(outcome => outcome.Obstacle != Redrive.NotALetter || filter.Offsets is not null);
+        var rest = $". The real run continues, and may discard up to {scan.Messages - scan.Examined} more";
+        return new(letters.Sum(outcome => outcome.Count), queue.Shortfall(filter, scan) is { } shortfall ? shortfall + rest : null);
     }
 
     /// <summary>Returns the number of ready messages.</summary>

@@ -81,6 +81,15 @@ internal sealed class RedriveProgress
         return runs;
     }
 
+    /// <summary>Returns the progress in which a letter is handled if it is handled in this one or in the other.</summary>
+    public RedriveProgress Merge(RedriveProgress other)
+    {
+        var builder = new Builder();
+        var bounds = _bounds.Union(other._bounds).Order().Select(bound => new Offset(bound)).ToList();
+        foreach (var bound in bounds) builder.Add(bound, IsPending(bound) && other.IsPending(bound));
+        return builder.Build(bounds[^1]);
+    }
+
     public string ToMetadata()
     {
         if (_bounds.Count == 1) return "";

@@ -88,9 +88,16 @@ internal sealed class TopicLetters(string topic, TopicRange log, Dictionary<Topi
 
     /// <summary>Stores the progress of the partitions that have records. In an empty topic with <c>retention.consumed</c> that the user
     /// has named by mistake, an offset would keep later records forever.</summary>
-    public Task CommitAsync(Dictionary<TopicPartition, RedriveProgress> after, CancellationToken cancellation) => GroupOffsets.CommitAsync(
-        new(Log.Client, DlqRedrive.Group), Committer.NoMember, after.ToDictionary(each => each.Key, each => each.Value.Position),
-        cancellation, metadata: after.ToDictionary(each => each.Key, each => each.Value.ToMetadata()));
+    public async Task CommitAsync(Dictionary<TopicPartition, RedriveProgress> after, CancellationToken cancellation)
+    {
+        // Another command may have handled other letters while this one was running.
+        var stored = await RedriveProgress.FetchAsync(Log.Client, after.Keys, cancellation);
+        var merged = after.ToDictionary(
+            each => each.Key, each => each.Value.Merge(stored.GetValueOrDefault(each.Key, RedriveProgress.None)).Shortened());
+        await GroupOffsets.CommitAsync(
+            new(Log.Client, DlqRedrive.Group), Committer.NoMember, merged.ToDictionary(each => each.Key, each => each.Value.Position),
+            cancellation, metadata: merged.ToDictionary(each => each.Key, each => each.Value.ToMetadata()));
+    }
 
     private RedriveProgress ProgressOf(TopicPartition partition) => progress.GetValueOrDefault(partition, RedriveProgress.None);
 }

@@ -17,13 +17,6 @@ internal sealed class Names
             alias is null ? $"--{noun}" : $"--{noun}, {alias}", $"The same as {kind}, as in Kafka's scripts", kind);
         command.Validators.Add(result =>
         {
-            // System.CommandLine treats an unknown option as an argument. A name that begins with a dash can follow "--".
-            var tokens = result.GetResult(_argument)?.Tokens ?? [];
-            if (tokens.FirstOrDefault(t => t.Value.StartsWith('-')) is { } unknown && !Cli.HasDoubleDash(result))
-            {
-                result.AddError(Cli.ErrorOfUnknown(result.Command, unknown.Value));
-                return;
-            }
             var count = (result.GetResult(_argument)?.Tokens.Count ?? 0) + (result.GetResult(_flag)?.Tokens.Count ?? 0);
             if (count < min) result.AddError($"The {noun} is missing: {command.Name} {kind}");
             if (count > max) result.AddError($"Give only one {noun}");

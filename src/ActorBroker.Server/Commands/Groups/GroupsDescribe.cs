@@ -72,7 +72,7 @@ internal static class GroupsDescribe
 
     /// <param name="areListed">True if the broker has listed these groups. A group that was deleted since then is left out.</param>
     /// <exception cref="KafkaException">There is no such group.</exception>
-    private static async Task<List<GroupDescription>> DescribeAsync(
+    public static async Task<List<GroupDescription>> DescribeAsync(
         KafkaClient client, string[] names, bool areListed, CancellationToken cancellation)
     {
         var groups = new List<GroupDescription>();

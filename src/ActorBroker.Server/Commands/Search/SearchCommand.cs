@@ -31,9 +31,6 @@ internal static class SearchCommand
         return command.Runs(async (client, output, cancellation) =>
         {
             if (maxMatches.Value < 1 || maxBytes.Value < 1) throw new UsageException("--max-messages and --max-bytes must be at least 1");
-            // System.CommandLine treats an unknown option as an argument. A text that begins with two dashes can follow "--".
-            if (text.Value is ['-', '-', ..] unknown && command.Parsed.Tokens.All(token => token.Value != "--"))
-                throw new UsageException(Cli.ErrorOfUnknown(command, unknown));
             try
             {
                 var query = new SearchQuery(

@@ -17,14 +17,13 @@ internal enum AlarmState
 
 /// <param name="StartedMs">The time of the first reading with the problem.</param>
 /// <param name="EndedMs">The time of the first reading without it. It is set exactly in the states Clearing and Resolved.</param>
-/// <param name="IsAnnounced">True if the receivers know that the alarm has started.</param>
-/// <param name="IsOwn">True if this broker announced it, so that it also announces the end.</param>
-internal sealed record Alarm(Problem Problem, AlarmState State, long StartedMs, long? EndedMs, bool IsAnnounced, bool IsOwn);
+/// <param name="IsAnnounced">True if this broker has announced the start, so that it also announces the end.</param>
+internal sealed record Alarm(Problem Problem, AlarmState State, long StartedMs, long? EndedMs, bool IsAnnounced);
 
 /// <summary>Decides when a problem becomes an alarm, when the alarm ends, and what the receivers have yet to be told. This class has no
 /// clock, sends nothing, and is not thread-safe.</summary>
-/// <remarks>Every broker keeps a table, and one of them is the sender. The others assume that it has delivered the same changes, so one of
-/// them can take over without repeating every alarm.</remarks>
+/// <remarks>Every broker keeps a table, and one of them is the sender. A broker that takes over repeats the active alarms, because it
+/// can't know which of them its predecessor has delivered.</remarks>
 internal sealed class AlarmTable(IEnumerable<Alarm> stored)
 {
     /// <summary>Further problems get no alarm until some have ended. Those of brokers and partitions are never left out.</summary>
@@ -51,29 +50,26 @@ internal sealed class AlarmTable(IEnumerable<Alarm> stored)
         {
             if (_alarms.TryGetValue(id, out var alarm)) Set(alarm with { Problem = problem, State = AlarmState.Firing, EndedMs = null });
             else if (_alarms.Count < MaxAlarms || problem.IsOfCluster)
-                Set(new(problem, AlarmState.Pending, nowMs, EndedMs: null, IsAnnounced: false, IsOwn: false));
+                Set(new(problem, AlarmState.Pending, nowMs, EndedMs: null, IsAnnounced: false));
         }
     }
 
-    /// <summary>Returns the changes that this broker must deliver, those of the cluster first, and settles the changes that it leaves to
-    /// the sender.</summary>
+    /// <summary>Returns the changes that this broker must deliver, those of the cluster first, and forgets the ends that it leaves to the
+    /// sender.</summary>
     public List<Alarm> TakeChanges(bool isSender)
     {
-        var changes = Started.FindAll(alarm => alarm.State is AlarmState.Resolved || !alarm.IsAnnounced);
-        foreach (var alarm in changes.Where(alarm => !isSender && !alarm.IsOwn)) Settle(alarm, isOwn: false);
-        return [.. changes.Where(alarm => isSender || alarm.IsOwn).OrderByDescending(alarm => alarm.Problem.IsOfCluster)];
+        var changes = Started.Where(alarm => alarm.State is AlarmState.Resolved || !alarm.IsAnnounced)
+            .ToLookup(alarm => isSender || alarm.IsAnnounced);
+        foreach (var alarm in changes[false].Where(alarm => alarm.State is AlarmState.Resolved)) _alarms.Remove(alarm.Problem.Id);
+        return [.. changes[true].OrderByDescending(alarm => alarm.Problem.IsOfCluster)];
     }
 
     /// <summary>Records that the receivers have accepted these changes. Until then, <see cref="TakeChanges"/> returns them again.</summary>
     public void Delivered(IEnumerable<Alarm> changes)
     {
-        foreach (var alarm in changes) Settle(alarm, isOwn: true);
-    }
-
-    private void Settle(Alarm alarm, bool isOwn)
-    {
-        if (alarm.State is AlarmState.Resolved) _alarms.Remove(alarm.Problem.Id);
-        else Set(alarm with { IsAnnounced = true, IsOwn = isOwn });
+        foreach (var alarm in changes)
+            if (alarm.State is AlarmState.Resolved) _alarms.Remove(alarm.Problem.Id);
+            else Set(alarm with { IsAnnounced = true });
     }
 
     private void Set(Alarm alarm)

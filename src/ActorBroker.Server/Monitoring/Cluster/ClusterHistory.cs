@@ -95,10 +95,10 @@ internal sealed class ClusterHistory
 
         var consumers = new Dictionary<string, ConsumerHistory>(current.Count);
         foreach (var topic in Topics.Values) topic.Readers.Clear();
-        foreach (var lag in current.OrderByDescending(each => each.Consumer.IsGroup))
+        foreach (var lag in current)
         {
-            var key = lag.Consumer.IsGroup ? lag.Consumer.Name : $"{lag.Consumer.Noun}:{lag.Consumer.Name}";
-            while (consumers.ContainsKey(key)) key += "'"; // A group may have any id.
+            var key = KeyOf(lag.Consumer);
+            while (consumers.ContainsKey(key)) key += "'"; // A queue's name can imitate that of a queue in another virtual host.
             var history = consumers[key] = Consumers.GetValueOrDefault(key) ?? new(key);
             history.Add(nowMs, lag);
             foreach (var topic in lag.Consumer.Topics) Topics.GetValueOrDefault(topic)?.Readers.Add(history);
@@ -119,10 +119,13 @@ internal sealed class ClusterHistory
 
     /// <summary>Counts the records of these dead-letter topics that were neither redriven nor discarded. A topic whose leader did not
     /// respond keeps its count.</summary>
-    public void AddDeadLetters(IReadOnlySet<string> deadLetterTopics, Dictionary<TopicPartition, RedriveProgress> handled)
+    /// <param name="unknown">The topics that may be dead-letter topics.</param>
+    public void AddDeadLetters(
+        IReadOnlySet<string> deadLetterTopics, IReadOnlySet<string> unknown, Dictionary<TopicPartition, RedriveProgress> handled)
     {
         foreach (var (name, topic) in Topics.Where(each => each.Value.Partitions.TrueForAll(partition => partition.Log is not null)))
-            topic.DeadLetters = deadLetterTopics.Contains(name) ? topic.Partitions.Sum(each => Pending(name, each)) : 0;
+            topic.DeadLetters = unknown.Contains(name) ? null
+                : deadLetterTopics.Contains(name) ? topic.Partitions.Sum(each => Pending(name, each)) : 0;
 
         long Pending(string topic, PartitionHistory partition) =>
             handled.GetValueOrDefault(new(topic, partition.Metadata.Index), RedriveProgress.None)
@@ -131,6 +134,11 @@ internal sealed class ClusterHistory
 
     public PartitionHistory? Partition(TopicPartition id) =>
         Topics.TryGetValue(id.Topic, out var topic) && id.Partition < topic.Partitions.Count ? topic.Partitions[id.Partition] : null;
+
+    /// <summary>A group may have any id, but must not get the history or the alarms of another consumer.</summary>
+    private static string KeyOf(ConsumerState consumer) => !consumer.IsGroup ? $"{consumer.Noun}:{consumer.Name}"
+        : consumer.Name.Split(':') is ["queue" or "exchange" or "sink" or "group", _, ..] ? $"group:{consumer.Name}"
+        : consumer.Name;
 
     private ConsumerLag MarkStreamStep(ConsumerLag lag) =>
         lag.Consumer.Kind is ConsumerKind.Group

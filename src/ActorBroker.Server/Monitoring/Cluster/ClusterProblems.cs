@@ -14,6 +14,7 @@ internal sealed class ClusterProblems(ClusterHistory history, ProblemRules rules
     public const string LagKind = "consumer-lag";
     public const string FailureKind = "consumer-failing";
     public const string DeadLettersKind = "dead-letters";
+    public const string UnderReplicatedKind = "under-replicated";
     private const string LowDiskKind = "disk-low";
     private const string FailedDiskKind = "disk-failed";
 
@@ -28,6 +29,9 @@ internal sealed class ClusterProblems(ClusterHistory history, ProblemRules rules
     /// <summary>Returns all problems. The history must have a <see cref="ClusterHistory.Health"/>.</summary>
     public List<Problem> Find() =>
     [
+        .. history.Failure is { } failure
+            ? [new(UnreadableKind, "", $"The state of the cluster can't be read, so all figures are old: {failure}")]
+            : Array.Empty<Problem>(),
         .. history.Health!.Findings,
         .. history.Disks.Select(disk => OfDisk(disk.Key.Broker, disk.Key.Directory, disk.Value)).OfType<Problem>(),
         .. history.Consumers.Values.Where(each => each.Consumer.Failure is not null).OrderBy(each => each.Key, StringComparer.Ordinal)
@@ -40,12 +44,28 @@ internal sealed class ClusterProblems(ClusterHistory history, ProblemRules rules
     public bool IsUndecided(Problem earlier)
     {
         if (history.Failure is not null) return true;
-        if (earlier.Kind is UnreadableKind) return false;
-        if (earlier.Kind is not (LagKind or FailureKind))
-            return history.Health!.Controller is null || (history.Health.UnreachableBrokers.Length > 0 && earlier.Subject.Length > 0);
-        if (!history.Consumers.TryGetValue(earlier.Subject, out var consumer)) return !history.HasAllConsumers;
-        var lag = consumer.Latest;
-        return lag.Total.AtMost is null || lag.Partitions.Exists(each => each.Lag is { AtLeast: > 0, IsAgeExact: false });
+        var health = history.Health!;
+        return earlier.Kind switch
+        {
+            UnreadableKind => false,
+            LagKind or FailureKind =>
+                history.Consumers.TryGetValue(earlier.Subject, out var consumer) ? HasUnknownLag(consumer) : !history.HasAllConsumers,
+            DeadLettersKind => history.Topics.GetValueOrDefault(earlier.Subject) is { DeadLetters: null },
+            _ when health.Controller is null => true,
+            UnderReplicatedKind => health.UnreachableBrokers.Length > 0,
+            _ => earlier.Broker is { } broker && health.UnreachableBrokers.Contains(broker),
+        };
+    }
+
+    /// <summary>Returns the reasons why this reading may have missed a problem.</summary>
+    public IEnumerable<string> Caveats()
+    {
+        if (!history.IsLoaded) yield break;
+        if (!history.HasAllConsumers) yield return "Some consumers may be missing, because their coordinator is unavailable.";
+        if (history.Consumers.Values.Count(each => !each.Latest.Total.IsAgeExact) is > 0 and var consumers)
+            yield return $"The lag of {Count(consumers, "consumer")} is not known exactly.";
+        if (history.Topics.Values.Count(topic => topic.DeadLetters is null) is > 0 and var topics)
+            yield return $"The check for dead letters has not reached {Count(topics, "topic")} yet.";
     }
 
     /// <returns>Null if the lag of the consumer is not a problem.</returns>
@@ -69,6 +89,10 @@ internal sealed class ClusterProblems(ClusterHistory history, ProblemRules rules
         return new(LagKind, consumer.Key, text, PageOf(consumer));
     }
 
+    private static bool HasUnknownLag(ConsumerHistory consumer) => consumer.Latest.Total.AtMost is null
+        || consumer is { UncommittedSinceMs: not null, Consumer.Members: > 0 }
+        || consumer.Latest.Partitions.Exists(each => each.Lag is { AtLeast: > 0, IsAgeExact: false });
+
     /// <summary>Messages are meant to wait in a queue without consumers that dead-letters them when they expire.</summary>
     private static bool IsDelayQueue(ConsumerState consumer) => consumer is { Members: 0, Queue.Arguments: var arguments }
         && arguments.ContainsKey("x-message-ttl") && arguments.ContainsKey("x-dead-letter-exchange");
@@ -78,20 +102,20 @@ internal sealed class ClusterProblems(ClusterHistory history, ProblemRules rules
         topic.DeadLetters > 0 && topic.Readers.TrueForAll(reader => reader.Consumer.Members == 0);
 
     private static Problem OfDeadLetters(TopicHistory topic) => new(
-        DeadLettersKind, topic.Name, $"Topic '{topic.DisplayName}' has {Count(topic.DeadLetters, "dead letter")}.",
+        DeadLettersKind, topic.Name, $"Topic '{topic.DisplayName}' has {Count(topic.DeadLetters!.Value, "dead letter")}.",
         $"#/dead-letters/{Uri.EscapeDataString(topic.Name)}");
 
     private static Problem? OfDisk(BrokerId broker, string directory, DiskHistory disk)
     {
-        var subject = $"{broker}:{directory}";
         var latest = disk.Latest;
         if (latest.ErrorCode != ErrorCode.None)
-            return new(FailedDiskKind, subject, $"Data directory '{directory}' of broker {broker} has failed. Repair the disk, and restart "
-                + "the broker.");
+            return Problem.OfDisk(FailedDiskKind, broker, directory,
+                $"Data directory '{directory}' of broker {broker} has failed. Repair the disk, and restart the broker.");
         // The cluster's health reports a disk that is full.
         return latest.UsableBytes is > 0 and < LowBytes && latest.UsableBytes < LowShare * latest.TotalBytes
-            ? new(LowDiskKind, subject, $"The disk of broker {broker} is almost full ({directory}): {ByteSize.Text(latest.UsableBytes)} "
-                + "are free. Delete records, lower the retention, or enlarge the disk.")
+            ? Problem.OfDisk(LowDiskKind, broker, directory,
+                $"The disk of broker {broker} is almost full ({directory}): {ByteSize.Text(latest.UsableBytes)} are free. "
+                + "Delete records, lower the retention, or enlarge the disk.")
             : null;
     }
 

@@ -27,9 +27,12 @@ internal sealed class ClusterReader(KafkaClient client, Action<Action<ClusterHis
     private readonly DeadLetterFinder _deadLetters = new(client);
     private Dictionary<string, int> _minInSync = [];
     private BrokerId[] _silent = [];
-    private List<(BrokerId, string)> _full = [];
+    private List<(BrokerId Broker, string Directory)> _full = [];
     private DescribeHealthResponse.BrokerState[] _brokers = [];
     private long? _detailsAt;
+
+    /// <summary>The time that a reading may spend on checking new topics for dead letters.</summary>
+    public TimeSpan DeadLetterSearch { get; init; } = TimeSpan.FromSeconds(1);
 
     private TimeProvider Time => client.Options.Time;
 
@@ -67,13 +70,9 @@ internal sealed class ClusterReader(KafkaClient client, Action<Action<ClusterHis
             _minInSync = topics.ToDictionary(topic => topic.Name!, topic => permitted.GetValueOrDefault(topic.Name!, 1));
         }
         var unfenced = Array.FindAll(described.Brokers, broker => !broker.IsFenced);
-        if (needsDetails)
-        {
-            _silent = await _cluster.SilentAsync(unfenced, cancellation);
-            _brokers = await _cluster.Health.BrokersAsync(unfenced.Select(broker => broker.BrokerId).Except(_silent), cancellation);
-        }
+        if (needsDetails) _silent = await _cluster.SilentAsync(unfenced, cancellation);
         var serving = unfenced.Select(broker => broker.BrokerId).Except(_silent).ToList();
-        if (needsDetails) _full = await new LogDirsAdmin(client).FullAsync(serving, cancellation);
+        if (needsDetails) await ReadFaultsAsync(serving, cancellation);
         var health = await ClusterHealth.ReadAsync(_cluster, described, _silent, topics, _minInSync, _brokers, cancellation);
         update(history => history.Add(health.WithFull(_full), described, topics, _minInSync));
         hasTopics();
@@ -94,6 +93,18 @@ internal sealed class ClusterReader(KafkaClient client, Action<Action<ClusterHis
             _detailsAt = Time.GetTimestamp();
         }
         update(history => history.IsLoaded = true);
+    }
+
+    /// <summary>A broker that does not respond in time keeps the faults that it has reported before.</summary>
+    private async Task ReadFaultsAsync(List<BrokerId> serving, CancellationToken cancellation)
+    {
+        var reports = await Task.WhenAll(serving.Select(async broker => (
+            States: await _queries.TryAsync(broker, token => _cluster.Health.BrokersAsync([broker], token), cancellation)
+                ?? Array.FindAll(_brokers, state => state.Id == broker),
+            Full: await _queries.TryAsync(broker, token => new LogDirsAdmin(client).FullAsync([broker], token), cancellation)
+                ?? _full.FindAll(disk => disk.Broker == broker))));
+        _brokers = [.. reports.SelectMany(report => report.States)];
+        _full = [.. reports.SelectMany(report => report.Full)];
     }
 
     /// <summary>Replaces the positions of queues by their statistics, adds temporary queues, and removes the group that only remembers
@@ -133,8 +144,8 @@ internal sealed class ClusterReader(KafkaClient client, Action<Action<ClusterHis
         });
 
         if (!canReadRedrives && !hasAllGroups) return; // Without the group, letters that were redriven would count as pending.
-        var sources = await _deadLetters.FindAsync(logs, cancellation);
+        var (sources, unknown) = await _deadLetters.FindAsync(logs, DeadLetterSearch, cancellation);
         var handled = sources.Count > 0 && canReadRedrives ? await RedriveProgress.FetchAsync(client, null, cancellation) : [];
-        update(history => history.AddDeadLetters(sources, handled));
+        update(history => history.AddDeadLetters(sources, unknown, handled));
     }
 }

@@ -9,32 +9,36 @@ namespace ActorBroker.Server.Monitoring;
 /// it first has records. This class is not thread-safe.</summary>
 internal sealed class DeadLetterFinder(KafkaClient client)
 {
-    private const int TopicsPerReading = 100;
-
     private readonly Dictionary<TopicId, bool> _hasLetters = [];
 
-    public async Task<HashSet<string>> FindAsync(LogRanges logs, CancellationToken cancellation)
+    /// <param name="maxTime">After this time, the remaining topics are left for the next reading.</param>
+    /// <returns>The dead-letter topics, and the topics that are not examined yet.</returns>
+    public async Task<(HashSet<string> Found, HashSet<string> Unknown)> FindAsync(
+        LogRanges logs, TimeSpan maxTime, CancellationToken cancellation)
     {
         foreach (var gone in _hasLetters.Keys.Except(logs.Topics.Values.Select(topic => topic.TopicId)).ToList()) _hasLetters.Remove(gone);
 
         // AMQP applications also use dead letters for delays and retries, so those in a queue count as its backlog instead.
         var candidates = logs.Topics.Values.Where(topic => !topic.IsInternal && topic.Kind != TopicKind.Queue)
             .Where(topic => RangesOf(topic).Any(log => log?.Start < log?.End)).ToList();
-        if (candidates.Count == 0) return [];
+        if (candidates.Count == 0) return ([], []);
 
         // A request to a leader that does not respond would be retried until the whole reading times out.
         var unexamined = candidates.Where(topic => !_hasLetters.ContainsKey(topic.TopicId) && RangesOf(topic).All(log => log is not null));
-        foreach (var topic in unexamined.Take(TopicsPerReading).ToList())
+        var started = client.Options.Time.GetTimestamp();
+        foreach (var topic in unexamined.ToList())
         {
             var isKnown = true;
             var hasLetters = await DeadLetterTopics.HasLettersAsync(client, topic.Name!, _ => isKnown = false, cancellation);
             if (isKnown) _hasLetters[topic.TopicId] = hasLetters;
+            if (client.Options.Time.GetElapsedTime(started) >= maxTime) break;
         }
-        return
+        HashSet<string> found =
         [
             .. await DeadLetterTopics.AcceptingAsync(client, [.. candidates.Select(topic => topic.Name!)], cancellation),
             .. candidates.Where(topic => _hasLetters.GetValueOrDefault(topic.TopicId)).Select(topic => topic.Name!),
         ];
+        return (found, [.. candidates.Where(topic => !_hasLetters.ContainsKey(topic.TopicId)).Select(topic => topic.Name!).Except(found)]);
 
         IEnumerable<LogRange?> RangesOf(MetadataResponse.Topic topic) =>
             topic.Partitions.Select(partition => logs.Of(new(topic.Name!, partition.Index)));

@@ -90,7 +90,7 @@ internal static class LagAdvisor
         return new(
             $"{id} is stuck at offset {offset}. Member '{partition.Member!.ClientId}' may be failing on this record again and again. "
                 + "Inspect the record. To skip it, stop the group's members and move the offset.",
-            ["groups", "reset-offsets", group, "--topic", $"{id.Topic}:{id.Partition}", "--to-offset", $"{offset + 1}", "--execute"],
+            ["groups", "reset-offsets", .. WithName(group, "--topic", $"{id.Topic}:{id.Partition}", "--to-offset", $"{offset + 1}", "--execute")],
             id, offset);
     }
 
@@ -125,7 +125,10 @@ internal static class LagAdvisor
         : new(
             "Add partitions, and then add consumers: each member already has at most one partition. This helps only with new records, "
             + "and keys move to other partitions.",
-            ["topics", "alter", topic, "--partitions", $"{2 * topicPartitions}"]);
+            ["topics", "alter", .. WithName(topic, "--partitions", $"{2 * topicPartitions}")]);
+
+    /// <summary>Clients choose names, so one that looks like a flag must never act as one.</summary>
+    private static string[] WithName(string name, params string[] flags) => name.StartsWith('-') ? [.. flags, "--", name] : [name, .. flags];
 
     private static Advice Forward(string topic, int partitions) => new(
         $"Forward the backlog to a topic with more partitions, and let more consumers read that: create '{topic}-wide' with "

@@ -38,8 +38,8 @@ internal sealed class TopicHistory(MetadataResponse.Topic metadata)
     /// <summary>Delayed records that are not due yet, or null if the brokers did not report them.</summary>
     public long? Waiting { get; set; }
 
-    /// <summary>In a dead-letter topic, the records that were neither redriven nor discarded.</summary>
-    public long DeadLetters { get; set; }
+    /// <summary>In a dead-letter topic, the records that were neither redriven nor discarded. Null if that is not known yet.</summary>
+    public long? DeadLetters { get; set; }
 
     public void Update(MetadataResponse.Topic topic, int minInSync)
     {

@@ -45,7 +45,8 @@ internal static class SampleFormat
             file = file[start..];
             var length = IntactLength(file);
             if (length > 0) points.Add((BinaryPrimitives.ReadInt64LittleEndian(file[TimeAt..]), ValueOf(file[..length], hash)));
-            file = file[Math.Max(length, 1)..];
+            // The next marker can happen to complete a sample that lost its last bytes.
+            file = file[Math.Max(length - Marker.Length, 1)..];
         }
         return points;
     }

@@ -36,9 +36,10 @@ internal sealed class ClusterRows
         var consumers = Consumers.List(new(Take: WorstRows));
         return new(
             _history.IsLoaded, _history.Health!.Controller, [.. shown.Select(problem => problem.Text)],
-            [.. shown.Select(problem => problem.Page)], all.Count, [.. Caveats()], topics.Count, topics.Sum(topic => topic.Partitions.Count),
-            Count(consumer => consumer.IsGroup), Count(consumer => consumer.Queue is not null), consumers.Matches, _history.Rate,
-            _history.Appended.Rates, Brokers(), Topics.List(new(Take: WorstRows)).Rows, consumers.Rows);
+            [.. shown.Select(problem => problem.Page)], all.Count, [.. _problems.Caveats()], topics.Count,
+            topics.Sum(topic => topic.Partitions.Count), Count(consumer => consumer.IsGroup), Count(consumer => consumer.Queue is not null),
+            consumers.Matches, _history.Rate, _history.Appended.Rates, Brokers(),
+            Topics.List(new(Take: WorstRows)).Rows, consumers.Rows);
 
         int? Count(Func<ConsumerState, bool> selects) =>
             _history.HasAllConsumers ? _history.Consumers.Values.Count(each => selects(each.Consumer)) : null;
@@ -46,14 +47,6 @@ internal sealed class ClusterRows
 
     public PageRows.Cluster Cluster() =>
         new(_history.Health!.ClusterId, [.. _problems.Find().Where(problem => problem.IsOfCluster).Select(each => each.Text)], Brokers());
-
-    private IEnumerable<string> Caveats()
-    {
-        if (!_history.IsLoaded) yield break;
-        if (!_history.HasAllConsumers) yield return "Some consumers may be missing, because their coordinator is unavailable.";
-        var unknown = _history.Consumers.Values.Count(each => !each.Latest.Total.IsAgeExact);
-        if (unknown > 0) yield return $"The lag of {(unknown == 1 ? "one consumer" : $"{unknown} consumers")} is not known exactly.";
-    }
 
     private PageRows.Broker[] Brokers()
     {

@@ -1,4 +1,3 @@
-using System.CommandLine;
 using System.Text;
 using ActorBroker.Client.Connections;
 using ActorBroker.Server.Commands;
@@ -45,10 +44,6 @@ internal sealed class CommandRunner(KafkaClient client) : IDisposable
         }
     }
 
-    /// <summary>Without response files, an argument that begins with @ is a name and not a file of the broker's machine.</summary>
-    public static ParseResult Parse(CommandIo io, string[] arguments) =>
-        Cli.Commands(io).Parse(arguments, new() { ResponseFileTokenReplacer = null, EnablePosixBundling = false });
-
     public void Dispose()
     {
         _queries.Dispose();
@@ -65,7 +60,7 @@ internal sealed class CommandRunner(KafkaClient client) : IDisposable
         {
             Broker = client.Options,
         };
-        var parsed = Parse(io, line.Arguments);
+        var parsed = Cli.Parse(Cli.Commands(io), line.Arguments);
         if (DashboardCommands.ProblemWith(parsed, isQuery) is { } problem) throw new BadHttpRequestException(problem);
 
         var exitCode = await Cli.RunAsync(parsed, io, cancellation);

@@ -10,9 +10,9 @@ internal static class DashboardCommands
     private const string LetterFilters = "--vhost --origin --group --reason --key --since --until --offsets --cause";
     private const string OffsetTargets =
         "--topic --to-earliest --to-latest --to-current --to-offset --to-datetime --by-duration --shift-by --execute";
-    private const string AclResources = "--topic --group --transactional-id --cluster --resource-pattern-type";
+    private const string AclResources = "--topic --group --transactional-id --cluster";
     private const string AclEntries =
-        $"{AclResources} --operation --allow-principal --deny-principal --allow-host --deny-host --producer --consumer";
+        $"{AclResources} --resource-pattern-type --operation --allow-principal --deny-principal --allow-host --deny-host --producer --consumer";
     private const string QuotaEntities = "--user --user-defaults --client-id --client-defaults --ip --ip-defaults";
 
     /// <summary>The commands that change nothing with any of their listed flags.</summary>
@@ -82,13 +82,21 @@ internal static class DashboardCommands
     public static string? ProblemWith(ParseResult parsed, bool isQuery)
     {
         var name = string.Join(' ', Commands.Cli.Verbs(parsed.CommandResult));
-        if (!(isQuery ? Queries : Changes).TryGetValue(name, out var flags) || parsed.Tokens.Any(token => token.Type is TokenType.Directive))
+        var given = OptionsOf(parsed.RootCommandResult).ToList();
+        var commands = isQuery && !IsPreview(name, given, parsed) ? Queries : Changes;
+        if (!commands.TryGetValue(name, out var flags) || parsed.Tokens.Any(token => token.Type is TokenType.Directive))
             return "The dashboard can't run this command.";
         string[] allowed = [.. flags.Split(' '), "--json"];
-        return OptionsOf(parsed.RootCommandResult).FirstOrDefault(option => !allowed.Contains(option.Name)) is { } other
+        return given.Find(option => !allowed.Contains(option.Name)) is { } other
             ? $"The dashboard can't run '{name}' with {other.Name}."
             : null;
     }
+
+    /// <summary>True if a change only shows what it would do: it needs <c>--execute</c> and lacks it, or it has <c>--dry-run</c>.</summary>
+    private static bool IsPreview(string name, List<Option> given, ParseResult parsed) =>
+        parsed.Errors.Count == 0 && Changes.TryGetValue(name, out var flags) && !given.Exists(option => option.Name == "--execute")
+        && (flags.Contains("--execute", StringComparison.Ordinal)
+            || (given.Find(option => option.Name == "--dry-run") is Option<bool> dryRun && parsed.GetValue(dryRun)));
 
     private static IEnumerable<Option> OptionsOf(CommandResult command) => command.Children.SelectMany(child => child switch
     {

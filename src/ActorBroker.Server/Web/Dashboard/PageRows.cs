@@ -46,7 +46,7 @@ internal static class PageRows
     /// <param name="DelayLog">The internal topic in which its delayed records wait, if any do.</param>
     public sealed record Topic(
         string Name, bool IsInternal, int Partitions, int Replicas, string? Problem, double? PerSecond, double[] Rates, long? Bytes,
-        long? LastRecord, int Groups, Bounds? Lag, long? Waiting, long DeadLetters, string? Kind, string? Owner, string DisplayName,
+        long? LastRecord, int Groups, Bounds? Lag, long? Waiting, long? DeadLetters, string? Kind, string? Owner, string DisplayName,
         string? DelayLog);
 
     /// <param name="Records">The number of offsets that the log holds.</param>

@@ -32,8 +32,8 @@ public sealed class GroupCommandsTests(RunningBroker broker) : IClassFixture<Run
         await broker.RunAsync("topics create left --partitions 1");
         await CommitAsync("left", new("left", 0), 0);
         await using var client = broker.Connect();
-        var groups = await GroupsDescribe.ReadAsync(client, ["deleted", "left"], areListed: true, needLags: true, CancellationToken.None);
-        Assert.Equal("left", Assert.Single(groups).Group.Group.GroupId);
+        var groups = await GroupsDescribe.DescribeAsync(client, ["deleted", "left"], areListed: true, CancellationToken.None);
+        Assert.Equal("left", Assert.Single(groups).Group.GroupId);
         Assert.Contains("left", (await broker.RunAsync("groups describe --all-groups")).Out, StringComparison.Ordinal);
     }
 
@@ -219,7 +219,7 @@ public sealed class GroupCommandsTests(RunningBroker broker) : IClassFixture<Run
             ["upgraded", "m1", "/127.0.0.1", "actorbroker", "2", "1", "new-1(0,1)", "1", "new-1(0,1)", "true", "new-1,/new-.*/"],
             Cells(members.Lines[1]));
         var state = Cells((await broker.RunAsync("groups describe upgraded --state --verbose")).Lines[1]);
-        Assert.Equal(["uniform", "Stable", "1", "-", "-", "consumer", "1", "1", "-"], state[2..]);
+        Assert.Equal(["uniform", "Stable", "1", "0", "0.0", "consumer", "1", "1", "-"], state[2..]);
 
         await BeatAsync(new() { GroupId = "upgraded", MemberId = "m1", MemberEpoch = -1 });
         var history = await broker.RunAsync("groups history upgraded");

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using ActorBroker.Client.Consuming;
+using ActorBroker.Client.Shares;
 using ActorBroker.Protocol;
 using ActorBroker.Streams;
 using ActorBroker.Tests.Broker.Server.Support;
@@ -38,7 +39,7 @@ public sealed class ConsumerFiguresTests(WebFixture web) : IClassFixture<WebFixt
     {
         await FillAsync("s-topic", partitions: 1, each: 20);
         await web.RunAsync("", "groups", "alter", "s", "--config", "share.auto.offset.reset=earliest");
-        await using (var reader = new Client.Shares.ShareReader(web.Client, new() { GroupId = "s" }, ["s-topic"]))
+        await using (var reader = new ShareReader(web.Client, new() { GroupId = "s" }, ["s-topic"]))
         {
             var acquired = await reader.ReceiveAsync(20, default);
             Assert.Equal(20, acquired.Count);
@@ -94,13 +95,14 @@ public sealed class ConsumerFiguresTests(WebFixture web) : IClassFixture<WebFixt
         Assert.Equal(30, (long)(await web.QueryAsync("sinks list"))[0]!["lag"]!);
     }
 
+    /// <summary>The queue has memory for one of the records.</summary>
     [Fact]
-    public async Task An_exchange_whose_target_rejects_records_has_them_as_its_lag()
+    public async Task An_exchange_whose_queue_is_full_has_the_waiting_records_as_its_lag()
     {
-        await web.RunAsync("", "topics", "create", "narrow", "--partitions", "1", "--config", "max.message.bytes=1");
+        await web.RunAsync("", "queues", "declare", "narrow", "--transient");
         await web.RunAsync("", "exchanges", "create", "events", "--type", "fanout", "--partitions", "1");
-        await web.RunAsync("", "exchanges", "bind", "events", "narrow");
-        await ProduceAsync("events", partitions: 1, each: 7);
+        await web.RunAsync("", "exchanges", "bind", "events", "queue:narrow");
+        await ProduceAsync("events", partitions: 1, each: 8, value: new('v', 600_000));
         await AssertOwnerAsync("exchange", "events", "events", lag: 7);
     }
 
@@ -113,11 +115,11 @@ public sealed class ConsumerFiguresTests(WebFixture web) : IClassFixture<WebFixt
         await ProduceAsync(topic, partitions, each);
     }
 
-    private Task ProduceAsync(string topic, int partitions, int each)
+    private Task ProduceAsync(string topic, int partitions, int each, string value = "v")
     {
         var timeMs = DateTimeOffset.UtcNow.AddSeconds(-AgeSeconds).ToUnixTimeMilliseconds();
         var lines = Enumerable.Range(0, partitions * each)
-            .Select(i => $$"""{"key":"k","value":"v","partition":{{i % partitions}},"timestamp":{{timeMs}}}""");
+            .Select(i => $$"""{"key":"k","value":"{{value}}","partition":{{i % partitions}},"timestamp":{{timeMs}}}""");
         return web.RunAsync(string.Join('\n', lines), "produce", topic, "--input-format", "json");
     }
 

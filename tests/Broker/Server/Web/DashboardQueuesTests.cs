@@ -13,7 +13,7 @@ public sealed class DashboardQueuesTests(WebFixture web) : IClassFixture<WebFixt
         await web.RunAsync("1\n2\n3\n", "produce", "q-later");
         await web.RunAsync("1\n2\n", "produce", "q-of-group");
         await web.RunAsync("__dlq.errors.topic:orders\t1\n", "produce", "q-of-program", "--property", "parse.headers=true");
-        (string, long, long)[] expected = [("q-later", 3, 0), ("q-of-group", 0, 2), ("q-of-program", 0, 1)];
+        (string, long?, long?)[] expected = [("q-later", 3, 0), ("q-of-group", 0, 2), ("q-of-program", 0, 1)];
 
         using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(90));
         using var events = new StreamReader(
@@ -24,7 +24,7 @@ public sealed class DashboardQueuesTests(WebFixture web) : IClassFixture<WebFixt
         }
     }
 
-    private static List<(string, long, long)> RowsOf(string? line)
+    private static List<(string, long?, long?)> RowsOf(string? line)
     {
         Assert.NotNull(line);
         if (!line.StartsWith("data:", StringComparison.Ordinal)) return [];
@@ -32,7 +32,8 @@ public sealed class DashboardQueuesTests(WebFixture web) : IClassFixture<WebFixt
         return page.RootElement.GetProperty("data") is not { ValueKind: JsonValueKind.Object } data ? [] :
         [
             .. data.GetProperty("rows").EnumerateArray().Select(row => (
-                row.GetProperty("name").GetString()!, row.GetProperty("waiting").GetInt64(), row.GetProperty("deadLetters").GetInt64())),
+                row.GetProperty("name").GetString()!, row.GetProperty("waiting").Deserialize<long?>(),
+                row.GetProperty("deadLetters").Deserialize<long?>())),
         ];
     }
 }

@@ -28,6 +28,7 @@ public sealed class MonitorTests : IAsyncLifetime
     [
         ("monitor.interval.ms", "200"), ("alarms.lag.threshold.ms", "1"), ("alarms.webhook.url", $"{_receiver.Urls.Single()}/hook/token"),
         ("alarms.webhook.authorization", $"{_receiver.Urls.Single()}=Bearer secret"),
+        ("monitor.history.bytes", $"{10L << 30}"), // Enough for a week at this interval.
     ];
 
     public async Task InitializeAsync()
@@ -94,16 +95,17 @@ public sealed class MonitorTests : IAsyncLifetime
         await using var second = Monitor(cluster[2]);
         await using var third = Monitor(cluster[3]);
         await using (var first = Monitor(cluster[1]))
-            await UntilAsync(() => new[] { first, second, third }.All(each => each.Current.Alarms.Exists(IsAnnouncedLag)));
+            await UntilAsync(() => !_received.IsEmpty && new[] { first, second, third }.All(each => each.Current.Alarms.Exists(IsLag)));
         await cluster.StopAsync(1);
 
-        await UntilAsync(() => _received.Any(each => each is (2, "broker-unreachable", "firing", _)));
+        await UntilAsync(() => _received.Any(each => each is (2, "broker-unreachable:1", "firing", _)));
         await RunAsync(cluster[2], "groups reset-offsets billing --topic orders --to-latest --execute");
         await UntilAsync(() => _received.Any(each => each is (_, "consumer-lag:billing", "resolved", _)));
         Assert.Equal(
-            [(1, "firing"), (2, "resolved")], _received.Where(each => each.Id == "consumer-lag:billing").Select(e => (e.Broker, e.Status)));
+            [(1, "firing"), (2, "firing"), (2, "resolved")],
+            _received.Where(each => each.Id == "consumer-lag:billing").Select(e => (e.Broker, e.Status)));
 
-        static bool IsAnnouncedLag(Alarm alarm) => alarm is { IsAnnounced: true, Problem.Id: "consumer-lag:billing" };
+        static bool IsLag(Alarm alarm) => alarm.Problem.Id == "consumer-lag:billing";
     }
 
     [Fact]

@@ -68,7 +68,7 @@ public sealed class SearchTests(WebFixture web) : IClassFixture<WebFixture>
     public async Task A_search_finds_all_records_of_a_key_and_reads_only_those_if_there_is_an_index(bool hasIndex)
     {
         var topic = $"keyed-{hasIndex}";
-        await web.RunAsync("", "topics", "create", topic, "--partitions", "10", "--config", $"key.index.enable={hasIndex}");
+        await web.RunAsync("", "topics", "create", topic, "--partitions", "10", "--config", $"key.index.enable={hasIndex}".ToLowerInvariant());
         await web.RunAsync("k:1\nother:2\nk:3\nkk:4\nk:5\n", "produce", topic, "--key-separator", ":");
         var updates = await web.Http.EventsAsync($"search?topic={topic}&text=k&in=key&match=equals").ToListAsync();
         Assert.Equal(["1", "3", "5"], updates.SelectMany(update => update["rows"]!.AsArray()).Select(row => $"{row!["value"]!["text"]}"));

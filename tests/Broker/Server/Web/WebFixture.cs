@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using ActorBroker.Amqp;
 using ActorBroker.Client.Connections;
 using ActorBroker.Server.Web;
 using ActorBroker.Server.Web.Metrics;
@@ -25,7 +26,10 @@ public sealed class WebFixture : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        var options = new EmbeddedBrokerOptions { Configs = { ["sinks.http.allowed.origins"] = DeadServer } };
+        var options = new EmbeddedBrokerOptions
+        {
+            Configs = { ["sinks.http.allowed.origins"] = DeadServer, ["queue.memory.bytes"] = "3000000" },
+        };
         Broker = await EmbeddedBroker.StartAsync(options.WithAmqp());
         Groups = new GroupMetrics(Broker, NullLoggerFactory.Instance);
         _server = WebServer.Start(Broker, Groups, new HostAndPort("127.0.0.1", 0), NullLoggerFactory.Instance);

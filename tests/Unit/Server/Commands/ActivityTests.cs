@@ -47,7 +47,7 @@ public sealed class ActivityTests
 
     private static TopSample Sample(int second, Dictionary<TopicPartition, Offset> ends, Dictionary<TopicPartition, Offset> committed)
     {
-        var logs = Readings.Logs([.. ends.Select(end => (end.Key.Topic, (long?)end.Value.Value))]);
+        var logs = Readings.LogsOf([.. ends.Select(end => (end.Key.Topic, (long?)end.Value.Value))]);
         var group = Readings.Group("readers", [.. committed.Select(each => (each.Key.Topic, each.Key.Partition, each.Value.Value))]);
         return new(
             DateTimeOffset.UnixEpoch.AddSeconds(second), logs, new Dictionary<string, long> { ["orders"] = 1000 },

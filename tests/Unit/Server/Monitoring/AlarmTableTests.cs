@@ -36,10 +36,10 @@ public sealed class AlarmTableTests
     }
 
     [Fact]
-    public void A_broker_that_takes_over_repeats_no_start_but_sends_the_end()
+    public void A_broker_that_takes_over_sends_the_start_which_may_be_lost_and_the_end()
     {
         Assert.Empty(Read(true, isSender: false).Concat(Read(true, isSender: false)));
-        Assert.Empty(Read(true).Concat(Read(false)));
+        Assert.Equal([AlarmState.Firing], Read(true).Concat(Read(false)));
         Assert.Equal([AlarmState.Resolved], Read(false));
     }
 
@@ -64,7 +64,7 @@ public sealed class AlarmTableTests
     [Fact]
     public void A_name_can_not_add_markup_to_a_chat_message()
     {
-        var alarm = new Alarm(Lagging with { Text = "Group '<!channel>'" }, AlarmState.Firing, 0, null, IsAnnounced: false, IsOwn: false);
+        var alarm = new Alarm(Lagging with { Text = "Group '<!channel>'" }, AlarmState.Firing, 0, null, IsAnnounced: false);
         Assert.Equal("[FIRING] Group '&lt;!channel&gt;'", AlarmWebhook.NotificationOf("c", 1, [alarm]).Text);
     }
 

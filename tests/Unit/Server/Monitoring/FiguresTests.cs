@@ -1,5 +1,6 @@
 using ActorBroker.Client;
 using ActorBroker.Client.Admin;
+using ActorBroker.Hosting.Options;
 using ActorBroker.Server.Commands;
 using ActorBroker.Server.Monitoring;
 using ActorBroker.Server.Web.Dashboard;
@@ -18,7 +19,7 @@ public sealed class FiguresTests
     public void The_true_lag_is_always_within_the_bounds_and_exact_only_if_everything_is_known() =>
         Prop.ForAll<(byte End, byte Read, bool IsCommitted, bool HasLeader)[]>(partitions =>
         {
-            var logs = Logs([.. partitions.Select(each => ("t", each.HasLeader ? each.End : (long?)null))]);
+            var logs = LogsOf([.. partitions.Select(each => ("t", each.HasLeader ? each.End : (long?)null))]);
             var offsets = partitions.Index().Where(each => each.Item.IsCommitted).Select(each => ("t", each.Index, (long)each.Item.Read));
             var lag = LagReader.Measure(Group("g", [.. offsets]) with { AssignedTopics = ["t"] }, logs, (_, _) => 1).Total;
 
@@ -31,7 +32,7 @@ public sealed class FiguresTests
     public void A_group_that_falls_behind_in_a_partition_without_a_commit_is_not_done_soon()
     {
         for (var second = 1; second <= 70; second++)
-            _readings.Add(Logs(("t", 1000), ("t", 1000 + (20 * second))), [Group("slow", ("t", 0, 5 * second))]);
+            _readings.Add(LogsOf(("t", 1000), ("t", 1000 + (20 * second))), [Group("slow", ("t", 0, 5 * second))]);
 
         var row = Assert.Single(_readings.Rows.Consumers.List(new()).Rows);
         Assert.Equal((null, 650, 3050, 15), (row.Lag, row.Bounds.AtLeast, row.Bounds.AtMost, row.Change));
@@ -45,10 +46,10 @@ public sealed class FiguresTests
     public void A_group_that_never_commits_is_a_problem_only_once_records_arrive()
     {
         ConsumerState[] group = [Group("new") with { AssignedTopics = ["t"] }];
-        for (var minute = 0; minute < 10; minute++) _readings.Add(Logs(("t", 500)), group, seconds: 60);
+        for (var minute = 0; minute < 10; minute++) _readings.Add(LogsOf(("t", 500)), group, seconds: 60);
         Assert.Empty(_readings.Problems.Find());
 
-        for (var minute = 0; minute < 6; minute++) _readings.Add(Logs(("t", 501)), group, seconds: 60);
+        for (var minute = 0; minute < 6; minute++) _readings.Add(LogsOf(("t", 501)), group, seconds: 60);
         Assert.Contains("has committed no offset", Assert.Single(_readings.Problems.Find()).Text, StringComparison.Ordinal);
     }
 
@@ -56,31 +57,31 @@ public sealed class FiguresTests
     public void A_leader_that_does_not_respond_makes_lag_and_rate_unknown_and_causes_no_spike()
     {
         ConsumerState[] group = [Group("g", ("t", 0, 0))];
-        for (var second = 1; second <= 20; second++) _readings.Add(Logs(("t", 1_000_000 + second)), group);
+        for (var second = 1; second <= 20; second++) _readings.Add(LogsOf(("t", 1_000_000 + second)), group);
         var problem = Assert.Single(_readings.Problems.Find());
 
-        _readings.Add(Logs(("t", null)), group);
+        _readings.Add(LogsOf(("t", null)), group);
         var overview = _readings.Rows.Overview();
         Assert.Equal((null, null, null), (overview.PerSecond, overview.Topics[0].PerSecond, overview.Groups[0].Lag));
         Assert.Null(overview.Groups[0].Change);
         Assert.True(_readings.Problems.IsUndecided(problem));
 
-        _readings.Add(Logs(("t", 1_000_022)), group);
+        _readings.Add(LogsOf(("t", 1_000_022)), group);
         Assert.InRange(_readings.Rows.Overview().PerSecond!.Value, 0, 1);
     }
 
     [Fact]
     public void A_consumer_whose_coordinator_does_not_respond_stays_with_an_unknown_lag()
     {
-        _readings.Add(Logs(("t", 10)), [Group("g", ("t", 0, 0))]);
+        _readings.Add(LogsOf(("t", 10)), [Group("g", ("t", 0, 0))]);
         var problem = Assert.Single(_readings.Problems.Find());
 
-        _readings.Add(Logs(("t", 10)), [], hasAllConsumers: false);
+        _readings.Add(LogsOf(("t", 10)), [], hasAllConsumers: false);
         Assert.Equal(Lag.Unknown, _readings.History.Consumers["g"].Latest.Total);
         Assert.Null(_readings.Rows.Overview().GroupCount);
         Assert.True(_readings.Problems.IsUndecided(problem));
 
-        _readings.Add(Logs(("t", 10)), []);
+        _readings.Add(LogsOf(("t", 10)), []);
         Assert.False(_readings.Problems.IsUndecided(problem));
     }
 
@@ -88,7 +89,7 @@ public sealed class FiguresTests
     public void Internal_topics_are_not_part_of_the_totals()
     {
         for (var second = 1; second <= 20; second++)
-            _readings.Add(Logs(("orders", 3 * second), ("__consumer_offsets", 500 * second), ("__consumer_offsets", 0)), []);
+            _readings.Add(LogsOf(("orders", 3 * second), ("__consumer_offsets", 500 * second), ("__consumer_offsets", 0)), []);
         var overview = _readings.Rows.Overview();
         Assert.Equal((1, 1, 3), (overview.TopicCount, overview.PartitionCount, overview.PerSecond));
     }
@@ -101,14 +102,14 @@ public sealed class FiguresTests
         var statistics = new QueueStatistics(500, 0, 0, TimeSpan.FromMinutes(10), default, default, default);
         var queue = new QueueInfo("/", "mails", "mails", false, false, false, [], 1, statistics);
         if (delays) queue = queue with { Arguments = new() { ["x-message-ttl"] = 900_000, ["x-dead-letter-exchange"] = "" } };
-        _readings.Add(Logs(), [new(ConsumerKind.Queue, "mails", Positions: null) { Queue = queue, Members = 0 }]);
+        _readings.Add(LogsOf(), [new(ConsumerKind.Queue, "mails", Positions: null) { Queue = queue, Members = 0 }]);
         Assert.Equal(problem, _readings.Problems.Find().SingleOrDefault()?.Text);
     }
 
     [Fact]
     public void The_operator_sets_the_threshold_and_excludes_consumers()
     {
-        _readings.Add(Logs(("t", 10)), [Group("nightly", ("t", 0, 0)), Group("test-1", ("t", 0, 0)), Group("nightly-2", ("t", 0, 0))]);
+        _readings.Add(LogsOf(("t", 10)), [Group("nightly", ("t", 0, 0)), Group("test-1", ("t", 0, 0)), Group("nightly-2", ("t", 0, 0))]);
         _readings.Rules = _readings.Rules with { Excluded = ["nightly", "test-*"] };
         Assert.Equal("consumer-lag:nightly-2", Assert.Single(_readings.Problems.Find()).Id);
         _readings.Rules = _readings.Rules with { LagThreshold = TimeSpan.FromHours(1) };
@@ -120,7 +121,7 @@ public sealed class FiguresTests
     {
         _readings.AgeSeconds = 39 * 60;
         for (var second = 0; second <= 80; second++)
-            _readings.Add(Logs(("done", 1), ("behind", 5000 + (5 * second))), [Group("g", ("done", 0, 1), ("behind", 0, 0))]);
+            _readings.Add(LogsOf(("done", 1), ("behind", 5000 + (5 * second))), [Group("g", ("done", 0, 1), ("behind", 0, 0))]);
 
         var (rows, group, topics) = (_readings.Rows.Consumers, _readings.History.Consumers["g"], _readings.History.Topics);
         Assert.Equal(new(0, 0, 0, IsAgeExact: true), TopicRows.RowOf(topics["done"]).Lag);
@@ -132,9 +133,10 @@ public sealed class FiguresTests
     [Fact]
     public void Dead_letters_and_waiting_records_are_shown()
     {
-        _readings.Add(Logs(("dead", 5), ("later", 5)), []);
+        _readings.Add(LogsOf(("dead", 5), ("later", 5)), []);
         var history = _readings.History;
-        history.AddDeadLetters(new HashSet<string> { "dead" }, new() { [new("dead", 0)] = RedriveProgress.Parse(new(2), "") });
+        history.AddDeadLetters(new HashSet<string> { "dead" }, new HashSet<string>(),
+            new() { [new("dead", 0)] = RedriveProgress.Parse(new(2), "") });
         history.AddWaiting([new("later", 2), new("later", 5)]);
         Assert.Equal((3, 7), (TopicRows.RowOf(history.Topics["dead"]).DeadLetters, TopicRows.RowOf(history.Topics["later"]).Waiting));
         Assert.Equal("Topic 'dead' has 3 dead letters.", Assert.Single(_readings.Rows.Overview().Problems));
@@ -143,7 +145,7 @@ public sealed class FiguresTests
     [Fact]
     public void A_topic_with_fewer_replicas_than_its_minimum_in_sync_has_no_problem()
     {
-        _readings.Add(Logs(("single", 0)), []);
+        _readings.Add(LogsOf(("single", 0)), []);
         var topic = _readings.History.Topics["single"];
         topic.Update(topic.Metadata, minInSync: 2);
         Assert.Null(TopicRows.RowOf(topic).Problem);
@@ -152,17 +154,30 @@ public sealed class FiguresTests
     [Fact]
     public void A_group_may_have_the_name_of_a_sink()
     {
-        _readings.Add(Logs(("t", 1)), [Group("s", ("t", 0, 1)) with { Kind = ConsumerKind.Sink }, Group("sink:s", ("t", 0, 0))]);
-        Assert.Equal(ConsumerKind.Group, _readings.History.Consumers["sink:s"].Consumer.Kind);
-        Assert.Equal(2, _readings.History.Consumers.Count);
+        _readings.Add(LogsOf(("t", 1)), [Group("s", ("t", 0, 1)) with { Kind = ConsumerKind.Sink }, Group("sink:s", ("t", 0, 0))]);
+        Assert.Equal(ConsumerKind.Sink, _readings.History.Consumers["sink:s"].Consumer.Kind);
+        Assert.Equal(ConsumerKind.Group, _readings.History.Consumers["group:sink:s"].Consumer.Kind);
+    }
+
+    [Fact]
+    public void A_failed_reading_is_a_problem_and_a_topic_that_was_not_checked_keeps_its_alarm()
+    {
+        _readings.Add(LogsOf(("dead", 5)), []);
+        var history = _readings.History;
+        history.AddDeadLetters(new HashSet<string>(), unknown: new HashSet<string> { "dead" }, []);
+        var problems = new ClusterProblems(history, ProblemRules.Of(key => Reference.Settings[key]), nowMs: 0);
+        Assert.True(problems.IsUndecided(new(ClusterProblems.DeadLettersKind, "dead", "")));
+
+        history.Failure = "timeout";
+        Assert.Equal(ClusterProblems.UnreadableKind, Assert.Single(problems.Find()).Kind);
     }
 
     [Fact]
     public void A_sample_keeps_the_largest_values_of_each_kind_and_says_that_others_are_missing()
     {
         ConsumerState[] groups = [.. Enumerable.Range(0, 50).Select(i => Group($"g{i}", ("t", 0, i)))];
-        _readings.Add(Logs(("t", 100), ("idle", 0)), groups);
-        _readings.Add(Logs(("t", 107), ("idle", 0)), groups);
+        _readings.Add(LogsOf(("t", 100), ("idle", 0)), groups);
+        _readings.Add(LogsOf(("t", 107), ("idle", 0)), groups);
         var history = _readings.History;
 
         var whole = HistorySample.Of(history, 0, maxValues: 1000);

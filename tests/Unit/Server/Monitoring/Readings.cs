@@ -23,7 +23,7 @@ internal sealed class Readings
     public ClusterProblems Problems => new(History, Rules, NowMs);
 
     /// <param name="partitions">The partitions of each topic in order. An end of null means that the leader did not respond.</param>
-    public static LogRanges Logs(params (string Topic, long? End)[] partitions)
+    public static LogRanges LogsOf(params (string Topic, long? End)[] partitions)
     {
         var topics = partitions.GroupBy(each => each.Topic, each => each.End).ToList();
         return new(

@@ -69,9 +69,10 @@ public sealed class RecordFilterTests
     public void Any_bytes_can_be_shown_within_the_limit() => Prop.ForAll<byte[], UnicodeString, byte>((bytes, text, limit) =>
     {
         Assert.Equal("hex", RecordDecoders.BuiltIn.Decode("t", bytes, limit).Last().Format);
-        var shown = RecordDecoders.BuiltIn.Detect("t", Encoding.UTF8.GetBytes("words: ä€😀" + text.Get), limit)!;
+        var utf8 = Encoding.UTF8.GetBytes("words: ä€😀" + text.Get);
+        var shown = RecordDecoders.BuiltIn.Detect("t", utf8, limit)!;
         Assert.InRange(shown.Text.Length, 0, 2 * limit);
-        if (shown.Format == "text") Assert.StartsWith(shown.Text, "words: ä€😀" + text.Get, StringComparison.Ordinal);
+        if (shown.Format == "text") Assert.StartsWith(shown.Text, Encoding.UTF8.GetString(utf8), StringComparison.Ordinal);
     }).Check(Runs.Of(300));
 
     [Fact]

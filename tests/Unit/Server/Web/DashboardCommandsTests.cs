@@ -34,12 +34,18 @@ public sealed class DashboardCommandsTests
     [InlineData(false, "topics reassign t --cancel")]
     [InlineData(false, "topics delete t")]
     [InlineData(false, "dlq redrive t")]
+    [InlineData(true, "dlq redrive t --dry-run")]
+    [InlineData(false, "dlq redrive t --dry-run false")]
+    [InlineData(false, "dlq redrive t --dry-run=false")]
+    [InlineData(false, "dlq redrive -- --dry-run")]
+    [InlineData(true, "topics delete-records t --all")]
+    [InlineData(false, "topics delete-records t --all --execute")]
     public void A_query_changes_nothing(bool isAllowed, string line) => Assert.Equal(isAllowed, ProblemWith(line, isQuery: true) is null);
 
     [Fact]
     public void A_name_that_begins_with_an_at_sign_is_not_a_file()
     {
-        var parsed = CommandRunner.Parse(Io, ["groups", "delete", "@/etc/passwd"]);
+        var parsed = Cli.Parse(Cli.Commands(Io), ["groups", "delete", "@/etc/passwd"]);
         Assert.Empty(parsed.Errors);
         Assert.Equal("@/etc/passwd", parsed.Tokens[^1].Value);
     }
@@ -52,5 +58,5 @@ public sealed class DashboardCommandsTests
     });
 
     private static string? ProblemWith(string line, bool isQuery) =>
-        DashboardCommands.ProblemWith(CommandRunner.Parse(Io, line.Split(' ')), isQuery);
+        DashboardCommands.ProblemWith(Cli.Parse(Cli.Commands(Io), line.Split(' ')), isQuery);
 }

@@ -3,8 +3,8 @@
 /** Who is signed in, and whether this browser may make changes. app.js fills it before it shows a page. */
 export const session = {};
 
-export async function request(path, body) {
-  const options = body && { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body) };
+export async function request(path, body, signal) {
+  const options = !body ? { signal } : { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body) };
   // The origin leaves out credentials in the page's address, which fetch would reject.
   const response = await fetch(`${location.origin}/api/dashboard/${path}`, options)
     .catch(() => { throw new Error('There is no connection to the broker.'); });
@@ -37,12 +37,13 @@ export function withFlags(words, ...flags) {
   return words.toSpliced(end, 0, ...flags);
 }
 
+const queryPath = words => 'query?' + new URLSearchParams(words.map(word => ['arg', word]));
 const withoutPrefixes = errors => errors.replace(/^(error|warning): /gm, '').trim();
 
 /** Runs a command that changes nothing. Returns { command, data, warning } or { command, error }. */
 export async function query(words) {
   try {
-    const { exitCode, output, errors } = await request('query?' + new URLSearchParams(withFlags(words, '--json').map(word => ['arg', word])));
+    const { exitCode, output, errors } = await request(queryPath(withFlags(words, '--json')));
     if (exitCode !== 0 && output === '') return { command: words, error: withoutPrefixes(errors) };
     return { command: words, data: JSON.parse(output), warning: withoutPrefixes(errors) };
   } catch (error) {
@@ -50,10 +51,15 @@ export async function query(words) {
   }
 }
 
-/** Runs a command that changes something. Returns what it has printed, or throws that. */
-export async function run(words, input) {
-  const { exitCode, output, errors } = await request('commands', { arguments: words, input });
+/** Returns what a command has printed, or throws that if it has failed. */
+function printed({ exitCode, output, errors }) {
   const text = `${output}\n${withoutPrefixes(errors)}`.trim();
   if (exitCode !== 0) throw new Error(text);
   return text;
 }
+
+/** Runs a command that changes something. */
+export const run = (words, input) => request('commands', { arguments: words, input }).then(printed);
+
+/** Runs the dry run of a change, until the signal aborts it. */
+export const preview = (words, signal) => request(queryPath(words), null, signal).then(printed);

@@ -1,5 +1,5 @@
 // The dialog of a change. It shows the actorbroker command that does the same, and the broker then runs exactly that command.
-import { run } from './api.js';
+import { preview, run } from './api.js';
 import { el } from './dom.js';
 import { commandText } from './parts.js';
 
@@ -36,6 +36,14 @@ export function openDialog(change, onChanged) {
   /** Counts requests, so that a late preview never replaces a newer result. */
   let latest = 0;
   let previewTimer = 0;
+  let previewing = new AbortController();
+
+  function stopPreview() {
+    clearTimeout(previewTimer);
+    previewing.abort();
+    previewing = new AbortController();
+    latest++;
+  }
 
   function update(event) {
     const values = read();
@@ -44,12 +52,11 @@ export function openDialog(change, onChanged) {
     const input = change.hidesInput ? undefined : change.input?.(values);
     command.replaceChildren(el('code', null, change.commands(values).map((words, i) => [i > 0 && '\n$ ', commandText(words, input)])));
     submit.hidden = false;
-    if (!change.preview || event?.target === inputs.confirm && event) return;
-    clearTimeout(previewTimer);
+    if (!change.preview || submit.disabled || event?.target === inputs.confirm && event) return;
+    stopPreview();
     output.hidden = true;
-    latest++;
     if (Object.values(inputs).every(each => each === inputs.confirm || each.disabled || each.validity.valid))
-      previewTimer = setTimeout(() => show(async () => `Preview:\n${withoutHints(await run(change.preview(values), change.input?.(values)))}`), 300);
+      previewTimer = setTimeout(() => show(async () => `Preview:\n${withoutHints(await preview(change.preview(values), previewing.signal))}`), 300);
   }
 
   /** Returns whether the work has succeeded. */
@@ -68,8 +75,9 @@ export function openDialog(change, onChanged) {
   async function execute(event) {
     event.preventDefault();
     if (submit.disabled || submit.hidden) return;
-    clearTimeout(previewTimer);
+    stopPreview();
     submit.disabled = true;
+    close.textContent = 'Continue in the background';
     const values = read();
     const isDone = await show(async () => {
       const outputs = [];
@@ -78,17 +86,19 @@ export function openDialog(change, onChanged) {
       return change.result?.(text) ?? (text || 'Done.');
     });
     submit.disabled = false;
+    close.textContent = 'Cancel';
     onChanged();
     if (!isDone) return;
     submit.hidden = true; // A second click must not repeat the change.
     close.textContent = 'Close';
     close.focus();
-    if (change.leaves) location.hash = change.leaves;
+    if (change.leaves && submit.isConnected && dialog.open) location.hash = change.leaves;
   }
 
   dialog.replaceChildren(el('form', { input: update, submit: execute },
     el('h2', { id: 'dialog-title' }, change.title), change.loses && el('p.loses', null, change.loses), change.note && el('p', null, change.note),
     Object.values(labels), command, output, el('div.tools', null, close, submit)));
+  dialog.onclose = () => !dialog.open && stopPreview();
   update();
   if (!dialog.open) dialog.showModal();
 }

@@ -40,6 +40,7 @@ function clusterPage({ query }, { clusterId, problems, brokers }, { moving, vote
     heading(null, 'Cluster', problems.some(text => text.includes('accept-loss')) && change('acceptLoss', {}, 'Accept data loss…')),
     problems.length
       ? notice('bad', el('h2', null, 'Faults and repairs'), el('ul', null, problems.map(text => el('li', null, sentence(text)))))
+      : brokers.some(broker => broker.disks.length === 0) ? notice('plain', el('p', null, 'No fault was found, but the state of some disks is unknown.'))
       : notice('good', el('p', null, 'No broker, disk or replica has a fault, and no repair is in progress.')),
     brokerTable(brokers, true),
     diskTable(brokers),

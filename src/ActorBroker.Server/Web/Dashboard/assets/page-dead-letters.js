@@ -25,7 +25,7 @@ const causeColumns = showsSource => [
   { title: 'Latest', right: true, minor: true, cell: c => ago(Date.parse(c.lastTime)) },
   { right: true, cell: c => {
     const selection = { source: c.source, flags: c.filter, origins: [c.origin] };
-    return actions(change('redrive', selection, 'Redrive…'), change('discard', selection, 'Discard…'));
+    return c.reason !== null && actions(change('redrive', selection, 'Redrive…'), change('discard', selection, 'Discard…'));
   } },
 ];
 

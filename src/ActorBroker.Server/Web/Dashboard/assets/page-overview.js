@@ -11,7 +11,7 @@ import { anchor, badge, change, code, figures, heading, history, link, note, not
 const problem = (text, page) => [sentence(text), ' ', page.startsWith('#/') && el('a.next', { href: page }, 'Details')];
 
 function problems(cluster) {
-  const caveats = cluster.caveats.map(text => el('p.quiet', null, text, ' ', anchor(link('groups', null, { sort: 'records', order: 'desc' }), 'Show')));
+  const caveats = cluster.caveats.map(text => el('p.quiet', null, text, ' ', text.includes('consumer') && anchor(link('groups', null, { sort: 'records', order: 'desc' }), 'Show')));
   if (session.isRestricted) caveats.push(note('You see only what your permissions allow.'));
   if (cluster.problems.length === 0)
     return !cluster.isLoaded ? notice('plain', el('h1', null, 'Checking…'))

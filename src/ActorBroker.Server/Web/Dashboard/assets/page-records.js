@@ -164,7 +164,9 @@ function open(page, { name: topic, query }, setStatus) {
   // The suggestions are a convenience, and a search of all topics reports the same failure.
   allTopics.then(all => names.append(...all.slice(0, 2000).map(value => el('option', { value }))), () => names.remove());
 
-  const { text, path, ignoreCase, ...flags } = query;
+  const { text, path, ignoreCase } = query;
+  // A link can have any parameters, and must not add flags to a command that a person may copy.
+  const flags = { in: query.in, match: query.match, partition: query.partition, from: query.from, to: query.to };
   const focused = page.contains(document.activeElement) && document.activeElement.name;
   page.replaceChildren(heading(null, ['Records', topic && [' of ', anchor(link('topics', topic), topic)]], topic && change('produce', { topic, partition: query.partition }, 'Produce…')),
     form, names, el('p.progress', null, progress, summary, buttons), warnings, results,

@@ -32,7 +32,7 @@ const views = {
       { title: 'Why', cell: d => d.reason },
       { title: 'Times', right: true, minor: true, cell: d => number(d.count) },
       { title: 'Last', right: true, minor: true, cell: d => ago(Date.parse(d.time)) },
-      { right: true, cell: d => fixButton(d.fix) },
+      { right: true, cell: d => d.allowedNow ? badge('allowed now', 'good') : fixButton(d.fix) },
     ], rows, query, 'No request has been denied since the brokers started.')),
     el('h2', null, 'Check a permission'), checkForm(query),
     query.user && answer(check, ({ allowed, reason, fix }) =>
@@ -69,7 +69,7 @@ const views = {
         cell: q => [['user', q.user], ['client', q.clientId], ['address', q.ip]].filter(([, name]) => name !== null).map(([kind, name]) => `${kind} ${name}`).join(', ') },
       { title: 'Quota', sort: 'quota', cell: q => code(q.quota) },
       { title: 'Limit', sort: 'value', right: true, cell: q => q.quota.endsWith('byte_rate') ? `${bytes(q.value)}/s` : number(q.value) },
-      { right: true, cell: q => change('removeQuota', q, 'Remove…') },
+      { right: true, cell: q => q.user !== '' && q.clientId !== '' && change('removeQuota', q, 'Remove…') },
     ], rows, query, 'There are no quotas.')),
   ],
 };
@@ -107,6 +107,7 @@ export const changes = {
   fixDenial: ({ fix }) => ({
     title: fix[1] === 'remove' ? 'Remove the ACL that denies it' : 'Allow the denied request', run: fix[1] === 'remove' ? 'Remove' : 'Allow',
     note: 'Check that this user is meant to have this permission. Any client can cause a denial.',
+    loses: fix[1] === 'remove' && 'This ACL may also deny other users, operations or resources. All of them may gain access. The command shows its scope.',
     commands: () => [fix],
   }),
   addAcl: () => ({

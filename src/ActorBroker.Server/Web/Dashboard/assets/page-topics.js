@@ -10,7 +10,7 @@ import { anchor, badge, change, code, figures, filter, heading, history, link, n
 export const topicColumns = [
   { title: 'Topic', key: t => t.name, sort: 'name', cell: t => [topicLink(t.name, t.displayName), t.kind && badge(t.kind), t.problem && badge(t.problem, 'bad'),
     t.deadLetters > 0 && badge(count(t.deadLetters, 'dead letter'), 'warn'), t.waiting > 0 && badge(`${number(t.waiting)} delayed`)] },
-  { title: 'Records/s', sort: 'rate', right: true, cell: t => [sparkline(t.rates), ' ', el('span.wide', null, short(t.perSecond))] },
+  { title: 'Records/s', sort: 'rate', right: true, minor: true, cell: t => [sparkline(t.rates), ' ', el('span.wide', null, short(t.perSecond))] },
   { title: 'Size', sort: 'size', right: true, cell: t => bytes(t.bytes) },
   { title: 'Partitions', sort: 'partitions', right: true, minor: true, cell: t => el('span', { title: `${count(t.partitions, 'partition')} with ${count(t.replicas, 'replica')} each` }, `${t.partitions} × ${t.replicas}`) },
   { title: 'Last record', sort: 'last', right: true, minor: true, cell: t => ago(t.lastRecord) },
@@ -39,7 +39,7 @@ function topicPage({ name, query }, { topic, records, partitions, groups }, { co
   const unread = groups.filter(group => group.bounds.atMost !== 0).map(group => group.label);
   return [
     heading('Topic', topic.displayName, el('a.button.main', { href: link('records', name) }, 'Browse and search'), change('produce', { topic: name }, 'Produce…'),
-      change('alterTopic', { topic: name, partitions: topic.partitions, replicas: topic.replicas }, 'Resize…'),
+      change('addPartitions', { topic: name, partitions: topic.partitions }, 'Add partitions…'), change('setReplicas', { topic: name, replicas: topic.replicas }, 'Replication…'),
       change('deleteRecords', { topic: name }, 'Delete records…'), change('deleteTopic', { topic: name, records, unread }, 'Delete topic…')),
     topic.deadLetters > 0 && notice('warn', el('p', null, `This topic has ${count(topic.deadLetters, 'dead letter')}. `, anchor(link('dead-letters', name), 'Handle them'))),
     topic.kind === 'queue' && note('This topic stores a queue. ', anchor(link('queues', name), 'Open the queue')),
@@ -111,14 +111,18 @@ export const changes = {
     },
     commands: v => [command('topics create', [v.name], { partitions: v.partitions, 'replication-factor': v.replicas, config: lines(v.configs) })],
   }),
-  alterTopic: ({ topic, partitions, replicas }) => ({
-    title: `Resize ${topic}`, run: 'Change',
-    note: 'Adding partitions moves keys to other partitions, and cannot be undone. New replicas are copied in the background.',
-    fields: {
-      partitions: { label: `Partitions (now ${partitions})`, ...wholeNumber, min: partitions + 1, placeholder: 'unchanged' },
-      replicas: { label: `Replication factor (now ${replicas})`, ...wholeNumber, min: 1, placeholder: 'unchanged' },
-    },
-    commands: v => [command('topics alter', [topic], { partitions: v.partitions, 'replication-factor': v.replicas })],
+  addPartitions: ({ topic, partitions }) => ({
+    title: `Add partitions to ${topic}`, run: 'Add',
+    loses: 'Keys move to other partitions, so their new records can overtake the old ones. This cannot be undone.',
+    fields: { partitions: { label: `Partitions in total (now ${partitions})`, ...wholeNumber, min: partitions + 1, required: true } },
+    commands: v => [command('topics alter', [topic], v)],
+  }),
+  setReplicas: ({ topic, replicas }) => ({
+    title: `Change the replication factor of ${topic}`, run: 'Change',
+    note: 'New replicas are copied in the background.',
+    loses: replicas > 1 && `A factor below ${replicas} deletes copies of the records, so that fewer failures can lose them.`,
+    fields: { replicas: { label: `Replication factor (now ${replicas})`, ...wholeNumber, min: 1, required: true } },
+    commands: v => [command('topics alter', [topic], { 'replication-factor': v.replicas })],
   }),
   deleteRecords: ({ topic }) => ({
     title: `Delete records of ${topic}`, run: 'Delete records', confirm: topic,
@@ -134,7 +138,7 @@ export const changes = {
   }),
   deleteTopic: ({ topic, records, unread }) => ({
     title: `Delete topic ${topic}`, run: 'Delete topic', confirm: topic, leaves: '#/topics',
-    loses: `The topic, its configs and ${isKnown(records) ? `its ${count(records, 'record')}` : 'all its records'} are deleted. `
+    loses: `This deletes the topic, its configs and ${isKnown(records) ? count(records, 'record') : 'all its records'}. `
       + `${unread.length ? `These consumers may not have read all of them: ${unread.join(', ')}. ` : ''}This cannot be undone.`,
     commands: () => [command('topics delete', [topic])],
   }),

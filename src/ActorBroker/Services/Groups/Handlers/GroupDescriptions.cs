@@ -48,7 +48,7 @@ internal static class GroupDescriptions
         Array.ConvertAll(groups, group => group.Members.SelectMany(topics).All(topic => access.May(Right.DescribeTopic, topic))
             ? group with { AuthorizedOperations = access.Among(group.AuthorizedOperations, AclResourceType.Group, group.GroupId) }
             : Failed<TMember>(
-                group.GroupId, ErrorCode.TopicAuthorizationFailed, "The client lacks the right Describe for a topic of this group."));
+                group.GroupId, ErrorCode.TopicAuthorizationFailed, "The client lacks the permission Describe for a topic of this group."));
 
     private static DescribedGroup<TMember> Failed<TMember>(string group, ErrorCode error, string? message) =>
         new() { GroupId = group, ErrorCode = error, ErrorMessage = message };

@@ -1,3 +1,4 @@
+using ActorBroker.Client;
 using ActorBroker.Client.Connections;
 using static Microsoft.Playwright.Assertions;
 
@@ -24,7 +25,7 @@ public sealed class AdminTaskTests(BrowserFixture browser)
         await visit.SubmitAsync("topics delete-records logs --before-offset 2 --execute", ("confirm", "logs"));
         Assert.Equal(["c"], await browser.ValuesAsync("logs"));
 
-        await visit.ClickAsync("Resize…");
+        await visit.ClickAsync("Replication…");
         await visit.SubmitAsync("topics alter logs --replication-factor 3", ("replicas", "3"));
         await browser.Cluster.UntilAsync(image => image.Topic("logs")!.Partitions[0].Isr.Length == 3);
         await visit.SeesAsync("Replicas3");
@@ -40,7 +41,7 @@ public sealed class AdminTaskTests(BrowserFixture browser)
         await Expect(config).ToContainTextAsync("5000 this topic");
 
         await visit.ClickAsync("Delete topic…");
-        await Expect(visit.Dialog).ToContainTextAsync("its 1 record are deleted. These consumers may not have read all of them: auditor.");
+        await Expect(visit.Dialog).ToContainTextAsync("and 1 record. These consumers may not have read all of them: auditor.");
         await visit.SubmitAsync("topics delete logs", ("confirm", "logs"));
         await browser.Cluster.UntilAsync(image => image.Topic("logs") is null);
     }

@@ -23,7 +23,7 @@ public sealed class BrowserFixture : IAsyncLifetime
     public const string Script = "<img src=x onerror='document.title=1'>";
 
     private const string Chromium = "/usr/bin/chromium";
-    private const float TimeoutMs = 90_000;
+    private const float TimeoutMs = 15_000;
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("browser");
     private readonly Stack<IAsyncDisposable> _running = [];
@@ -163,7 +163,8 @@ public sealed class BrowserFixture : IAsyncLifetime
         await RunAsync("queues declare mails");
         await RunAsync("queues declare", "", Script);
         await RunAsync("queues publish mails --payload", "", Script);
-        await RunAsync("exchanges create sales --type topic --bind queue:mails?*.paid");
+        await RunAsync("exchanges create sales --type topic");
+        await RunAsync("exchanges bind sales queue:mails --key *.paid");
         await RunAsync("topics create orders-dlq --partitions 1");
         await ProduceAsync("orders-dlq",
         [
@@ -182,8 +183,10 @@ public sealed class BrowserFixture : IAsyncLifetime
 
     private async Task RunStreamsAsync()
     {
+        await RunAsync("topics create visits --partitions 1");
+        await RunAsync("produce visits --key home", "first\n");
         var topology = new Topology("shop");
-        var counts = topology.Stream<string>("orders").Count("counts");
+        var counts = topology.Stream<string>("visits").Count("counts");
         var system = ActorSystem.Create("shop", $$"""
             akka.loglevel = OFF
             actorbroker.client {
@@ -194,7 +197,7 @@ public sealed class BrowserFixture : IAsyncLifetime
         try
         {
             await using var running = await topology.StartAsync(system, new(_folder.CreateSubdirectory("streams").FullName));
-            await UntilAsync(async () => await running.AskAsync(counts, "order-4711") == 1);
+            await UntilAsync(async () => await running.AskAsync(counts, "home") == 1);
         }
         finally
         {

@@ -97,7 +97,8 @@ public sealed class RecordTaskTests(BrowserFixture browser)
     [SkippableFact]
     public async Task A_person_reads_the_events_of_one_entity()
     {
-        await browser.RunAsync("topics create journal --partitions 2 --config key.index.enable=true --config retention.ms=-1");
+        await browser.RunAsync("topics create journal --partitions 2 --config key.index.enable=true --config cleanup.policy=compact "
+            + "--config compaction.strategy=sequence");
         await browser.RunAsync("produce journal --key-separator :", "account-7:opened\naccount-8:opened\naccount-7:closed\n");
         await browser.RunAsync("topics set-kind journal --kind journal --owner bank");
         await using var visit = await browser.OpenAsync("#/topics/journal");
