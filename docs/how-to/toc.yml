@@ -43,6 +43,7 @@
     - href: configure.md
     - href: security.md
     - href: rights.md
+    - href: dashboard.md
     - href: monitoring.md
     - href: maintenance.md
     - href: disks.md

@@ -41,7 +41,7 @@ public sealed class PageTests(BrowserFixture browser)
         ("#/sinks/archive", ["the request to"]),
         ("#/streams", ["stopped"]),
         ("#/streams/shop", ["counts"]),
-        ("#/clients?brokers=true", ["Kafka"]),
+        ("#/clients?brokers=true", ["Close…"]),
         ("#/cluster", ["voting", "No replicas are being moved", "orders"]),
         ("#/cluster/2", ["broker.id"]),
         ("#/cluster/2?view=loggers", ["ActorBroker.Controller"]),
