@@ -151,7 +151,8 @@ internal sealed class ClusterMonitor : IAsyncDisposable
         _alarmFile.Write(alarms);
         if (sample is null) return;
         if (_broker.Host.HasFullDisk) throw new IOException("A disk is full, and its last space is reserved for the logs.");
-        if (!History!.TryAppend(sample)) throw new IOException($"Today's file has reached its share of {BrokerConfigs.MonitorHistoryBytes}.");
+        if (!History!.TryAppend(sample))
+            throw new IOException($"Today's file has reached its share of {BrokerConfigs.MonitorHistoryBytes}.");
     }
 
     /// <summary>Runs work on the files on a thread of its own, because the threads of the pool serve clients.</summary>

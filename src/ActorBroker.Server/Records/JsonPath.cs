@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
@@ -13,6 +14,8 @@ internal sealed class JsonPath
     /// <summary>Each segment has a bit in a mask, and one more bit marks a complete match.</summary>
     private const int MaxSegments = 31;
     private const int MaxDepth = 64;
+
+    private static readonly SearchValues<char> NotInName = SearchValues.Create("]*?()=' \"");
 
     private readonly Segment[] _segments;
 
@@ -90,7 +93,7 @@ internal sealed class JsonPath
     {
         var name = rest.IndexOfAny('.', '[') is >= 0 and var end ? rest[..end] : rest;
         rest = rest[name.Length..];
-        return name is "*" ? new() : name.IsEmpty || name.ContainsAny("]*?()=' \"") ? null : new(Encoding.UTF8.GetBytes(name.ToString()));
+        return name is "*" ? new() : name.IsEmpty || name.ContainsAny(NotInName) ? null : new(Encoding.UTF8.GetBytes(name.ToString()));
     }
 
     private static Segment? Bracket(ref ReadOnlySpan<char> rest)

@@ -8,7 +8,8 @@ namespace ActorBroker.Server.Records;
 /// <param name="From">The first record to search. A list of offsets also selects the partitions.</param>
 /// <param name="To">The first record not to search.</param>
 /// <param name="MaxBytes">The search stops after it has read this many bytes, counted after decompression.</param>
-internal sealed record SearchQuery(string Topic, RecordFilter Filter, int? Partition, ScanBound From, ScanBound To, long MaxMatches, long MaxBytes);
+internal sealed record SearchQuery(
+    string Topic, RecordFilter Filter, int? Partition, ScanBound From, ScanBound To, long MaxMatches, long MaxBytes);
 
 internal enum SearchState
 {

@@ -22,6 +22,8 @@ internal sealed record GroupProgress(int Members, IReadOnlyDictionary<TopicParti
 
     /// <summary>Returns how many offsets of an input the group has yet to process. Transaction markers count too.</summary>
     public long LagIn(InputRecord input, TopicExtent topic) => Lag.Sum(topic.Ends.Select((end, partition) => Lag.Behind(
-        Committed.TryGetValue(new(input.Topic, partition), out var offset) ? offset.Value : input.FirstOffsets.ElementAtOrDefault(partition),
+        Committed.TryGetValue(new(input.Topic, partition), out var offset)
+            ? offset.Value
+            : input.FirstOffsets.ElementAtOrDefault(partition),
         end))).AtLeast;
 }

@@ -148,8 +148,9 @@ internal sealed record ClusterHealth(
         [
             .. Findings,
             .. directories.Select(d => Problem.OfDisk("disk-full", d.Broker, d.Directory,
-                $"The disk of broker {d.Broker} is full ({d.Directory}), so its replicas take no records. Delete "
-                + "topics, lower their retention or enlarge the disk: actorbroker log-dirs describe")),
+                $"The disk of broker {d.Broker} is full ({d.Directory}), so it rejects writes. Delete records or topics, lower their "
+                + "retention, or enlarge the disk. Freeing the space can take a minute or two. "
+                + "To see what uses it: actorbroker log-dirs describe")),
         ],
     };
 

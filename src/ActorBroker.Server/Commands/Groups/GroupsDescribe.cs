@@ -54,7 +54,8 @@ internal static class GroupsDescribe
             if (state.Value)
             {
                 var needsConfigs = verbose.Value || output.IsJson;
-                tables.States(lags, needsConfigs ? await new ConfigAdmin(client).OwnAsync(ConfigResourceType.Group, names, cancellation) : []);
+                var configs = needsConfigs ? await new ConfigAdmin(client).OwnAsync(ConfigResourceType.Group, names, cancellation) : [];
+                tables.States(lags, configs);
                 return;
             }
             if (!output.IsJson)

@@ -24,7 +24,8 @@ internal static class SearchCommand
         var ignoresCase = command.Switch("--ignore-case, -i", "Treat upper and lower case as equal");
         var partition = command.Flag<int?>("--partition", "Search only this partition");
         var from = command.Flag(
-            "--from", "The first record: an offset, offsets such as 0:15,1:7, or a time (UTC if it has no zone)", "START", () => "earliest");
+            "--from", "The first record: an offset, offsets such as 0:15,1:7, or a time (UTC if it has no zone)", "START",
+            () => "earliest");
         var to = command.Flag("--to", "The first record not to search, in the same forms", "END", () => "latest");
         var maxMatches = command.Flag<long?>("--max-messages", "Stop after this many matches");
         var maxBytes = command.Flag("--max-bytes", "Stop after reading this many bytes", otherwise: () => 10L << 30);

@@ -30,7 +30,8 @@ internal static class HistoryCommand
                 : consumer.Value is { } key ? $"&consumer={Uri.EscapeDataString(key)}"
                 : "";
             var path = string.Create(CultureInfo.InvariantCulture, $"/api/dashboard/history?hours={hours.Value}{subject}");
-            var charts = await ReadAsync(new(server, path), KeyValues.ReadFile(config.Value).ToLookup(p => p.Key, p => p.Value), cancellation);
+            var settings = KeyValues.ReadFile(config.Value).ToLookup(pair => pair.Key, pair => pair.Value);
+            var charts = await ReadAsync(new(server, path), settings, cancellation);
             Write(new(io, json.Value), charts);
             return ExitCode.Ok;
         });

@@ -65,7 +65,7 @@ internal sealed class ClusterProblems(ClusterHistory history, ProblemRules rules
         if (history.Consumers.Values.Count(each => !each.Latest.Total.IsAgeExact) is > 0 and var consumers)
             yield return $"The lag of {Count(consumers, "consumer")} is not known exactly.";
         if (history.Topics.Values.Count(topic => topic.DeadLetters is null) is > 0 and var topics)
-            yield return $"The check for dead letters has not reached {Count(topics, "topic")} yet.";
+            yield return $"Not yet checked for dead letters: {Count(topics, "topic")}.";
     }
 
     /// <returns>Null if the lag of the consumer is not a problem.</returns>

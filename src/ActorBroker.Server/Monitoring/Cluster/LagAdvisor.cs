@@ -42,17 +42,28 @@ internal static class LagAdvisor
     public static List<Advice> ForGroup(ConsumerState group, IReadOnlyList<PartitionPace> partitions)
     {
         var uncommitted = partitions.Where(p => p.State is { Position: null, Lag.AtMost: > 0 }).ToList();
-        if (group.Members == 0)
-            return uncommitted.Count > 0 || partitions.Any(p => p.Records > 0)
-                ? [new("The group has no members. Start its application, or delete the group if it is no longer used.")]
-                : [];
+        if (group.Members == 0) return ForEmpty(group, partitions, hasUncommitted: uncommitted.Count > 0);
         List<Advice> advice = [.. ForCommitted(group, partitions)];
         if (uncommitted is [var first, ..])
             advice.Add(new(
-                $"The group has not committed an offset in {first.Id}{(uncommitted.Count > 1 ? $" and {uncommitted.Count - 1} more" : "")}, "
+                $"The group has not committed an offset in {first.Id}"
+                + (uncommitted.Count > 1 ? $" and {uncommitted.Count - 1} more, " : ", ")
                 + "so its lag is a range. If the application starts at the end of the log, this is harmless. Otherwise it has not finished "
                 + "the first record there.",
                 Partition: first.Id, Record: first.State.LogEnd - first.State.Lag.AtMost));
+        return advice;
+    }
+
+    /// <summary>An application that crashes on a record has no members most of the time, and it must be stopped to skip that
+    /// record.</summary>
+    private static List<Advice> ForEmpty(ConsumerState group, IReadOnlyList<PartitionPace> partitions, bool hasUncommitted)
+    {
+        var behind = partitions.Where(p => p.Records > 0).ToList();
+        if (behind.Count == 0 && !hasUncommitted) return [];
+        List<Advice> advice = [new("The group has no members. Start its application, or find out why it keeps stopping.")];
+        if (group.Kind is not ConsumerKind.ShareGroup && behind is [{ State.Position: { } offset } only])
+            advice.Add(Skip(
+                group.Name, only, $"Only {only.Id} is behind, from offset {offset}. If the application fails on that record, skip it."));
         return advice;
     }
 
@@ -83,15 +94,17 @@ internal static class LagAdvisor
             && (longest.Count == 1 || first.StandsStill >= Much * longest[1].StandsStill) ? first : null;
     }
 
-    private static Advice StuckAt(string group, PartitionPace partition)
+    private static Advice StuckAt(string group, PartitionPace partition) => Skip(
+        group, partition,
+        $"{partition.Id} is stuck at offset {partition.State.Position}. Member '{partition.Member!.ClientId}' may be failing on this "
+        + "record again and again. Inspect the record. To skip it, stop the group's members first.");
+
+    private static Advice Skip(string group, PartitionPace partition, string text)
     {
         var id = partition.Id;
         var offset = partition.State.Position!.Value;
-        return new(
-            $"{id} is stuck at offset {offset}. Member '{partition.Member!.ClientId}' may be failing on this record again and again. "
-                + "Inspect the record. To skip it, stop the group's members and move the offset.",
-            ["groups", "reset-offsets", .. WithName(group, "--topic", $"{id.Topic}:{id.Partition}", "--to-offset", $"{offset + 1}", "--execute")],
-            id, offset);
+        string[] flags = ["--topic", $"{id.Topic}:{id.Partition}", "--to-offset", $"{offset + 1}", "--execute"];
+        return new(text, ["groups", "reset-offsets", .. WithName(group, flags)], id, offset);
     }
 
     /// <summary>Returns advice if one member's average lag per partition is much larger than that of the other members.</summary>
@@ -128,7 +141,8 @@ internal static class LagAdvisor
             ["topics", "alter", .. WithName(topic, "--partitions", $"{2 * topicPartitions}")]);
 
     /// <summary>Clients choose names, so one that looks like a flag must never act as one.</summary>
-    private static string[] WithName(string name, params string[] flags) => name.StartsWith('-') ? [.. flags, "--", name] : [name, .. flags];
+    private static string[] WithName(string name, params string[] flags) =>
+        name.StartsWith('-') ? [.. flags, "--", name] : [name, .. flags];
 
     private static Advice Forward(string topic, int partitions) => new(
         $"Forward the backlog to a topic with more partitions, and let more consumers read that: create '{topic}-wide' with "

@@ -39,7 +39,8 @@ internal static class ConsumerReader
         var isShare = described.Group.ProtocolType == ShareGroupOffsets.GroupType;
         var positions = isShare
             ? PositionsOf((await coordinator.SendAsync(
-                new DescribeShareGroupOffsetsRequest([new(coordinator.GroupId, null)]), r => r.Groups[0].ErrorCode, cancellation)).Groups[0])
+                new DescribeShareGroupOffsetsRequest([new(coordinator.GroupId, null)]), r => r.Groups[0].ErrorCode,
+                cancellation)).Groups[0])
             : (await GroupOffsets.FetchAsync(coordinator, null, cancellation)).ToDictionary(o => o.Key, o => new Position(o.Value.Value));
         return new(isShare ? ConsumerKind.ShareGroup : ConsumerKind.Group, coordinator.GroupId, positions)
         {

@@ -81,7 +81,8 @@ internal sealed class RecordAges(BrokerQueries queries, int maxReads)
         try
         {
             // A fetch needs the leader in the client's metadata, which the caller may not have refreshed.
-            var unknown = records.Where(each => queries.Client.Metadata.LeaderOf(each.Partition).IsNone).Select(each => each.Partition.Topic);
+            var unknown = records.Where(each => queries.Client.Metadata.LeaderOf(each.Partition).IsNone)
+                .Select(each => each.Partition.Topic);
             if (unknown.ToHashSet() is { Count: > 0 } topics) await new TopicAdmin(queries.Client).ListAsync(topics, either.Token);
             var options = new ParallelOptions { MaxDegreeOfParallelism = MaxParallel, CancellationToken = either.Token };
             await Parallel.ForEachAsync(records, options, ReadOneAsync);

@@ -56,10 +56,12 @@ internal sealed class ClusterRows
         [
             .. _history.Brokers.OrderBy(broker => broker.BrokerId.Value).Select(broker => new PageRows.Broker(
                 broker.BrokerId.Value, $"{broker.Host}:{broker.Port}", broker.Rack,
-                health.UnreachableBrokers.Contains(broker.BrokerId.Value) ? "unreachable" : broker.IsDraining ? "decommissioned" : "running",
+                health.UnreachableBrokers.Contains(broker.BrokerId.Value) ? "unreachable"
+                    : broker.IsDraining ? "decommissioned" : "running",
                 health.Controller == broker.BrokerId.Value, partitions.Count(each => each.LeaderId == broker.BrokerId),
                 partitions.Count(each => each.ReplicaNodes.Contains(broker.BrokerId)),
-                [.. _history.Disks.Where(disk => disk.Key.Broker == broker.BrokerId).Select(disk => Disk(disk.Key.Directory, disk.Value))])),
+                [.. _history.Disks.Where(disk => disk.Key.Broker == broker.BrokerId)
+                    .Select(disk => Disk(disk.Key.Directory, disk.Value))])),
         ];
     }
 

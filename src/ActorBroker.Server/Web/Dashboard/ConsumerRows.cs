@@ -72,7 +72,8 @@ internal sealed class ConsumerRows(ClusterHistory history, ClusterProblems probl
         return new(
             RowOf(each), [.. each.Consumer.Topics.Order(StringComparer.Ordinal)], described?.Coordinator.ToString() ?? "",
             described?.Group.ProtocolData ?? "", problems.OfLag(each)?.Text,
-            [.. advice.Select(one => new PageRows.Advice(one.Text, one.Command, one.Partition?.Topic, one.Partition?.Partition, one.Record))],
+            [.. advice.Select(one => new PageRows.Advice(
+                one.Text, one.Command, one.Partition?.Topic, one.Partition?.Partition, one.Record))],
             [.. (described?.Group.Members ?? []).Take(RowQuery.MaxRows).Select(MemberOf)],
             query.Page(sorted, pace => new PageRows.Reading(
                 pace.Id.Topic, pace.Id.Partition, pace.State.Position, pace.State.LogEnd, BoundsOf(pace.State.Lag),
@@ -90,7 +91,8 @@ internal sealed class ConsumerRows(ClusterHistory history, ClusterProblems probl
 
     public PageRows.List<PageRows.Queue> Queues(RowQuery query)
     {
-        var matches = history.Consumers.Values.Where(each => each.Consumer.Queue is { } queue && query.Matches(each.Key, queue.ResourceName))
+        var matches = history.Consumers.Values
+            .Where(each => each.Consumer.Queue is { } queue && query.Matches(each.Key, queue.ResourceName))
             .ToList();
         var sorted = query.SortBy switch
         {

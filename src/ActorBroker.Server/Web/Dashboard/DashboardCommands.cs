@@ -11,8 +11,8 @@ internal static class DashboardCommands
     private const string OffsetTargets =
         "--topic --to-earliest --to-latest --to-current --to-offset --to-datetime --by-duration --shift-by --execute";
     private const string AclResources = "--topic --group --transactional-id --cluster";
-    private const string AclEntries =
-        $"{AclResources} --resource-pattern-type --operation --allow-principal --deny-principal --allow-host --deny-host --producer --consumer";
+    private const string AclEntries = $"{AclResources} --resource-pattern-type --operation "
+        + "--allow-principal --deny-principal --allow-host --deny-host --producer --consumer";
     private const string QuotaEntities = "--user --user-defaults --client-id --client-defaults --ip --ip-defaults";
 
     /// <summary>The commands that change nothing with any of their listed flags.</summary>

@@ -42,15 +42,15 @@ internal static class DashboardEndpoints
             pages.Follow(page, context.Request, context.RequestAborted) is { } events
                 ? Stream(context, events)
                 : Problems.Of(StatusCodes.Status404NotFound, $"There is no page {page}."));
-        api.MapGet("/history", async (string? topic, string? consumer, double hours, MonitorPages monitor, CancellationToken cancellation) =>
-            TypedResults.Json(await monitor.HistoryAsync(topic, consumer, hours, cancellation), PageJson.Default.Charts));
+        api.MapGet("/history", async (string? topic, string? consumer, double hours, MonitorPages monitor, CancellationToken token) =>
+            TypedResults.Json(await monitor.HistoryAsync(topic, consumer, hours, token), PageJson.Default.Charts));
         api.MapRecords();
 
         api.MapGet("/query", async ([FromQuery(Name = "arg")] string[] arguments, CommandRunner commands, CancellationToken cancellation) =>
             TypedResults.Json(await commands.RunAsync(new(arguments), isQuery: true, cancellation), PageJson.Default.CommandResult));
         // A change continues if the browser disconnects, because half of a redrive or of a move helps nobody.
-        app.MapPost(Commands, async (PageRows.CommandLine line, CommandRunner commands, IHostApplicationLifetime lifetime) =>
-                TypedResults.Json(await commands.RunAsync(line, isQuery: false, lifetime.ApplicationStopping), PageJson.Default.CommandResult))
+        app.MapPost(Commands, async (PageRows.CommandLine line, CommandRunner commands, IHostApplicationLifetime host) =>
+                TypedResults.Json(await commands.RunAsync(line, isQuery: false, host.ApplicationStopping), PageJson.Default.CommandResult))
             .WithMetadata(new RequestSizeLimitAttribute(CommandRunner.MaxRequestBytes)).ExcludeFromDescription();
     }
 
@@ -62,10 +62,10 @@ internal static class DashboardEndpoints
             return Results.Ok(observer.Read(history => history.Topics.Values.Where(topic => !topic.IsInternal)
                 .Select(topic => topic.Name).Order(StringComparer.Ordinal).ToArray()));
         });
-        api.MapGet("/records", async (string topic, int? partition, string? from, int? take, RecordPages records, CancellationToken token) =>
+        api.MapGet("/records", async (string topic, int? partition, string? from, int? take, RecordPages pages, CancellationToken token) =>
         {
             var count = Math.Clamp(take ?? 100, 1, RecordPages.MaxRecords);
-            var page = await records.ReadAsync(topic, partition, ScanBound.Parse("From", from ?? "latest"), count, token);
+            var page = await pages.ReadAsync(topic, partition, ScanBound.Parse("From", from ?? "latest"), count, token);
             return TypedResults.Json(page, PageJson.Default.Records);
         });
         api.MapGet("/tail", (string topic, int? partition, HttpContext context, RecordPages records) =>
@@ -115,7 +115,8 @@ internal static class DashboardEndpoints
     private static SearchQuery SearchOf(IQueryCollection query)
     {
         var filter = new RecordFilter(
-            query["text"].ToString(), ChoiceOf<MatchMode>("match"), ChoiceOf<RecordPart>("in"), TextOf("path"), query["ignoreCase"] == "true");
+            query["text"].ToString(), ChoiceOf<MatchMode>("match"), ChoiceOf<RecordPart>("in"), TextOf("path"),
+            query["ignoreCase"] == "true");
         return new(
             TextOf("topic") ?? throw new UsageException("The topic is missing."), filter, NumberOf("partition"),
             ScanBound.Parse("From", TextOf("from") ?? "earliest"), ScanBound.Parse("To", TextOf("to") ?? "latest"),

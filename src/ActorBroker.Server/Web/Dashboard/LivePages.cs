@@ -26,7 +26,8 @@ internal sealed class LivePages(KafkaClient client, ClusterObserver observer, Em
         {
             "overview" => () => RenderAsync(json.OverviewPage, () => Read((_, rows) => rows.Overview(), needsAll: false)),
             "cluster" => () => RenderAsync(json.ClusterPage, () => Read((_, rows) => rows.Cluster(), needsAll: false)),
-            "topics" => () => RenderAsync(json.TopicsPage, () => Read((_, rows) => rows.Topics.List(query), needsAll: query.Kind is not null)),
+            "topics" => () => RenderAsync(
+                json.TopicsPage, () => Read((_, rows) => rows.Topics.List(query), needsAll: query.Kind is not null)),
             "topic" => () => RenderAsync(json.TopicPage, () => Read(
                 (history, rows) => history.Topics.TryGetValue(name, out var topic) ? rows.Topics.Details(topic, query) : null,
                 missing: $"Topic '{name}' does not exist, or you may not describe it.")),

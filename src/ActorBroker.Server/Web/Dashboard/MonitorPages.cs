@@ -71,7 +71,8 @@ internal sealed class MonitorPages(KafkaClient client, ClusterObserver observer,
         if (topic is not null)
             return observer.Read(history => history.Topics.GetValueOrDefault(topic)) is { } found
                 ? new() { ["rate"] = SeriesName.RateOf(found) }
-                : throw new KafkaException(ErrorCode.UnknownTopicOrPartition, $"Topic '{topic}' does not exist, or you may not describe it.");
+                : throw new KafkaException(
+                    ErrorCode.UnknownTopicOrPartition, $"Topic '{topic}' does not exist, or you may not describe it.");
         return observer.Read(history => history.Consumers.GetValueOrDefault(consumer!)) is { } known
             ? new() { ["lag"] = SeriesName.LagOf(known), ["lagSeconds"] = SeriesName.LagSecondsOf(known) }
             : throw new KafkaException(ErrorCode.GroupIdNotFound, $"Consumer '{consumer}' does not exist, or you may not describe it.");

@@ -123,7 +123,8 @@ internal sealed class RecordPages(KafkaClient client, ClusterObserver observer, 
         var why = offset < offsets.Starts[partition] ? "It was deleted."
             : offset >= offsets.Ends[partition] ? "It has not been written or committed yet."
             : "It was compacted away, was aborted, or is a transaction marker.";
-        return found ?? throw new BadHttpRequestException($"{partition} has no record at offset {offset}. {why}", StatusCodes.Status404NotFound);
+        return found ?? throw new BadHttpRequestException(
+            $"{partition} has no record at offset {offset}. {why}", StatusCodes.Status404NotFound);
 
         bool Keep(FetchedRecords fetched)
         {

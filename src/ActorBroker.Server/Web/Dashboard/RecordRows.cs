@@ -19,7 +19,8 @@ internal sealed class RecordRows(RecordDecoders decoders)
 
     public PageRows.Record RowOf(ConsumedRecord record) => new(
         record.Partition.Partition, record.Offset.Value, record.TimestampMs,
-        decoders.Detect(record.Partition.Topic, record.Key, PreviewBytes), decoders.Detect(record.Partition.Topic, record.Value, PreviewBytes),
+        decoders.Detect(record.Partition.Topic, record.Key, PreviewBytes),
+        decoders.Detect(record.Partition.Topic, record.Value, PreviewBytes),
         record.Value?.Length, HeadersOf(record, PreviewHeaders, PreviewHeaderBytes));
 
     public PageRows.RecordDetails DetailsOf(ConsumedRecord record, PageRows.Reader[] readers)

@@ -46,7 +46,8 @@ internal sealed class SearchPages(KafkaClient client, EmbeddedBroker broker, Rec
             List<PageRows.Record> found = [];
             var failure = searches > MaxSearchesOfUser
                 ? $"{MaxSearchesOfUser} searches are already running. Cancel one, or wait until it ends."
-                : await TryAsync(() => InTurnAsync(async () => search = await RecordSearch.OpenAsync(client, parse(), cancellation), cancellation));
+                : await TryAsync(() => InTurnAsync(
+                    async () => search = await RecordSearch.OpenAsync(client, parse(), cancellation), cancellation));
             while (failure is null && search!.State is SearchState.Running)
             {
                 failure = await TryAsync(() => ContinueAsync(search, found, cancellation));

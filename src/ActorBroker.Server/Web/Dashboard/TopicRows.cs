@@ -28,7 +28,8 @@ internal sealed class TopicRows(ClusterHistory history, ConsumerRows consumers)
             "groups" => query.Sort(matches, topic => topic.Readers.Count),
             "lag" => query.Sort(matches, topic => LagOf(topic)?.AtLeastSeconds),
             "waiting" => query.Sort(matches, topic => topic.Waiting),
-            _ => matches.OrderByDescending(SeverityOf).ThenByDescending(topic => LagOf(topic)?.AtLeastSeconds is >= 10 and var age ? age : 0)
+            _ => matches.OrderByDescending(SeverityOf)
+                .ThenByDescending(topic => LagOf(topic)?.AtLeastSeconds is >= 10 and var age ? age : 0)
                 .ThenByDescending(topic => Math.Round(topic.Rate ?? 0)).ThenBy(topic => topic.Name, StringComparer.Ordinal),
         };
         return query.Page(sorted, RowOf);

@@ -131,7 +131,8 @@ internal sealed class GroupMetrics : IAsyncDisposable
     {
         Name = topic.Name,
         TopicId = topic.Id,
-        Partitions = [.. topic.Partitions.Select((each, index) => new MetadataResponse.Partition { Index = index, LeaderId = each.Leader })],
+        Partitions =
+            [.. topic.Partitions.Select((each, index) => new MetadataResponse.Partition { Index = index, LeaderId = each.Leader })],
     };
 
     /// <returns>Null if the group was just deleted, or does not answer in time, for example because its restart has lost the

@@ -57,7 +57,8 @@ public sealed class ConsumerFiguresTests(WebFixture web) : IClassFixture<WebFixt
         var topology = new Topology("shop");
         var counts = topology.Stream<string>("clicks").Count("counts");
         var folder = Directory.CreateTempSubdirectory("streams-");
-        var system = ActorSystem.Create("shop", $"akka.loglevel = OFF, actorbroker.client.bootstrap.servers = \"{web.Broker.BootstrapServers}\"");
+        var system = ActorSystem.Create(
+            "shop", $"akka.loglevel = OFF, actorbroker.client.bootstrap.servers = \"{web.Broker.BootstrapServers}\"");
         try
         {
             await using var running = await topology.StartAsync(system, new(folder.FullName));

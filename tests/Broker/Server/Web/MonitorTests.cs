@@ -43,7 +43,8 @@ public sealed class MonitorTests : IAsyncLifetime
             Interlocked.Increment(ref _requests);
             if (context.Response.StatusCode != StatusCodes.Status200OK) return;
             foreach (var alarm in body["alarms"]!.AsArray())
-                _received.Enqueue(((int)body["broker"]!, $"{alarm!["id"]}", $"{alarm["status"]}", $"{context.Request.Headers.Authorization}"));
+                _received.Enqueue(
+                    ((int)body["broker"]!, $"{alarm!["id"]}", $"{alarm["status"]}", $"{context.Request.Headers.Authorization}"));
         });
         await _receiver.StartAsync();
     }
@@ -73,7 +74,8 @@ public sealed class MonitorTests : IAsyncLifetime
         await using var monitor = Monitor(broker);
         await UntilAsync(() => _received.Count >= 2);
         Assert.Equal(
-            [(broker.Id, "consumer-lag:billing", "firing", "Bearer secret"), (broker.Id, "consumer-lag:billing", "resolved", "Bearer secret")],
+            [(broker.Id, "consumer-lag:billing", "firing", "Bearer secret"),
+                (broker.Id, "consumer-lag:billing", "resolved", "Bearer secret")],
             _received);
 
         await using var metrics = new GroupMetrics(broker, NullLoggerFactory.Instance);
@@ -139,7 +141,8 @@ public sealed class MonitorTests : IAsyncLifetime
         using var http = new HttpClient { BaseAddress = new((await server.UrlAsync())!) };
 
         Assert.Contains("http.read.only", await http.GetStringAsync("/api/dashboard/session"));
-        Assert.Contains("retention.ms", await http.GetStringAsync("/api/dashboard/query?arg=configs&arg=describe&arg=topic&arg=orders&arg=--all"));
+        Assert.Contains(
+            "retention.ms", await http.GetStringAsync("/api/dashboard/query?arg=configs&arg=describe&arg=topic&arg=orders&arg=--all"));
         Assert.Equal(HttpStatusCode.BadRequest, (await http.GetAsync("/api/dashboard/query?arg=topics&arg=delete&arg=orders")).StatusCode);
         foreach (var path in (string[])["/api/dashboard/commands", "/api/topics/orders/records", "/api/definitions"])
             Assert.Equal(HttpStatusCode.Forbidden, (await http.PostAsJsonAsync(path, new JsonObject())).StatusCode);

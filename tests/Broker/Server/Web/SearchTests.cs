@@ -68,11 +68,13 @@ public sealed class SearchTests(WebFixture web) : IClassFixture<WebFixture>
     public async Task A_search_finds_all_records_of_a_key_and_reads_only_those_if_there_is_an_index(bool hasIndex)
     {
         var topic = $"keyed-{hasIndex}";
-        await web.RunAsync("", "topics", "create", topic, "--partitions", "10", "--config", $"key.index.enable={hasIndex}".ToLowerInvariant());
+        await web.RunAsync(
+            "", "topics", "create", topic, "--partitions", "10", "--config", $"key.index.enable={hasIndex}".ToLowerInvariant());
         await web.RunAsync("k:1\nother:2\nk:3\nkk:4\nk:5\n", "produce", topic, "--key-separator", ":");
         var updates = await web.Http.EventsAsync($"search?topic={topic}&text=k&in=key&match=equals").ToListAsync();
         Assert.Equal(["1", "3", "5"], updates.SelectMany(update => update["rows"]!.AsArray()).Select(row => $"{row!["value"]!["text"]}"));
-        Assert.Equal(("complete", 1, hasIndex ? 3 : 5), ($"{updates[^1]["state"]}", (int)updates[^1]["done"]!, (int)updates[^1]["records"]!));
+        Assert.Equal(
+            ("complete", 1, hasIndex ? 3 : 5), ($"{updates[^1]["state"]}", (int)updates[^1]["done"]!, (int)updates[^1]["records"]!));
     }
 
     [Theory]
@@ -106,7 +108,8 @@ public sealed class SearchTests(WebFixture web) : IClassFixture<WebFixture>
 
         using var download = await web.Http.GetAsync("/api/dashboard/download?topic=large&partition=0&offset=1&part=value");
         var headers = download.Content.Headers;
-        Assert.Equal(("application/octet-stream", "attachment"), (headers.ContentType?.MediaType, headers.ContentDisposition?.DispositionType));
+        Assert.Equal(
+            ("application/octet-stream", "attachment"), (headers.ContentType?.MediaType, headers.ContentDisposition?.DispositionType));
         Assert.Equal(value, await download.Content.ReadAsStringAsync());
     }
 

@@ -16,7 +16,8 @@ public sealed class LagAdvisorTests
     public void The_advisor_names_what_helps()
     {
         Assert.Empty(Advise(2, (5, 0, 0, 10), (0, 0, 1, 10)));
-        Assert.Contains("has no members", Advise(0, (900, 60, null, 10)).Single().Text);
+        Assert.Contains("has no members", Advise(0, (900, 60, null, 10), (900, 60, null, 10)).Single().Text);
+        Assert.Equal(100, Advise(0, (900, 60, null, 10), (0, 0, null, 10))[1].Record);
         var stuck = Advise(2, standsStill: 90, (900, 60, 0, 10), (10, 1, 1, 10)).Single();
         Assert.Equal("groups reset-offsets g --topic orders:0 --to-offset 101 --execute", string.Join(' ', stuck.Command!));
         Assert.Equal(100, stuck.Record);

@@ -53,7 +53,8 @@ public sealed class DashboardCommandsTests
     [Fact]
     public void Each_listed_flag_exists_and_takes_no_file() => Assert.All(DashboardCommands.All, entry =>
     {
-        var command = entry.Command.Split(' ').Aggregate((Command)Cli.Commands(Io), (parent, verb) => parent.Subcommands.Single(c => c.Name == verb));
+        var command = entry.Command.Split(' ')
+            .Aggregate((Command)Cli.Commands(Io), (parent, verb) => parent.Subcommands.Single(c => c.Name == verb));
         Assert.All(entry.Flags, flag => Assert.NotEqual("FILE", Assert.Single(command.Options, option => option.Name == flag).HelpName));
     });
 

@@ -5,6 +5,7 @@ import { isKnown, short, span, time } from './format.js';
 
 const ranges = [[1, '1 h'], [6, '6 h'], [24, '24 h'], [168, '7 d']];
 const kinds = { rate: ['Records/s', short], lag: ['Records behind', short], lagSeconds: ['Lag', span] };
+const durations = [1, 2, 5, 10, 30, 120, 300, 600, 1800, 7200, 21600, 43200, 2 * 86400, 10 * 86400, 100 * 86400, 1000 * 86400, 10000 * 86400];
 const darkMode = matchMedia('(prefers-color-scheme: dark)');
 const refreshMs = 30_000;
 let hours = 1;
@@ -74,7 +75,9 @@ class HistoryChart extends HTMLElement {
 
   #plot(figure, [title, format], { startMs, stepMs, values }) {
     const known = values.filter(isKnown);
-    const summary = known.length ? `latest ${format(known.at(-1))}, highest ${format(Math.max(...known))}` : 'unknown';
+    const lastMs = startMs + values.findLastIndex(isKnown) * stepMs;
+    const isStale = (startMs + values.length * stepMs) - lastMs > Math.max(3 * stepMs, 2 * refreshMs);
+    const summary = known.length ? `${isStale ? `at ${time(lastMs, 16)}:` : 'latest'} ${format(known.at(-1))}, highest ${format(Math.max(...known))}` : 'unknown';
     const readout = el('span.quiet', null, summary);
     figure.append(el('figcaption', null, title, ' ', readout));
 
@@ -92,7 +95,7 @@ class HistoryChart extends HTMLElement {
       axes: [
         { ...axis, size: 24, space: 70, values: (_, ticks) => ticks.map(tick => hours > 24 ? time(tick * 1000, 10).slice(5) : time(tick * 1000, 16).slice(11)),
           ...hours > 24 && { incrs: [86400, 2 * 86400] } },
-        { ...axis, size: 56, values: (_, ticks) => ticks.map(tick => format(tick)) },
+        { ...axis, size: 56, ...format === span && { incrs: durations }, values: (_, ticks) => ticks.map(tick => format(tick)) },
       ],
       hooks: { setCursor: [({ cursor: { idx } }) => {
         readout.textContent = isKnown(idx) ? `${time(times[idx] * 1000, 16)}: ${isKnown(values[idx]) ? format(values[idx]) : 'unknown'}` : summary;

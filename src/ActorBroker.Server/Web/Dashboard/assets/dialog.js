@@ -10,7 +10,7 @@ export const lines = text => text.split('\n').map(line => line.trim()).filter(Bo
 
 /** field: { label, value, options: [[value, text]] for a list, rows for a text area, when: values => whether it applies, ...attributes } */
 function inputOf(name, { label, value = '', options, rows, when, ...attributes }) {
-  if (options) return el('select', { name }, options.map(([option, text]) => el('option', { value: option, selected: option === value }, text ?? option)));
+  if (options) return el('select', { name, ...attributes }, options.map(([option, text]) => el('option', { value: option, selected: option === value }, text ?? option)));
   const input = el(rows ? 'textarea' : 'input', { name, rows, spellcheck: 'false', autocomplete: 'off', ...attributes });
   input.value = value;
   return input;

@@ -18,7 +18,7 @@ function trend(consumer) {
   if (lag === 0 || (bounds.isAgeExact && bounds.atLeastSeconds < 5 && consumer.members !== 0)) return 'keeping up';
   if (!isKnown(change)) return unknown();
   if (change > 0) return el('span.bad', null, `growing by ${short(change)}/s`);
-  if (change === 0) return 'steady';
+  if (change === 0) return 'not catching up';
   return isKnown(lag) ? `done in ${span(lag / -change)}` : `shrinking by ${short(-change)}/s`;
 }
 
@@ -68,17 +68,17 @@ function consumerPage({ name, query }, { group, topics, coordinator, assignor, p
       kind !== 'queue' && change('resetOffsets', { kind, name: label, topics, members: group.members }, 'Reset offsets…'),
       isGroup && change('deleteGroup', { name, topics }, 'Delete…')),
     (problem || advice.length > 0) && notice(group.isProblem ? 'bad' : 'warn', problem && el('p', null, problem),
-      advice.length > 0 && [el('h2', null, 'What helps'), el('ul', null, advice.map(adviceItem))]),
+      advice.length > 0 && [el('h2', null, 'Suggestions'), el('ul', null, advice.map(adviceItem))]),
     figures([
       ['Lag', [lagAge(bounds), sparkline(group.lags, 140, 28)]], ['Records behind', lagRecords(bounds)], ['Trend', trend(group)],
-      ['State', group.state], isGroup && ['Members', number(group.members)],
+      ['State', group.state === 'Empty' ? 'No members' : group.state], isGroup && ['Members', number(group.members)],
     ]),
     history({ consumer: name }),
     table('Partitions', partitionColumns(isGroup), partitions.rows, query, 'It has no offsets.'),
     pager(partitions, query),
     isGroup && [
       table(group.members > members.length ? `The first ${members.length} members` : 'Members', memberColumns, members, null, 'The group has no members.'),
-      table('Rebalances, the latest first', [
+      table('Rebalances (latest first)', [
         { title: 'Time (UTC)', style: 'nowrap', cell: r => code(time(r.time, 19)) }, { title: 'Generation', right: true, minor: true, cell: r => r.generation },
         { title: 'Members', right: true, cell: r => r.members }, { title: 'Reason', cell: r => r.reasons.join('; ') },
       ], rebalances, null, 'None since the coordinator started.'),
@@ -94,7 +94,7 @@ export const pages = {
     render: ({ query }, list) => [
       heading(null, 'Consumers'),
       el('div.tools', null, filter(query), choice(query, 'kind', 'Kind', [['', 'All kinds'], ...kinds.map(kind => [kind, `${capitalized(kind)}s`])])),
-      table(count(list.matches, 'consumer') + (query.sort ? '' : ', the slowest first'), consumerColumns, list.rows, query,
+      table(count(list.matches, 'consumer') + (query.sort ? '' : ' (slowest first)'), consumerColumns, list.rows, query,
         query.filter || query.kind ? 'No consumer matches.' : 'There are no consumers yet.'),
       pager(list, query),
     ],
@@ -106,21 +106,21 @@ function reset(kind, name, v, execute) {
   const isGroup = groupKinds.includes(kind);
   return command(`${isGroup ? 'group' : kind}s reset-offsets`, [name], {
     topic: v.topic && v.topic + (v.partition === '' ? '' : `:${v.partition}`), 'all-topics': isGroup && !v.topic,
-    [v.to]: v.to === 'to-earliest' || v.to === 'to-latest' || v.value, execute, 'dry-run': isGroup && !execute,
+    ...v.to && { [v.to]: v.to === 'to-earliest' || v.to === 'to-latest' || v.value }, execute, 'dry-run': isGroup && !execute,
   });
 }
 
 export const changes = {
   resetOffsets: ({ kind, name, topics, members }) => ({
-    title: `Reset the offsets of ${name}`, run: 'Reset',
+    title: `Reset offsets for ${name}`, run: 'Reset',
     loses: 'Moving forward skips records, which are then never processed. Moving back processes records again.',
     note: members > 0 && 'The group has members. Stop them first, or the coordinator will reject the change.',
     fields: {
       topic: { label: 'Topic', options: [['', 'all'], ...topics.map(topic => [topic])] },
       partition: { label: 'Partition', ...wholeNumber, placeholder: 'all', when: v => v.topic !== '' },
-      to: { label: 'To', options: [['to-earliest', 'the oldest record'], ['to-latest', 'the end: skip everything'], ['to-offset', 'an offset'],
+      to: { label: 'To', required: true, options: [['', 'Choose…'], ['to-earliest', 'the oldest record'], ['to-latest', 'the end: skip everything'], ['to-offset', 'an offset'],
         ['to-datetime', 'a time (UTC)'], ['shift-by', 'a number of records forward, or back if negative']] },
-      value: { label: 'Offset, time or number', required: true, when: v => v.to !== 'to-earliest' && v.to !== 'to-latest' },
+      value: { label: 'Offset, time or number', required: true, when: v => !['', 'to-earliest', 'to-latest'].includes(v.to) },
     },
     commands: v => [reset(kind, name, v, true)],
     preview: v => reset(kind, name, v, false),
@@ -128,7 +128,7 @@ export const changes = {
   skipRecord: ({ command, topic, partition, record }) => ({
     title: `Skip offset ${record} of ${topic}-${partition}`, run: 'Skip the record',
     loses: 'The group will never process this record. The record stays in the topic.',
-    note: "Stop the group's members first, or the coordinator will reject the change.",
+    note: 'This works only while the group has no members.',
     commands: () => [command],
   }),
   runAdvice: ({ command }) => ({ title: 'Apply this advice', run: 'Apply', loses: 'This cannot be undone.', commands: () => [command] }),

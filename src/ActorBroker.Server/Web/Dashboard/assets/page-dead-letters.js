@@ -21,11 +21,11 @@ const causeColumns = showsSource => [
     cell: c => [anchor(link('dead-letters', c.source, { cause: JSON.stringify(c.filter) }), c.reason ?? 'not a dead letter', c.exceptionType && `: ${c.exceptionType}`), c.message && el('div.quiet.clamp', null, c.message)] },
   { title: 'From', sort: 'origin', cell: c => [c.originDisplayName ?? '–', c.group && el('div.quiet', null, `group ${c.group}`)] },
   showsSource && { title: 'Stored in', sort: 'displayName', minor: true, cell: c => [anchor(link('dead-letters', c.source), c.displayName), c.isQueue && badge('queue')] },
-  { title: 'Letters', sort: 'count', right: true, cell: c => `${c.isPartial ? '≥ ' : ''}${number(c.count)}` },
+  { title: 'Count', sort: 'count', right: true, cell: c => `${c.isPartial ? '≥ ' : ''}${number(c.count)}` },
   { title: 'Latest', right: true, minor: true, cell: c => ago(Date.parse(c.lastTime)) },
   { right: true, cell: c => {
     const selection = { source: c.source, flags: c.filter, origins: [c.origin] };
-    return c.reason !== null && actions(change('redrive', selection, 'Redrive…'), change('discard', selection, 'Discard…'));
+    return c.reason !== null && actions(anchor(link('dead-letters', c.source, { cause: JSON.stringify(c.filter) }), 'Inspect'), change('redrive', selection, 'Redrive…'), change('discard', selection, 'Discard…'));
   } },
 ];
 
@@ -33,12 +33,12 @@ const letterColumns = (source, isQueue) => [
   { title: 'Select', key: l => `${l.partition}:${l.offset}`, cell: l => el('input', {
     type: 'checkbox', name: 'letter', value: `${l.partition}:${l.offset}`, 'data-origin': l.origin, 'aria-label': `Select offset ${l.offset} of partition ${l.partition}`,
   }) },
-  { title: 'Letter', style: 'nowrap', cell: l => [isQueue ? `@ ${l.offset}` : recordLink(source, l.partition, l.offset, `${l.partition} @ ${l.offset}`), el('div.quiet', null, time(l.time, 19))] },
+  { title: 'Partition @ offset', cell: l => [isQueue ? `@ ${l.offset}` : recordLink(source, l.partition, l.offset, `${l.partition} @ ${l.offset}`), el('div.quiet', null, time(l.time, 19))] },
   { title: 'From', minor: true, cell: l => [l.from ?? '–', l.key !== null && el('div.quiet', null, 'key ', code(l.key))] },
-  { title: 'Reason', cell: l => el('div.clamp', null, l.reason ?? '–') },
+  { title: 'Reason', minor: true, cell: l => el('div.clamp', null, l.reason ?? '–') },
   { title: 'Value', cell: l => el('pre.cell', { tabindex: 0 }, l.valueBase64 ? `base64:${l.valueBase64}` : l.value ?? 'null', l.isTruncated && '…') },
   { right: true, cell: l => typeof l.value === 'string' && !l.isTruncated
-    && change('editLetter', { source, offset: `${l.partition}:${l.offset}`, value: l.value, origin: l.origin }, 'Edit…') },
+    && change('editLetter', { source, offset: `${l.partition}:${l.offset}`, value: l.value, origin: l.origin }, 'Edit and redrive…') },
 ];
 
 export const pages = {
@@ -62,10 +62,10 @@ export const pages = {
       heading('Dead letters in', causes?.data?.[0]?.displayName ?? name, refresh()),
       answer(causes, rows => table('Causes', causeColumns(false), rows, null, 'There are no pending dead letters.')),
       answer(letters, rows => [
-        table(`${rows.length === shownLetters ? 'The first ' : ''}${count(rows.length, 'pending letter')}${query.cause ? ' with this cause' : ''}`,
+        table(`${rows.length === shownLetters ? 'The first ' : ''}${count(rows.length, 'pending dead letter')}${query.cause ? ' with this cause' : ''}`,
           letterColumns(name, causes?.data?.[0]?.isQueue), rows, null, 'None.'),
         el('div.tools', null, rows.length > 0 && [change('redriveSelected', { source: name }, 'Redrive selected…'), change('discardSelected', { source: name }, 'Discard selected…')],
-          query.cause && anchor(link('dead-letters', name), 'Show all causes')),
+          query.cause && el('a.button', { href: link('dead-letters', name) }, 'Show all causes')),
       ]),
     ],
   },
@@ -75,11 +75,11 @@ export const pages = {
 function selectionIn(source) {
   const boxes = [...document.querySelectorAll('[name=letter]')];
   const selected = boxes.filter(box => box.checked);
-  boxes[0].setCustomValidity(selected.length ? '' : 'Select at least one letter.');
+  boxes[0].setCustomValidity(selected.length ? '' : 'Select at least one dead letter.');
   return boxes[0].reportValidity() && { source, flags: [`--offsets=${selected.map(box => box.value)}`], origins: selected.map(box => box.dataset.origin) };
 }
 
-const originsNote = origins => `The records go to: ${origins.join(', ')}. Any writer of a dead letter can name any origin, so check that you expect these.`;
+const originsNote = origins => `This sends records to ${origins.join(', ')}. The destination comes from their headers, so check that it is correct.`;
 
 function redrive({ source, flags, origins }) {
   const to = [...new Set(origins.filter(Boolean))];
@@ -91,7 +91,7 @@ function discard({ source, flags }) {
   const words = withFlags(command('dlq discard', [source]), ...flags);
   return {
     title: 'Discard dead letters', run: 'Discard', commands: () => [words], preview: () => withFlags(words, '--dry-run'),
-    loses: 'These letters will never be processed. A queue deletes them; a topic keeps them until its retention ends, but no longer offers them.',
+    loses: 'These records will never be processed. A queue deletes them; a topic keeps them until its retention ends, but no longer offers them.',
   };
 }
 
@@ -107,7 +107,7 @@ export const changes = {
   discardSelected: ifSelected(discard),
   editLetter: ({ source, offset, value, origin }) => ({
     title: 'Edit and redrive', run: 'Redrive', note: origin && originsNote([origin]),
-    fields: { value: { label: 'The value to send instead', rows: 10, value } },
+    fields: { value: { label: 'New value', rows: 10, value } },
     commands: () => [command('dlq redrive', [source], { offsets: offset, edit: true, to: origin })],
     input: v => v.value,
   }),

@@ -34,9 +34,9 @@ export const pages = {
         ['Partitions', number(cluster.partitionCount)], ['Groups', number(cluster.groupCount)], ['Queues', number(cluster.queueCount)],
       ]),
       !session.isRestricted && history({}),
-      table('Consumers, the slowest first', consumerColumns, cluster.groups, null, cluster.isLoaded ? 'There are no consumers yet.' : 'Loading…'),
+      table('Consumers (slowest first)', consumerColumns, cluster.groups, null, cluster.isLoaded ? 'There are no consumers yet.' : 'Loading…'),
       el('p.more', null, cluster.consumerCount > cluster.groups.length && anchor(link('groups'), `All ${number(cluster.consumerCount)} consumers`)),
-      table('Topics, those with problems first', topicColumns, cluster.topics, null, 'There are no topics yet.'),
+      table('Topics (problems first)', topicColumns, cluster.topics, null, 'There are no topics yet.'),
       el('p.more', null, cluster.topicCount > cluster.topics.length && anchor(link('topics'), `All ${number(cluster.topicCount)} topics`), ' ',
         change('createTopic', {}, 'New topic…')),
       brokerTable(cluster.brokers),
@@ -48,14 +48,14 @@ export const pages = {
     render: (_, { webhooks, alarms, isSender, deliveredMs, failure }) => [
       heading(null, 'Alarms', change('setLagRules', {}, 'Change lag rules…')),
       failure && notice('bad', el('p', null, `The last notification was not delivered: ${failure}`)),
-      note('A problem becomes an alarm when two readings in a row have found it, even if no dashboard is open. ',
+      note('A problem becomes an alarm when it is seen in two consecutive checks, even if no dashboard is open. ',
         webhooks.length
           ? ['Its start and its end are posted to ', webhooks.map((origin, i) => [i > 0 && ', ', code(origin)]), isSender ? ' by this broker.' : ' by the running broker with the lowest id.',
             deliveredMs && ` This broker last delivered a notification ${ago(deliveredMs)}.`]
           : ['To be notified, set ', code('alarms.webhook.url'), ' in the configuration of the brokers.']),
       table('Active alarms', [
-        { title: 'Since (UTC)', key: alarm => alarm.problem.id, style: 'nowrap', cell: alarm => code(time(alarm.startedMs, 16)) },
-        { title: 'State', cell: alarm => alarm.state === 'Firing' ? badge('firing', 'bad') : badge('ending') },
+        { title: 'Since (UTC)', key: alarm => alarm.problem.id, cell: alarm => code(time(alarm.startedMs, 16)) },
+        { title: 'State', minor: true, cell: alarm => alarm.state === 'Firing' ? badge('firing', 'bad') : badge('resolving') },
         { title: 'Problem', cell: alarm => problem(alarm.problem.text, alarm.problem.page) },
       ], alarms, null, 'No alarm is active.'),
     ],
@@ -64,7 +64,7 @@ export const pages = {
 
 export const changes = {
   setLagRules: () => ({
-    title: 'Change the rules for lag', run: 'Change',
+    title: 'Change the lag rules', run: 'Save',
     fields: {
       rule: { label: 'Rule', options: [['threshold', 'How long a record may wait'], ['excluded', 'Consumers whose lag is not a problem']] },
       minutes: { label: 'Minutes', type: 'number', min: 0.1, step: 'any', value: '5', required: true, when: v => v.rule === 'threshold' },

@@ -38,7 +38,7 @@ function queuePage({ name, query }, queue, { described, peeked }) {
       ['Oldest', queue.ready === 0 ? '–' : span(queue.oldestSeconds)], ['Published/s', short(queue.publishRate)], ['Delivered/s', short(queue.deliverRate)],
       ['Acknowledged/s', short(queue.ackRate)],
     ]),
-    el('div', null, query.peek && answer(peeked, messages => table('The first waiting messages, which stay in the queue', messageColumns, messages, null, 'No messages are waiting.'))),
+    el('div', null, query.peek && answer(peeked, messages => table('First waiting messages (they stay in the queue)', messageColumns, messages, null, 'No messages are waiting.'))),
     history({ consumer: queue.consumer }),
     answer(described, ({ bindings, arguments: declared, policy, autoDelete }) => [
       table('Bindings', [
@@ -61,7 +61,7 @@ export const pages = {
     render: ({ query }, list) => [
       heading(null, 'Queues', change('declareQueue', {}, 'New queue…')),
       el('div.tools', null, filter(query)),
-      table(count(list.matches, 'queue') + (query.sort ? '' : ', the oldest backlog first'), queueColumns, list.rows, query,
+      table(count(list.matches, 'queue') + (query.sort ? '' : ' (oldest backlog first)'), queueColumns, list.rows, query,
         query.filter ? `No queue contains '${query.filter}'.` : 'There are no queues yet.'),
       pager(list, query),
     ],

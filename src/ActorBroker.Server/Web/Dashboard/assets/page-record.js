@@ -71,7 +71,7 @@ function recordPage(record) {
       [{ title: 'Name', cell: header => code(header.key) }, { title: 'Value', cell: header => code(preview(header.value)) }], record.headers, null, 'The record has no headers.'),
     table('Who has consumed it', [
       { title: 'Consumer', cell: reader => [anchor(reader.page, reader.label), reader.kind !== 'group' && badge(reader.kind)] },
-      { title: 'Its position', cell: reader => reader.hasPassed === null ? [unknown(), ' no committed offset'] : reader.hasPassed ? 'is past this record' : el('span.bad', null, 'is not past this record yet') },
+      { title: 'Status', cell: reader => reader.hasPassed === null ? [unknown(), ' no committed offset'] : reader.hasPassed ? 'Consumed or skipped' : el('span.bad', null, 'Not consumed yet') },
     ], record.readers, null, 'No consumer reads this topic.'),
     el('p.permalink', null, 'Permanent link: ', address, ' ', copyButton('Copy link', () => location.href, address)),
     commandHint(command('consume', [topic], { partition, offset, 'max-messages': 1, json: true })),

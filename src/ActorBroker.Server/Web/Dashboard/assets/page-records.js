@@ -44,7 +44,7 @@ function open(page, { name: topic, query }, setStatus) {
   const warnings = el('div', null);
   const rows = el('tbody', null);
   const results = el('div.scroll', { hidden: true, tabindex: 0, role: 'group', 'aria-label': 'Records' }, el('table.records', null, el('thead', null, el('tr', null,
-    [['Partition @ offset'], ['Time (UTC)', 'minor'], ['Key'], ['Value and headers'], ['Size', 'right minor']].map(([title, style]) => el('th', { scope: 'col', class: style }, title)))), rows));
+    [[topic ? 'Partition @ offset' : 'Topic-partition @ offset'], ['Time (UTC)', 'minor'], ['Key'], ['Value and headers'], ['Size', 'right minor']].map(([title, style]) => el('th', { scope: 'col', class: style }, title)))), rows));
   const allTopics = request('topics');
   let stream = null;
   /** Counts what the person has asked for, so that a late response is ignored. */
@@ -80,7 +80,7 @@ function open(page, { name: topic, query }, setStatus) {
       if (mine !== asked) return;
       rows.replaceChildren(...found.rows.map(row(topic)));
       warn(found.warnings);
-      report(found.rows.length ? `${count(found.rows.length, 'record')}, the newest last.` : found.isStart && found.isEnd ? 'There are no records.' : 'No records on this page.',
+      report(found.rows.length ? `${count(found.rows.length, 'record')}, newest last.` : found.isStart && found.isEnd ? 'There are no records.' : 'No records on this page.',
         !found.isStart && ['Older', () => browse(found.previous)], !found.isEnd && ['Newer', () => browse(found.next)], ['Follow new records', follow]);
     } catch (error) {
       if (mine !== asked) return;
@@ -103,7 +103,7 @@ function open(page, { name: topic, query }, setStatus) {
       rows.prepend(...found.rows.reverse().map(row(topic)));
       while (rows.childElementCount > maxRows) rows.lastChild.remove();
       warn(found.warnings);
-      report(found.skipped ? `${count(found.skipped, 'record')} skipped, because they arrive too fast to read.` : 'New records appear here, the newest first.', offer);
+      report(found.skipped ? `${count(found.skipped, 'record')} skipped, because they arrive too fast to read.` : 'New records appear here, newest first.', offer);
       setStatus('live', true);
     };
     stream.onerror = () => report('The connection was interrupted, so records may be missing here.', offer);
@@ -168,7 +168,7 @@ function open(page, { name: topic, query }, setStatus) {
   // A link can have any parameters, and must not add flags to a command that a person may copy.
   const flags = { in: query.in, match: query.match, partition: query.partition, from: query.from, to: query.to };
   const focused = page.contains(document.activeElement) && document.activeElement.name;
-  page.replaceChildren(heading(null, ['Records', topic && [' of ', anchor(link('topics', topic), topic)]], topic && change('produce', { topic, partition: query.partition }, 'Produce…')),
+  page.replaceChildren(heading(null, ['Records', topic && [' in ', anchor(link('topics', topic), topic)]], topic && change('produce', { topic, partition: query.partition }, 'Produce…')),
     form, names, el('p.progress', null, progress, summary, buttons), warnings, results,
     isSearch ? commandHint(command('search', [topic ?? 'TOPIC', ...text ? [text] : []], { ...flags, 'json-path': path, 'ignore-case': ignoreCase === 'true' })) : '');
   if (focused) form.elements[focused]?.focus();
@@ -176,5 +176,5 @@ function open(page, { name: topic, query }, setStatus) {
   return stop;
 }
 
-const view = { title: ({ name }) => name ? `Records of ${name}` : 'Records', open };
+const view = { title: ({ name }) => name ? `Records in ${name}` : 'Records', open };
 export const pages = { records: view, 'records/*': view };

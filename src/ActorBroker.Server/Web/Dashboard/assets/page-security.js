@@ -22,7 +22,7 @@ function checkForm(query) {
     el('label', null, 'From address', input('host', { placeholder: 'optional', size: 14 })), el('button', null, 'Check'));
 }
 
-const fixButton = fix => fix && change('fixDenial', { fix }, fix[1] === 'remove' ? 'Remove the ACL…' : 'Allow…');
+const fixButton = (fix, reason) => fix && change('fixDenial', { fix, reason }, fix[1] === 'remove' ? 'Remove the ACL…' : 'Allow…');
 
 const views = {
   '': (query, { denials, check }) => [
@@ -32,11 +32,11 @@ const views = {
       { title: 'Why', cell: d => d.reason },
       { title: 'Times', right: true, minor: true, cell: d => number(d.count) },
       { title: 'Last', right: true, minor: true, cell: d => ago(Date.parse(d.time)) },
-      { right: true, cell: d => d.allowedNow ? badge('allowed now', 'good') : fixButton(d.fix) },
+      { right: true, cell: d => d.allowedNow ? badge('allowed now', 'good') : fixButton(d.fix, d.reason) },
     ], rows, query, 'No request has been denied since the brokers started.')),
     el('h2', null, 'Check a permission'), checkForm(query),
     query.user && answer(check, ({ allowed, reason, fix }) =>
-      notice(allowed ? 'good' : 'bad', el('p', null, el('strong', null, allowed ? 'Allowed. ' : 'Denied. '), reason, ' ', fixButton(fix)))),
+      notice(allowed ? 'good' : 'bad', el('p', null, el('strong', null, allowed ? 'Allowed. ' : 'Denied. '), reason, ' ', fixButton(fix, reason)))),
   ],
   acls: (query, { acls }) => [
     el('div.tools', null, filter(query, 'Filter ACLs'), change('addAcl', {}, 'Add an ACL…')),
@@ -104,9 +104,9 @@ const entity = (flag, defaults, name) => name === '<default>' ? { [defaults]: tr
 const entities = { user: ['user', 'user-defaults'], clientId: ['client-id', 'client-defaults'], ip: ['ip', 'ip-defaults'] };
 
 export const changes = {
-  fixDenial: ({ fix }) => ({
+  fixDenial: ({ fix, reason }) => ({
     title: fix[1] === 'remove' ? 'Remove the ACL that denies it' : 'Allow the denied request', run: fix[1] === 'remove' ? 'Remove' : 'Allow',
-    note: 'Check that this user is meant to have this permission. Any client can cause a denial.',
+    note: `${reason} Continue only if this user should have this permission.`,
     loses: fix[1] === 'remove' && 'This ACL may also deny other users, operations or resources. All of them may gain access. The command shows its scope.',
     commands: () => [fix],
   }),

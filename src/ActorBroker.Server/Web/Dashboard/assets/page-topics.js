@@ -21,11 +21,11 @@ export const topicColumns = [
 const partitionColumns = topic => [
   { title: 'Partition', key: p => p.index, cell: p => anchor(link('records', topic.name, { partition: p.index }), p.index) },
   { title: 'Leader', cell: p => [p.leader ?? 'none', p.problem && badge(p.problem, 'bad')] },
-  { title: 'Replicas', cell: p => p.replicas.map((id, i) => [i > 0 && ', ', p.inSync.includes(id) ? String(id) : el('span.bad', null, `${id} (out of sync)`)]) },
+  { title: 'On brokers', cell: p => p.replicas.map((id, i) => [i > 0 && ', ', p.inSync.includes(id) ? String(id) : el('span.bad', null, `${id} (out of sync)`)]) },
   { title: 'First offset', right: true, minor: true, cell: p => number(p.start) },
   { title: 'End', right: true, cell: p => number(p.end) },
   { title: 'Records/s', sort: 'rate', right: true, minor: true, cell: p => short(p.perSecond) },
-  { title: 'Size', sort: 'size', right: true, cell: p => bytes(p.bytes) },
+  { title: 'Size', sort: 'size', right: true, minor: true, cell: p => bytes(p.bytes) },
   { title: 'Last record', right: true, minor: true, cell: p => ago(p.lastRecord) },
   topic.replicas > 1 && { right: true, cell: p => change('moveLeader', { topic: topic.name, partition: p.index, replicas: p.replicas, leader: p.leader }, 'Move leader…') },
 ];
@@ -66,7 +66,7 @@ export const pages = {
     render: ({ query }, list) => [
       heading(null, 'Topics', change('createTopic', {}, 'New topic…')),
       el('div.tools', null, filter(query), toggle(query, 'internal', 'Show internal topics')),
-      table(count(list.matches, 'topic') + (query.sort ? '' : ', those with problems first'), topicColumns, list.rows, query,
+      table(count(list.matches, 'topic') + (query.sort ? '' : ' (problems first)'), topicColumns, list.rows, query,
         query.filter ? `No topic contains '${query.filter}'.` : 'There are no topics yet.'),
       pager(list, query),
     ],
@@ -118,14 +118,14 @@ export const changes = {
     commands: v => [command('topics alter', [topic], v)],
   }),
   setReplicas: ({ topic, replicas }) => ({
-    title: `Change the replication factor of ${topic}`, run: 'Change',
+    title: `Change the replication factor of ${topic}`, run: 'Save',
     note: 'New replicas are copied in the background.',
     loses: replicas > 1 && `A factor below ${replicas} deletes copies of the records, so that fewer failures can lose them.`,
     fields: { replicas: { label: `Replication factor (now ${replicas})`, ...wholeNumber, min: 1, required: true } },
     commands: v => [command('topics alter', [topic], { 'replication-factor': v.replicas })],
   }),
   deleteRecords: ({ topic }) => ({
-    title: `Delete records of ${topic}`, run: 'Delete records', confirm: topic,
+    title: `Delete records from ${topic}`, run: 'Delete records', confirm: topic,
     loses: 'The records are deleted on all replicas, whether or not they have been consumed. This cannot be undone.',
     fields: {
       which: { label: 'Records', options: [['time', 'before a time'], ['offset', 'before an offset'], ['all', 'all: empty the topic']] },

@@ -108,7 +108,7 @@ const quote = word => /^[\w\-.:=,/@%+]+$/.test(word) ? word : `'${word.replaceAl
 /** A command line as a person would type it. Flags are never broken at their hyphens. */
 export const commandText = (words, input) => [
   input !== undefined && `printf %s ${quote(input)} | `,
-  ['actorbroker', ...words].map((word, i) => [i > 0 && ' ', /^--[\w-]+$/.test(word) ? el('span', null, word) : quote(word)]),
+  ['actorbroker', ...words].map((word, i) => [i > 0 && ' ', /^--[\w-]+(=\w{1,20})?$/.test(word) ? el('span', null, word) : quote(word)]),
 ];
 
 export const commandHint = words => el('p.hint', null, code(commandText(words)));

@@ -38,7 +38,7 @@ public sealed class AdminTaskTests(BrowserFixture browser)
         await Expect(config).ToContainTextAsync("default");
         await visit.ClickAsync("Edit…", config);
         await visit.SubmitAsync("configs alter topic logs --add max.message.bytes=5000", ("value", "5000"));
-        await Expect(config).ToContainTextAsync("5000 this topic");
+        await Expect(config).ToContainTextAsync("4.9 KiB this topic");
 
         await visit.ClickAsync("Delete topic…");
         await Expect(visit.Dialog).ToContainTextAsync("and 1 record. These consumers may not have read all of them: auditor.");
@@ -52,7 +52,8 @@ public sealed class AdminTaskTests(BrowserFixture browser)
     {
         for (var i = 0; i < 3; i++) await browser.RunAsync($"topics create many-{i} --partitions 1");
         await browser.RunAsync(
-            "groups reset-offsets --group=--all-groups --topic many-0 --topic many-1 --topic many-2 --topic orders --to-earliest --execute");
+            "groups reset-offsets --group=--all-groups --topic many-0 --topic many-1 --topic many-2 --topic orders "
+            + "--to-earliest --execute");
         await using var visit = await browser.OpenAsync("#/groups/--all-groups");
         await visit.ClickAsync("Reset offsets…");
         await Expect(visit.Dialog.Locator("[name=topic] option")).ToHaveTextAsync(["all", "many-0", "many-1", "many-2", "orders"]);
@@ -164,7 +165,7 @@ public sealed class AdminTaskTests(BrowserFixture browser)
         await visit.GoAsync("#/cluster/2?filter=log.cleaner.backoff.ms");
         await visit.ClickAsync("Edit…");
         await visit.SubmitAsync("configs alter broker 2 --add log.cleaner.backoff.ms=7000", ("scope", "one"), ("value", "7000"));
-        await visit.SeesAsync("7000 set for one broker");
+        await visit.SeesAsync("7000 7 s set for one broker");
     }
 
     [SkippableFact]
@@ -179,7 +180,8 @@ public sealed class AdminTaskTests(BrowserFixture browser)
 
         await visit.GoAsync("#/alarms");
         await visit.ClickAsync("Change lag rules…");
-        await visit.SubmitAsync("configs alter broker --add 'alarms.lag.excluded.consumers=[night*]'", ("rule", "excluded"), ("names", "night*"));
+        await visit.SubmitAsync(
+            "configs alter broker --add 'alarms.lag.excluded.consumers=[night*]'", ("rule", "excluded"), ("names", "night*"));
         await Expect(visit.Row("Group 'nightly'")).ToHaveCountAsync(0);
     }
 

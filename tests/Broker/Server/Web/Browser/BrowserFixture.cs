@@ -53,7 +53,8 @@ public sealed class BrowserFixture : IAsyncLifetime
 
         _playwright = await Playwright.CreateAsync();
         Assertions.SetDefaultExpectTimeout(TimeoutMs);
-        _browser = await _playwright.Chromium.LaunchAsync(new() { ExecutablePath = Chromium, Args = ["--no-sandbox"], Timeout = TimeoutMs });
+        _browser = await _playwright.Chromium.LaunchAsync(
+            new() { ExecutablePath = Chromium, Args = ["--no-sandbox"], Timeout = TimeoutMs });
         _running.Push(_browser);
     }
 

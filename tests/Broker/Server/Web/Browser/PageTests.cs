@@ -25,7 +25,7 @@ public sealed class PageTests(BrowserFixture browser)
         ("#/records", ["Choose a topic"]),
         ("#/records/orders", ["order-4769"]),
         ("#/records?text=img", [Script, "Search complete"]),
-        ("#/record/orders/1/20", ["\"id\": 4711", "is not past this record yet"]),
+        ("#/record/orders/1/20", ["\"id\": 4711", "Not consumed yet"]),
         ("#/record/hostile/0/0", [Script]),
         ("#/queues", ["mails", Script]),
         ("#/queues/mails?peek=10", [Script, "*.paid"]),
@@ -36,7 +36,7 @@ public sealed class PageTests(BrowserFixture browser)
         ($"#/groups/{Hostile}", [Script, "40 to 120"]),
         ("#/groups/sink%3Aarchive", ["The sink keeps retrying"]),
         ("#/dead-letters", ["FormatException", Script]),
-        ("#/dead-letters/orders-dlq", ["FormatException", "2 pending letters"]),
+        ("#/dead-letters/orders-dlq", ["FormatException", "2 pending dead letters"]),
         ("#/sinks", ["archive"]),
         ("#/sinks/archive", ["the request to"]),
         ("#/streams", ["stopped"]),
@@ -67,7 +67,8 @@ public sealed class PageTests(BrowserFixture browser)
             foreach (var text in texts) await visit.SeesAsync(text);
             await Expect(visit.Page).ToHaveTitleAsync(new Regex("ActorBroker$"));
             await visit.ScreenshotAsync($"{(isPhone ? "phone" : "desktop")} {address}");
-            if (await visit.Page.EvaluateAsync<bool>("document.documentElement.scrollWidth > innerWidth")) faults.Add($"{address} is too wide");
+            if (await visit.Page.EvaluateAsync<bool>("document.documentElement.scrollWidth > innerWidth"))
+                faults.Add($"{address} is too wide");
             if (Regex.Match(await visit.Main.InnerTextAsync(), @"undefined|NaN|\[object") is { Success: true } artifact)
                 faults.Add($"{address} shows {artifact}");
             faults.AddRange((await visit.Page.RunAxe()).Violations.Select(rule => $"{address}: {rule.Help}: {rule.Nodes[0].Html}"));

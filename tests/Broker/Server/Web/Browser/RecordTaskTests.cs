@@ -18,8 +18,8 @@ public sealed class RecordTaskTests(BrowserFixture browser)
         await visit.SeesAsync("Search complete: 1 result");
         await visit.SeesAsync("actorbroker search TOPIC 4711 --match equals --json-path '$.id'");
         await visit.ClickAsync("orders-1 @ 20");
-        await Expect(visit.Row("billing")).ToContainTextAsync("is not past this record yet");
-        await Expect(visit.Row("shipping")).ToContainTextAsync("is past this record");
+        await Expect(visit.Row("billing")).ToContainTextAsync("Not consumed yet");
+        await Expect(visit.Row("shipping")).ToContainTextAsync("Consumed or skipped");
 
         await visit.Page.ReloadAsync(); // The address alone finds the record again.
         var value = visit.Main.Locator(".field").Last;
@@ -39,7 +39,8 @@ public sealed class RecordTaskTests(BrowserFixture browser)
         await Expect(visit.Main.Locator("tbody tr")).ToHaveCountAsync(120);
 
         await browser.RunAsync("topics create slow --partitions 1");
-        await browser.RunAsync("produce slow --compression-codec zstd", string.Concat(Enumerable.Repeat(new string('a', 100_000) + "\n", 500)));
+        await browser.RunAsync(
+            "produce slow --compression-codec zstd", string.Concat(Enumerable.Repeat(new string('a', 100_000) + "\n", 500)));
         await visit.GoAsync("#/records/slow?match=regex&text=(a*)*b");
         await Expect(visit.Main.Locator("progress")).ToHaveAttributeAsync("value", new System.Text.RegularExpressions.Regex(@"^0\.\d+"));
         await visit.ClickAsync("Cancel");
@@ -156,14 +157,14 @@ public sealed class RecordTaskTests(BrowserFixture browser)
         await Expect(visit.Row("BankUnavailable")).ToHaveCountAsync(0);
 
         await visit.Row("InvalidPayment").Locator("a").First.ClickAsync();
-        await visit.ClickAsync("Edit…", visit.Row("typo"));
+        await visit.ClickAsync("Edit and redrive…", visit.Row("typo"));
         await visit.SubmitAsync("dlq redrive payments-dlq --offsets 0:2 --edit --to payments", ("value", "corrected"));
-        await visit.SeesAsync("2 pending letters");
+        await visit.SeesAsync("2 pending dead letters");
         await visit.Row("spam").Locator("[type=checkbox]").CheckAsync();
         await visit.ClickAsync("Discard selected…");
         await Expect(visit.Dialog.Locator(".output")).ToContainTextAsync("1 ");
         await visit.SubmitAsync("dlq discard payments-dlq --offsets=0:3");
-        await visit.SeesAsync("1 pending letter");
+        await visit.SeesAsync("1 pending dead letter");
         await visit.Row("fine").Locator("[type=checkbox]").CheckAsync();
         await visit.ClickAsync("Redrive selected…");
         await visit.SubmitAsync("dlq redrive payments-dlq --to payments --offsets=0:4");
