@@ -148,7 +148,8 @@ internal sealed class ClusterMonitor : IAsyncDisposable
     /// <param name="sample">The sample to append, or null.</param>
     private void Store(HistorySample? sample, List<Alarm> alarms)
     {
-        _alarmFile.Write(alarms);
+        // A webhook that is added later gets the alarms that were only logged.
+        _alarmFile.Write(_webhook is null ? alarms.ConvertAll(alarm => alarm with { IsAnnounced = false }) : alarms);
         if (sample is null) return;
         if (_broker.Host.HasFullDisk) throw new IOException("A disk is full, and its last space is reserved for the logs.");
         if (!History!.TryAppend(sample))

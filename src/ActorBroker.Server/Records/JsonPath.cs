@@ -53,6 +53,7 @@ internal sealed class JsonPath
         Span<int> indexes = stackalloc int[MaxDepth];
         var complete = 1u << _segments.Length;
         var current = 1u;
+        if (json.StartsWith(Encoding.UTF8.Preamble)) json = json[Encoding.UTF8.Preamble.Length..]; // .NET writers often add it.
         var reader = new Utf8JsonReader(json, new JsonReaderOptions { MaxDepth = MaxDepth });
         // Most other formats are recognized here, because an exception for each record would be slow.
         if (json.TrimStart(" \t\r\n"u8) is not [(byte)'{' or (byte)'[', ..]) return false;

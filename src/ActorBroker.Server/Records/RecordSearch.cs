@@ -29,6 +29,10 @@ internal sealed class RecordSearch
     private const int FetchBytes = 64 << 10;
     private const int MaxWarnings = 20;
 
+    /// <summary>Timestamps are not in order, so a search reads this far beyond the end of its time range. It is the default of
+    /// <c>message.timestamp.after.max.ms</c>, by which a producer's clock may be ahead.</summary>
+    private const long MaxDisorderMs = TimeSpan.MillisecondsPerHour;
+
     private readonly SearchQuery _query;
     private readonly Queue<PartitionScan> _unfinished;
     private readonly long _totalOffsets;
@@ -55,7 +59,7 @@ internal sealed class RecordSearch
     public double Done => _totalOffsets == 0 ? 1 : 1 - (RemainingOffsets / (double)_totalOffsets);
 
     /// <summary>The value of <see cref="SearchQuery.From"/> that continues this search, or empty if it is complete.</summary>
-    public string Next => ScanBound.TextOf(_unfinished.Select(scan => (scan.Partition.Partition, scan.Position)));
+    public string Next => ScanBound.TextOf(_unfinished.Select(scan => (scan.Partition.Partition, scan.Position)), _query.From.TimeMs);
 
     /// <summary>The parts of the range that could not be searched. With any, a missing match proves nothing.</summary>
     public List<string> Warnings { get; } = [];
@@ -68,7 +72,8 @@ internal sealed class RecordSearch
         IReadOnlyCollection<int>? partitions = query.Partition is { } only ? new[] { only } : query.From.Offsets?.Keys;
         var offsets = await TopicOffsets.ReadAsync(client, query.Topic, partitions, cancellation);
         var starts = await offsets.ResolveAsync(query.From, otherwise: offsets.Starts, cancellation);
-        var ends = await offsets.ResolveAsync(query.To, otherwise: offsets.Ends, cancellation);
+        var to = query.To.TimeMs is { } toMs ? new(toMs + MaxDisorderMs) : query.To;
+        var ends = await offsets.ResolveAsync(to, otherwise: offsets.Ends, cancellation);
         var search = new RecordSearch(query,
         [
             .. starts.OrderBy(start => start.Key.Partition)
@@ -113,7 +118,8 @@ internal sealed class RecordSearch
             var record = fetched.Current;
             Records++;
             Bytes += record.Length;
-            if (!_query.Filter.Matches(record)) return Bytes < _query.MaxBytes;
+            var isOutside = record.TimestampMs < _query.From.TimeMs || record.TimestampMs >= _query.To.TimeMs;
+            if (isOutside || !_query.Filter.Matches(record)) return Bytes < _query.MaxBytes;
             found(ConsumedRecord.Copy(fetched));
             Matches++;
             return Matches < _query.MaxMatches && Bytes < _query.MaxBytes;

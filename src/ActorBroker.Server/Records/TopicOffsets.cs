@@ -62,6 +62,7 @@ internal sealed record TopicOffsets(
         var byTime = bound.Timestamp switch
         {
             null => null,
+            _ when bound.Offsets is not null => null,
             OffsetQueries.Earliest => Starts,
             OffsetQueries.Latest => Ends,
             { } timeMs => await ListAsync(Client, Ends.Keys, timeMs, cancellation),

@@ -96,9 +96,10 @@ internal sealed class OffsetTarget(Verb command)
         return wanted;
     }
 
-    /// <summary>Parses a time; without a zone it is UTC.</summary>
+    /// <summary>Parses a time in ISO 8601; without a zone it is UTC. .NET alone would also read "1.5" as a day of this year.</summary>
     internal static bool TryParseTime(string text, out DateTimeOffset time) =>
-        DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out time);
+        DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out time)
+        && text is [_, _, _, >= '0' and <= '9', '-', _, _, '-', _, _, ..];
 
     private long? TimestampMs(TimeProvider time)
     {

@@ -7,6 +7,9 @@ internal sealed class ProfileStore(string path)
 {
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
+    private const int LockAttempts = 250;
+    private static readonly TimeSpan LockRetry = TimeSpan.FromMilliseconds(20);
+
     private static readonly JsonSerializerOptions Style = new()
     {
         PropertyNamingPolicy = JsonNamingPolicy.CamelCase,
@@ -64,11 +67,28 @@ internal sealed class ProfileStore(string path)
         static bool HasServers(Profile? profile) => profile?.Properties.GetValueOrDefault(Profile.ServersKey) is [_, ..];
     }
 
-    /// <summary>Replaces the file atomically. Of two concurrent changes, the later one wins.</summary>
+    /// <summary>Keeps other processes from changing the profiles until the result is disposed.</summary>
+    /// <exception cref="IOException">Another process has held the lock for too long.</exception>
+    public async Task<IDisposable> LockAsync(TimeProvider time, CancellationToken cancellation)
+    {
+        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                return new FileStream($"{path}.lock", FileMode.OpenOrCreate, FileAccess.Write, FileShare.None);
+            }
+            catch (IOException) when (attempt < LockAttempts)
+            {
+                await Task.Delay(LockRetry, time, cancellation); // .NET can't wait for a file lock.
+            }
+        }
+    }
+
+    /// <summary>Replaces the file atomically. The caller must have held the lock since it read the file.</summary>
     public void Write(Content content)
     {
         var directory = Path.GetDirectoryName(path)!;
-        Directory.CreateDirectory(directory);
         var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
         // On Windows, the file inherits the permissions of the user's own directory.
         if (!OperatingSystem.IsWindows()) options.UnixCreateMode = OwnerOnly;

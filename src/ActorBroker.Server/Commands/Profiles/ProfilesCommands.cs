@@ -17,7 +17,7 @@ internal static class ProfilesCommands
         var servers = command.Flag<string?>("--bootstrap-server, -b", "The brokers of the cluster, separated by commas", "HOST:PORT,...");
         var file = command.Flag<string?>("--command-config", "A file of client properties to copy into the profile", "FILE");
         var properties = command.Flag<string[]>("--property", "A client property, which overrides the file; may be repeated", "KEY=VALUE");
-        return Runs(io, command, (store, output) =>
+        return Runs(io, command, isChange: true, (store, output) =>
         {
             if (!IsName(name.Value))
                 throw new UsageException(
@@ -36,7 +36,7 @@ internal static class ProfilesCommands
     public static Command List(CommandIo io)
     {
         var command = new Verb("list", "List the profiles, with the names of their properties but not the values");
-        return Runs(io, command, (store, output) =>
+        return Runs(io, command, isChange: false, (store, output) =>
         {
             var content = store.Read();
             output.Objects(Columns, content.Profiles.OrderBy(profile => profile.Key, StringComparer.Ordinal).Select(profile => new
@@ -54,7 +54,7 @@ internal static class ProfilesCommands
         var command = new Verb("use", "Choose the profile of commands that name neither a profile nor brokers");
         var name = command.Argument<string?>("NAME", "The profile's name", ArgumentArity.ZeroOrOne);
         var none = command.Switch("--none", "Use no profile by default");
-        return Runs(io, command, (store, output) =>
+        return Runs(io, command, isChange: true, (store, output) =>
         {
             if (name.Value is null != none.Value) throw new UsageException($"Give either a profile or {none.Name}");
             var content = store.Read();
@@ -70,7 +70,7 @@ internal static class ProfilesCommands
     {
         var command = new Verb("delete", "Delete a profile");
         var name = command.Argument<string>("NAME", "The profile's name");
-        return Runs(io, command, (store, output) =>
+        return Runs(io, command, isChange: true, (store, output) =>
         {
             var content = store.Read();
             content.Require(name.Value);
@@ -80,12 +80,14 @@ internal static class ProfilesCommands
         });
     }
 
-    private static Command Runs(CommandIo io, Verb command, Action<ProfileStore, Output> run)
+    private static Command Runs(CommandIo io, Verb command, bool isChange, Action<ProfileStore, Output> run)
     {
         var json = command.Switch("--json", "Write JSON, for programs");
-        return command.Runs(() =>
+        return command.Runs(async cancellation =>
         {
-            run(ProfileStore.Require(io.Variables), new(io, json.Value));
+            var store = ProfileStore.Require(io.Variables);
+            using var held = isChange ? await store.LockAsync(io.Time, cancellation) : null;
+            run(store, new(io, json.Value));
             return ExitCode.Ok;
         });
     }

@@ -1,6 +1,4 @@
 using System.Globalization;
-using System.Text.Json;
-using ActorBroker.Protocol;
 using ActorBroker.Server.Commands;
 using ActorBroker.Server.Records;
 using Microsoft.AspNetCore.Builder;
@@ -26,7 +24,7 @@ internal static class DashboardEndpoints
     public static IServiceCollection AddDashboard(this IServiceCollection services) => services
         .AddSingleton(RecordDecoders.BuiltIn).AddSingleton<RecordRows>()
         .AddScoped<ClusterObserver>().AddScoped<LivePages>().AddScoped<MonitorPages>().AddScoped<RecordPages>().AddScoped<SearchPages>()
-        .AddScoped<CommandRunner>()
+        .AddScoped<RecordDownloads>().AddScoped<CommandRunner>()
         .ConfigureHttpJsonOptions(json => json.SerializerOptions.TypeInfoResolverChain.Insert(0, PageJson.Default));
 
     public static void MapDashboard(this IEndpointRouteBuilder app, WebAccess access)
@@ -74,25 +72,8 @@ internal static class DashboardEndpoints
             Stream(context, searches.RunAsync(() => SearchOf(context.Request.Query), context.RequestAborted)));
         api.MapGet("/record", async (string topic, int partition, long offset, RecordPages records, CancellationToken token) =>
             TypedResults.Json(await records.DetailsAsync(new(topic, partition), offset, token), PageJson.Default.RecordDetails));
-        api.MapGet("/download", (string topic, int partition, long offset, string part, HttpContext context, RecordPages records) =>
-            DownloadAsync(context, records, new(topic, partition), offset, part));
-    }
-
-    /// <summary>The headers keep a browser from showing the bytes as a page of this server, whatever they are.</summary>
-    private static async Task<IResult> DownloadAsync(HttpContext context, RecordPages records, TopicPartition id, long offset, string part)
-    {
-        var record = await records.OneAsync(id, offset, context.RequestAborted);
-        var bytes = part switch
-        {
-            "key" => record.Key,
-            "value" => record.Value,
-            "json" => [.. JsonSerializer.SerializeToUtf8Bytes(RecordPrinter.ToJson(record)), (byte)'\n'],
-            _ => throw new UsageException($"part: '{part}' is not key, value or json."),
-        };
-        if (bytes is null) return Problems.Of(StatusCodes.Status404NotFound, $"The {part} of this record is null.");
-        context.Response.Headers.XContentTypeOptions = "nosniff";
-        context.Response.Headers.ContentSecurityPolicy = "sandbox; default-src 'none'";
-        return TypedResults.Bytes(bytes, "application/octet-stream", $"{id}-{offset}.{(part == "json" ? "jsonl" : $"{part}.bin")}");
+        api.MapGet("/download", (string topic, int partition, long offset, string part, HttpContext context, RecordDownloads downloads) =>
+            downloads.SendAsync(context, new(topic, partition), offset, part));
     }
 
     private static IResult Stream(HttpContext context, IAsyncEnumerable<string> events)

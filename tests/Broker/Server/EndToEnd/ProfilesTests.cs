@@ -73,6 +73,13 @@ public sealed class ProfilesTests(RunningBroker broker) : IClassFixture<RunningB
         Assert.Equal(2, (await TestIo.RunAsync("", "profiles", "list")).Exit);
     }
 
+    [Fact]
+    public async Task Concurrent_changes_lose_no_profile()
+    {
+        await Task.WhenAll(Enumerable.Range(1, 6).Select(i => Task.Run(() => RunAsync($"profiles set p{i} -b host:{i}"))));
+        Assert.Equal(6, (await RunAsync("profiles list --json")).Json.GetArrayLength());
+    }
+
     private async Task<TestIo> RunAsync(string line, int exit = 0, params (string, string)[] variables)
     {
         var (actual, io) = await TestIo.RunAsync([], variables.Append(("HOME", _home)).ToDictionary(), line.Split(' '));

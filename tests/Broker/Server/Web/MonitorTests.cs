@@ -111,6 +111,22 @@ public sealed class MonitorTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_new_webhook_gets_the_alarms_that_are_already_active()
+    {
+        await using var plain = await EmbeddedBroker.StartAsync(
+            new() { Configs = { ["monitor.interval.ms"] = "200", ["alarms.lag.threshold.ms"] = "1" } });
+        await using var withWebhook = await StartAsync();
+        foreach (var broker in (EmbeddedBroker[])[plain, withWebhook])
+        {
+            await RunAsync(broker, "produce orders", "a\n");
+            await RunAsync(broker, "groups reset-offsets billing --topic orders --to-earliest --execute");
+            await using var monitor = Monitor(broker); // Both brokers have the same id, and so the same folder.
+            await UntilAsync(() => monitor.Current.Alarms is [{ IsAnnounced: true }]);
+        }
+        Assert.Equal("firing", Assert.Single(_received).Status);
+    }
+
+    [Fact]
     public async Task A_corrupt_alarm_file_does_not_stop_the_alarms()
     {
         await using var broker = await StartAsync();

@@ -46,12 +46,25 @@ public sealed class SearchTests(WebFixture web) : IClassFixture<WebFixture>
     [InlineData("( --match regex", "regular expression")]
     [InlineData("1 --json-path $.a[?(@.b)]", "not a supported JSON path")]
     [InlineData("--from yesterday", "--from: 'yesterday'")]
+    [InlineData("--from 1.5", "--from: '1.5'")]
     [InlineData("--ignorecase", "--ignore-case")]
     public async Task A_wrong_search_is_explained(string arguments, string message)
     {
         var (exit, io) = await SearchAsync($"{await OrdersAsync()} {arguments}");
         Assert.Equal(2, exit);
         Assert.Contains(message, io.Error);
+    }
+
+    [Fact]
+    public async Task A_time_range_selects_by_each_timestamp_even_if_they_are_out_of_order()
+    {
+        await web.RunAsync("", "topics", "create", "unordered", "--partitions", "1", "--config", "retention.ms=-1");
+        var lines = ((int[])[1800, 6, 1, 9, 7]).Select(at => $$"""{"value":"{\"id\":{{at}}}","timestamp":{{FirstMs + (at * 1000)}}}""");
+        await web.RunAsync(string.Join('\n', lines), "produce", "unordered", "--input-format", "json");
+
+        var (_, first) = await SearchAsync("unordered --from 2023-11-14T22:13:25Z --to 2023-11-14T22:13:28Z --max-messages 1");
+        var (_, rest) = await SearchAsync($"unordered --from {first.Error.Trim().Split(' ')[^1]} --to 2023-11-14T22:13:28Z");
+        Assert.Equal([6, 7], IdsOf(first).Concat(IdsOf(rest)));
     }
 
     [Fact]
@@ -111,6 +124,16 @@ public sealed class SearchTests(WebFixture web) : IClassFixture<WebFixture>
         Assert.Equal(
             ("application/octet-stream", "attachment"), (headers.ContentType?.MediaType, headers.ContentDisposition?.DispositionType));
         Assert.Equal(value, await download.Content.ReadAsStringAsync());
+    }
+
+    [Fact]
+    public async Task A_record_that_decompresses_to_megabytes_is_not_converted_to_JSON()
+    {
+        await web.RunAsync(
+            new string('\u0001', 3 << 20), "produce", "inflating", "--partition", "0", "--input-format", "binary",
+            "--compression-codec", "gzip", "--producer-property", "max.request.size=4000000");
+        using var response = await web.Http.GetAsync("/api/dashboard/download?topic=inflating&partition=0&offset=0&part=json");
+        Assert.Contains("too large", await response.Content.ReadAsStringAsync());
     }
 
     [Fact]

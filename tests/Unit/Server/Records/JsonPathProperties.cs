@@ -38,6 +38,10 @@ public sealed class JsonPathProperties
         Assert.True(error is null or FormatException, $"{error}");
     }).Check(Runs.Of(2000));
 
+    [Fact]
+    public void A_document_may_begin_with_a_byte_order_mark() =>
+        Assert.True(JsonPath.Parse("$.a").Any("\uFEFF{\"a\":1}"u8, value => value.SequenceEqual("1"u8)));
+
     [Theory]
     [InlineData("$.a[?(@.b == 1)]")]
     [InlineData("$.a[1:2]")]

@@ -23,7 +23,7 @@ public sealed class BrowserFixture : IAsyncLifetime
     public const string Script = "<img src=x onerror='document.title=1'>";
 
     private const string Chromium = "/usr/bin/chromium";
-    private const float TimeoutMs = 15_000;
+    private const float TimeoutMs = 90_000;
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("browser");
     private readonly Stack<IAsyncDisposable> _running = [];

@@ -86,7 +86,8 @@ public sealed class PageTests(BrowserFixture browser)
         foreach (var (address, text) in (ValueTuple<string, string>[])
         [
             ("#/", "billing"), ("#/topics", "1 topic"), ("#/groups", "billing"), ("#/queues", "no queues"), ("#/alarms", "permission"),
-            ("#/topics/hostile", "may not describe"), ("#/record/hostile/0/0", "permission"), ("#/records/hostile?text=img", "incomplete"),
+            ("#/topics/hostile", "may not describe"), ("#/record/hostile/0/0", "No ACL allows"),
+            ("#/records/hostile?text=img", "incomplete"),
             ("#/records?text=img", "0 results"), ("#/dead-letters", "no pending dead letters"), ("#/clients", "permission"),
             ("#/cluster", "needs the permission Describe"), ("#/security?view=acls", "permission"), ("#/security", "Check a permission"),
         ])
