@@ -66,6 +66,8 @@ internal sealed class RecordFilter
             _number = number;
     }
 
+    public bool IsRegex => _pattern is not null;
+
     /// <summary>The only key that can match, so that a key index can find the records, or null if the log must be scanned.</summary>
     public byte[]? OnlyKey =>
         _mode is MatchMode.Equals && _part is RecordPart.Key && !_ignoresCase && _path is null && _number is null ? _bytes : null;

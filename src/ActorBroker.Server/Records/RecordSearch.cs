@@ -27,6 +27,9 @@ internal sealed class RecordSearch
 {
     /// <summary>Small enough that a response stays off the large object heap, whose collections would pause the broker's clients.</summary>
     private const int FetchBytes = 64 << 10;
+
+    /// <summary>A regular expression is much slower than a text, and a long step delays the producers that share its core.</summary>
+    private const int RegexFetchBytes = 8 << 10;
     private const int MaxWarnings = 20;
 
     /// <summary>Timestamps are not in order, so a search reads this far beyond the end of its time range. It is the default of
@@ -97,7 +100,7 @@ internal sealed class RecordSearch
         var isReadable = true;
         try
         {
-            var fetchedBytes = await scan.StepAsync(FetchBytes, Visit, cancellation);
+            var fetchedBytes = await scan.StepAsync(_query.Filter.IsRegex ? RegexFetchBytes : FetchBytes, Visit, cancellation);
             Bytes = Math.Max(Bytes, before + fetchedBytes); // Aborted and tiny records cost more than their contents.
         }
         catch (CorruptRecordException e)

@@ -28,7 +28,7 @@ public sealed class MonitorTests : IAsyncLifetime
     [
         ("monitor.interval.ms", "200"), ("alarms.lag.threshold.ms", "1"), ("alarms.webhook.url", $"{_receiver.Urls.Single()}/hook/token"),
         ("alarms.webhook.authorization", $"{_receiver.Urls.Single()}=Bearer secret"),
-        ("monitor.history.bytes", $"{10L << 30}"), // Enough for a week at this interval.
+        ("monitor.history.bytes", $"{1 << 30}"), // Enough for a week at this interval.
     ];
 
     public async Task InitializeAsync()

@@ -39,7 +39,7 @@ public sealed class FiguresTests
         var overview = _readings.Rows.Overview();
         Assert.Equal("Group 'slow' is 10 minutes behind, with at least 650 records waiting.", Assert.Single(overview.Problems));
         Assert.Equal("#/groups/slow", Assert.Single(overview.ProblemPages));
-        Assert.Single(overview.Caveats);
+        Assert.Contains("The lag of 1 consumer is not known exactly.", overview.Caveats);
     }
 
     [Fact]
