@@ -36,7 +36,7 @@ internal sealed class TopicAdmin(KafkaClient client)
         client.ControllerAsync, new CreatePartitionsRequest([new(name, count, null)], TimeoutMs) { AsOwner = asOwner },
         r => ThrowIfError(name, r.Results[0].ErrorCode, r.Results[0].ErrorMessage), cancellation);
 
-    /// <summary>Deletes the records below an offset in each partition. The request is idempotent, so a retry repeats all of it.</summary>
+    /// <summary>Deletes the records below an offset in each partition. A leader that fails does not keep the others from it.</summary>
     /// <returns>The result of each partition: its new log start offset, or its last error.</returns>
     public async Task<Dictionary<TopicPartition, DeleteRecordsResponse.Partition>> DeleteRecordsAsync(
         IReadOnlyDictionary<TopicPartition, Offset> before, CancellationToken cancellation)
@@ -47,24 +47,33 @@ internal sealed class TopicAdmin(KafkaClient client)
             return await Retry.RunAsync(client.Options, async token =>
             {
                 var metadata = await client.RefreshAsync([.. before.Keys.Select(p => p.Topic).Distinct()], token);
-                foreach (var led in before.Keys.GroupBy(metadata.LeaderOf)) await SendAsync(led.Key, led, token);
+                var open = before.Keys.Where(id => !results.TryGetValue(id, out var result) || result.ErrorCode != ErrorCode.None).ToList();
+                foreach (var id in open) results[id] = new(id.Partition, Offset.None, ErrorCode.LeaderNotAvailable);
+                foreach (var led in open.GroupBy(metadata.LeaderOf).Where(led => !led.Key.IsNone)) await TrySendAsync(led.Key, led, token);
                 KafkaException.ThrowIfError(results.Values.Select(result => result.ErrorCode).FirstOrDefault(ErrorTexts.IsRetriable));
                 return results;
             }, cancellation);
         }
-        catch (KafkaException) when (results.Count == before.Count)
+        catch (Exception e) when (e is KafkaException or IOException or TimeoutException && results.Count > 0)
         {
             return results; // The retries have ended. Some partitions may have lost their records, which the caller must learn.
         }
 
+        async Task TrySendAsync(BrokerId leader, IEnumerable<TopicPartition> partitions, CancellationToken token)
+        {
+            try
+            {
+                await SendAsync(leader, partitions, token);
+            }
+            catch (Exception e) when (e is IOException or TimeoutException or KafkaException)
+            {
+                var error = (e as KafkaException)?.Code ?? ErrorCode.NetworkException;
+                foreach (var id in partitions) results[id] = new(id.Partition, Offset.None, error);
+            }
+        }
+
         async Task SendAsync(BrokerId leader, IEnumerable<TopicPartition> partitions, CancellationToken token)
         {
-            if (leader.IsNone)
-            {
-                foreach (var id in partitions) results[id] = new(id.Partition, Offset.None, ErrorCode.LeaderNotAvailable);
-                return;
-            }
-
             var topics = partitions.GroupBy(p => p.Topic, p => new DeleteRecordsRequest.Partition(p.Partition, before[p]))
                 .Select(topic => new DeleteRecordsRequest.Topic(topic.Key, [.. topic]));
             var connection = await client.BrokerAsync(leader, Purpose.General, token);

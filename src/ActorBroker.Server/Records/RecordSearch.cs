@@ -32,13 +32,17 @@ internal sealed class RecordSearch
     private const int RegexFetchBytes = 8 << 10;
     private const int MaxWarnings = 20;
 
-    /// <summary>Timestamps are not in order, so a search reads this far beyond the end of its time range. It is the default of
-    /// <c>message.timestamp.after.max.ms</c>, by which a producer's clock may be ahead.</summary>
+    /// <summary>Timestamps are not in order, so a search reads up to this far beyond the end of its time range. It is the default
+    /// of <c>message.timestamp.after.max.ms</c>, by which a producer's clock may be ahead.</summary>
     private const long MaxDisorderMs = TimeSpan.MillisecondsPerHour;
+
+    /// <summary>An hour of a busy partition would cost too much, so this many consecutive records beyond the range also end it.</summary>
+    private const int MaxRecordsBeyond = 10_000;
 
     private readonly SearchQuery _query;
     private readonly Queue<PartitionScan> _unfinished;
     private readonly long _totalOffsets;
+    private readonly Dictionary<TopicPartition, int> _recordsBeyond = [];
 
     private RecordSearch(SearchQuery query, List<PartitionScan> scans)
     {
@@ -97,6 +101,7 @@ internal sealed class RecordSearch
         Invariant.Holds(State is SearchState.Running);
         var scan = _unfinished.Peek();
         var before = Bytes;
+        var beyond = _recordsBeyond.GetValueOrDefault(scan.Partition);
         var isReadable = true;
         try
         {
@@ -113,7 +118,8 @@ internal sealed class RecordSearch
             isReadable = false;
         }
         _unfinished.Dequeue();
-        if (isReadable && !scan.IsDone) _unfinished.Enqueue(scan);
+        _recordsBeyond[scan.Partition] = beyond;
+        if (isReadable && !scan.IsDone && beyond < MaxRecordsBeyond) _unfinished.Enqueue(scan);
 
         bool Visit(FetchedRecords fetched)
         {
@@ -121,7 +127,8 @@ internal sealed class RecordSearch
             var record = fetched.Current;
             Records++;
             Bytes += record.Length;
-            var isOutside = record.TimestampMs < _query.From.TimeMs || record.TimestampMs >= _query.To.TimeMs;
+            beyond = record.TimestampMs >= _query.To.TimeMs ? beyond + 1 : 0;
+            var isOutside = beyond > 0 || record.TimestampMs < _query.From.TimeMs;
             if (isOutside || !_query.Filter.Matches(record)) return Bytes < _query.MaxBytes;
             found(ConsumedRecord.Copy(fetched));
             Matches++;

@@ -32,6 +32,7 @@ internal static class DlqDiscard
             if (shortfall is not null) io.Warn(shortfall);
             DlqFilterFlags.CheckOffsets(io, filter, count, name);
             var letters = $"{count} dead letter{(count == 1 ? "" : "s")}";
+            var limit = queue is not null && all.Value ? "up to " : ""; // The count includes ordinary messages, which stay.
             output.Result(
                 new
                 {
@@ -42,7 +43,7 @@ internal static class DlqDiscard
                     discarded = count,
                     isPartial = shortfall is not null,
                 },
-                dryRun.Value ? $"Would discard {letters} of '{name}'." : $"Discarded {letters} of '{name}'.");
+                dryRun.Value ? $"Would discard {limit}{letters} of '{name}'." : $"Discarded {letters} of '{name}'.");
         });
     }
 

@@ -12,6 +12,8 @@ namespace ActorBroker.Server.Commands;
 /// <summary><c>history</c> prints the stored rates and lags. Only a broker's HTTP port serves them.</summary>
 internal static class HistoryCommand
 {
+    private const string LocalUrl = "http://127.0.0.1:8080";
+
     public static Command Create(CommandIo io)
     {
         var command = new Verb("history", "Show up to a week of the rate of a topic, the lag of a consumer, or both for the whole cluster");
@@ -19,13 +21,16 @@ internal static class HistoryCommand
         var consumer = command.Flag<string?>(
             "--consumer, --group, -g", "Show the lag of a group, or of queue:NAME, sink:NAME or exchange:NAME", "NAME");
         var hours = command.Flag("--hours", "How far to go back, up to 168", otherwise: () => 1d);
-        var url = command.Flag("--url", "The address of a broker's dashboard", "URL", () => "http://127.0.0.1:8080");
+        var url = command.Flag<string?>("--url", $"The address of a broker's dashboard; default: {LocalUrl}", "URL");
         var config = command.Flag<string?>("--command-config", "A file of client properties with sasl.username and sasl.password", "FILE");
         var json = command.Switch("--json", "Write JSON, for programs");
         return command.Runs(async cancellation =>
         {
             if (topic.Value is not null && consumer.Value is not null) throw new UsageException("Give either --topic or --consumer");
-            var server = HttpTargets.UrlOf(url.Value) ?? throw new UsageException($"--url: '{url.Value}' is not an HTTP or HTTPS URL");
+            if (url.Value is null && NamesCluster(io.Variables))
+                throw new UsageException("A profile or a variable names the cluster, but not the address of its dashboard. Give --url");
+            var server = HttpTargets.UrlOf(url.Value ?? LocalUrl)
+                ?? throw new UsageException($"--url: '{url.Value}' is not an HTTP or HTTPS URL");
             var subject = topic.Value is { } name ? $"&topic={Uri.EscapeDataString(name)}"
                 : consumer.Value is { } key ? $"&consumer={Uri.EscapeDataString(key)}"
                 : "";
@@ -36,6 +41,10 @@ internal static class HistoryCommand
             return ExitCode.Ok;
         });
     }
+
+    private static bool NamesCluster(IReadOnlyDictionary<string, string> variables) =>
+        variables.GetValueOrDefault(ClusterVerb.DefaultServers) is [_, ..]
+        || ProfileChoice.Of(variables, flag: null, namesServers: false) is not null;
 
     /// <exception cref="IOException">The server can't be reached, or has rejected the request.</exception>
     private static async Task<Dictionary<string, HistoryChart>> ReadAsync(

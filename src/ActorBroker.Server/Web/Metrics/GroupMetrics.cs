@@ -22,6 +22,10 @@ internal sealed class GroupMetrics : IAsyncDisposable
     /// value.</summary>
     private static readonly TimeSpan LongestRequests = TimeSpan.FromSeconds(2);
 
+    /// <summary>For the lag of a share group, this broker itself waits for other leaders. One that hangs must not cost the metrics of all
+    /// groups.</summary>
+    private static readonly TimeSpan LongestOwnRequests = TimeSpan.FromSeconds(10);
+
     /// <summary>The most records whose timestamps one refresh reads, because each needs a request to its leader.</summary>
     private const int MaxTimestamps = 500;
 
@@ -119,7 +123,8 @@ internal sealed class GroupMetrics : IAsyncDisposable
         limit.CancelAfter(LongestRequests);
         _groups = [.. (await Task.WhenAll(listed.Groups.Select(group => ReadAsync(group.Group, limit.Token)))).OfType<Group>()];
 
-        var consumers = (await ConsumerReader.ReadAsync(_queries, [_broker.Host.Id], cancellation)).Consumers;
+        var own = _queries with { Timeout = LongestOwnRequests };
+        var consumers = (await ConsumerReader.ReadAsync(own, [_broker.Host.Id], cancellation)).Consumers;
         // The broker's own metadata need no request, which could go to a broker that hangs.
         var image = Image;
         var topics = consumers.SelectMany(consumer => consumer.Topics).Distinct().Select(name => image.Topic(name)).OfType<TopicImage>();

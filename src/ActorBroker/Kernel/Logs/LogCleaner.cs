@@ -35,6 +35,7 @@ internal sealed class LogCleaner : ReceiveActor, IWithTimers
     private readonly Queue<PartitionLog> _dueQueues = new();
 
     private State _state;
+    private ChangeBackoff? _changedBackoff;
     private LogCompaction? _compaction;
     private CompactedSegment? _compacted;
 
@@ -86,7 +87,11 @@ internal sealed class LogCleaner : ReceiveActor, IWithTimers
             // The replica has stopped, so it may not answer.
             else if (_state == State.AwaitsReplica && _compaction!.IsOutdated) End();
         });
-        Receive<ChangeBackoff>(change => Timers.StartPeriodicTimer(Tick.Search, Tick.Search, change.Backoff));
+        Receive<ChangeBackoff>(change =>
+        {
+            _changedBackoff = change;
+            Timers.StartPeriodicTimer(Tick.Search, Tick.Search, change.Backoff);
+        });
         Receive<Found>(On);
         Receive<Stepped>(On);
         Receive<Replica.SegmentsReplaced>(replaced =>
@@ -111,6 +116,12 @@ internal sealed class LogCleaner : ReceiveActor, IWithTimers
     private long NowMs => _parts.Clock.CorrectedMs(_parts.Time.GetUtcNow().ToUnixTimeMilliseconds());
 
     protected override void PreStart() => Timers.StartPeriodicTimer(Tick.Search, Tick.Search, _options.Backoff);
+
+    protected override void PreRestart(Exception reason, object message)
+    {
+        if (_changedBackoff is not null) Self.Tell(_changedBackoff); // The next instance has only the static value.
+        base.PreRestart(reason, message);
+    }
 
     private void Search()
     {

@@ -40,6 +40,7 @@ public sealed class DenialCommandsTests : IAsyncLifetime
         await RunAsync("alice", "configs alter topic orders --add retention.ms=1", exit: 1);
         await RunAsync("alice", "configs alter topic orders --add retention.ms=1", exit: 1);
 
+        Assert.Empty(await DenialsAsync("alice")); // She may not describe the topic, and might have known only its id.
         var denial = Assert.Single(await DenialsAsync("admin"));
         string[] fields = ["broker", "principal", "host", "operation", "resourceType", "name", "count", "allowedNow"];
         Assert.Equal("0 User:alice 127.0.0.1 AlterConfigs Topic orders 2 False", string.Join(' ', fields.Select(denial.GetProperty)));

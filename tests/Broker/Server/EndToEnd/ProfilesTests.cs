@@ -74,6 +74,14 @@ public sealed class ProfilesTests(RunningBroker broker) : IClassFixture<RunningB
     }
 
     [Fact]
+    public async Task The_history_of_the_local_broker_is_not_mistaken_for_that_of_a_profile()
+    {
+        await RunAsync("profiles set far -b far:9092");
+        await RunAsync("profiles use far");
+        Assert.Contains("Give --url", (await RunAsync("history", exit: 2)).Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Concurrent_changes_lose_no_profile()
     {
         await Task.WhenAll(Enumerable.Range(1, 6).Select(i => Task.Run(() => RunAsync($"profiles set p{i} -b host:{i}"))));

@@ -68,6 +68,18 @@ public sealed class SearchTests(WebFixture web) : IClassFixture<WebFixture>
     }
 
     [Fact]
+    public async Task A_search_of_a_busy_partition_ends_soon_after_its_time_range()
+    {
+        await web.RunAsync("", "topics", "create", "busy", "--partitions", "1", "--config", "retention.ms=-1");
+        var lines = Enumerable.Range(0, 40_000).Select(i => $$"""{"value":"order","timestamp":{{FirstMs + i}}}""");
+        await web.RunAsync(string.Join('\n', lines), "produce", "busy", "--input-format", "json");
+
+        var last = (await web.Http.EventsAsync("search?topic=busy&text=missing&to=2023-11-14T22:13:21Z").ToListAsync())[^1];
+        Assert.Equal("complete", (string?)last["state"]);
+        Assert.InRange((int)last["records"]!, 1_000, 30_000);
+    }
+
+    [Fact]
     public async Task A_text_may_look_like_a_flag()
     {
         await web.RunAsync("run --force\n", "produce", "flags");

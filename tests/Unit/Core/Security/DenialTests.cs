@@ -43,6 +43,18 @@ public class DenialTests
     }
 
     [Fact]
+    public void Create_on_the_cluster_allows_creating_any_topic()
+    {
+        var ofCluster = Allow with
+        {
+            ResourceType = AclResourceType.Cluster,
+            ResourceName = AclMatching.ClusterName,
+            Operation = AclOperation.Create,
+        };
+        Assert.True(Explain(Closed, Write with { Right = Right.CreateTopic }, ofCluster).IsAllowed);
+    }
+
+    [Fact]
     public void An_explanation_does_not_reveal_the_acls_of_others()
     {
         var bobs = Allow with { Principal = "User:bob", Host = "10.0.0.2" };

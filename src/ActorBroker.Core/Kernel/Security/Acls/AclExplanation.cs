@@ -12,8 +12,13 @@ internal static class AclExplanation
 {
     private const string OpenKey = "allow.everyone.if.no.acl.found";
 
+    private static Right CreateAny => new(AclOperation.Create, AclResourceType.Cluster);
+
     public static AccessDecision Of(AclPolicy policy, AclSet acls, Attempt attempt)
     {
+        // As in Kafka, Create on the cluster allows creating any topic.
+        if (attempt.Right == Right.CreateTopic && Of(policy, acls, attempt with { Right = CreateAny, Name = AclMatching.ClusterName })
+            is { IsAllowed: true } ofCluster) return ofCluster;
         var own = acls.Matching(attempt.Right.Type, attempt.Name)
             .Where(acl => acl.Principal == attempt.Principal || acl.Principal == AclMatching.AnyUser).ToList();
         if (policy.Allows(acls, attempt.Principal, attempt.Host, attempt.Right, attempt.Name))

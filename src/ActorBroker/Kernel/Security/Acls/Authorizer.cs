@@ -67,6 +67,6 @@ internal sealed class Authorizer
         var decision = AclExplanation.Of(_policy, denial.Acls, denial.Attempt);
         return new(
             denial.LastAt.ToUnixTimeMilliseconds(), principal, host, right.Operation, right.Type, name, denial.Count, decision.Reason,
-            decision.Fix, IsAllowedNow: _policy.Allows(_metadata.Current.Acls, principal, host, right, name));
+            decision.Fix, IsAllowedNow: Explain(denial.Attempt).IsAllowed);
     }
 }

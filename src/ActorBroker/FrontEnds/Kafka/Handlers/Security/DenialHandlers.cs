@@ -57,7 +57,9 @@ internal sealed class DescribeDenialsHandler : ApiHandler<DescribeDenialsRequest
         if (rights.Has(OtherUsers.Right, AclMatching.ClusterName)) return authorizer.DenialsOf(principal);
         // Anonymous clients share a principal, and differ only by their hosts.
         var isAnonymous = context.Principal == KafkaPrincipal.Anonymous;
-        return authorizer.DenialsOf(rights.Principal).Where(denial => !isAnonymous || denial.Host == rights.Host);
+        return authorizer.DenialsOf(rights.Principal).Where(denial => !isAnonymous || denial.Host == rights.Host)
+            // A request may have named the topic by its id, and must not learn the name this way.
+            .Where(denial => denial.ResourceType is not AclResourceType.Topic || rights.Has(Right.DescribeTopic, denial.ResourceName));
     }
 }
 
