@@ -122,7 +122,7 @@ public sealed class PageTests(BrowserFixture browser)
         await Expect(visit.Dialog).ToContainTextAsync("Created topic typed");
         foreach (var key in (string[])["Escape", "Tab"]) await keyboard.PressAsync(key);
         await keyboard.TypeAsync("typed");
-        await visit.SeesAsync("1 topic,");
+        await visit.SeesAsync("1 topic (");
         await Expect(visit.Page.Locator(":focus")).ToHaveValueAsync("typed");
     }
 
