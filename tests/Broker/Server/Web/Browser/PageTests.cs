@@ -138,7 +138,15 @@ public sealed class PageTests(BrowserFixture browser)
             int[] none = [];
             var rows = names.Select(name => new
             {
-                name, label = name, page = "#/", kind = "group", state = "Stable", topics = none, lag = 0, bounds = new { }, lags = none,
+                name,
+                label = name,
+                page = "#/",
+                kind = "group",
+                state = "Stable",
+                topics = none,
+                lag = 0,
+                bounds = new { },
+                lags = none,
             });
             var state = JsonSerializer.Serialize(new { data = new { matches = names.Length, rows } });
             return route.FulfillAsync(new() { ContentType = "text/event-stream", Body = $"retry: 20\ndata: {state}\n\n" });
