@@ -37,8 +37,11 @@ internal sealed class ChannelActor : UntypedActor
     public ChannelActor(Session session, ushort number)
     {
         var parts = session.Server.Parts;
-        (_number, _channel, _throttle) = (number, new(session, number, Self), new(session.Server.Time, Self, session.Status));
-        (_publishing, _consuming) = (new(_channel), new(_channel));
+        _number = number;
+        _channel = new(session, number, Self);
+        _throttle = new(session.Server.Time, Self, session.Status);
+        _publishing = new(_channel);
+        _consuming = new(_channel);
         _declarations = new(_channel.Host, parts.Options.Id, session.User.Principal.Name, parts.Environment.NewId);
         session.Server.Counts.Add(Counted.Channels);
     }

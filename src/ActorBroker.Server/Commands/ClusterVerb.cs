@@ -11,6 +11,7 @@ internal sealed class ClusterVerb(CommandIo io, string name, string description)
     public const string DefaultServers = "ACTORBROKER_BOOTSTRAP_SERVERS";
 
     // The method Runs sets these fields before any code reads them.
+    // The common flags are added after a command's own flags, so that they come last in its help. That happens before any parsing.
     private Flag<string?> _bootstrap = null!, _zookeeper = null!, _config = null!;
     private Flag<string?> _profile = null!;
     private Flag<bool> _json = null!;

@@ -8,12 +8,12 @@ internal sealed record Profile(Dictionary<string, string> Properties)
     public const string ServersKey = "bootstrap.servers";
 
     /// <summary>Returns the brokers that these properties name, under any alias of the key, or null if they name none.</summary>
-    /// <exception cref="ClientConfigException">There is no such key.</exception>
+    /// <exception cref="ClientConfigException">A property name is not recognized.</exception>
     public static string? ServersOf(IEnumerable<KeyValuePair<string, string>> properties) =>
         SettingsOf(properties).Given.FirstOrDefault(given => given.Key == ServersKey).Value;
 
     /// <summary>Creates a profile, in which a later property replaces an earlier one.</summary>
-    /// <exception cref="ClientConfigException">There is no such key.</exception>
+    /// <exception cref="ClientConfigException">A property name is not recognized.</exception>
     public static Profile Of(IEnumerable<KeyValuePair<string, string>> properties) =>
         new(SettingsOf(properties).Given.ToDictionary(given => given.Key, given => Portable(given.Key, given.Value ?? "")));
 

@@ -110,7 +110,7 @@ internal sealed class ConsumerRows(ClusterHistory history, ClusterProblems probl
     }
 
     /// <param name="name">The queue's name in ACLs.</param>
-    /// <returns>Null if there is no such queue.</returns>
+    /// <returns>Null if the queue does not exist.</returns>
     public PageRows.Queue? Queue(string name) =>
         history.Consumers.Values.FirstOrDefault(each => each.Consumer.Queue?.ResourceName == name) is { } found
             ? QueueOf(found.Consumer.Queue!, found.Key, problems.OfLag(found)?.Text)

@@ -12,7 +12,7 @@ namespace ActorBroker.Tests.Broker.Server.EndToEnd;
 public sealed class DenialCommandsTests : IAsyncLifetime
 {
     private readonly TempFolder _folder = new();
-    private EmbeddedBroker _broker = null!;
+    private EmbeddedBroker _broker = null!; // InitializeAsync sets it.
 
     public async Task InitializeAsync()
     {
