@@ -16,6 +16,10 @@ internal sealed class PartitionScan(KafkaClient client, TopicPartition partition
     /// <summary>After this time, a step ends within its batch, so that an expensive search lets other scans have their turn.</summary>
     private static readonly TimeSpan MaxTurn = TimeSpan.FromMilliseconds(50);
 
+    /// <summary>A thread that wakes up on the core of a scan may have to wait for a whole time slice of the operating system, which is
+    /// many times the latency of a produce request. So a scan yields the CPU at this interval.</summary>
+    private static readonly TimeSpan YieldInterval = TimeSpan.FromMicroseconds(20);
+
     /// <summary>All scans of a process decode on one thread at a time, so that producers have the other threads, and only one large batch
     /// is decompressed.</summary>
     private static readonly SemaphoreSlim Decoding = new(1, 1);
@@ -67,9 +71,18 @@ internal sealed class PartitionScan(KafkaClient client, TopicPartition partition
     {
         var time = client.Options.Time;
         long? began = null;
+        var turnBegan = time.GetTimestamp();
+        var nextYield = YieldInterval;
         while (fetched.MoveNext())
         {
             began ??= time.GetTimestamp(); // Decompressing the first batch does not count, so that each step makes progress.
+            if (time.GetElapsedTime(turnBegan) is var before && before >= nextYield)
+            {
+                Thread.Yield();
+                var after = time.GetElapsedTime(turnBegan);
+                // The scan then runs at least as long as it has waited, so that a saturated machine does not starve it.
+                nextYield = after + (after - before) + YieldInterval;
+            }
             var continues = visit(fetched);
             fetched.Accept(fetched.Current.Offset);
             if (!continues || time.GetElapsedTime(began.Value) >= MaxTurn) return;

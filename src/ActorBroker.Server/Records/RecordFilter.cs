@@ -66,8 +66,6 @@ internal sealed class RecordFilter
             _number = number;
     }
 
-    public bool IsRegex => _pattern is not null;
-
     /// <summary>The only key that can match, so that a key index can find the records, or null if the log must be scanned.</summary>
     public byte[]? OnlyKey =>
         _mode is MatchMode.Equals && _part is RecordPart.Key && !_ignoresCase && _path is null && _number is null ? _bytes : null;
@@ -89,8 +87,7 @@ internal sealed class RecordFilter
     {
         try
         {
-            _ = new Pattern(expression); // An expression such as "a)|(b" would be valid within the parentheses.
-            return new($"(?s:.*)(?{(ignoresCase ? "i" : "")}:{expression})(?s:.*)");
+            return new(expression, flags: ignoresCase ? "i" : "");
         }
         catch (PatternException e)
         {
@@ -115,7 +112,7 @@ internal sealed class RecordFilter
         try
         {
             ReadOnlySpan<char> text = buffer.AsSpan(0, Encoding.UTF8.GetChars(bytes, buffer));
-            return _pattern is not null ? _pattern.IsMatch(text)
+            return _pattern is not null ? _pattern.IsFoundIn(text)
                 : _mode is MatchMode.Equals ? text.Equals(_text, StringComparison.OrdinalIgnoreCase)
                 : text.Contains(_text, StringComparison.OrdinalIgnoreCase);
         }

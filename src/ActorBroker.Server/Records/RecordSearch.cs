@@ -27,9 +27,6 @@ internal sealed class RecordSearch
 {
     /// <summary>Small enough that a response stays off the large object heap, whose collections would pause the broker's clients.</summary>
     private const int FetchBytes = 64 << 10;
-
-    /// <summary>A regular expression is much slower than a text, and a long step delays the producers that share its core.</summary>
-    private const int RegexFetchBytes = 8 << 10;
     private const int MaxWarnings = 20;
 
     /// <summary>Timestamps are not in order, so a search reads up to this far beyond the end of its time range. It is the default
@@ -68,7 +65,7 @@ internal sealed class RecordSearch
     /// <summary>The value of <see cref="SearchQuery.From"/> that continues this search, or empty if it is complete.</summary>
     public string Next => ScanBound.TextOf(_unfinished.Select(scan => (scan.Partition.Partition, scan.Position)), _query.From.TimeMs);
 
-    /// <summary>The parts of the range that could not be searched. With any, a missing match proves nothing.</summary>
+    /// <summary>The parts of the range that could not be searched. If there are any, matches may be missing.</summary>
     public List<string> Warnings { get; } = [];
 
     private long RemainingOffsets => _unfinished.Sum(scan => scan.End - scan.Position);
@@ -105,7 +102,7 @@ internal sealed class RecordSearch
         var isReadable = true;
         try
         {
-            var fetchedBytes = await scan.StepAsync(_query.Filter.IsRegex ? RegexFetchBytes : FetchBytes, Visit, cancellation);
+            var fetchedBytes = await scan.StepAsync(FetchBytes, Visit, cancellation);
             Bytes = Math.Max(Bytes, before + fetchedBytes); // Aborted and tiny records cost more than their contents.
         }
         catch (CorruptRecordException e)

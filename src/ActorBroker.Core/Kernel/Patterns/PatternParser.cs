@@ -19,16 +19,16 @@ internal abstract record PatternNode
     public sealed record Repetition(PatternNode Item, int Min, int? Max) : PatternNode;
 }
 
-/// <summary>Reads the syntax of RE2/J (https://github.com/google/re2/wiki/Syntax). Only whole texts are matched, so groups capture
+/// <summary>Reads the syntax of RE2/J (https://github.com/google/re2/wiki/Syntax). A match is only true or false, so groups capture
 /// nothing, and lazy repetitions are the same as greedy ones.</summary>
-internal sealed class PatternParser(string text)
+internal sealed class PatternParser(string text, string flags)
 {
     private const int MaxRepeats = 1000, MaxDepth = 100;
 
     private int _at;
 
     /// <summary>The letters of the flags that are on, such as <c>i</c>. A change holds until the end of the enclosing group.</summary>
-    private HashSet<char> _flags = [];
+    private HashSet<char> _flags = [.. flags];
 
     private ReadOnlySpan<char> Rest => text.AsSpan(_at);
 

@@ -40,29 +40,23 @@ internal sealed class PolicyPattern
     }
 
     /// <exception cref="PatternException">The labels so far have needed too many steps.</exception>
-    public bool IsMatch(string label) => _forbidden?.IsMatch(label) is not true && _required.IsMatch(label);
+    public bool IsMatch(string label) => _forbidden?.IsFoundIn(label) is not true && _required.IsFoundIn(label);
 
     /// <summary><see cref="Pattern"/> has no lookahead, but RabbitMQ's documentation recommends a leading negative one, as in
     /// <c>^(?!amq\.).*</c>. That form is matched as two patterns.</summary>
     private static PolicyPattern Compile(string expression)
     {
-        if (!expression.StartsWith(Unless, StringComparison.Ordinal)) return new(Search(expression), forbidden: null);
+        if (!expression.StartsWith(Unless, StringComparison.Ordinal)) return new(required: new(expression), forbidden: null);
         for (var end = expression.IndexOf(')', StringComparison.Ordinal); end > 0; end = expression.IndexOf(')', end + 1))
         {
             var excluded = expression[Unless.Length..end];
             if (!IsValid(excluded)) continue; // The parenthesis is escaped, or closes an inner group.
             var rest = expression[(end + 1)..];
             if (rest.Contains('|', StringComparison.Ordinal)) break; // The lookahead may apply to only one alternative.
-            return new(required: Search($"^{rest}"), forbidden: Search($"^(?:{excluded})"));
+            return new(required: new($"^{rest}"), forbidden: new($"^(?:{excluded})"));
         }
 
         throw new PatternException("The regular expression has an unsupported lookahead.");
-    }
-
-    private static Pattern Search(string expression)
-    {
-        _ = new Pattern(expression); // Inside the wrapper, unbalanced parentheses could be valid.
-        return new($"(?s:.*)(?:{expression})(?s:.*)");
     }
 
     private static bool IsValid(string expression)

@@ -44,8 +44,8 @@ internal static class ListQuery
     {
         if (request.Query("page") is null || request.Query("name") is not { } wanted) return null;
         if (!request.IsSet("use_regex")) return name => name.Contains(wanted, StringComparison.OrdinalIgnoreCase);
-        // RabbitMQ searches the name and ignores case, while a Pattern must match the whole text.
-        return new Pattern($"(?is).*(?:{wanted}).*").IsMatch;
+        var pattern = new Pattern(wanted, flags: "is"); // RabbitMQ searches the name and ignores case.
+        return name => pattern.IsFoundIn(name);
     }
 
     private static int? NumberOf(ManagementRequest request, string name, int max) => request.Query(name) is not { } text ? null

@@ -66,7 +66,7 @@ public sealed class PatternTests
         var random = new Random(1);
         for (var i = 0; i < 2000; i++)
         {
-            var expression = Expression(depth: 3);
+            var expression = Expression(random, depth: 3);
             var (ours, theirs) = (new Pattern(expression), new Regex($@"\A(?:{expression})\z"));
             for (var length = 0; length < 6; length++)
             {
@@ -74,15 +74,30 @@ public sealed class PatternTests
                 Assert.True(ours.IsMatch(text) == theirs.IsMatch(text), $"{expression} for '{text}'");
             }
         }
-
-        string Expression(int depth) => random.Next(depth == 0 ? 1 : 4) switch
-        {
-            0 => random.GetItems(["a", "b", "-", ".", "[^a]", @"\w", "[a-b]"], 1)[0],
-            1 => Expression(depth - 1) + Expression(depth - 1),
-            2 => $"({Expression(depth - 1)}|{Expression(depth - 1)})",
-            _ => $"({Expression(depth - 1)}){random.GetItems(["*", "+", "?", "{2}", "{0,2}", "{1,}"], 1)[0]}",
-        };
     }
+
+    [Fact]
+    public void Random_expressions_are_found_as_in_dotnet_in_short_and_long_texts()
+    {
+        var random = new Random(3);
+        string[] assertions = ["", "", "^", "$", @"\b", @"\B"];
+        for (var i = 0; i < 2000; i++)
+        {
+            var expression = $"(?m){random.GetItems(assertions, 1)[0]}{Expression(random, depth: 3)}{random.GetItems(assertions, 1)[0]}";
+            var ours = new Pattern(expression);
+            var theirs = new Regex(expression, RegexOptions.NonBacktracking);
+            // Most of a long text repeats, so that a match depends on its few other characters.
+            foreach (var padding in new[] { "", new string('\n', 300), new string('b', 300), new string('-', 300), new string('€', 300) })
+            {
+                var text = $"{new string(random.GetItems<char>("ab-\n", 3))}{padding}{new string(random.GetItems<char>("ab-\n", 3))}";
+                Assert.True(ours.IsFoundIn(text) == theirs.IsMatch(text), $"{expression} in '{text}'");
+            }
+        }
+    }
+
+    [Fact]
+    public void A_search_with_a_short_counted_repetition_can_read_a_long_text() =>
+        Assert.True(new Pattern(".{0,50}error", flags: "i").IsFoundIn(new string('a', 100_000) + "ERROR"));
 
     [Fact]
     public void Random_characters_are_read_or_refused()
@@ -94,4 +109,12 @@ public sealed class PatternTests
             Assert.True(Record.Exception(() => new Pattern(expression).IsMatch("ab-1")) is null or PatternException, expression);
         }
     }
+
+    private static string Expression(Random random, int depth) => random.Next(depth == 0 ? 1 : 4) switch
+    {
+        0 => random.GetItems(["a", "b", "-", ".", "[^a]", @"\w", "[a-b]"], 1)[0],
+        1 => Expression(random, depth - 1) + Expression(random, depth - 1),
+        2 => $"({Expression(random, depth - 1)}|{Expression(random, depth - 1)})",
+        _ => $"({Expression(random, depth - 1)}){random.GetItems(["*", "+", "?", "{2}", "{0,2}", "{1,}"], 1)[0]}",
+    };
 }
