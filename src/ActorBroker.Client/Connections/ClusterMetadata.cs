@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 
@@ -6,23 +7,38 @@ namespace ActorBroker.Client.Connections;
 /// <summary>Brokers, topics and leaders, from the Metadata response of a broker.</summary>
 internal sealed class ClusterMetadata
 {
-    /// <summary>Beyond this many topics, older entries for missing topics are dropped. A client inside a server requests any name that the
-    /// server's own clients send.</summary>
-    private const int MaxWithMissingTopics = 1000;
+    /// <summary>Beyond this many entries for missing topics, the older ones are dropped. A client inside a server requests any name that
+    /// the server's own clients send.</summary>
+    private const int MaxMissingTopics = 1000;
 
     public static readonly ClusterMetadata Empty = new(new MetadataResponse());
 
     private readonly Dictionary<BrokerId, HostAndPort> _brokers;
-    private readonly Dictionary<string, MetadataResponse.Topic> _topics;
+
+    /// <summary>Shares its entries with the older metadata, so that refreshing one topic does not copy thousands.</summary>
+    private readonly ImmutableDictionary<string, MetadataResponse.Topic> _topics;
+
+    /// <summary>The names of the entries without partitions.</summary>
+    private readonly ImmutableHashSet<string> _missing;
+
+    /// <summary>Built on first use, because only some consumers look up ids.</summary>
+    private Dictionary<TopicId, string>? _names;
 
     /// <param name="older">The previous metadata, which supply the topics that the response does not contain.</param>
     public ClusterMetadata(MetadataResponse response, ClusterMetadata? older = null)
     {
         Response = response;
         _brokers = response.Brokers.ToDictionary(b => b.NodeId, b => new HostAndPort(b.Host, b.Port));
-        _topics = response.Topics.Where(t => t.Name is not null).ToDictionary(t => t.Name!);
-        foreach (var (name, topic) in older?._topics ?? [])
-            if (topic.Partitions.Length > 0 || _topics.Count < MaxWithMissingTopics) _topics.TryAdd(name, topic);
+        var topics = older?._topics ?? ImmutableDictionary<string, MetadataResponse.Topic>.Empty;
+        var missing = older?._missing ?? [];
+        if (missing.Count > MaxMissingTopics)
+        {
+            topics = topics.RemoveRange(missing);
+            missing = [];
+        }
+        var received = response.Topics.Where(t => t.Name is not null).ToDictionary(t => t.Name!);
+        _topics = topics.SetItems(received);
+        _missing = missing.Except(received.Keys).Union(received.Where(t => t.Value.Partitions.Length == 0).Select(t => t.Key));
         foreach (var topic in response.Topics) Array.Sort(topic.Partitions, static (a, b) => a.Index.CompareTo(b.Index));
     }
 
@@ -38,9 +54,9 @@ internal sealed class ClusterMetadata
     /// <summary>Returns the name of the topic, or null if the id is unknown.</summary>
     public string? NameOf(TopicId topic)
     {
-        foreach (var known in _topics.Values)
-            if (known.TopicId == topic) return known.Name;
-        return null;
+        // Concurrent callers may each build the index, with the same result.
+        _names ??= _topics.DistinctBy(each => each.Value.TopicId).ToDictionary(each => each.Value.TopicId, each => each.Key);
+        return _names.GetValueOrDefault(topic);
     }
 
     /// <exception cref="KafkaException">The topic does not exist, or the broker returned an error for it.</exception>
