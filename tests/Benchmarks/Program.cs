@@ -136,6 +136,7 @@ var benchmarks = new (string Name, Func<Task> Run)[]
     ("commits", () => Commits.RunAsync(pairs)),
     ("replication", () => Replication.RunAsync(pairs, Console.Out, rounds)),
     ("search", () => Searches.RunAsync(Console.Out, rounds)),
+    ("many-topics", () => ManyTopics.RunAsync(Console.Out, rounds)),
     ("dashboards", () => Dashboards.RunAsync(Console.Out, rounds)),
 };
 

@@ -36,7 +36,7 @@ internal sealed class TopicAdmin(KafkaClient client)
         client.ControllerAsync, new CreatePartitionsRequest([new(name, count, null)], TimeoutMs) { AsOwner = asOwner },
         r => ThrowIfError(name, r.Results[0].ErrorCode, r.Results[0].ErrorMessage), cancellation);
 
-    /// <summary>Deletes the records below an offset in each partition. A leader that fails does not keep the others from it.</summary>
+    /// <summary>Deletes the records below an offset in each partition. A failure at one leader does not affect the others.</summary>
     /// <returns>The result of each partition: its new log start offset, or its last error.</returns>
     public async Task<Dictionary<TopicPartition, DeleteRecordsResponse.Partition>> DeleteRecordsAsync(
         IReadOnlyDictionary<TopicPartition, Offset> before, CancellationToken cancellation)

@@ -151,7 +151,7 @@ internal sealed class ClusterMonitor : IAsyncDisposable
         // A webhook that is added later gets the alarms that were only logged.
         _alarmFile.Write(_webhook is null ? alarms.ConvertAll(alarm => alarm with { IsAnnounced = false }) : alarms);
         if (sample is null) return;
-        if (_broker.Host.HasFullDisk) throw new IOException("A disk is full, and its last space is reserved for the logs.");
+        if (_broker.Host.HasFullDisk) throw new IOException("A disk is full, and the remaining space is reserved for partition logs.");
         if (!History!.TryAppend(sample))
             throw new IOException($"Today's file has reached its share of {BrokerConfigs.MonitorHistoryBytes}.");
     }
@@ -176,6 +176,10 @@ internal sealed class ClusterMonitor : IAsyncDisposable
             catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException)
             {
                 Report(e.Message);
+            }
+            catch (Exception e) // Nothing awaits this task's result, so a bug would go unnoticed.
+            {
+                Log.MonitorFailed(_log, e);
             }
         }
 

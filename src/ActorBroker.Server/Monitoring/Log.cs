@@ -14,10 +14,10 @@ internal static partial class Log
     public static partial void AlarmsNotDelivered(ILogger log, string reason, int count);
 
     [LoggerMessage(9204, LogLevel.Warning,
-        "The files of the history or the alarms could not be used: {Reason} ({Count} such errors since the last line)")]
+        "Failed to read or write the history or alarm files: {Reason} ({Count} such errors since the last line)")]
     public static partial void MonitorNotStored(ILogger log, string reason, int count);
 
-    [LoggerMessage(9205, LogLevel.Error, "Evaluating a reading of the cluster failed; the next reading will try again")]
+    [LoggerMessage(9205, LogLevel.Error, "Failed to evaluate the cluster state; retrying at the next interval")]
     public static partial void MonitorFailed(ILogger log, Exception cause);
 
     [LoggerMessage(9206, LogLevel.Debug, "Some figures of the cluster are unknown: {Reason}")]

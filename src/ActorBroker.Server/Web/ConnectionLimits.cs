@@ -35,7 +35,7 @@ internal sealed class ConnectionLimits(EmbeddedBroker broker)
         }
     };
 
-    /// <summary>Names the software of a request's connection.</summary>
+    /// <summary>Records the request's User-Agent as the client software of its connection.</summary>
     public static Task NoteSoftware(HttpContext context, RequestDelegate next)
     {
         if (context.Request.Headers.UserAgent is [[_, ..] agent, ..]) context.Features.Get<ConnectionStatus>()?.Software = agent;

@@ -51,7 +51,7 @@ internal sealed class WebAccess(
     {
         // Another site can't read the response, but could still start searches and scans.
         if (request.Path.StartsWithSegments("/api/dashboard") && request.Headers["Sec-Fetch-Site"] is ["cross-site" or "same-site"])
-            return Problems.Of(StatusCodes.Status403Forbidden, "A page of another site may not use the dashboard.");
+            return Problems.Of(StatusCodes.Status403Forbidden, "Cross-site requests to the dashboard are not allowed.");
         if (HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method)) return null;
         if (WhyReadOnly(request) is { } why) return Problems.Of(StatusCodes.Status403Forbidden, why);
         return request.Headers.Origin is [{ } origin] && origin != $"{request.Scheme}://{request.Host}"

@@ -68,6 +68,18 @@ public sealed class LogCleanerTests : ReplicaTest
     }
 
     [Fact]
+    public async Task A_changed_backoff_survives_a_restart_of_the_cleaner()
+    {
+        var replica = await AssignAsync(Assignment(Compacted));
+        await FillAsync(replica, batches: 100);
+        var clock = new ClockThatFailsOnce();
+        var cleaner = StartCleaner(Parts with { Time = clock }, backoffMs: (int)TimeSpan.MillisecondsPerDay);
+        cleaner.Tell(new LogCleaner.ChangeBackoff(TimeSpan.FromMilliseconds(10)));
+        await UntilAsync(() => IsCompacted);
+        Assert.True(clock.HasFailed);
+    }
+
+    [Fact]
     public async Task Compaction_reads_and_writes_no_more_bytes_per_second_than_allowed()
     {
         var replica = await AssignAsync(Assignment(Compacted));
@@ -186,7 +198,7 @@ public sealed class LogCleanerTests : ReplicaTest
         new DiskQueues(System.Dispatchers.Lookup(ReplicaDispatchers.Log), threadsPerDirectory: 1, TimeProvider.System), Region,
         new RateQuota { PerSecond = RateQuota.Unlimited }, TimeProvider.System, NullLogger.Instance);
 
-    private void StartCleaner(CleanerParts? parts = null, int backoffMs = 10) => System.ActorOf(LogCleaner.Props(
+    private IActorRef StartCleaner(CleanerParts? parts = null, int backoffMs = 10) => System.ActorOf(LogCleaner.Props(
         parts ?? Parts,
         new CleanerOptions(TimeSpan.FromMilliseconds(backoffMs), KeyBytes: 10_000, RateQuota.Unlimited)));
 
@@ -212,6 +224,19 @@ public sealed class LogCleanerTests : ReplicaTest
         public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
         public override long GetTimestamp() => Now.Ticks;
+    }
+
+    /// <summary>Makes the first search of the cleaner throw, so that the actor restarts.</summary>
+    private sealed class ClockThatFailsOnce : TimeProvider
+    {
+        public bool HasFailed { get; private set; }
+
+        public override DateTimeOffset GetUtcNow()
+        {
+            if (HasFailed) return base.GetUtcNow();
+            HasFailed = true;
+            throw new InvalidOperationException("The clock has failed.");
+        }
     }
 
     /// <summary>Its replicas accept no compacted segment.</summary>

@@ -48,6 +48,16 @@ internal sealed class Browser(int port) : IDisposable
             : throw new InvalidOperationException($"the dashboard shows {data}");
     }
 
+    /// <param name="path">A path below <c>/api/dashboard</c>, with its query.</param>
+    public Task<string> GetAsync(string path) => _http.GetStringAsync($"/api/dashboard/{path}");
+
+    /// <summary>Runs a command for a page. It must succeed without warnings.</summary>
+    public async Task QueryAsync(params string[] arguments)
+    {
+        var result = JsonNode.Parse(await GetAsync($"query?arg={string.Join("&arg=", arguments)}"))!;
+        if ((int)result["exitCode"]! != 0 || (string)result["errors"]! != "") throw new InvalidOperationException($"{result}");
+    }
+
     /// <summary>Shows a page until the task is cancelled.</summary>
     public async Task ShowAsync(string page, CancellationToken cancellation)
     {

@@ -72,7 +72,7 @@ public sealed class TopicTriageTests(RunningBroker broker) : IClassFixture<Runni
 
         Assert.Equal(2, (await broker.RunAsync("dlq redrive dropped --json")).Json.GetProperty("sent").GetInt32());
         Assert.Equal(["a", "c"], (await broker.RunAsync("consume kept --from-beginning --max-messages 2")).Lines);
-        Assert.Contains("is no dead-letter topic", await broker.FailAsync("dlq discard kept --all"));
+        Assert.Contains("is not a dead-letter topic", await broker.FailAsync("dlq discard kept --all"));
     }
 
     [Fact]

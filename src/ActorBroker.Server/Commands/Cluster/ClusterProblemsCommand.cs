@@ -23,7 +23,7 @@ internal static class ClusterProblemsCommand
             var reader = new ClusterReader(client, update => update(history), Warn) { DeadLetterSearch = DeadLetterSearch };
             if (await reader.TryReadAsync(hasTopics: () => { }, cancellation) is { } failure) throw new IOException(failure);
 
-            var rules = await RulesAsync(client, history, cancellation);
+            var rules = await RulesAsync(io, client, history, cancellation);
             var finder = new ClusterProblems(history, rules, io.Time.GetUtcNow().ToUnixTimeMilliseconds());
             var problems = finder.Find();
             if (output.IsJson) output.Json(problems);
@@ -39,7 +39,8 @@ internal static class ClusterProblemsCommand
             }
         });
 
-    private static async Task<ProblemRules> RulesAsync(KafkaClient client, ClusterHistory history, CancellationToken cancellation)
+    private static async Task<ProblemRules> RulesAsync(
+        CommandIo io, KafkaClient client, ClusterHistory history, CancellationToken cancellation)
     {
         Dictionary<string, string?> configs = [];
         var running = history.Brokers.Where(each => !history.Health!.UnreachableBrokers.Contains(each.BrokerId.Value));
@@ -51,7 +52,7 @@ internal static class ClusterProblemsCommand
         }
         catch (KafkaException e) when (e.Code == ErrorCode.ClusterAuthorizationFailed)
         {
-            // The user may not read the operator's settings, so the defaults apply.
+            io.Warn("The default lag rules apply, because reading the brokers' rules requires DescribeConfigs on the cluster.");
         }
         return ProblemRules.Of(key => configs.GetValueOrDefault(key) ?? Reference.Settings[key]);
     }

@@ -3,6 +3,7 @@ using ActorBroker.Client;
 using ActorBroker.Client.Admin;
 using ActorBroker.Client.Connections;
 using ActorBroker.Protocol;
+using ActorBroker.Server.Monitoring;
 
 namespace ActorBroker.Server.Commands;
 
@@ -25,6 +26,7 @@ internal sealed record DeadLetterSource(string Name, DeadLetterQueue? Queue, lon
         var queues = (await new ExchangeAdmin(client).RoutesAsync(null, cancellation)).Queues.ToDictionary(queue => queue.Name);
         string[] names = [.. topics.Where(t => !t.IsInternal).Select(t => t.Name).OfType<string>()];
         HashSet<string> accepting = [.. await DeadLetterTopics.AcceptingAsync(client, names, cancellation)];
+        var candidates = await LogRanges.WithoutEmptyAsync(client, topics.Where(t => !t.IsInternal), cancellation);
         ConcurrentBag<DeadLetterSource> found = [];
         await Parallel.ForEachAsync(names.Union(queues.Keys), InParallel(cancellation), async (name, token) =>
         {
@@ -34,7 +36,8 @@ internal sealed record DeadLetterSource(string Name, DeadLetterQueue? Queue, lon
                 var count = queue.Broker.IsNone ? Unknown(letters, "it has no leader") : await CountAsync(letters, token);
                 if (count > 0 || accepting.Contains(name)) found.Add(new(name, letters, count));
             }
-            else if (accepting.Contains(name) || await DeadLetterTopics.HasLettersAsync(client, name, warn, token))
+            else if (accepting.Contains(name)
+                || (candidates.Contains(name) && await DeadLetterTopics.HasLettersAsync(client, name, warn, token)))
                 found.Add(new(name, Queue: null));
         });
         return [.. found.OrderBy(source => source.Name, StringComparer.Ordinal)];

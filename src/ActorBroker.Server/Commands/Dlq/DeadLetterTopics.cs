@@ -28,14 +28,16 @@ internal static class DeadLetterTopics
     {
         try
         {
-            var led = TopicLookup.PartitionsOf(client, topic).FindAll(p => !client.Metadata.LeaderOf(p).IsNone);
+            var partitions = TopicLookup.PartitionsOf(client, topic);
+            var led = partitions.FindAll(p => !client.Metadata.LeaderOf(p).IsNone);
             var range = await TopicRange.OfAsync(client, led, new(), cancellation);
             foreach (var partition in led.Where(p => range.Starts[p] < range.Ends[p]).Take(1))
-                foreach (var offset in new[] { range.Starts[partition], range.Ends[partition] + -1 })
+                foreach (var offset in new[] { range.Starts[partition], range.Ends[partition] + -1 }.Distinct())
                 {
                     using var batch = await RecordTimes.FetchAsync(client, partition, offset, maxBytes: 1, cancellation);
                     if (batch?.MoveNext() == true && DeadLetterInfo.IsLetter(batch.Current)) return true;
                 }
+            if (range.Size == 0 && led.Count < partitions.Count) warn($"{topic} may have dead letters, but a partition has no leader");
         }
         catch (Exception e) when (e is KafkaException or CorruptRecordException)
         {

@@ -72,7 +72,7 @@ internal static class DlqDiscard
         if (ready is { } count) return new(count, Shortfall: null);
         var scan = await queue.ScanAsync(queue.Request(filter), cancellation);
         var letters = scan.Outcomes.Where(outcome => outcome.Obstacle != Redrive.NotALetter || filter.Offsets is not null);
-        var rest = $". The real run continues, and may discard up to {scan.Messages - scan.Examined} more";
+        var rest = $". Without --dry-run, the command may discard up to {scan.Messages - scan.Examined} more";
         return new(letters.Sum(outcome => outcome.Count), queue.Shortfall(filter, scan) is { } shortfall ? shortfall + rest : null);
     }
 

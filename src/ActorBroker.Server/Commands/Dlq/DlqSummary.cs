@@ -33,7 +33,7 @@ internal static class DlqSummary
             var names = await RouteNames.ReadAsync(client, cancellation);
             var reader = new Reader(client, names, maxExamined.Value, maxCauses.Value, warn);
             var sources = isNamed ? [] : await DeadLetterSource.FindAsync(client, warn, cancellation);
-            // The search has reported the queues that can't be read.
+            // FindAsync has already warned about the queues that can't be read.
             sources.RemoveAll(source => source is { Queue: not null, Messages: null });
             foreach (var name in given.All.Distinct())
             {

@@ -72,7 +72,7 @@ internal sealed class TopicLetters(string topic, TopicRange log, Dictionary<Topi
                 || (await DeadLetterTopics.AcceptingAsync(Log.Client, [topic], cancellation)).Count > 0;
             if (!isDeadLetterTopic)
                 throw new InvalidDataException(
-                    $"{topic} is no dead-letter topic: it does not have {TopicConfigs.AcceptsDeadLetters}=true, "
+                    $"{topic} is not a dead-letter topic: it does not have {TopicConfigs.AcceptsDeadLetters}=true, "
                     + $"and {record.Partition}@{record.Offset} is not a dead letter. See: actorbroker dlq list");
             if (!builders.TryGetValue(record.Partition, out var builder)) builders.Add(record.Partition, builder = new());
             builder.Add(record.Offset, IsPending(record) && await staysPending(record, info));
@@ -81,7 +81,7 @@ internal sealed class TopicLetters(string topic, TopicRange log, Dictionary<Topi
         var planned = builders.ToDictionary(each => each.Key, each => each.Value.Build(Log.Ends[each.Key]));
         if (planned.Values.Any(each => each.ToMetadata().Length > RedriveProgress.MaxMetadataLength))
             throw new InvalidDataException(
-                $"Nothing was changed: the selected letters of '{topic}' alternate with others too often to remember which were handled. "
+                $"Nothing was changed: the selected dead letters in '{topic}' are too scattered to track which were handled. "
                 + "Select fewer with --until, or handle the others too");
         return planned;
     }

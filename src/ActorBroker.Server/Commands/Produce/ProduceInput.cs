@@ -60,7 +60,7 @@ internal sealed class ProduceInput
         _ = ParserFor(topic: "", partitions: 1);
     }
 
-    /// <summary>A line of text that is too large for a record fails alone, so only the memory limits its length.</summary>
+    /// <summary>An oversized text line fails only its own record, so only memory limits its length.</summary>
     public int MaxLineBytes(int maxRecordBytes) =>
         _format.Value == Json ? (int)Math.Min((long)MaxJsonGrowth * maxRecordBytes, LineReader.MaxLineBytes) : LineReader.MaxLineBytes;
 

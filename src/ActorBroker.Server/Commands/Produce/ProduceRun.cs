@@ -39,7 +39,7 @@ internal sealed class ProduceRun(CommandIo io, RecordProducer producer, Func<Rea
         var length = lines.CanSeek ? lines.Length : isTyped ? 0 : LengthOfInput();
         using var progress = new ProgressLine(io, "records", isShown: !isTyped);
         progress.Done = () => length > 0 ? (progress.Bytes + progress.Count) / (double)length : null; // Each line ends with one more byte.
-        if (isTyped) io.Error.WriteLine("One record a line; end with Ctrl-D.");
+        if (isTyped) io.Error.WriteLine("Enter one record per line; end with Ctrl-D.");
         try
         {
             var reader = new LineReader(lines, maxLineBytes);

@@ -1,7 +1,7 @@
 namespace ActorBroker.Server.Commands;
 
 /// <summary>Decides which connection profile a command uses.</summary>
-/// <remarks>A profile's credentials go to other brokers than its own only if <c>--profile</c> is on the same command line.</remarks>
+/// <remarks>A profile's credentials are sent to other brokers only if <c>--profile</c> is specified explicitly.</remarks>
 internal static class ProfileChoice
 {
     /// <summary>The environment variable with the profile of commands without <c>--profile</c>.</summary>

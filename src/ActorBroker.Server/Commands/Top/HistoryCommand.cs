@@ -28,7 +28,7 @@ internal static class HistoryCommand
         {
             if (topic.Value is not null && consumer.Value is not null) throw new UsageException("Give either --topic or --consumer");
             if (url.Value is null && NamesCluster(io.Variables))
-                throw new UsageException("A profile or a variable names the cluster, but not the address of its dashboard. Give --url");
+                throw new UsageException("Specify --url: profiles and environment variables don't include the dashboard's address");
             var server = HttpTargets.UrlOf(url.Value ?? LocalUrl)
                 ?? throw new UsageException($"--url: '{url.Value}' is not an HTTP or HTTPS URL");
             var subject = topic.Value is { } name ? $"&topic={Uri.EscapeDataString(name)}"

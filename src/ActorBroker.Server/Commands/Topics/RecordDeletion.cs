@@ -15,7 +15,7 @@ internal sealed record RecordDeletion(TopicPartition Partition, Offset Start, Of
     public long Records => NewStart - Start;
 
     /// <summary>Checks that a topic allows the deletion, because the broker's response has no field for the reason.</summary>
-    /// <exception cref="InvalidDataException">Its kind or its cleanup policy does not.</exception>
+    /// <exception cref="InvalidDataException">The topic's kind or cleanup policy does not allow it.</exception>
     public static async Task CheckTopicAsync(KafkaClient client, string topic, CancellationToken cancellation)
     {
         var described = await new TopicAdmin(client).RequireAsync(topic, cancellation);
@@ -33,7 +33,7 @@ internal sealed record RecordDeletion(TopicPartition Partition, Offset Start, Of
         TopicRange.OfAsync(client, partitions, new() { IsolationLevel = IsolationLevel.ReadUncommitted }, cancellation);
 
     /// <param name="before">The first offset to keep in each partition, or <see cref="Offset.None"/> to keep no record.</param>
-    /// <exception cref="InvalidDataException">An offset is beyond the end. It may be mistyped, so it does not stand for all.</exception>
+    /// <exception cref="InvalidDataException">An offset is beyond the end. It may be a typo, so nothing is deleted.</exception>
     public static List<RecordDeletion> Plan(TopicRange logs, Dictionary<TopicPartition, Offset> before)
     {
         List<RecordDeletion> plan = [];

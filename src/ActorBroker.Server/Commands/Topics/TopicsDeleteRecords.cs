@@ -78,7 +78,8 @@ internal static class TopicsDeleteRecords
 
         output.Table(Columns, rows.Select(row => row.Cells()));
         foreach (var reader in unread) output.Line($"The {reader.Kind} '{reader.Name}' has not read {reader.Records} of these records.");
-        output.Line($"{records} records would be lost. Run the command with --execute to delete them.");
+        output.Line($"{records} records would be lost.");
+        io.Warn("Nothing was changed. Add --execute to delete these records.");
     }
 
     /// <summary>It does not look for readers, because a coordinator that is down must not delay freeing a full disk.</summary>

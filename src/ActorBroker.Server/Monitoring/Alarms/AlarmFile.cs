@@ -14,8 +14,13 @@ internal sealed class AlarmFile(string directory)
 
     /// <exception cref="IOException">The disk has failed.</exception>
     /// <exception cref="JsonException">The file is corrupt.</exception>
-    public List<Alarm> Read() =>
-        _stored = File.Exists(_path) ? JsonSerializer.Deserialize(File.ReadAllBytes(_path), AlarmJson.Default.ListAlarm) ?? [] : [];
+    public List<Alarm> Read()
+    {
+        var alarms = File.Exists(_path) ? JsonSerializer.Deserialize(File.ReadAllBytes(_path), AlarmJson.Default.ListAlarm) ?? [] : [];
+        // The serializer enforces nullability for properties, but not for elements.
+        if (alarms.Exists(alarm => alarm is null)) throw new JsonException($"{_path} contains a null alarm.");
+        return _stored = alarms;
+    }
 
     /// <summary>Does nothing if the alarms have not changed.</summary>
     /// <exception cref="IOException">The disk has failed or is full.</exception>

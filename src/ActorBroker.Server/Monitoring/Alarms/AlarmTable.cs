@@ -54,7 +54,7 @@ internal sealed class AlarmTable(IEnumerable<Alarm> stored)
         }
     }
 
-    /// <summary>Returns the changes that this broker must deliver, those of the cluster first, and forgets the ends that it leaves to the
+    /// <summary>Returns the changes that this broker must deliver, those of the cluster first, and drops the resolved alarms left to the
     /// sender.</summary>
     public List<Alarm> TakeChanges(bool isSender)
     {

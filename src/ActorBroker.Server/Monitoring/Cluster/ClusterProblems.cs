@@ -30,7 +30,7 @@ internal sealed class ClusterProblems(ClusterHistory history, ProblemRules rules
     public List<Problem> Find() =>
     [
         .. history.Failure is { } failure
-            ? [new(UnreadableKind, "", $"The state of the cluster can't be read, so all figures are old: {failure}")]
+            ? [new(UnreadableKind, "", $"The state of the cluster can't be read, so all values are stale: {failure}")]
             : Array.Empty<Problem>(),
         .. history.Health!.Findings,
         .. history.Disks.Select(disk => OfDisk(disk.Key.Broker, disk.Key.Directory, disk.Value)).OfType<Problem>(),

@@ -24,7 +24,7 @@ internal sealed class ClusterReader(KafkaClient client, Action<Action<ClusterHis
     private readonly ClusterAdmin _cluster = new(client);
     private readonly BrokerQueries _queries = new(client, BrokerTimeout, warn);
     private readonly LagReader _lags = new(new(client, BrokerTimeout, warn), TimestampsPerReading);
-    private readonly DeadLetterFinder _deadLetters = new(client);
+    private readonly DeadLetterFinder _deadLetters = new(client, warn);
     private Dictionary<string, int> _minInSync = [];
     private BrokerId[] _silent = [];
     private List<(BrokerId Broker, string Directory)> _full = [];
@@ -53,6 +53,7 @@ internal sealed class ClusterReader(KafkaClient client, Action<Action<ClusterHis
         catch (Exception e) // After an error of any type, the next reading may succeed. The caller shows the error.
         {
             failure = e is OperationCanceledException ? "The brokers did not respond in time." : e.Message;
+            if (e is not (OperationCanceledException or KafkaException or IOException or TimeoutException)) warn(e.ToString());
         }
         update(history => history.Failure = failure);
         return failure;

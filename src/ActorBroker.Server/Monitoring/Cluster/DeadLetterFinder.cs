@@ -7,7 +7,8 @@ namespace ActorBroker.Server.Monitoring;
 
 /// <summary>Finds the dead-letter topics in repeated readings. No config marks those of applications, so each topic is examined once, when
 /// it first has records. This class is not thread-safe.</summary>
-internal sealed class DeadLetterFinder(KafkaClient client)
+/// <param name="warn">Gets the reason why a topic can't be examined.</param>
+internal sealed class DeadLetterFinder(KafkaClient client, Action<string> warn)
 {
     private readonly Dictionary<TopicId, bool> _hasLetters = [];
 
@@ -20,16 +21,21 @@ internal sealed class DeadLetterFinder(KafkaClient client)
 
         // AMQP applications also use dead letters for delays and retries, so those in a queue count as its backlog instead.
         var candidates = logs.Topics.Values.Where(topic => !topic.IsInternal && topic.Kind != TopicKind.Queue)
-            .Where(topic => RangesOf(topic).Any(log => log?.Start < log?.End)).ToList();
+            .Where(topic => logs.RangesOf(topic).Any(log => log?.Start < log?.End)).ToList();
         if (candidates.Count == 0) return ([], []);
 
         // A request to a leader that does not respond would be retried until the whole reading times out.
-        var unexamined = candidates.Where(topic => !_hasLetters.ContainsKey(topic.TopicId) && RangesOf(topic).All(log => log is not null));
+        var unexamined = candidates
+            .Where(topic => !_hasLetters.ContainsKey(topic.TopicId) && logs.RangesOf(topic).All(log => log is not null));
         var started = client.Options.Time.GetTimestamp();
         foreach (var topic in unexamined.ToList())
         {
             var isKnown = true;
-            var hasLetters = await DeadLetterTopics.HasLettersAsync(client, topic.Name!, _ => isKnown = false, cancellation);
+            var hasLetters = await DeadLetterTopics.HasLettersAsync(client, topic.Name!, reason =>
+            {
+                isKnown = false;
+                warn(reason);
+            }, cancellation);
             if (isKnown) _hasLetters[topic.TopicId] = hasLetters;
             if (client.Options.Time.GetElapsedTime(started) >= maxTime) break;
         }
@@ -39,8 +45,5 @@ internal sealed class DeadLetterFinder(KafkaClient client)
             .. candidates.Where(topic => _hasLetters.GetValueOrDefault(topic.TopicId)).Select(topic => topic.Name!),
         ];
         return (found, [.. candidates.Where(topic => !_hasLetters.ContainsKey(topic.TopicId)).Select(topic => topic.Name!).Except(found)]);
-
-        IEnumerable<LogRange?> RangesOf(MetadataResponse.Topic topic) =>
-            topic.Partitions.Select(partition => logs.Of(new(topic.Name!, partition.Index)));
     }
 }

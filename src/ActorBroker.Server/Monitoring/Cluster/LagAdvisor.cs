@@ -25,7 +25,7 @@ internal static class LagAdvisor
     /// <summary>A value is much larger than others if it exceeds them by this factor.</summary>
     private const int Much = 4;
 
-    /// <summary>A younger lag needs no advice.</summary>
+    /// <summary>A lag below this threshold needs no advice.</summary>
     private static readonly TimeSpan MinLag = TimeSpan.FromSeconds(10);
 
     /// <summary>Much longer than the usual interval of automatic commits.</summary>
@@ -130,7 +130,7 @@ internal static class LagAdvisor
         if (others.Count == 0 || worst.Arriving < 1 || worst.Arriving <= Much * others.Average(p => p.Arriving)) return null;
         return new(
             $"{worst.Id} receives {worst.Arriving:F0} records/s, and the other partitions {others.Average(p => p.Arriving):F0} on "
-            + "average: many records have the same key. Use a key with more values, or none.", Partition: worst.Id);
+            + "average: many records have the same key. Use a key with higher cardinality, or no key.", Partition: worst.Id);
     }
 
     private static Advice MoreConsumers(int members, int partitions, string topic, int topicPartitions) => members < partitions

@@ -4,7 +4,7 @@ using ActorBroker.Core.Configs;
 namespace ActorBroker.Server.Monitoring;
 
 /// <summary>The operator's settings for what counts as a problem.</summary>
-/// <param name="LagThreshold">The age of a waiting record from which its consumer is behind.</param>
+/// <param name="LagThreshold">A consumer is behind when its oldest unprocessed record is at least this old.</param>
 /// <param name="Excluded">The keys of consumers whose lag is not a problem. An entry that ends with <c>*</c> is a prefix.</param>
 internal sealed record ProblemRules(TimeSpan LagThreshold, string[] Excluded)
 {

@@ -14,9 +14,7 @@ internal sealed class TopicHistory(MetadataResponse.Topic metadata)
     public string DisplayName =>
         Metadata is { Kind: TopicKind.Queue or TopicKind.ExchangeInbox, Owner.Length: > 0 } ? Metadata.Owner : Name;
 
-    /// <summary>True for bookkeeping, and for copies of records that another topic already counts. Totals leave these out.</summary>
-    public bool IsInternal =>
-        Metadata.IsInternal || Metadata.Kind is TopicKind.Internal or TopicKind.DelayLog or TopicKind.Changelog or TopicKind.Repartition;
+    public bool IsInternal => IsInternalTopic(Metadata);
 
     public int MinInSync { get; private set; }
 
@@ -40,6 +38,10 @@ internal sealed class TopicHistory(MetadataResponse.Topic metadata)
 
     /// <summary>In a dead-letter topic, the records that were neither redriven nor discarded. Null if that is not known yet.</summary>
     public long? DeadLetters { get; set; }
+
+    /// <summary>True for bookkeeping, and for copies of records that another topic already counts. Totals leave these out.</summary>
+    public static bool IsInternalTopic(MetadataResponse.Topic topic) =>
+        topic.IsInternal || topic.Kind is TopicKind.Internal or TopicKind.DelayLog or TopicKind.Changelog or TopicKind.Repartition;
 
     public void Update(MetadataResponse.Topic topic, int minInSync)
     {

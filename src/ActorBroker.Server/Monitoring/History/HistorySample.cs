@@ -6,7 +6,7 @@ using ActorBroker.Client.Admin;
 namespace ActorBroker.Server.Monitoring;
 
 /// <summary>The name of one figure over time.</summary>
-/// <param name="IsRate">True if the mean stands for several values. Otherwise the maximum does, so that no peak of a lag is lost.</param>
+/// <param name="IsRate">True if values are downsampled by their mean. Otherwise the maximum is used, to keep lag spikes.</param>
 internal readonly record struct SeriesName(string Text, bool IsRate)
 {
     public static SeriesName ClusterRate => new("rate", IsRate: true);

@@ -22,7 +22,7 @@ internal sealed record BrokerQueries(KafkaClient Client, TimeSpan Timeout, Actio
         }
         catch (Exception e) when (e is IOException or TimeoutException or KafkaException)
         {
-            Warn($"broker {broker} did not respond: {e.Message}");
+            Warn($"a request to broker {broker} failed: {e.Message}");
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {

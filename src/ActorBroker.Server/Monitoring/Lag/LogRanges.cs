@@ -1,4 +1,5 @@
 using ActorBroker.Client;
+using ActorBroker.Client.Connections;
 using ActorBroker.Client.Consuming;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
@@ -14,10 +15,28 @@ internal readonly record struct LogRange(long Start, long End);
 internal sealed record LogRanges(
     IReadOnlyDictionary<string, MetadataResponse.Topic> Topics, IReadOnlyDictionary<TopicPartition, LogRange> Known)
 {
+    private static readonly TimeSpan FilterTimeout = TimeSpan.FromSeconds(5);
+
     /// <summary>True if only partitions without a leader are missing.</summary>
     public bool HasAllLeaders => Known.Count == Topics.Values.Sum(topic => topic.Partitions.Count(each => !each.LeaderId.IsNone));
 
     public LogRange? Of(TopicPartition partition) => Known.TryGetValue(partition, out var range) ? range : null;
+
+    /// <summary>The range of each partition of a topic, or null where it is unknown.</summary>
+    public IEnumerable<LogRange?> RangesOf(MetadataResponse.Topic topic) =>
+        topic.Partitions.Select(partition => Of(new(topic.Name!, partition.Index)));
+
+    /// <summary>Returns the names of the topics that are not known to be empty, with two requests per broker.</summary>
+    /// <remarks>It reports no failure. The affected topics stay in the result, so the caller retries or fails when it reads
+    /// them.</remarks>
+    public static async Task<HashSet<string>> WithoutEmptyAsync(
+        KafkaClient client, IEnumerable<MetadataResponse.Topic> topics, CancellationToken cancellation)
+    {
+        var logs = await ReadAsync(new(client, FilterTimeout, Warn: _ => { }), topics, skipped: [], cancellation);
+        return [.. logs.Topics.Values.Where(MayHaveRecords).Select(topic => topic.Name!)];
+
+        bool MayHaveRecords(MetadataResponse.Topic topic) => logs.RangesOf(topic).Any(log => log is null || log?.Start < log?.End);
+    }
 
     /// <param name="skipped">Brokers that are known not to respond.</param>
     public static async Task<LogRanges> ReadAsync(

@@ -8,11 +8,10 @@ namespace ActorBroker.Server.Web.Dashboard;
 internal static class DashboardCommands
 {
     private const string LetterFilters = "--vhost --origin --group --reason --key --since --until --offsets --cause";
-    private const string OffsetTargets =
-        "--topic --to-earliest --to-latest --to-current --to-offset --to-datetime --by-duration --shift-by --execute";
+    private const string OffsetTargets = "--topic --to-earliest --to-latest --to-offset --to-datetime --shift-by --execute";
     private const string AclResources = "--topic --group --transactional-id --cluster";
     private const string AclEntries = $"{AclResources} --resource-pattern-type --operation "
-        + "--allow-principal --deny-principal --allow-host --deny-host --producer --consumer";
+        + "--allow-principal --deny-principal --allow-host --deny-host";
     private const string QuotaEntities = "--user --user-defaults --client-id --client-defaults --ip --ip-defaults";
 
     /// <summary>The commands that change nothing with any of their listed flags.</summary>
@@ -52,22 +51,22 @@ internal static class DashboardCommands
         ["groups delete"] = "",
         ["groups reset-offsets"] = $"{OffsetTargets} --all-topics --dry-run",
         ["log accept-loss"] = "--all --partition --execute",
-        ["produce"] = "--input-format --partition --key --header",
+        ["produce"] = "--input-format --partition",
         ["queues declare"] = "--vhost --argument",
         ["queues delete"] = "--vhost",
         ["queues move"] = "--vhost --max-messages",
-        ["queues publish"] = "--vhost --exchange --header",
+        ["queues publish"] = "--vhost --header",
         ["queues purge"] = "--vhost",
         ["quotas alter"] = $"{QuotaEntities} --add --delete",
         ["sinks delete"] = "",
         ["sinks reset-offsets"] = OffsetTargets,
         ["streams reset"] = "--step --execute",
-        ["topics alter"] = "--partitions --replication-factor --throttle --config --delete-config",
+        ["topics alter"] = "--partitions --replication-factor",
         ["topics create"] = "--partitions --replication-factor --config",
         ["topics delete"] = "",
         ["topics delete-records"] = "--partition --all --before-offset --before-time --execute",
-        ["topics elect-leaders"] = "--partition --election-type",
-        ["topics reassign"] = "--partition --replica-assignment --cancel --throttle",
+        ["topics elect-leaders"] = "--partition",
+        ["topics reassign"] = "--partition --replica-assignment --cancel",
         ["users delete"] = "",
         ["users set"] = "",
     };

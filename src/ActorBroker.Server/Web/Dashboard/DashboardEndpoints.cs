@@ -60,6 +60,7 @@ internal static class DashboardEndpoints
             return Results.Ok(observer.Read(history => history.Topics.Values.Where(topic => !topic.IsInternal)
                 .Select(topic => topic.Name).Order(StringComparer.Ordinal).ToArray()));
         });
+        api.MapGet("/topics-to-search", (SearchPages searches, CancellationToken cancellation) => searches.TopicsAsync(cancellation));
         api.MapGet("/records", async (string topic, int? partition, string? from, int? take, RecordPages pages, CancellationToken token) =>
         {
             var count = Math.Clamp(take ?? 100, 1, RecordPages.MaxRecords);

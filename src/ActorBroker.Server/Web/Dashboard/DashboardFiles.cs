@@ -11,7 +11,7 @@ internal static class DashboardFiles
 {
     private const string Prefix = "dashboard/";
 
-    /// <summary>Only files of this server run, no text becomes markup or script, and no page of another site can contain the
+    /// <summary>Allows only this server's scripts, blocks text from becoming markup or script, and keeps other sites from framing the
     /// dashboard.</summary>
     private const string SecurityPolicy =
         "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; base-uri 'none'; "

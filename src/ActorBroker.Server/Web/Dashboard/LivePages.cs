@@ -86,11 +86,12 @@ internal sealed class LivePages(KafkaClient client, ClusterObserver observer, Em
     {
         var missing = $"Consumer '{key}' does not exist, or you may not describe it.";
         var admin = new GroupAdmin(client);
-        var isGroup = observer.Read(history => history.Consumers.GetValueOrDefault(key)?.Consumer.IsGroup == true);
+        // The key differs from the ID if the ID looks like the key of another kind of consumer.
+        var id = observer.Read(history => history.Consumers.GetValueOrDefault(key)?.Consumer is { IsGroup: true } each ? each.Name : null);
         try
         {
-            var described = isGroup ? await admin.DescribeAsync(key, CancellationToken.None) : null;
-            var rebalances = isGroup ? await admin.HistoryAsync(key, CancellationToken.None) : [];
+            var described = id is not null ? await admin.DescribeAsync(id, CancellationToken.None) : null;
+            var rebalances = id is not null ? await admin.HistoryAsync(id, CancellationToken.None) : [];
             return await Read(
                 (history, rows) => history.Consumers.TryGetValue(key, out var consumer)
                     ? rows.Consumers.Details(consumer, described, rebalances, query)

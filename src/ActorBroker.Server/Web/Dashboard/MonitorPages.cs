@@ -38,12 +38,12 @@ internal sealed class MonitorPages(KafkaClient client, ClusterObserver observer,
         if (monitor?.History is not { } files)
             throw new BadHttpRequestException("The history is disabled (monitor.history.bytes).", StatusCodes.Status404NotFound);
         if (!(hours > 0 && hours <= HistoryFiles.Length.TotalHours))
-            throw new UsageException($"The history covers more than 0 and at most {HistoryFiles.Length.TotalHours} hours.");
+            throw new UsageException($"The number of hours must be greater than 0 and at most {HistoryFiles.Length.TotalHours}.");
         var series = await SeriesAsync(topic, consumer, cancellation);
 
         var nowMs = client.Options.Time.GetUtcNow().ToUnixTimeMilliseconds();
         if (!await Reading.WaitAsync(ReadTimeout, cancellation)) throw new TimeoutException("The disk with the history is busy.");
-        // The thread keeps the turn until the disk has responded, even if the browser has gone.
+        // The thread holds the semaphore until the read completes, even if the browser has disconnected.
         var reading = Task.Factory.StartNew(ReadCharts, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         return await reading.WaitAsync(ReadTimeout, cancellation);
 

@@ -45,7 +45,7 @@ internal static class PageRows
     /// <param name="Kind">The kind of a managed topic, or null for a plain topic.</param>
     /// <param name="DelayLog">The internal topic in which its delayed records wait, if any do.</param>
     public sealed record Topic(
-        string Name, bool IsInternal, int Partitions, int Replicas, string? Problem, double? PerSecond, double[] Rates, long? Bytes,
+        string Name, int Partitions, int Replicas, string? Problem, double? PerSecond, double[] Rates, long? Bytes,
         long? LastRecord, int Groups, Bounds? Lag, long? Waiting, long? DeadLetters, string? Kind, string? Owner, string DisplayName,
         string? DelayLog);
 

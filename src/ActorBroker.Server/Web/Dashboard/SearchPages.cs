@@ -1,8 +1,10 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using ActorBroker.Client;
+using ActorBroker.Client.Admin;
 using ActorBroker.Client.Connections;
 using ActorBroker.Core.Configs;
+using ActorBroker.Server.Monitoring;
 using ActorBroker.Server.Records;
 
 namespace ActorBroker.Server.Web.Dashboard;
@@ -59,6 +61,18 @@ internal sealed class SearchPages(KafkaClient client, EmbeddedBroker broker, Rec
         {
             if (Interlocked.Decrement(ref _searches) == 0) Interlocked.Decrement(ref _users);
         }
+    }
+
+    /// <summary>The topics that a search of all topics has to read. The offsets are current, so it misses no recent record.</summary>
+    public async Task<string[]> TopicsAsync(CancellationToken cancellation)
+    {
+        HashSet<string> names = [];
+        await InTurnAsync(async () =>
+        {
+            var topics = await new TopicAdmin(client).AllAsync(cancellation);
+            names = await LogRanges.WithoutEmptyAsync(client, topics.Where(topic => !TopicHistory.IsInternalTopic(topic)), cancellation);
+        }, cancellation);
+        return [.. names.Order(StringComparer.Ordinal)];
     }
 
     public void Dispose() => _turn.Dispose();

@@ -36,7 +36,7 @@ internal sealed class TopicRows(ClusterHistory history, ConsumerRows consumers)
     }
 
     public static PageRows.Topic RowOf(TopicHistory topic) => new(
-        topic.Name, topic.IsInternal, topic.Partitions.Count, topic.Partitions.Max(each => (int?)each.Metadata.ReplicaNodes.Length) ?? 0,
+        topic.Name, topic.Partitions.Count, topic.Partitions.Max(each => (int?)each.Metadata.ReplicaNodes.Length) ?? 0,
         ProblemsBySeverity[SeverityOf(topic)], topic.Rate, topic.Appended.Rates, topic.SizeBytes, LastRecordOf(topic), topic.Readers.Count,
         LagOf(topic) is { } lag ? ConsumerRows.BoundsOf(lag) : null, topic.Waiting, topic.DeadLetters,
         topic.Metadata.Kind == TopicKind.Plain ? null : topic.Metadata.Kind.Name(),

@@ -22,7 +22,7 @@ internal sealed class GroupMetrics : IAsyncDisposable
     /// value.</summary>
     private static readonly TimeSpan LongestRequests = TimeSpan.FromSeconds(2);
 
-    /// <summary>For the lag of a share group, this broker itself waits for other leaders. One that hangs must not cost the metrics of all
+    /// <summary>For the lag of a share group, this broker itself waits for other leaders. A hung leader must not block the metrics of all
     /// groups.</summary>
     private static readonly TimeSpan LongestOwnRequests = TimeSpan.FromSeconds(10);
 

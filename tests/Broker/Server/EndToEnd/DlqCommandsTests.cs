@@ -104,7 +104,7 @@ public sealed class DlqCommandsTests(RunningBroker broker) : IClassFixture<Runni
         await broker.RunAsync("topics create queue --partitions 1 --config retention.consumed=true");
         await broker.RunAsync("dlq redrive queue");
         await broker.RunAsync("produce queue", "a job\n");
-        Assert.Contains("queue is no dead-letter topic", await broker.FailAsync("dlq redrive queue"), StringComparison.Ordinal);
+        Assert.Contains("queue is not a dead-letter topic", await broker.FailAsync("dlq redrive queue"), StringComparison.Ordinal);
         Assert.DoesNotContain("queue", (await broker.RunAsync("groups describe --all-groups")).Out, StringComparison.Ordinal);
     }
 

@@ -32,6 +32,17 @@ public sealed class AccessTests(WebFixture web) : IClassFixture<WebFixture>
     }
 
     [Theory]
+    [InlineData("cross-site", HttpStatusCode.Forbidden)]
+    [InlineData("same-site", HttpStatusCode.Forbidden)]
+    [InlineData("same-origin", HttpStatusCode.OK)]
+    public async Task Only_the_dashboard_itself_can_make_a_browser_start_queries(string site, HttpStatusCode status)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Get, "/api/dashboard/topics") { Headers = { { "Sec-Fetch-Site", site } } };
+        using var response = await web.Http.SendAsync(request);
+        Assert.Equal(status, response.StatusCode);
+    }
+
+    [Theory]
     [InlineData("GET", "/metrics", "broker1", true)]
     [InlineData("GET", "/healthz/ready", "broker1", true)]
     [InlineData("GET", "/api/topics", "broker1", false)]

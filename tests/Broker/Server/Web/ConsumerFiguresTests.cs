@@ -34,6 +34,16 @@ public sealed class ConsumerFiguresTests(WebFixture web) : IClassFixture<WebFixt
             new(web.Client, "g"), Committer.NoMember, new Dictionary<TopicPartition, Offset> { [partition] = new(offset) }, default);
     }
 
+    /// <summary>The page's key is "group:sink:odd", and a group with that ID does not exist.</summary>
+    [Fact]
+    public async Task A_group_whose_ID_looks_like_a_sink_has_its_own_page()
+    {
+        await FillAsync("odd-topic", partitions: 1, each: 3);
+        await web.RunAsync("", "groups", "reset-offsets", "sink:odd", "--topic", "odd-topic", "--to-earliest", "--execute");
+        var page = await web.Http.UntilPageAsync("group?name=group:sink:odd", data => (long?)data["group"]!["lag"] == 3);
+        Assert.Equal("sink:odd", (string?)page["group"]!["label"]);
+    }
+
     [Fact]
     public async Task A_share_group_does_not_count_the_records_that_it_finished_out_of_order()
     {
@@ -72,6 +82,7 @@ public sealed class ConsumerFiguresTests(WebFixture web) : IClassFixture<WebFixt
         await ProduceAsync("clicks", partitions: 1, each: 12);
         await AssertGroupAsync("shop-counts", "stream step", "clicks", lag: 12);
         Assert.Equal(12, (long)(await web.QueryAsync("streams describe shop"))[0]!["lag"]!);
+        Assert.DoesNotContain("shop-counts", await web.Http.GetStringAsync("/api/dashboard/topics-to-search")); // Its changelog.
     }
 
     [Fact]

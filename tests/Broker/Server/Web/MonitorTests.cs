@@ -126,11 +126,13 @@ public sealed class MonitorTests : IAsyncLifetime
         Assert.Equal("firing", Assert.Single(_received).Status);
     }
 
-    [Fact]
-    public async Task A_corrupt_alarm_file_does_not_stop_the_alarms()
+    [Theory]
+    [InlineData("[null,{")]
+    [InlineData("[null]")]
+    public async Task A_corrupt_alarm_file_does_not_stop_the_alarms(string content)
     {
         await using var broker = await StartAsync();
-        await File.WriteAllTextAsync(Path.Combine(_folder.CreateSubdirectory($"{broker.Id}").FullName, "monitor-alarms.json"), "[null,{");
+        await File.WriteAllTextAsync(Path.Combine(_folder.CreateSubdirectory($"{broker.Id}").FullName, "monitor-alarms.json"), content);
         await RunAsync(broker, "produce orders", "a\n");
         await RunAsync(broker, "groups reset-offsets billing --topic orders --to-earliest --execute");
         await using var monitor = Monitor(broker);

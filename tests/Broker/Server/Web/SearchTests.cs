@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json.Nodes;
+using ActorBroker.Client;
 using ActorBroker.Tests.Broker.Server.Support;
 
 namespace ActorBroker.Tests.Broker.Server.Web;
@@ -77,6 +78,34 @@ public sealed class SearchTests(WebFixture web) : IClassFixture<WebFixture>
         var last = (await web.Http.EventsAsync("search?topic=busy&text=missing&to=2023-11-14T22:13:21Z").ToListAsync())[^1];
         Assert.Equal("complete", (string?)last["state"]);
         Assert.InRange((int)last["records"]!, 1_000, 30_000);
+    }
+
+    [Fact]
+    public async Task A_search_that_ends_at_an_open_transaction_is_incomplete()
+    {
+        await web.RunAsync("", "topics", "create", "open", "--partitions", "1");
+        await using var client = await ActorBrokerClient.ConnectAsync($"kafka://{web.Broker.BootstrapServers}");
+        await using var producer = client.CreateTransactionalProducer("open");
+        await using var transaction = await producer.BeginAsync();
+        await transaction.SendAsync(new Record<string>("open", null, "uncommitted"));
+        await UntilAsync(async () => (await SearchAsync("open")).Exit == 1);
+        await web.RunAsync("4711\n", "produce", "open");
+
+        var (exit, io) = await SearchAsync("open 4711");
+        Assert.Equal((1, ""), (exit, io.Out));
+        Assert.Contains("open-0 was not searched from offset 0 on, because a transaction is still open", io.Error);
+    }
+
+    [Fact]
+    public async Task A_search_of_all_topics_skips_only_those_that_are_empty_now()
+    {
+        await web.RunAsync("", "topics", "create", "late", "--partitions", "3");
+        // The offsets are unknown until the replicas have started.
+        await UntilAsync(async () => !(await TopicsAsync()).Contains("late"));
+        await web.RunAsync("4711\n", "produce", "late", "--partition", "2");
+        Assert.Contains("late", await TopicsAsync());
+
+        async Task<string[]> TopicsAsync() => (await web.Http.GetFromJsonAsync<string[]>("/api/dashboard/topics-to-search"))!;
     }
 
     [Fact]

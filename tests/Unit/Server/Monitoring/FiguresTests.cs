@@ -86,6 +86,19 @@ public sealed class FiguresTests
     }
 
     [Fact]
+    public void The_problem_of_a_disk_does_not_end_while_its_broker_is_down()
+    {
+        var problem = Problem.OfDisk("disk-low", new(2), "/data", "The disk is almost full.");
+        _readings.Silent = [new(2)];
+        _readings.Add(LogsOf(), []);
+        Assert.True(_readings.Problems.IsUndecided(problem));
+
+        _readings.Silent = [new(3)];
+        _readings.Add(LogsOf(), []);
+        Assert.False(_readings.Problems.IsUndecided(problem));
+    }
+
+    [Fact]
     public void Internal_topics_are_not_part_of_the_totals()
     {
         for (var second = 1; second <= 20; second++)

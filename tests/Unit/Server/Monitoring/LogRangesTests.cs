@@ -24,7 +24,7 @@ public sealed class LogRangesTests
             Assert.Equal(scrape, errors.Count);
             time.Advance(TimeSpan.FromSeconds(15));
         }
-        Assert.Contains("broker 7 did not respond", Assert.Single(log), StringComparison.Ordinal);
+        Assert.Contains("a request to broker 7 failed", Assert.Single(log), StringComparison.Ordinal);
     }
 
     private sealed class Lines : ConcurrentQueue<string>, ILogger

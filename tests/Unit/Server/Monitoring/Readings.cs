@@ -18,6 +18,9 @@ internal sealed class Readings
     /// <summary>The age of every waiting record.</summary>
     public double? AgeSeconds { get; set; } = 600;
 
+    /// <summary>Other brokers, which do not respond.</summary>
+    public BrokerId[] Silent { get; set; } = [];
+
     public ClusterRows Rows => new(History, Rules, NowMs);
 
     public ClusterProblems Problems => new(History, Rules, NowMs);
@@ -51,7 +54,7 @@ internal sealed class Readings
         NowMs += seconds * 1000L;
         var cluster = new DescribeClusterResponse { ControllerId = new(1) };
         MetadataResponse.Topic[] topics = [.. logs.Topics.Values];
-        History.Add(ClusterHealth.Of(cluster, silent: [], topics, [], [], []), cluster, topics, []);
+        History.Add(ClusterHealth.Of(cluster, Silent, topics, [], [], []), cluster, topics, []);
         History.AddLogs(NowMs, logs);
         History.AddConsumers(NowMs, consumers.Select(each => LagReader.Measure(each, logs, (_, _) => AgeSeconds)), hasAllConsumers);
         History.IsLoaded = true;

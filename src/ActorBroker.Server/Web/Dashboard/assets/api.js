@@ -8,8 +8,9 @@ export async function request(path, body, signal) {
   // The origin leaves out credentials in the page's address, which fetch would reject.
   const response = await fetch(`${location.origin}/api/dashboard/${path}`, options)
     .catch(() => { throw new Error('There is no connection to the broker.'); });
-  const result = await response.json().catch(() => ({}));
-  if (!response.ok) throw new Error(result.detail ?? `The broker responded with status ${response.status}.`);
+  const result = await response.json().catch(() => undefined);
+  if (!response.ok) throw new Error(result?.detail ?? `The broker responded with status ${response.status}.`);
+  if (result === undefined) throw new Error('The response of the broker was incomplete.');
   return result;
 }
 
@@ -51,7 +52,7 @@ export async function query(words) {
   }
 }
 
-/** Returns what a command has printed, or throws that if it has failed. */
+/** Returns a command's output, or throws it as an error if the command failed. */
 function printed({ exitCode, output, errors }) {
   const text = `${output}\n${withoutPrefixes(errors)}`.trim();
   if (exitCode !== 0) throw new Error(text);

@@ -67,7 +67,7 @@ function show() {
   Object.assign(current, view.open ? { stop: view.open(main, at, setStatus), reload() {} } : follow(at, current.results));
 }
 
-/** Renders a page whenever its stream or one of its queries has news. */
+/** Renders a page whenever its stream or one of its queries returns new data. */
 function follow(at, results) {
   const { view } = at;
   let state = {};
@@ -97,10 +97,10 @@ function follow(at, results) {
       const hadData = !!state.data;
       state = JSON.parse(event.data);
       const { data, failure, missing } = state;
-      setStatus(failure ? `${data ? 'Old data' : 'No data'}: ${failure}` : isPaused ? 'paused' : 'live', !failure);
+      setStatus(failure ? `${data ? 'Stale data' : 'No data'}: ${failure}` : isPaused ? 'paused' : 'live', !failure);
       if (data && !hadData && view.queries) load(false);
       render();
-      if (isPaused && (data || missing)) stream.close(); // Another page is read once.
+      if (isPaused && (data || missing)) stream.close(); // While paused, a newly opened page loads only once.
     };
     stream.onerror = () => {
       setStatus('No connection to the broker. Retrying…', false);

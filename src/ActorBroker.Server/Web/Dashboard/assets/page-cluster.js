@@ -33,7 +33,7 @@ const diskTable = brokers => table('Disks', [
   { title: 'Logs', right: true, minor: true, cell: d => bytes(d.logs) },
   { title: 'Largest topics', cell: d => d.largest.length ? d.largest.map((t, i) => [i > 0 && ', ', topicLink(t.name, t.displayName), ' ', el('span.nowrap', null, bytes(t.bytes))]) : '–' },
 ], brokers.flatMap(broker => broker.disks.map(disk => ({ ...disk, broker: broker.id, isOld: broker.state === 'unreachable' }))), null,
-session.isRestricted ? 'Showing disks needs the permission Describe on the cluster.' : 'Loading…');
+session.isRestricted ? 'Viewing disks requires the Describe permission on the cluster.' : 'Loading…');
 
 function clusterPage({ query }, { clusterId, problems, brokers }, { moving, voters }) {
   return [
@@ -79,7 +79,7 @@ export const pages = {
 export const changes = {
   acceptLoss: () => ({
     title: 'Accept data loss', run: 'Accept the loss', confirm: 'accept',
-    loses: 'The records below are given up for good, even if a broker that is down still has them.',
+    loses: 'The records listed below will be permanently discarded, even if a broker that is down still has them.',
     commands: () => [command('log accept-loss', [], { all: true, execute: true })],
     preview: () => command('log accept-loss', [], { all: true }),
   }),

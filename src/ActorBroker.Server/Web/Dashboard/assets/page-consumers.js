@@ -66,7 +66,7 @@ function consumerPage({ name, query }, { group, topics, coordinator, assignor, p
     heading(capitalized(kind), label,
       kind === 'sink' && el('a.button', { href: link('sinks', label) }, 'Options'), kind === 'queue' && el('a.button', { href: group.page }, 'Open the queue'),
       kind !== 'queue' && change('resetOffsets', { kind, name: label, topics, members: group.members }, 'Reset offsets…'),
-      isGroup && change('deleteGroup', { name, topics }, 'Delete…')),
+      isGroup && change('deleteGroup', { name: label, topics }, 'Delete…')),
     (problem || advice.length > 0) && notice(group.isProblem ? 'bad' : 'warn', problem && el('p', null, problem),
       advice.length > 0 && [el('h2', null, 'Suggestions'), el('ul', null, advice.map(adviceItem))]),
     figures([

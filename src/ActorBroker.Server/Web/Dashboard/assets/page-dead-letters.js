@@ -91,7 +91,7 @@ function discard({ source, flags }) {
   const words = withFlags(command('dlq discard', [source]), ...flags);
   return {
     title: 'Discard dead letters', run: 'Discard', commands: () => [words], preview: () => withFlags(words, '--dry-run'),
-    loses: 'These records will never be processed. A queue deletes them; a topic keeps them until its retention ends, but no longer offers them.',
+    loses: 'These records will never be processed. A queue deletes them; a topic keeps them until retention deletes them, but they can no longer be redriven.',
   };
 }
 

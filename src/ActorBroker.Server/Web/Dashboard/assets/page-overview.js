@@ -47,10 +47,10 @@ export const pages = {
     live: 'alarms',
     render: (_, { webhooks, alarms, isSender, deliveredMs, failure }) => [
       heading(null, 'Alarms', change('setLagRules', {}, 'Change lag rules…')),
-      failure && notice('bad', el('p', null, `The last notification was not delivered: ${failure}`)),
+      failure && notice('bad', el('p', null, `The last notification did not reach every webhook: ${failure}`)),
       note('A problem becomes an alarm when it is seen in two consecutive checks, even if no dashboard is open. ',
         webhooks.length
-          ? ['Its start and its end are posted to ', webhooks.map((origin, i) => [i > 0 && ', ', code(origin)]), isSender ? ' by this broker.' : ' by the running broker with the lowest id.',
+          ? ['Notifications for firing and resolved alarms are posted to ', webhooks.map((origin, i) => [i > 0 && ', ', code(origin)]), isSender ? ' by this broker.' : ' by the running broker with the lowest id.',
             deliveredMs && ` This broker last delivered a notification ${ago(deliveredMs)}.`]
           : ['To be notified, set ', code('alarms.webhook.url'), ' in the configuration of the brokers.']),
       table('Active alarms', [
@@ -68,7 +68,7 @@ export const changes = {
     fields: {
       rule: { label: 'Rule', options: [['threshold', 'How long a record may wait'], ['excluded', 'Consumers whose lag is not a problem']] },
       minutes: { label: 'Minutes', type: 'number', min: 0.1, step: 'any', value: '5', required: true, when: v => v.rule === 'threshold' },
-      names: { label: 'The whole list; * matches any suffix', placeholder: 'nightly-report, test-*, queue:parked', when: v => v.rule === 'excluded' },
+      names: { label: 'Consumers (replaces the current list; * matches any suffix)', placeholder: 'nightly-report, test-*, queue:parked', when: v => v.rule === 'excluded' },
     },
     commands: v => [command('configs alter', ['broker'], v.rule === 'threshold' ? { add: `alarms.lag.threshold.ms=${Math.round(v.minutes * 60000)}` }
       : v.names.trim() ? { add: `alarms.lag.excluded.consumers=[${v.names}]` } : { delete: 'alarms.lag.excluded.consumers' })],

@@ -62,7 +62,7 @@ export const pages = {
       heading(null, 'Queues', change('declareQueue', {}, 'New queue…')),
       el('div.tools', null, filter(query)),
       table(count(list.matches, 'queue') + (query.sort ? '' : ' (oldest backlog first)'), queueColumns, list.rows, query,
-        query.filter ? `No queue contains '${query.filter}'.` : 'There are no queues yet.'),
+        query.filter ? `No queue name contains '${query.filter}'.` : 'There are no queues yet.'),
       pager(list, query),
     ],
   },
@@ -118,7 +118,7 @@ export const changes = {
   }),
   purgeQueue: ({ label, host, ready }) => ({
     title: `Purge queue ${label}`, run: 'Purge', confirm: label,
-    loses: `${waiting(ready)} will be discarded, and any that arrive before you confirm. This cannot be undone.`,
+    loses: `${waiting(ready)} will be discarded, along with any that arrive before you confirm. This cannot be undone.`,
     commands: () => [command('queues purge', [label], { vhost: vhost(host) })],
   }),
   deleteQueue: ({ label, host, ready }) => ({

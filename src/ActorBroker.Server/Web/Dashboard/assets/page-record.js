@@ -37,9 +37,10 @@ const textOf = ({ format, text, isTruncated }) =>
 
 function copyButton(label, text, element) {
   const button = el('button', { type: 'button', click: async () => {
-    if (navigator.clipboard) await navigator.clipboard.writeText(text());
-    else getSelection().selectAllChildren(element); // Without HTTPS, browsers let only pages of this machine copy.
-    button.textContent = navigator.clipboard ? 'Copied' : 'Selected: press Ctrl+C';
+    // The clipboard API requires HTTPS or localhost, and the browser may deny it.
+    const isCopied = await navigator.clipboard?.writeText(text()).then(() => true, () => false);
+    if (!isCopied) getSelection().selectAllChildren(element);
+    button.textContent = isCopied ? 'Copied' : 'Selected: press Ctrl+C';
   } }, label);
   return button;
 }

@@ -7,7 +7,7 @@ import { anchor, change, code, commandHint, heading, link, notice, recordLink } 
 const maxRows = 500;
 const matchesPerRun = 100;
 
-/** The broker has detected the format. One that is not text gets its name, so that a number is not mistaken for digits. */
+/** The broker has detected the format. Binary formats are labeled, so that a binary number is not mistaken for text. */
 export const preview = field => field === null ? el('i.quiet', null, 'null')
   : [field.format !== 'text' && field.format !== 'json' && el('span.format', null, field.format), field.text, field.isTruncated && '…'];
 
@@ -45,7 +45,6 @@ function open(page, { name: topic, query }, setStatus) {
   const rows = el('tbody', null);
   const results = el('div.scroll', { hidden: true, tabindex: 0, role: 'group', 'aria-label': 'Records' }, el('table.records', null, el('thead', null, el('tr', null,
     [[topic ? 'Partition @ offset' : 'Topic-partition @ offset'], ['Time (UTC)', 'minor'], ['Key'], ['Value and headers'], ['Size', 'right minor']].map(([title, style]) => el('th', { scope: 'col', class: style }, title)))), rows));
-  const allTopics = request('topics');
   let stream = null;
   /** Counts what the person has asked for, so that a late response is ignored. */
   let asked = 0;
@@ -148,10 +147,17 @@ function open(page, { name: topic, query }, setStatus) {
     if (!isSearch) return topic ? browse(query.from) : report('Choose a topic to browse, or enter what to find in all topics.');
     const mine = stop();
     rows.replaceChildren();
-    const topics = topic ? [topic] : await allTopics.catch(error => warn([error.message]) ?? []);
-    if (mine !== asked) return;
-    if (topics.length) search({ topics, total: topics.length, from: query.from, matches: 0, records: 0, bytes: 0, gaps: [] });
-    else report('There are no topics to search.');
+    report('Searching…');
+    try {
+      const topics = topic ? [topic] : await request('topics-to-search');
+      if (mine !== asked) return;
+      if (topics.length) search({ topics, total: topics.length, from: query.from, matches: 0, records: 0, bytes: 0, gaps: [] });
+      else report('There are no topics with records to search.');
+    } catch (error) {
+      if (mine !== asked) return;
+      warn([error.message]);
+      report('');
+    }
   }
 
   form.addEventListener('submit', event => {
@@ -161,8 +167,8 @@ function open(page, { name: topic, query }, setStatus) {
     if (address === location.hash) start();
     else location.hash = address;
   });
-  // The suggestions are a convenience, and a search of all topics reports the same failure.
-  allTopics.then(all => names.append(...all.slice(0, 2000).map(value => el('option', { value }))), () => names.remove());
+  // The suggestions are a convenience. If the broker is unavailable, browsing and searching report it.
+  request('topics').then(all => names.append(...all.slice(0, 2000).map(value => el('option', { value }))), () => names.remove());
 
   const { text, path, ignoreCase } = query;
   // A link can have any parameters, and must not add flags to a command that a person may copy.

@@ -145,7 +145,7 @@ export const changes = {
     title: 'Set a quota', run: 'Set',
     fields: {
       kind: { label: 'For', options: [['user', 'a user'], ['clientId', 'a client id'], ['ip', 'an address']] },
-      name: { label: 'Name', placeholder: 'each one without a quota of its own' },
+      name: { label: 'Name', placeholder: 'leave empty to set the default quota' },
       quota: { label: 'Quota', when: v => v.kind !== 'ip', options: [['producer_byte_rate', 'bytes produced per second'], ['consumer_byte_rate', 'bytes consumed per second'],
         ['request_percentage', 'percent of a thread'], ['controller_mutation_rate', 'partitions created or deleted per second']] },
       value: { label: 'Limit on each broker; for an address, new connections per second', type: 'number', min: 0, step: 'any', required: true },

@@ -67,7 +67,7 @@ export const pages = {
       heading(null, 'Topics', change('createTopic', {}, 'New topic…')),
       el('div.tools', null, filter(query), toggle(query, 'internal', 'Show internal topics')),
       table(count(list.matches, 'topic') + (query.sort ? '' : ' (problems first)'), topicColumns, list.rows, query,
-        query.filter ? `No topic contains '${query.filter}'.` : 'There are no topics yet.'),
+        query.filter ? `No topic name contains '${query.filter}'.` : 'There are no topics yet.'),
       pager(list, query),
     ],
   },
@@ -120,7 +120,7 @@ export const changes = {
   setReplicas: ({ topic, replicas }) => ({
     title: `Change the replication factor of ${topic}`, run: 'Save',
     note: 'New replicas are copied in the background.',
-    loses: replicas > 1 && `A factor below ${replicas} deletes copies of the records, so that fewer failures can lose them.`,
+    loses: replicas > 1 && `A factor below ${replicas} deletes replicas, so the topic tolerates fewer broker failures.`,
     fields: { replicas: { label: `Replication factor (now ${replicas})`, ...wholeNumber, min: 1, required: true } },
     commands: v => [command('topics alter', [topic], { 'replication-factor': v.replicas })],
   }),

@@ -19,8 +19,8 @@ export const code = text => el('code', null, text);
 export const note = (...text) => el('p.quiet', null, text);
 
 /** A button that opens the dialog of a change. Updates keep old elements, so it has data instead of a handler. */
-export const change = (name, values, text, style = 'button') =>
-  !session.whyReadOnly && el(style, { type: 'button', 'data-change': name, 'data-with': JSON.stringify(values) }, text);
+export const change = (name, values, text) =>
+  !session.whyReadOnly && el('button', { type: 'button', 'data-change': name, 'data-with': JSON.stringify(values) }, text);
 
 export const actions = (...buttons) => el('span.actions', null, buttons);
 

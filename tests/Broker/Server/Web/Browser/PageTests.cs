@@ -89,7 +89,7 @@ public sealed class PageTests(BrowserFixture browser)
             ("#/topics/hostile", "may not describe"), ("#/record/hostile/0/0", "No ACL allows"),
             ("#/records/hostile?text=img", "incomplete"),
             ("#/records?text=img", "0 results"), ("#/dead-letters", "no pending dead letters"), ("#/clients", "permission"),
-            ("#/cluster", "needs the permission Describe"), ("#/security?view=acls", "permission"), ("#/security", "Check a permission"),
+            ("#/cluster", "Describe permission"), ("#/security?view=acls", "permission"), ("#/security", "Check a permission"),
         ])
         {
             await visit.GoAsync(address);
