@@ -6,7 +6,7 @@ import { answer, badge, change, code, filter, localTable, toggle } from './parts
 
 const sources = {
   DYNAMIC_TOPIC_CONFIG: 'this topic', DYNAMIC_BROKER_CONFIG: 'set for one broker', DYNAMIC_DEFAULT_BROKER_CONFIG: 'set for all brokers',
-  STATIC_BROKER_CONFIG: "broker's configuration", DEFAULT_CONFIG: 'default', DYNAMIC_BROKER_LOGGER_CONFIG: 'running broker',
+  STATIC_BROKER_CONFIG: "broker's configuration", DEFAULT_CONFIG: 'default',
 };
 
 /** A large duration or size in units that people read. */
@@ -26,6 +26,15 @@ export const configTable = (result, query) => [
     { right: true, cell: row => !row.isReadOnly && change('setConfig', row, 'Edit…') },
   ], configs.filter(row => query.changed !== 'true' || row.source !== 'DEFAULT_CONFIG')
     .sort((a, b) => (a.source === 'DEFAULT_CONFIG') - (b.source === 'DEFAULT_CONFIG') || a.config.localeCompare(b.config)), query, 'All configs have their defaults.')),
+];
+
+export const loggerTable = (result, query) => [
+  el('div.tools', null, filter(query, 'Filter loggers')),
+  answer(result, loggers => localTable('Log levels, until the broker restarts', [
+    { title: 'Logger', key: row => row.config, cell: row => code(row.config) },
+    { title: 'Level', cell: row => code(row.value) },
+    { right: true, cell: row => change('setConfig', row, 'Edit…') },
+  ], loggers, query, 'No logger matches.')),
 ];
 
 /** Lowering one of these deletes records. */

@@ -1,6 +1,6 @@
 // Brokers, disks, repairs, reassignments, voters and the configs of a broker.
 import { command, session } from './api.js';
-import { configTable, describeConfigs } from './configs.js';
+import { configTable, describeConfigs, loggerTable } from './configs.js';
 import { wholeNumber } from './dialog.js';
 import { el } from './dom.js';
 import { bytes, isKnown, number, span, unknown } from './format.js';
@@ -72,7 +72,10 @@ export const pages = {
   'cluster/*': {
     title: ({ name }) => `Broker ${name}`,
     queries: ({ name, query }) => ({ configs: describeConfigs(query.view === 'loggers' ? 'broker-logger' : 'broker', name) }),
-    render: ({ name, query }, _, { configs }) => [heading('Broker', name), tabs(query, [['', 'Configs'], ['loggers', 'Log levels']]), configTable(configs, query)],
+    render: ({ name, query }, _, { configs }) => [
+      heading('Broker', name), tabs(query, [['', 'Configs'], ['loggers', 'Log levels']]),
+      (query.view === 'loggers' ? loggerTable : configTable)(configs, query),
+    ],
   },
 };
 

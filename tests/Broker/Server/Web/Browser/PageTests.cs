@@ -44,7 +44,7 @@ public sealed class PageTests(BrowserFixture browser)
         ("#/clients?brokers=true", ["Close…"]),
         ("#/cluster", ["voting", "No replicas are being moved", "orders"]),
         ("#/cluster/2", ["broker.id"]),
-        ("#/cluster/2?view=loggers", ["ActorBroker.Controller"]),
+        ("#/cluster/2?view=loggers", ["ActorBroker.Controller", "until the broker restarts"]),
         ("#/security?user=bob&operation=Write&type=Topic&resource=orders", ["User:alice", "Denied."]),
         ("#/security?view=acls", ["User:bob"]),
         ("#/security?view=users", ["bob"]),
