@@ -58,8 +58,15 @@ internal sealed class OffsetIndex(IndexFile file, Offset baseOffset)
     public static OffsetPosition Decode(ReadOnlySpan<byte> entry, Offset baseOffset) => new(
         baseOffset + BinaryPrimitives.ReadInt32BigEndian(entry), BinaryPrimitives.ReadInt32BigEndian(entry[4..]));
 
-    private OffsetPosition? LastWhere<TCondition>(TCondition condition) where TCondition : struct, ICondition =>
-        CountWhere(condition, file.Count) is > 0 and var count ? this[count - 1] : null;
+    private OffsetPosition? LastWhere<TCondition>(TCondition condition) where TCondition : struct, ICondition
+    {
+        var count = CountWhere(condition, file.Count);
+        if (count == 0) return null;
+        // A failed read yields zeros, which meet any condition, so the count may be too high. The entry may still be readable on its
+        // own and match its batch, and then a reader that started there would skip records.
+        var last = this[count - 1];
+        return condition.Holds(last) ? last : null;
+    }
 
     /// <summary>
     /// How many entries, from the first on, fulfil the condition: a binary search, then one read of the remaining entries. Most

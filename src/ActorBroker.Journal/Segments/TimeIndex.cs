@@ -55,7 +55,9 @@ internal sealed class TimeIndex(IndexFile file, Offset baseOffset)
             if (this[middle].TimestampMs <= timestampMs) low = middle + 1;
             else high = middle;
         }
-        return low > 0 ? this[low - 1] : null;
+        if (low == 0) return null;
+        var last = this[low - 1]; // If the earlier read of this entry failed, it yielded zeros.
+        return last.TimestampMs <= timestampMs ? last : null;
     }
 
     /// <summary>Removes the entries with this or a later offset.</summary>
