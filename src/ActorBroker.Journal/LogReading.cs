@@ -173,7 +173,7 @@ internal static class LogReading
     {
         foreach (var segment in segments.All)
         {
-            if (segment.HighestTimestampMs < timestampMs || Search(log, segment, timestampMs) is not { } found) continue;
+            if (segment.TimestampBoundMs < timestampMs || Search(log, segment, timestampMs) is not { } found) continue;
             // The record that the caller wants may be among the corrupt ones.
             var previous = found.Offset + -1;
             return log.Damage.Contains(previous) ? throw Corrupt(log, log.Damage.FirstFrom(previous) ?? default) : found;

@@ -64,7 +64,9 @@ internal sealed class IndexFile : IDisposable
         Volatile.Write(ref tail.Count, tail.Count + 1);
     }
 
-    /// <summary>Copies entries from <paramref name="first"/> on.</summary>
+    /// <summary>Copies entries from <paramref name="first"/> on. If the index <see cref="IsOnlyHint"/>, missing entries are zeros, and so
+    /// are all entries of a read that fails.</summary>
+    /// <exception cref="LogStorageException">Entries of any other index are missing or unreadable.</exception>
     public void Read(int first, Span<byte> entries)
     {
         var tail = Volatile.Read(ref _tail);
@@ -75,7 +77,10 @@ internal sealed class IndexFile : IDisposable
             try
             {
                 var read = file.ReadBatches(entries[..inFile], (long)first * _entryBytes);
-                entries[read..inFile].Clear(); // Another program may have truncated the file. No batch matches zeros.
+                // Unless the owner has just truncated the index, another program has shortened the file.
+                if (read < inFile && !IsOnlyHint && first + (read / _entryBytes) < FirstInMemory)
+                    throw new LogStorageException(LogStorageFailure.Damaged, Path, $"{Path} has lost entries.");
+                entries[read..inFile].Clear();
             }
             catch (LogStorageException e) when (e.Failure == LogStorageFailure.Damaged && IsOnlyHint)
             {

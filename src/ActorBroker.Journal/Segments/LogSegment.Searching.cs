@@ -61,8 +61,10 @@ internal sealed partial class LogSegment
         try
         {
             Span<byte> buffer = stackalloc byte[BatchCursor.BufferBytes];
-            for (var i = Offsets.CountUpTo(offset); i < Offsets.Count; i++)
-                if (Offsets[i] is { Position: >= 0 } entry
+            var first = Offsets.CountUpTo(offset);
+            // Unreadable entries make the count too high.
+            for (var i = Offsets.File.HasLostEntries ? 0 : first; i < Offsets.Count; i++)
+                if (Offsets[i] is { Position: >= 0 } entry && entry.LastOffset > offset
                     && new BatchCursor(file, entry.Position, SizeBytes, buffer).TryPeek(out var header)
                     && header.LastOffset == entry.LastOffset) return entry.LastOffset;
             return null;
@@ -249,7 +251,10 @@ internal sealed partial class LogSegment
         {
             // Truncation and retention must go on despite unreadable sectors, which reads and the scrubber report.
             Volatile.Write(ref _firstTimestampMs, -1);
-            SetHighest(Times.Last ?? TimestampOffset.None);
+            var last = Times.Last;
+            var isKnown = last is not null && !Times.File.HasLostEntries;
+            Volatile.Write(ref _hasUnknownTimestamps, !isKnown);
+            SetHighest(isKnown ? last!.Value : TimestampOffset.None);
         }
     }
 
@@ -271,9 +276,11 @@ internal sealed partial class LogSegment
                 MarkIndexesDamaged();
             }
         }
+        var isIndexed = highest != TimestampOffset.None;
         while (rest.MoveNext())
             if (rest.Header.MaxTimestampMs > highest.TimestampMs)
                 highest = new(rest.Header.MaxTimestampMs, rest.Header.LastOffset);
+        Volatile.Write(ref _hasUnknownTimestamps, rest.IsBroken && !isIndexed);
         var first = new BatchCursor(file, 0, end, buffer);
         Volatile.Write(ref _firstTimestampMs, first.MoveNext() ? first.Header.MaxTimestampMs : -1);
         // The highest timestamp is set last, because other threads read the first timestamp only when the highest one is known.

@@ -27,6 +27,7 @@ internal sealed partial class LogSegment : ISegmentFacts, IDisposable
     private long _highestTimestampMs = NotLoaded;
     private Offset _highestTimestampOffset;
     private bool _indexesAreDamaged;
+    private bool _hasUnknownTimestamps;
     private bool _isAfterCorruption;
     private bool _isQuarantined;
     private string _suffix;
@@ -120,7 +121,11 @@ internal sealed partial class LogSegment : ISegmentFacts, IDisposable
         }
     }
 
-    public long AgeTimestampMs => HighestTimestampMs is >= 0 and var timestamp ? timestamp : LastWriteMs;
+    /// <summary>Like <see cref="HighestTimestampMs"/>, but at least the time of the last write if damage hides some timestamps.</summary>
+    public long TimestampBoundMs =>
+        HighestTimestampMs is var highest && Volatile.Read(ref _hasUnknownTimestamps) ? Math.Max(highest, LastWriteMs) : highest;
+
+    public long AgeTimestampMs => TimestampBoundMs is >= 0 and var timestamp ? timestamp : LastWriteMs;
 
     /// <summary>Creates the files of an empty segment.</summary>
     /// <param name="suffix">The names of the files end with this suffix.</param>
@@ -254,6 +259,7 @@ internal sealed partial class LogSegment : ISegmentFacts, IDisposable
                 if (batch.MaxTimestampMs > highest.TimestampMs) highest = new(batch.MaxTimestampMs, batch.LastOffset);
                 AddToIndexes(batch, batches.Position, indexIntervalBytes, highest);
             }
+            Volatile.Write(ref _hasUnknownTimestamps, batches.IsBroken);
             SetHighest(highest);
             if (isClosed) Seal();
         }

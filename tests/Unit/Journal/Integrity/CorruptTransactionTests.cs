@@ -37,6 +37,18 @@ public sealed class CorruptTransactionTests
     }
 
     [Fact]
+    public void An_index_that_is_shortened_while_the_log_is_open_fails_reads_until_it_is_rebuilt()
+    {
+        using var log = Filled(_disk, later: 20);
+        using (var file = _disk.Files.Open(_disk.PathOf(0, SegmentName.TransactionIndex), LogFileMode.OpenOrCreate)) file.SetLength(0);
+
+        Assert.Equal(LogStorageFailure.Damaged, Assert.Throws<LogStorageException>(() => AbortedAtStart(log)).Failure);
+        Assert.True(log.Scrub().HasFoundWrongIndex);
+        log.ApplyRetention(TestBatch.Time);
+        Assert.Equal(Producer, Assert.Single(AbortedAtStart(log)!));
+    }
+
+    [Fact]
     public void A_key_is_not_read_until_a_lost_index_is_rebuilt()
     {
         using var log = WithoutIndex(Config with { HasKeyIndex = true });

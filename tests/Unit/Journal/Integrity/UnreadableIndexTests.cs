@@ -1,4 +1,5 @@
 using ActorBroker.Journal;
+using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Segments;
 using ActorBroker.Tests.Unit.Journal.Support;
 
@@ -8,6 +9,7 @@ namespace ActorBroker.Tests.Unit.Journal.Integrity;
 public sealed class UnreadableIndexTests
 {
     private const int Batches = 30;
+    private const int MagicPosition = 16;
     private static readonly LogConfig Config = new() { SegmentBytes = Batches * TestBatch.Of(1).Length, IndexIntervalBytes = 200 };
 
     [Theory]
@@ -40,6 +42,40 @@ public sealed class UnreadableIndexTests
                 Assert.Equal(offset, range.FirstOffset.Value);
             }
         }
+    }
+
+    [Fact]
+    public void A_reader_continues_shortly_after_a_damaged_batch()
+    {
+        foreach (var log in WithEachUnreadableEntry(SegmentName.OffsetIndex))
+            for (var offset = 0; offset < Batches; offset++)
+                Assert.InRange(log.AfterDamage(new(offset)).Value, offset + 1, offset + 8); // Two index intervals.
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_segment_whose_timestamps_are_unknown_neither_expires_nor_is_skipped(bool isLogUnreadable)
+    {
+        var nowMs = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
+        var config = Config with { RetentionMs = TimeSpan.MillisecondsPerDay };
+        var disk = new TestDisk();
+        using (var filled = disk.Open(config))
+        {
+            filled.Append(TestBatch.Of(1, timestampMs: nowMs - (2 * config.RetentionMs)));
+            for (var i = 0; i < Batches; i++) filled.Append(TestBatch.Of(1, timestampMs: nowMs));
+            filled.Close(clean: true);
+        }
+        using var log = disk.OpenClean(config);
+        log.HighWatermark = log.LogEndOffset;
+        var secondBatch = TestBatch.Of(1).Length;
+        disk.Files.MakeUnreadable(disk.PathOf(0, SegmentName.TimeIndex), 0..1);
+        if (isLogUnreadable) disk.Files.MakeUnreadable(disk.PathOf(0), secondBatch..(secondBatch + 1));
+        else disk.Files.FlipBit(disk.PathOf(0), 8 * (secondBatch + MagicPosition));
+
+        Assert.Throws<LogStorageException>(() => log.OffsetForTimestamp(nowMs));
+        log.ApplyRetention(nowMs);
+        Assert.Equal(0, log.LogStartOffset.Value);
     }
 
     private static IEnumerable<PartitionLog> WithEachUnreadableEntry(string index)
