@@ -55,7 +55,9 @@ internal sealed class ServerProcess : IDisposable
     public static ServerProcess Broker(params string[] settings) => Broker(["--no-http"], settings);
 
     /// <summary>Like <see cref="Broker(string[])"/>, with the dashboard and metrics at this port.</summary>
-    public static ServerProcess WithDashboard(int port, params string[] settings) => Broker(["--http", $"127.0.0.1:{port}"], settings);
+    /// <remarks>It logs only warnings, because these benchmarks create thousands of topics and groups.</remarks>
+    public static ServerProcess WithDashboard(int port, params string[] settings) =>
+        Broker(["--http", $"127.0.0.1:{port}", "--log-level", "Warning"], settings);
 
     /// <summary>Starts this program as a bare server.</summary>
     public static ServerProcess Bare(string mode)
@@ -99,12 +101,12 @@ internal sealed class ServerProcess : IDisposable
         _folder.Delete(recursive: true);
     }
 
-    private static ServerProcess Broker(string[] http, string[] settings)
+    private static ServerProcess Broker(string[] flags, string[] settings)
     {
         var folder = Directory.CreateTempSubdirectory("actorbroker-bench-");
         return new(
             Executable,
-            ["serve", .. http, "--data", folder.FullName, "--listen", "127.0.0.1:0",
+            ["serve", .. flags, "--data", folder.FullName, "--listen", "127.0.0.1:0",
                 .. settings.SelectMany(setting => new[] { "--set", setting })],
             folder,
             line => line.StartsWith("ActorBroker ready", StringComparison.Ordinal) ? int.Parse(line[(line.LastIndexOf(':') + 1)..]) : null);
