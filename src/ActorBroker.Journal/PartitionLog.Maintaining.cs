@@ -45,6 +45,7 @@ internal sealed partial class PartitionLog
             // The last segment is deleted first, so that a crash in between leaves no gap.
             DeleteFrom(keep + 1, nowMs, folder);
             Volatile.Write(ref _logEnd, end.Value);
+            UseTransactionIndex(Active, index => index.Truncate(end));
             Active.Truncate(position, end);
             _snapshots.DeleteAbove(end);
             _epochs.Epochs = Epochs.TruncatedTo(end);

@@ -125,14 +125,34 @@ internal sealed partial class PartitionLog
         var segment = repair.Target;
         if (repair.HasMarkers)
             ProducerReplay.Run(_snapshots, upToRepaired, repair.Offsets.To, new ProducerStates(), new(), segment.BaseOffset);
-        if (repair is { LacksBatches: true, Source.Aborted: { } known })
+        if (repair is { LacksBatches: true, Source: { } source }) UseTransactionIndex(source, Merge);
+        segment.FlushIndexes();
+
+        void Merge(TransactionIndex known)
         {
             var all = known.Entries().Concat(segment.Aborted?.Entries() ?? [])
                 .DistinctBy(entry => entry.LastOffset).OrderBy(entry => entry.LastOffset.Value).ToList();
             segment.Aborted?.File.Clear();
             foreach (var entry in all) segment.AddAborted(entry);
         }
-        segment.FlushIndexes();
+    }
+
+    /// <summary>Runs an operation on a segment's transaction index, if it has one. A corrupt index is discarded and rebuilt later, so that
+    /// it does not take the log offline. Until then, transactions are not served to <c>read_committed</c> consumers.</summary>
+    private void UseTransactionIndex(LogSegment segment, Action<TransactionIndex> operation)
+    {
+        if (segment.Aborted is not { } index) return;
+        try
+        {
+            operation(index);
+        }
+        catch (LogStorageException e) when (e.Failure == LogStorageFailure.Damaged)
+        {
+            Log.CheckpointDamaged(_logger, index.File.Path, "it will be rebuilt");
+            Damage.MarkStale(segment.BaseOffset);
+            ReindexingMark.Set(_files, Directory, segment.BaseOffset);
+            index.File.Clear();
+        }
     }
 
     /// <returns>The folder for the discarded segments, or null if the disk is full.</returns>

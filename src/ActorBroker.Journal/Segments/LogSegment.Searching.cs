@@ -251,10 +251,8 @@ internal sealed partial class LogSegment
         {
             // Truncation and retention must go on despite unreadable sectors, which reads and the scrubber report.
             Volatile.Write(ref _firstTimestampMs, -1);
-            var last = Times.Last;
-            var isKnown = last is not null && !Times.File.HasLostEntries;
-            Volatile.Write(ref _hasUnknownTimestamps, !isKnown);
-            SetHighest(isKnown ? last!.Value : TimestampOffset.None);
+            Volatile.Write(ref _hasUnknownTimestamps, true); // The log could not confirm the index entry, which may be corrupt too.
+            SetHighest(Times.Last is { TimestampMs: > 0 } last ? last : TimestampOffset.None);
         }
     }
 

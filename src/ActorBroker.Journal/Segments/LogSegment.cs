@@ -206,7 +206,8 @@ internal sealed partial class LogSegment : ISegmentFacts, IDisposable
         }
     }
 
-    /// <summary>Removes the batches from <paramref name="position"/> on, and their index entries.</summary>
+    /// <summary>Removes the batches from <paramref name="position"/> on, and their index entries. The caller truncates
+    /// <see cref="Aborted"/>, because only the log can rebuild that index if it is corrupt.</summary>
     public void Truncate(long position, Offset nextOffset)
     {
         var file = Acquire();
@@ -218,7 +219,6 @@ internal sealed partial class LogSegment : ISegmentFacts, IDisposable
             Keys.Truncate(position);
             Offsets.Truncate(nextOffset);
             Times.Truncate(nextOffset);
-            Aborted?.Truncate(nextOffset);
             file.SetLength(position);
             file.Flush(); // Otherwise a power cut could bring back a truncated batch before the next records, and the log would look valid.
             _bytesSinceIndexEntry = position - (Offsets.Last?.Position ?? 0);

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using ActorBroker.Journal.Files;
 using ActorBroker.Protocol;
 
 namespace ActorBroker.Journal.Segments;
@@ -22,17 +23,22 @@ internal sealed class TransactionIndex(IndexFile file)
 
     public int Count => file.Count;
 
+    /// <exception cref="LogStorageException">The entry is missing, zeroed or unreadable.</exception>
     public AbortedTransaction this[int entry]
     {
         get
         {
             Span<byte> bytes = stackalloc byte[EntryBytes];
             file.Read(entry, bytes);
-            return new(
+            var aborted = new AbortedTransaction(
                 BinaryPrimitives.ReadInt64BigEndian(bytes[2..]),
                 new(BinaryPrimitives.ReadInt64BigEndian(bytes[10..])),
                 new(BinaryPrimitives.ReadInt64BigEndian(bytes[18..])),
                 new(BinaryPrimitives.ReadInt64BigEndian(bytes[26..])));
+            // A marker follows its records, so it is never at offset 0. Zeros are expected only if the owner has just truncated the index.
+            if (aborted.LastOffset == Offset.Zero && entry < file.FirstInMemory)
+                throw new LogStorageException(LogStorageFailure.Damaged, file.Path, $"Entry {entry} of {file.Path} is zeroed.");
+            return aborted;
         }
     }
 

@@ -40,11 +40,59 @@ public sealed class CorruptTransactionTests
     public void An_index_that_is_shortened_while_the_log_is_open_fails_reads_until_it_is_rebuilt()
     {
         using var log = Filled(_disk, later: 20);
-        using (var file = _disk.Files.Open(_disk.PathOf(0, SegmentName.TransactionIndex), LogFileMode.OpenOrCreate)) file.SetLength(0);
+        _disk.Truncate(_disk.PathOf(0, SegmentName.TransactionIndex), 0);
 
         Assert.Equal(LogStorageFailure.Damaged, Assert.Throws<LogStorageException>(() => AbortedAtStart(log)).Failure);
         Assert.True(log.Scrub().HasFoundWrongIndex);
         log.ApplyRetention(TestBatch.Time);
+        Assert.Equal(Producer, Assert.Single(AbortedAtStart(log)!));
+    }
+
+    [Fact]
+    public void The_hole_that_a_later_entry_leaves_in_a_shortened_index_is_detected_after_a_restart()
+    {
+        using (var filled = Filled(_disk, later: 0)) filled.Close(clean: true);
+        using (var shortened = _disk.OpenClean(Config))
+        {
+            _disk.Truncate(_disk.PathOf(0, SegmentName.TransactionIndex), 0);
+            shortened.Append(Record(2));
+            shortened.Append(new ControlRecord(ControlRecordType.Abort, 3).ToBatch(TestBatch.Time, Producer, producerEpoch: 0));
+            shortened.Close(clean: true);
+        }
+        using var log = _disk.OpenClean(Config);
+
+        Assert.Equal(LogStorageFailure.Damaged, Assert.Throws<LogStorageException>(() => AbortedAtStart(log)).Failure);
+        Assert.True(log.Scrub().HasFoundWrongIndex);
+        log.ApplyRetention(TestBatch.Time);
+        Assert.Equal([Producer, Producer], AbortedAtStart(log)!);
+    }
+
+    [Fact]
+    public void A_truncation_discards_a_shortened_index_which_is_rebuilt_even_after_a_restart()
+    {
+        using (var truncated = Filled(_disk, later: 20))
+        {
+            _disk.Truncate(_disk.PathOf(0, SegmentName.TransactionIndex), 0);
+            Assert.Equal(5, truncated.TruncateTo(new(5), TestBatch.Time).Value);
+            Assert.Null(AbortedAtStart(truncated));
+            truncated.Close(clean: true);
+        }
+        using var log = _disk.OpenClean(Config);
+        log.ApplyRetention(TestBatch.Time);
+        Assert.Equal(Producer, Assert.Single(AbortedAtStart(log)!));
+    }
+
+    [Fact]
+    public void A_shortened_index_does_not_prevent_accepting_the_loss_of_a_batch()
+    {
+        using var log = Filled(_disk, later: 20);
+        _disk.Files.FlipBit(_disk.PathOf(0), 8 * (_disk.Files.ReadAll(_disk.PathOf(0)).Length - 1));
+        log.Scrub();
+        _disk.Truncate(_disk.PathOf(0, SegmentName.TransactionIndex), 0);
+
+        EmptyBatches.ReplaceDamage(log, TestBatch.Time);
+
+        Assert.Empty(log.Corrupt());
         Assert.Equal(Producer, Assert.Single(AbortedAtStart(log)!));
     }
 

@@ -53,9 +53,11 @@ public sealed class UnreadableIndexTests
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void A_segment_whose_timestamps_are_unknown_neither_expires_nor_is_skipped(bool isLogUnreadable)
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public void A_segment_whose_timestamps_are_unknown_neither_expires_nor_is_skipped(bool isLogUnreadable, bool isIndexZeroed)
     {
         var nowMs = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
         var config = Config with { RetentionMs = TimeSpan.MillisecondsPerDay };
@@ -69,7 +71,9 @@ public sealed class UnreadableIndexTests
         using var log = disk.OpenClean(config);
         log.HighWatermark = log.LogEndOffset;
         var secondBatch = TestBatch.Of(1).Length;
-        disk.Files.MakeUnreadable(disk.PathOf(0, SegmentName.TimeIndex), 0..1);
+        var index = disk.PathOf(0, SegmentName.TimeIndex);
+        if (isIndexZeroed) disk.Files.WriteAll(index, new byte[disk.Files.ReadAll(index).Length]);
+        else disk.Files.MakeUnreadable(index, 0..1);
         if (isLogUnreadable) disk.Files.MakeUnreadable(disk.PathOf(0), secondBatch..(secondBatch + 1));
         else disk.Files.FlipBit(disk.PathOf(0), 8 * (secondBatch + MagicPosition));
 
