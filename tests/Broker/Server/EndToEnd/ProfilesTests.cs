@@ -78,7 +78,7 @@ public sealed class ProfilesTests(RunningBroker broker) : IClassFixture<RunningB
     {
         await RunAsync("profiles set far -b far:9092");
         await RunAsync("profiles use far");
-        Assert.Contains("Give --url", (await RunAsync("history", exit: 2)).Error, StringComparison.Ordinal);
+        Assert.Contains("Specify --url", (await RunAsync("history", exit: 2)).Error, StringComparison.Ordinal);
     }
 
     [Fact]
