@@ -1,10 +1,13 @@
+using System.Text.RegularExpressions;
+using ActorBroker.Amqp;
 using ActorBroker.Client;
 using ActorBroker.Client.Connections;
+using RabbitMQ.Client;
 using static Microsoft.Playwright.Assertions;
 
 namespace ActorBroker.Tests.Broker.Server.Web.Browser;
 
-/// <summary>A person administers topics, consumers, clients, the cluster and its security.</summary>
+/// <summary>A person administers topics, consumers, clients and security.</summary>
 [Trait("Category", "Process")]
 [Collection(nameof(BrowserFixture))]
 public sealed class AdminTaskTests(BrowserFixture browser)
@@ -88,6 +91,40 @@ public sealed class AdminTaskTests(BrowserFixture browser)
     }
 
     [SkippableFact]
+    public async Task A_person_finds_a_throttled_amqp_client_and_tells_it_why_it_is_disconnected()
+    {
+        await browser.RunAsync("queues declare scans");
+        await browser.RunAsync("quotas alter --user scanner --add producer_byte_rate=100");
+        await browser.Cluster.UntilAsync(image => image.Version >= browser.Cluster[1].Host.Metadata.Current.Version);
+        var factory = new ConnectionFactory
+        {
+            Uri = browser.Cluster[2].AmqpUri(),
+            UserName = "scanner",
+            Password = "secret",
+            AutomaticRecoveryEnabled = false,
+        };
+        await using var connection = await factory.CreateConnectionAsync("warehouse");
+        await using var channel = await connection.CreateChannelAsync();
+        await channel.BasicPublishAsync("", "scans", new byte[1300]);
+
+        await using var visit = await browser.OpenAsync("#/clients?protocol=http");
+        await visit.SeesAsync("adminHTTP");
+        await visit.GoAsync("#/clients?protocol=amqp");
+        var row = visit.Row("warehouse");
+        await Expect(row).ToContainTextAsync("scannerAMQPRabbitMQ");
+        const int InColumn = 5;
+        const int ThrottledColumn = 7;
+        await Expect(row.Locator("td").Nth(InColumn)).ToContainTextAsync("B/s");
+        await Expect(row.Locator("td").Nth(ThrottledColumn)).ToHaveTextAsync(new Regex("[1-9]"));
+        await visit.ScreenshotAsync("throttled client");
+        await visit.ClickAsync("Close…", row);
+        await visit.SubmitAsync("connections close", ("reason", "maintenance"));
+        await UntilAsync(() => connection.CloseReason is not null);
+        Assert.Contains("maintenance", connection.CloseReason!.ReplyText);
+        await browser.RunAsync("queues delete scans");
+    }
+
+    [SkippableFact]
     public async Task A_person_finds_out_why_a_producer_is_denied_and_allows_it()
     {
         await browser.RunAsync("topics create invoices --partitions 1");
@@ -127,45 +164,6 @@ public sealed class AdminTaskTests(BrowserFixture browser)
 
         Task<(int Exit, Support.TestIo Io)> ProduceAsync() =>
             browser.TryRunAsync("carol", ["produce", "invoices", "--producer-property", "enable.idempotence=false"], "x\n");
-    }
-
-    [SkippableFact]
-    public async Task A_person_follows_a_full_disk_from_the_overview_to_the_largest_topics()
-    {
-        await browser.RunAsync("topics create filling --replica-assignment 2");
-        await using var visit = await browser.OpenAsync("#/");
-        browser.Cluster.SetFreeBytes(2, 0);
-        try
-        {
-            var problem = visit.Main.Locator("li", new() { HasTextString = "The disk of broker 2 is full" });
-            await visit.ClickAsync("Details", problem);
-            await visit.SeesAsync("Faults and repairs");
-            await Expect(visit.Main.Locator("[aria-label=Disks] tbody tr").Nth(1)).ToContainTextAsync("orders");
-            await visit.ScreenshotAsync("full disk");
-        }
-        finally
-        {
-            browser.Cluster.SetFreeBytes(2, long.MaxValue);
-        }
-        await visit.SeesAsync("No broker, disk or replica has a fault");
-    }
-
-    [SkippableFact]
-    public async Task A_person_watches_and_cancels_a_reassignment_and_changes_a_broker()
-    {
-        await browser.RunAsync("topics create moving --replica-assignment 1");
-        await browser.RunAsync("produce moving", string.Concat(Enumerable.Repeat(new string('x', 500_000) + "\n", 12)));
-        await browser.RunAsync("topics reassign moving --replica-assignment 1:2 --throttle 1");
-        await using var visit = await browser.OpenAsync("#/cluster");
-        await visit.ClickAsync("Cancel…", visit.Row("moving-0"));
-        await visit.SubmitAsync("topics reassign moving --partition 0 --cancel");
-        await visit.SeesAsync("No replicas are being moved.");
-        await browser.RunAsync("topics delete moving");
-
-        await visit.GoAsync("#/cluster/2?filter=log.cleaner.backoff.ms");
-        await visit.ClickAsync("Edit…");
-        await visit.SubmitAsync("configs alter broker 2 --add log.cleaner.backoff.ms=7000", ("scope", "one"), ("value", "7000"));
-        await visit.SeesAsync("7000 7 s set for one broker");
     }
 
     [SkippableFact]

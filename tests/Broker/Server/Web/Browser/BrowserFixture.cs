@@ -36,7 +36,8 @@ public sealed class BrowserFixture : IAsyncLifetime
         3, voters: 3, BrokerCluster.NoBrokerCrashes, ("listeners", "SASL_PLAINTEXT://127.0.0.1:0,AMQP://127.0.0.1:0"),
         ("listener.security.protocol.map", "HTTP:SASL_PLAINTEXT"), ("sasl.users.admin", "secret"), ("sasl.users.alice", "secret"),
         ("sasl.users.broker", "between"), ("sasl.inter.broker.username", "broker"), ("authorizer.class.name", "acls"),
-        ("super.users", "User:admin;User:broker"), ("default.replication.factor", "3"), ("offsets.topic.num.partitions", "3"),
+        ("sasl.users.scanner", "secret"), ("super.users", "User:admin;User:broker;User:scanner"),
+        ("alarms.webhook.url", $"{WebFixture.DeadServer}/hook"), ("default.replication.factor", "3"), ("offsets.topic.num.partitions", "3"),
         ("group.initial.rebalance.delay.ms", "0"), ("monitor.interval.ms", "2000"), ("sinks.http.allowed.origins", WebFixture.DeadServer));
 
     public async Task InitializeAsync()

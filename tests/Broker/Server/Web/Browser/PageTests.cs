@@ -18,7 +18,7 @@ public sealed class PageTests(BrowserFixture browser)
     private static readonly (string Address, string[] Texts)[] Pages =
     [
         ("#/", ["Group 'billing' is", "Sink 'archive' is failing", "Topic 'orders-dlq' has 2 dead letters", Script, "highest"]),
-        ("#/alarms", ["Group 'billing' is"]),
+        ("#/alarms", ["Group 'billing' is", $"posted to {WebFixture.DeadServer} by this broker", "did not reach every webhook"]),
         ("#/topics?sort=size&order=desc", ["orders"]),
         ("#/topics/orders", ["billing", "highest"]),
         ("#/topics/orders?view=configs", ["this topic"]),

@@ -30,6 +30,50 @@ public sealed class RecordTaskTests(BrowserFixture browser)
     }
 
     [SkippableFact]
+    public async Task A_person_searches_headers_within_a_range_of_offsets_or_times()
+    {
+        var noon = new DateTimeOffset(2020, 1, 31, 12, 0, 0, TimeSpan.Zero);
+        await browser.RunAsync("topics create readings --partitions 1 --config retention.ms=-1");
+        await browser.ProduceAsync("readings", Enumerable.Range(0, 10).Select(minute => new JsonObject
+        {
+            ["key"] = $"minute-{minute}",
+            ["value"] = "north",
+            ["headers"] = Headers(("sensor", minute % 2 == 0 ? "north" : "south")),
+            ["timestamp"] = noon.AddMinutes(minute).ToUnixTimeMilliseconds(),
+        }));
+        await using var visit = await browser.OpenAsync("#/records/readings");
+        var keys = visit.Main.Locator("td.key");
+
+        await Visit.FillAsync(visit.Main, ("text", "north"), ("in", "headers"), ("from", "2"), ("to", "6"));
+        await visit.ClickAsync("Show");
+        await visit.SeesAsync("Search complete: 2 results");
+        await Expect(keys).ToHaveTextAsync(["minute-2", "minute-4"]);
+
+        await Visit.FillAsync(visit.Main, ("from", "2020-01-31T12:05"), ("to", "2020-01-31T12:08"));
+        await visit.ClickAsync("Show");
+        await visit.SeesAsync("Search complete: 1 result");
+        await Expect(keys).ToHaveTextAsync(["minute-6"]);
+    }
+
+    [SkippableFact]
+    public async Task A_person_inspects_a_poison_message_and_skips_it()
+    {
+        await browser.RunAsync("topics create jobs --partitions 1");
+        await browser.RunAsync("produce jobs", "done\npoison\nwaiting\n");
+        await browser.RunAsync("groups reset-offsets worker --topic jobs --to-offset 1 --execute");
+        await using var visit = await browser.OpenAsync("#/groups/worker");
+        await visit.ClickAsync("Show the record");
+        await visit.SeesAsync("poison");
+
+        await visit.Page.GoBackAsync();
+        await visit.ClickAsync("Skip it…");
+        await Expect(visit.Dialog).ToContainTextAsync("The group will never process this record.");
+        await visit.SubmitAsync("groups reset-offsets worker --topic jobs:0 --to-offset 2 --execute");
+        await visit.SeesAsync("Records behind1");
+        await browser.RunAsync("groups delete worker");
+    }
+
+    [SkippableFact]
     public async Task A_search_continues_after_its_limit_and_can_be_canceled()
     {
         await using var visit = await browser.OpenAsync("#/records/orders?text=order");
