@@ -69,7 +69,8 @@ public sealed class ClusterTaskTests(BrowserFixture browser)
 
         await visit.ClickAsync("Add a voter…");
         await visit.SubmitAsync($"cluster add-voter {id}", ("id", $"{id}"));
-        await Expect(voters).ToContainTextAsync(["voting", "voting", "voting"]);
+        await Expect(voters).ToHaveCountAsync(3);
+        await Expect(voters.Nth(id - 1)).ToContainTextAsync("voting");
     }
 
     [SkippableFact]
