@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Net;
 using System.Text.Json.Nodes;
 using ActorBroker.Client.Connections;
 using ActorBroker.Server.Monitoring;
@@ -8,6 +9,8 @@ using ActorBroker.Streams;
 using ActorBroker.Tests.Broker.Hosting;
 using ActorBroker.Tests.Broker.Server.Support;
 using Akka.Actor;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Playwright;
 
@@ -37,12 +40,13 @@ public sealed class BrowserFixture : IAsyncLifetime
         ("listener.security.protocol.map", "HTTP:SASL_PLAINTEXT"), ("sasl.users.admin", "secret"), ("sasl.users.alice", "secret"),
         ("sasl.users.broker", "between"), ("sasl.inter.broker.username", "broker"), ("authorizer.class.name", "acls"),
         ("sasl.users.scanner", "secret"), ("super.users", "User:admin;User:broker;User:scanner"),
-        ("alarms.webhook.url", $"{WebFixture.DeadServer}/hook"), ("default.replication.factor", "3"), ("offsets.topic.num.partitions", "3"),
+        ("default.replication.factor", "3"), ("offsets.topic.num.partitions", "3"),
         ("group.initial.rebalance.delay.ms", "0"), ("monitor.interval.ms", "2000"), ("sinks.http.allowed.origins", WebFixture.DeadServer));
 
     public async Task InitializeAsync()
     {
         if (!File.Exists(Chromium)) return;
+        Cluster.Configs["alarms.webhook.url"] = await StartWebhookAsync();
         _running.Push(Cluster);
         List<Task> starts = [Cluster.StartOneAsync(1), Cluster.StartOneAsync(2)];
         Cluster.Configs["http.read.only"] = "true";
@@ -132,6 +136,18 @@ public sealed class BrowserFixture : IAsyncLifetime
         while (_running.TryPop(out var part)) await part.DisposeAsync();
         _playwright?.Dispose();
         _folder.Delete(recursive: true);
+    }
+
+    /// <returns>The URL of a webhook that accepts every notification.</returns>
+    private async Task<string> StartWebhookAsync()
+    {
+        var builder = WebApplication.CreateEmptyBuilder(new());
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
+        var receiver = builder.Build();
+        _running.Push(receiver);
+        receiver.Run(_ => Task.CompletedTask);
+        await receiver.StartAsync();
+        return $"{receiver.Urls.Single()}/hook";
     }
 
     private async Task<string> ServeAsync(EmbeddedBroker broker)

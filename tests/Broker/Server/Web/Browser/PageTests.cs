@@ -18,7 +18,7 @@ public sealed class PageTests(BrowserFixture browser)
     private static readonly (string Address, string[] Texts)[] Pages =
     [
         ("#/", ["Group 'billing' is", "Sink 'archive' is failing", "Topic 'orders-dlq' has 2 dead letters", Script, "highest"]),
-        ("#/alarms", ["Group 'billing' is", $"posted to {WebFixture.DeadServer} by this broker", "did not reach every webhook"]),
+        ("#/alarms", ["Group 'billing' is", "are posted to http://127.0.0.1:", "last delivered a notification"]),
         ("#/topics?sort=size&order=desc", ["orders"]),
         ("#/topics/orders", ["billing", "highest"]),
         ("#/topics/orders?view=configs", ["this topic"]),
