@@ -28,6 +28,8 @@ public sealed class ManagementClientTests(ManagedBroker broker) : IClassFixture<
         Assert.Equal(("sales", "eu.paid", "hello"), (message.Exchange, message.RoutingKey, message.Payload));
 
         await using var connection = await broker.ConnectAsync(Host);
+        // RabbitMQ.Client 7 doesn't wait for connection.open-ok, so only an open channel proves that the handshake has ended.
+        await using var channel = await connection.CreateChannelAsync();
         var listed = Assert.Single(await client.GetConnectionsAsync());
         Assert.Equal("worker", listed.ClientProperties["connection_name"]);
         await client.CloseConnectionAsync(listed.Name);
