@@ -3,7 +3,8 @@ namespace ActorBroker.Tests.Interop.Amqp.Differential;
 /// <summary>What a client knows about its channel, which has at most one consumer.</summary>
 internal sealed class ChannelView
 {
-    private readonly HashSet<long> _gotten = [];
+    /// <summary>The consumer tag of each delivery, or null for a <c>basic.get</c>.</summary>
+    private readonly Dictionary<long, string?> _consumers = [];
 
     /// <summary>The deliveries that the open transaction has settled.</summary>
     private readonly List<long> _uncommitted = [];
@@ -31,10 +32,11 @@ internal sealed class ChannelView
 
     /// <summary>True if the channel holds messages of gets. RabbitMQ counts them against a global prefetch limit that is set meanwhile,
     /// even after they are settled.</summary>
-    public bool HoldsGotten => Unsettled.Exists(_gotten.Contains);
+    public bool HoldsGotten => Unsettled.Exists(tag => _consumers[tag] is null);
 
-    /// <summary>True if the channel holds messages of gets and of a consumer, which RabbitMQ recovers and rejects out of order.</summary>
-    public bool HoldsBothKinds => HoldsGotten && !Unsettled.TrueForAll(_gotten.Contains);
+    /// <summary>True if the channel holds messages of several consumers, or of gets and a consumer. RabbitMQ recovers and rejects
+    /// them one consumer at a time, and therefore out of order.</summary>
+    public bool HoldsMixedDeliveries => Unsettled.DistinctBy(tag => _consumers[tag]).Count() > 1;
 
     public void Sent(Step step)
     {
@@ -61,8 +63,8 @@ internal sealed class ChannelView
                 [.. Remove(Unconfirmed, fields.Number(8), fields.Flag()).Select(tag => $"{tag}").DefaultIfEmpty("of no message")],
             Method.ChannelClose or Method.ConnectionClose => [$"{Code()} for {fields.Method()}"],
             Method.BasicReturn => [$"{Code()} {Message()}"],
-            Method.BasicDeliver => [$"{fields.ShortText()} {Delivery(_consumerAcknowledges)}"],
-            Method.BasicGetOk => [$"{Delivery(step["noAck"] is false)} left={fields.Number(4)}"],
+            Method.BasicDeliver => [Delivery(fields.ShortText(), _consumerAcknowledges)],
+            Method.BasicGetOk => [$"{Delivery(null, step["noAck"] is false)} left={fields.Number(4)}"],
             Method.QueueDeclareOk => [$"{fields.ShortText()} has {fields.Number(4)} for {fields.Number(4)}"],
             _ => [Convert.ToHexString(fields.Rest())],
         };
@@ -71,12 +73,12 @@ internal sealed class ChannelView
 
         string Message() => $"exchange={fields.ShortText()} key={fields.ShortText()} {connection.ReceiveContent()}";
 
-        string Delivery(bool acknowledges)
+        string Delivery(string? consumer, bool acknowledges)
         {
             var tag = fields.Number(8);
             if (acknowledges) Unsettled.Add(tag);
-            if (method == Method.BasicGetOk) _gotten.Add(tag);
-            return $"tag={tag} redelivered={fields.Flag()} {Message()}";
+            _consumers[tag] = consumer;
+            return $"consumer={consumer} tag={tag} redelivered={fields.Flag()} {Message()}";
         }
     }
 

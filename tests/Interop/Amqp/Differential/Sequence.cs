@@ -127,7 +127,7 @@ internal sealed class Sequence(Choices choose, Session known) : ISequence
             < 3 => Steps.Ack(at, tag, multiple: choose.Percent(30)),
             < 6 => Nack(at, tag),
             < 9 => Steps.Reject(at, tag, requeue: choose.Percent(30)),
-            _ when known[at].HoldsBothKinds => Steps.Reject(at, tag, requeue: true),
+            _ when known[at].HoldsMixedDeliveries => Steps.Reject(at, tag, requeue: true),
             _ => Steps.Recover(at, requeue: true),
         };
     }
@@ -135,7 +135,7 @@ internal sealed class Sequence(Choices choose, Session known) : ISequence
     /// <summary>If several dead letters overflow a priority queue together, the brokers drop them in different orders.</summary>
     private Step Nack(Place at, long tag)
     {
-        var multiple = choose.Percent(30) && !known[at].HoldsBothKinds;
+        var multiple = choose.Percent(30) && !known[at].HoldsMixedDeliveries;
         var requeue = choose.Percent(50);
         return Steps.Nack(at, tag, multiple && (requeue || !choose.HasLimitedPriorities), requeue);
     }
