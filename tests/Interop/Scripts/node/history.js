@@ -1,9 +1,9 @@
 'use strict'
 // Clients of the chaos test with kafkajs. They print the same events as history.py.
 
-const { Kafka, logLevel } = require('kafkajs')
 const Broker = require('kafkajs/src/broker')
 const BrokerPool = require('kafkajs/src/cluster/brokerPool')
+const createEosManager = require('kafkajs/src/producer/eosManager')
 
 // kafkajs 2.2.4 takes a broker for connected before it has answered ApiVersions. If that broker is paused or cut off just then, another
 // request fails with "Broker not connected", which kafkajs never retries, and the client ends.
@@ -17,6 +17,19 @@ BrokerPool.prototype.findBroker = function ({ nodeId }) {
   if (this.brokers[nodeId] && this.brokers[nodeId].nodeId !== Number(nodeId)) delete this.brokers[nodeId]
   return findBroker.call(this, { nodeId })
 }
+
+// If that id changes during a request, the producer releases the wrong broker's lock, and later requests fail with KafkaJSLockTimeout.
+// A broker's address never changes, so it is a safe key. This must run before kafkajs loads its producer.
+require.cache[require.resolve('kafkajs/src/producer/eosManager')].exports = (options) => {
+  const manager = createEosManager(options)
+  for (const name of ['acquireBrokerLock', 'releaseBrokerLock']) {
+    const original = manager[name]
+    manager[name] = (broker) => original.call(manager, { nodeId: broker.brokerAddress })
+  }
+  return manager
+}
+
+const { Kafka, logLevel } = require('kafkajs')
 
 const emit = (fields) => process.stdout.write(JSON.stringify(fields) + '\n')
 const now = () => Number(process.hrtime.bigint())
