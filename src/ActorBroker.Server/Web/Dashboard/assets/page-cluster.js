@@ -82,7 +82,7 @@ export const pages = {
 export const changes = {
   acceptLoss: () => ({
     title: 'Accept data loss', run: 'Accept the loss', confirm: 'accept',
-    loses: 'The records listed below will be permanently discarded, even if a broker that is down still has them.',
+    loses: 'The records listed below will be permanently discarded. If they include a transaction marker, that transaction may end differently than it did.',
     commands: () => [command('log accept-loss', [], { all: true, execute: true })],
     preview: () => command('log accept-loss', [], { all: true }),
   }),
