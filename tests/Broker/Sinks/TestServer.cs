@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
+using ActorBroker.Tests.Broker.Hosting;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorBroker.Tests.Broker.Sinks;
@@ -12,16 +12,7 @@ internal sealed class TestServer : IAsyncDisposable
 {
     private readonly WebApplication _app;
 
-    private TestServer(X509Certificate2? certificate)
-    {
-        var builder = WebApplication.CreateEmptyBuilder(new());
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(System.Net.IPAddress.Loopback, 0, listener =>
-        {
-            if (certificate is not null) listener.UseHttps(certificate);
-        }));
-        _app = builder.Build();
-        _app.Run(HandleAsync);
-    }
+    private TestServer(X509Certificate2? certificate) => _app = LoopbackHttp.Create(HandleAsync, certificate);
 
     public string Origin => _app.Urls.Single();
 

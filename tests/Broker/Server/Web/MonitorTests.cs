@@ -9,7 +9,6 @@ using ActorBroker.Server.Web.Metrics;
 using ActorBroker.Tests.Broker.Hosting;
 using ActorBroker.Tests.Broker.Server.Support;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -33,10 +32,7 @@ public sealed class MonitorTests : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        var builder = WebApplication.CreateEmptyBuilder(new());
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
-        _receiver = builder.Build();
-        _receiver.Run(async context =>
+        _receiver = LoopbackHttp.Create(async context =>
         {
             var body = (await JsonNode.ParseAsync(context.Request.Body))!;
             context.Response.StatusCode = _status;

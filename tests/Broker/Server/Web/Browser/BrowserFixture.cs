@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Net;
 using System.Text.Json.Nodes;
 using ActorBroker.Client.Connections;
 using ActorBroker.Server.Monitoring;
@@ -9,8 +8,6 @@ using ActorBroker.Streams;
 using ActorBroker.Tests.Broker.Hosting;
 using ActorBroker.Tests.Broker.Server.Support;
 using Akka.Actor;
-using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Playwright;
 
@@ -141,11 +138,8 @@ public sealed class BrowserFixture : IAsyncLifetime
     /// <returns>The URL of a webhook that accepts every notification.</returns>
     private async Task<string> StartWebhookAsync()
     {
-        var builder = WebApplication.CreateEmptyBuilder(new());
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
-        var receiver = builder.Build();
+        var receiver = LoopbackHttp.Create(_ => Task.CompletedTask);
         _running.Push(receiver);
-        receiver.Run(_ => Task.CompletedTask);
         await receiver.StartAsync();
         return $"{receiver.Urls.Single()}/hook";
     }
