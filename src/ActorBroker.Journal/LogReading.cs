@@ -74,7 +74,7 @@ internal static class LogReading
             if (!log.TryRead(from, upTo, maxBytes, minOneBatch, out range, skipsEmpty: true)) return false;
             try
             {
-                if (!range.IsEmpty) aborted = AbortedIn(log, segments, range);
+                if (!range.IsEmpty && !isStale) isStale = !TryFindAborted(log, segments, range, out aborted);
                 // The reader waits until the indexes can tell which transactions were aborted.
                 if ((isStale || log.Damage.IsStale || MayLackSegment(log, segments, from)) && HasTransactions(range))
                 {
@@ -113,26 +113,48 @@ internal static class LogReading
         return false;
     }
 
-    private static IReadOnlyList<AbortedTransaction> AbortedIn(PartitionLog log, SegmentList segments, LogRange range)
+    /// <returns>False if an index is corrupt. That must not fail the read, because some readers skip what they can't read, and these
+    /// records are intact.</returns>
+    private static bool TryFindAborted(
+        PartitionLog log, SegmentList segments, LogRange range, out IReadOnlyList<AbortedTransaction> aborted)
     {
         var first = segments.IndexOf(range.FirstOffset);
         var next = segments.All[first].Offsets.After(range.Position + range.LengthBytes);
         var end = next?.LastOffset + 1 ?? (first + 1 < segments.Count ? segments.All[first + 1].BaseOffset : log.LogEndOffset);
-        return AbortedBetween(segments, range.FirstOffset, Offset.Max(end, range.EndOffset)); // The index entry may be corrupt.
+        end = Offset.Max(end, range.EndOffset); // The index entry may be corrupt.
+        try
+        {
+            aborted = log.AbortedBetween(segments, range.FirstOffset, end);
+            return true;
+        }
+        catch (LogStorageException e) when (e.Failure == LogStorageFailure.Damaged)
+        {
+            aborted = [];
+            return false;
+        }
     }
 
     /// <summary>The aborted transactions with records from one offset up to another, ordered by their first offsets.</summary>
-    internal static IReadOnlyList<AbortedTransaction> AbortedBetween(SegmentList segments, Offset from, Offset end)
+    /// <exception cref="LogStorageException">An index is corrupt. The log's next maintenance rebuilds it.</exception>
+    internal static IReadOnlyList<AbortedTransaction> AbortedBetween(this PartitionLog log, SegmentList segments, Offset from, Offset end)
     {
         List<AbortedTransaction>? found = null;
         for (var i = segments.IndexOf(from); i < segments.Count; i++)
         {
             if (segments.All[i].Aborted is not { } index) continue;
-            for (var entry = index.FirstFrom(from); entry < index.Count; entry++)
+            try
             {
-                var aborted = index[entry];
-                if (aborted.FirstOffset < end) (found ??= []).Add(aborted);
-                if (aborted.LastStableOffset >= end) return Sorted(found);
+                for (var entry = index.FirstFrom(from); entry < index.Count; entry++)
+                {
+                    var aborted = index[entry];
+                    if (aborted.FirstOffset < end) (found ??= []).Add(aborted);
+                    if (aborted.LastStableOffset >= end) return Sorted(found);
+                }
+            }
+            catch (LogStorageException e) when (e.Failure == LogStorageFailure.Damaged && ReferenceEquals(segments, log.Segments))
+            {
+                log.DistrustTransactionIndex(segments.All[i]);
+                throw;
             }
         }
         return Sorted(found);

@@ -142,6 +142,7 @@ internal sealed partial class PartitionLog
             VerifyEpochsIfRequested();
             UnlessDiskIsFull(SaveEpochs); // Recovery may have rebuilt them, and an idle log has no append that saves them.
             RebuildStaleProducers();
+            UnlessDiskIsFull(SavePendingRebuild);
             _mark.CloseIfIdle();
             UnlinkDeleted(nowMs);
             foreach (var segment in _segments.All) segment.CloseIdleFiles();

@@ -24,6 +24,13 @@ internal sealed partial class PartitionLog
         if (Damage.Add(range, isCurrent)) Log.Corrupt(_logger, file, range);
     }
 
+    /// <summary>Notes that a segment's transaction index is unreadable and must be rebuilt. Any thread may call it.</summary>
+    internal void DistrustTransactionIndex(LogSegment segment)
+    {
+        if (!Damage.IsStale && segment.Aborted is { } index) Log.CheckpointDamaged(_logger, index.File.Path, "it will be rebuilt");
+        Damage.MarkStale(segment.BaseOffset);
+    }
+
     /// <summary>Takes over what is known about the log of which this one is an exact copy.</summary>
     public void InheritDamage(PartitionLog original)
     {
@@ -97,6 +104,12 @@ internal sealed partial class PartitionLog
         Log.CheckpointDamaged(_logger, _epochs.Path, "it is written again");
     }
 
+    /// <summary>Tells the next process about a pending rebuild. It could not detect that an index has lost entries.</summary>
+    private void SavePendingRebuild()
+    {
+        if (Damage.IsStale) ReindexingMark.Set(_files, Directory, Damage.StaleFrom);
+    }
+
     /// <summary>Rebuilds the transaction indexes and producer states, once no batch is missing any more.</summary>
     private void RebuildStaleProducers()
     {
@@ -148,8 +161,7 @@ internal sealed partial class PartitionLog
         }
         catch (LogStorageException e) when (e.Failure == LogStorageFailure.Damaged)
         {
-            Log.CheckpointDamaged(_logger, index.File.Path, "it will be rebuilt");
-            Damage.MarkStale(segment.BaseOffset);
+            DistrustTransactionIndex(segment);
             ReindexingMark.Set(_files, Directory, segment.BaseOffset);
             index.File.Clear();
         }

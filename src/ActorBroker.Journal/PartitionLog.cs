@@ -281,10 +281,11 @@ internal sealed partial class PartitionLog : IDisposable
     {
         if (IsClosed) return;
         clean &= Damage.LostTail is null; // Otherwise the next process would not know that the log is incomplete.
-        if (clean && !IsOffline && _isAsClosed) IsClosedCleanly = true;
+        if (clean && !IsOffline && _isAsClosed && !Damage.IsStale) IsClosedCleanly = true;
         else if (clean && !IsOffline)
             Guarded("Closing", () =>
             {
+                SavePendingRebuild();
                 TruncateTornTail();
                 // The producer snapshot must not have batches that were never written: their retries would count as duplicates.
                 if (StagedCount > 0) DropStaged();

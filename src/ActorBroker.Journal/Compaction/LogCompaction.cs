@@ -114,7 +114,7 @@ internal sealed class LogCompaction : IDisposable
         _log.AdvanceRemovedBelow(_range.RemovableBelow);
         _log.SaveRecoveryPoint();
         var latest = new LatestOffsets(maxKeyBytes, _range.To - _range.From);
-        var aborted = LogReading.AbortedBetween(_segments, _segments.All[0].BaseOffset, _range.To);
+        var aborted = _log.AbortedBetween(_segments, _segments.All[0].BaseOffset, _range.To);
         var transactions = new CompactedTransactions(aborted);
         var count = _segments.IndexOf(_range.To); // The range ends where this segment starts.
         for (var i = _segments.IndexOf(_range.From); i < count; i++)
@@ -207,7 +207,7 @@ internal sealed class LogCompaction : IDisposable
         // A transaction in the range may end after it, or an index entry may claim that.
         bool IsRelevant(LogSegment segment) =>
             segment.BaseOffset < _range.To || transactions.IsOpenBefore(_range.To)
-            || LogReading.AbortedBetween(_segments, segment.BaseOffset, _range.To).Count > 0;
+            || _log.AbortedBetween(_segments, segment.BaseOffset, _range.To).Count > 0;
     }
 
     /// <summary>Skips corrupt bytes among the deleted records, which nothing repairs.</summary>

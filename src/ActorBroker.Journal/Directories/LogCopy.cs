@@ -128,6 +128,7 @@ internal sealed class LogCopy
             {
                 if (!file.Name.EndsWith(WholeFile.Temporary, StringComparison.Ordinal)) yield return new(file.Name, null, file.LengthBytes);
             }
+            else if (suffix is SegmentName.Reindexing) yield return new(file.Name, null, file.LengthBytes);
             else if (suffix is SegmentName.OffsetIndex or SegmentName.TimeIndex or SegmentName.TransactionIndex
                 or SegmentName.KeyIndex or SegmentName.ProducerSnapshot)
             {

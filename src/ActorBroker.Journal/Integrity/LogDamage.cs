@@ -4,7 +4,7 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Journal.Integrity;
 
 /// <summary>What is known to be wrong with one log. Any thread may read it and add a range.</summary>
-/// <remarks>Nothing here is stored. Corrupt bytes stay in their file until they are repaired, so the next process finds them
+/// <remarks>The ranges are not stored. Corrupt bytes stay in their file until they are repaired, so the next process finds them
 /// again.</remarks>
 internal sealed class LogDamage
 {

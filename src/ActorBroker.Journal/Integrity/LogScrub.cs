@@ -101,7 +101,8 @@ internal sealed class LogScrub(PartitionLog log, OffsetRange offsets) : IDisposa
         _indexes = ChecksOnlyEnds ? null : new IndexCheck(_walk.Segment, _walk.Batches.NextOffset);
         if (ChecksOnlyEnds) return _walk;
         log.RequestEpochCheck();
-        if (!TransactionIndexCheck.IsReadable(_walk.Segment)) ReportTransactionIndex(_walk.Segment.BaseOffset);
+        var start = _walk.Segment.BaseOffset;
+        if (!TransactionIndexCheck.IsReadable(_walk.Segment) && log.Damage.FirstFrom(start) is null) ReportTransactionIndex(start);
         return _walk;
     }
 
@@ -148,12 +149,13 @@ internal sealed class LogScrub(PartitionLog log, OffsetRange offsets) : IDisposa
         if (header.NextOffset <= Position) return;
         Position = header.NextOffset;
         if (header.NextOffset <= offsets.To) Digest += HashOf(header.BaseOffset, header.LeaderEpoch, header.Crc);
-        if (!ChecksOnlyEnds && !_transactions.Matches(walk, log.HighWatermark)) ReportTransactionIndex(_transactions.WrongSegment);
+        if (ChecksOnlyEnds || _transactions.Matches(walk, log.HighWatermark)) return;
+        if (log.Damage.Ranges.IsEmpty) ReportTransactionIndex(_transactions.WrongSegment);
     }
 
     private void ReportTransactionIndex(Offset segment)
     {
-        if (VersionOfLog != _version || !log.Damage.Ranges.IsEmpty) return;
+        if (VersionOfLog != _version) return;
         HasFoundWrongIndex = true;
         log.Damage.MarkStale(segment);
     }

@@ -7,7 +7,7 @@ namespace ActorBroker.Journal.Integrity;
 /// <summary>An empty file that tells the next process that the transaction indexes are incomplete from one segment on.</summary>
 internal static class ReindexingMark
 {
-    /// <param name="from">The base offset of the first segment whose index is incomplete.</param>
+    /// <param name="from">An offset in the first segment whose index is incomplete.</param>
     public static void Set(ILogFileSystem files, string directory, Offset from)
     {
         files.Open(Path.Combine(directory, SegmentName.Of(from, SegmentName.Reindexing)), LogFileMode.CreateEmpty).Dispose();

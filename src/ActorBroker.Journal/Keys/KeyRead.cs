@@ -11,7 +11,7 @@ namespace ActorBroker.Journal.Keys;
 
 /// <summary>One answer to <see cref="ReadKeyRequest"/>: finds the key's batches by the index, and copies the key's records from
 /// them.</summary>
-internal sealed class KeyRead(SegmentList segments, ReadKeyRequest request, Offset start, Offset end) : IDisposable
+internal sealed class KeyRead(PartitionLog log, SegmentList segments, ReadKeyRequest request, Offset start, Offset end) : IDisposable
 {
     /// <summary>A few records may lie in large batches. When an answer has cost this many bytes, the client must ask for the
     /// rest.</summary>
@@ -144,6 +144,6 @@ internal sealed class KeyRead(SegmentList segments, ReadKeyRequest request, Offs
         _scannedBytes += BatchCostBytes;
         if (request.IsolationLevel != IsolationLevel.ReadCommitted) return false;
         HasUsedTransactionIndexes = true;
-        return LogReading.AbortedBetween(segments, batch.BaseOffset, batch.NextOffset).Any(each => each.ProducerId == batch.ProducerId);
+        return log.AbortedBetween(segments, batch.BaseOffset, batch.NextOffset).Any(each => each.ProducerId == batch.ProducerId);
     }
 }

@@ -41,7 +41,7 @@ internal static class KeyReading
     public static ReadKeyResponse? ReadKey(this PartitionLog log, ReadKeyRequest request, Offset end) => UnlessChanged(log, segments =>
     {
         var wasStale = log.Damage.IsStale;
-        using var read = new KeyRead(segments, request, log.LogStartOffset, end);
+        using var read = new KeyRead(log, segments, request, log.LogStartOffset, end);
         var response = read.Run();
         // Like a fetch, the reader waits until the indexes can tell which transactions were aborted.
         var mayLackAborted = wasStale || log.Damage.IsStale || LogReading.MayLackSegment(log, segments, request.FromOffset);

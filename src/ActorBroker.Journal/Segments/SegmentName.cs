@@ -21,7 +21,7 @@ internal static class SegmentName
     /// <summary>A file that compaction has not finished.</summary>
     public const string Cleaned = ".cleaned";
 
-    /// <summary>This empty file exists while the transaction indexes from its offset on are rebuilt.</summary>
+    /// <summary>This empty file exists until the transaction indexes from its offset on have been rebuilt.</summary>
     public const string Reindexing = ".reindexing";
 
     /// <summary>A file that a repair has not finished.</summary>

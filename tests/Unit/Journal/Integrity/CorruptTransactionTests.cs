@@ -1,5 +1,6 @@
 using ActorBroker.Journal;
 using ActorBroker.Journal.Compaction;
+using ActorBroker.Journal.Directories;
 using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Integrity;
 using ActorBroker.Journal.Keys;
@@ -36,16 +37,71 @@ public sealed class CorruptTransactionTests
         Assert.Equal(Producer, Assert.Single(AbortedAtStart(log)!));
     }
 
+    /// <summary>The read must not fail as a corrupt batch does, because the queues and sinks of a sole replica skip those.</summary>
     [Fact]
-    public void An_index_that_is_shortened_while_the_log_is_open_fails_reads_until_it_is_rebuilt()
+    public void An_index_that_is_shortened_while_the_log_is_open_delays_reads_until_it_is_rebuilt()
     {
         using var log = Filled(_disk, later: 20);
         _disk.Truncate(_disk.PathOf(0, SegmentName.TransactionIndex), 0);
 
-        Assert.Equal(LogStorageFailure.Damaged, Assert.Throws<LogStorageException>(() => AbortedAtStart(log)).Failure);
+        Assert.Null(AbortedAtStart(log));
+        Assert.True(log.Damage.CanRebuild);
         Assert.True(log.Scrub().HasFoundWrongIndex);
         log.ApplyRetention(TestBatch.Time);
         Assert.Equal(Producer, Assert.Single(AbortedAtStart(log)!));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_lost_index_that_was_found_is_rebuilt_after_a_restart_or_a_move(bool moves)
+    {
+        using (var scrubbed = WithoutIndex(Config))
+        {
+            scrubbed.Scrub();
+            scrubbed.Close(clean: true);
+            if (moves) ReplaceWithCopy(scrubbed);
+        }
+        using var log = _disk.OpenClean(Config);
+
+        Assert.Null(AbortedAtStart(log));
+        log.ApplyRetention(TestBatch.Time);
+        Assert.Equal(Producer, Assert.Single(AbortedAtStart(log)!));
+        Assert.Empty(_disk.Names(SegmentName.Reindexing));
+    }
+
+    [Fact]
+    public void A_rebuild_that_waits_for_a_repair_is_remembered_after_a_crash()
+    {
+        using (var waiting = WithoutIndex(Config))
+        {
+            waiting.Scrub();
+            CorruptEndOfFirstSegment();
+            waiting.Scrub();
+            waiting.ApplyRetention(TestBatch.Time);
+        }
+        using var log = _disk.OpenClean(Config);
+        Assert.True(log.Damage.IsStale);
+    }
+
+    [Fact]
+    public void A_shortened_index_is_found_although_an_earlier_segment_is_corrupt()
+    {
+        using var log = Filled(_disk, later: 30);
+        log.Append(Record(2));
+        log.Append(new ControlRecord(ControlRecordType.Abort, 3).ToBatch(TestBatch.Time, Producer, producerEpoch: 0));
+        var index = _disk.PathOf(log.Segments.Active.BaseOffset.Value, SegmentName.TransactionIndex);
+        log.AppendMany(20);
+        log.Flush();
+        log.HighWatermark = log.LogEndOffset;
+        var intact = _disk.Files.ReadAll(index);
+        CorruptEndOfFirstSegment();
+        _disk.Truncate(index, 0);
+
+        log.Scrub();
+        log.ApplyRetention(TestBatch.Time);
+
+        Assert.Equal(intact, _disk.Files.ReadAll(index));
     }
 
     [Fact]
@@ -61,7 +117,8 @@ public sealed class CorruptTransactionTests
         }
         using var log = _disk.OpenClean(Config);
 
-        Assert.Equal(LogStorageFailure.Damaged, Assert.Throws<LogStorageException>(() => AbortedAtStart(log)).Failure);
+        Assert.Null(AbortedAtStart(log));
+        Assert.True(log.Damage.CanRebuild);
         Assert.True(log.Scrub().HasFoundWrongIndex);
         log.ApplyRetention(TestBatch.Time);
         Assert.Equal([Producer, Producer], AbortedAtStart(log)!);
@@ -86,7 +143,7 @@ public sealed class CorruptTransactionTests
     public void A_shortened_index_does_not_prevent_accepting_the_loss_of_a_batch()
     {
         using var log = Filled(_disk, later: 20);
-        _disk.Files.FlipBit(_disk.PathOf(0), 8 * (_disk.Files.ReadAll(_disk.PathOf(0)).Length - 1));
+        CorruptEndOfFirstSegment();
         log.Scrub();
         _disk.Truncate(_disk.PathOf(0, SegmentName.TransactionIndex), 0);
 
@@ -334,6 +391,17 @@ public sealed class CorruptTransactionTests
     {
         Assert.True(log.TryReadCommitted(Offset.Zero, log.LogEndOffset, int.MaxValue, minOneBatch: true, out var range, out var aborted));
         using (range) return range.IsEmpty ? null : [.. aborted.Select(transaction => transaction.ProducerId)];
+    }
+
+    private void CorruptEndOfFirstSegment() => _disk.Files.FlipBit(_disk.PathOf(0), 8 * (_disk.Files.ReadAll(_disk.PathOf(0)).Length - 1));
+
+    private void ReplaceWithCopy(PartitionLog closed)
+    {
+        const string Copy = "/data/copy";
+        _disk.Files.CreateDirectory(Copy);
+        new LogCopy(_disk.Files, closed, Copy).Complete();
+        _disk.Files.DeleteDirectory(TestDisk.Folder);
+        _disk.Files.RenameDirectory(Copy, TestDisk.Folder);
     }
 
     private PartitionLog WithoutIndex(LogConfig config)
