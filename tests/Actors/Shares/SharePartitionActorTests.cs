@@ -120,6 +120,20 @@ public sealed class SharePartitionActorTests() : TestKit(TestDispatchers.Config)
         Assert.Equal(1234, ExpectMsg<ReadRequest>(Patience).MaxBytes);
     }
 
+    /// <summary>The replica withholds records while it rebuilds a transaction index. The fetch would otherwise read in a loop.</summary>
+    [Fact]
+    public async Task A_member_gets_a_retriable_error_if_the_replica_withholds_committed_records()
+    {
+        var (partition, replica, _, _) = WaitingInLine("a");
+        replica.HighWatermark = new(1);
+        var acquire = new AcquireRecords(Key, "b", maxRecords: 10, maxBytes: 1000);
+        partition.Tell(acquire);
+        var read = await ExpectMsgAsync<ReadRequest>(Patience);
+        read.Found(null, endsEarly: false, null);
+        AnswerWithOneRecord(read);
+        Assert.Equal(ErrorCode.KafkaStorageError, (await acquire.Answer.WaitAsync(Patience)).Error);
+    }
+
     [Fact]
     public async Task The_next_member_is_called_if_the_first_never_asks()
     {

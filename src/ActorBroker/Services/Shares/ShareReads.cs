@@ -67,7 +67,7 @@ internal sealed class ShareReads(
     {
         var read = _reader.Receive(message);
         if (read is PullResult.Skipped) ReadNextAvailable(onlyCommitted);
-        else if (read is not PullResult.None) Found(onlyCommitted);
+        else if (read is not PullResult.None) Found(read, onlyCommitted);
         else if (_watcher.Receive(message) is not PullResult.None and var watched) Grown(watched);
     }
 
@@ -106,10 +106,10 @@ internal sealed class ShareReads(
         Begin(acquire, onlyCommitted);
     }
 
-    private void Found(bool onlyCommitted)
+    private void Found(PullResult result, bool onlyCommitted)
     {
         var ((acquire, from), answer) = (_read!.Value, _reader.Answer); // Only Read starts the reader.
-        var found = answer.Error is not ErrorCode.None ? new(ClientErrorOf(answer.Error), default, [])
+        var found = result is PullResult.Failed ? new(ClientErrorOf(answer.Error), default, [])
             : acquire.IsCancelled ? Acquisition.None
             : ShareBatches.Acquire(acquire, _reader, from, partition, _timeToLive, environment.Time, environment.Metadata.Clock);
         _read = null; // If the file can't be read, Stop answers the request.
@@ -131,9 +131,14 @@ internal sealed class ShareReads(
         if (_waiting.EndTurn(acquire.Member) && hasMore) _waiting.CallAll();
     }
 
-    /// <summary>The member has named no leader epoch, so it does not expect the errors about an epoch.</summary>
-    private static ErrorCode ClientErrorOf(ErrorCode error) =>
-        error is ErrorCode.FencedLeaderEpoch or ErrorCode.UnknownLeaderEpoch ? ErrorCode.NotLeaderOrFollower : error;
+    private static ErrorCode ClientErrorOf(ErrorCode error) => error switch
+    {
+        // The member has named no leader epoch, so it does not expect the errors about an epoch.
+        ErrorCode.FencedLeaderEpoch or ErrorCode.UnknownLeaderEpoch => ErrorCode.NotLeaderOrFollower,
+        // The replica has withheld the records. Without an error, the fetch would wait for them, wake up at once, and spin.
+        ErrorCode.None => ErrorCode.KafkaStorageError,
+        _ => error,
+    };
 
     private void Watch(bool onlyCommitted)
     {
