@@ -73,6 +73,7 @@ internal sealed partial class PartitionLog
         Volatile.Write(ref _logStart, offset.Value);
         _snapshots.DeleteAbove(Offset.None);
         Producers.Clear();
+        if (Damage.IsStale) ReindexingMark.Clear(_files, Directory);
         Damage.ClearStale();
         _epochs.Epochs = Epochs.TruncatedTo(Offset.Zero);
     });

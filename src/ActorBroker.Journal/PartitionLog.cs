@@ -285,7 +285,7 @@ internal sealed partial class PartitionLog : IDisposable
         else if (clean && !IsOffline)
             Guarded("Closing", () =>
             {
-                SavePendingRebuild();
+                UnlessDiskIsFull(SavePendingRebuild);
                 TruncateTornTail();
                 // The producer snapshot must not have batches that were never written: their retries would count as duplicates.
                 if (StagedCount > 0) DropStaged();

@@ -85,6 +85,29 @@ public sealed class CorruptTransactionTests
     }
 
     [Fact]
+    public void A_reset_cancels_a_pending_rebuild()
+    {
+        using (var scrubbed = WithoutIndex(Config))
+        {
+            scrubbed.Scrub();
+            scrubbed.Close(clean: true);
+        }
+        using var log = _disk.OpenClean(Config);
+        log.ResetTo(new(100), TestBatch.Time);
+        Assert.Empty(_disk.Names(SegmentName.Reindexing));
+    }
+
+    [Fact]
+    public void A_pending_rebuild_does_not_prevent_closing_a_log_to_move_it_off_a_full_disk()
+    {
+        using var log = WithoutIndex(Config);
+        log.Scrub();
+        _disk.Files.Fault = path => path.EndsWith(SegmentName.Reindexing, StringComparison.Ordinal) ? new IOException("Full", 28) : null;
+        log.Close(clean: true);
+        Assert.True(log.IsClosed);
+    }
+
+    [Fact]
     public void A_shortened_index_is_found_although_an_earlier_segment_is_corrupt()
     {
         using var log = Filled(_disk, later: 30);
