@@ -9,6 +9,7 @@ internal sealed class ChannelView
     /// <summary>The deliveries that the open transaction has settled.</summary>
     private readonly List<long> _uncommitted = [];
     private long _published;
+    private short _globalLimit;
     private bool _consumerAcknowledges;
 
     public bool Confirms { get; private set; }
@@ -24,7 +25,9 @@ internal sealed class ChannelView
     /// because RabbitMQ adds those to the prefetch credit of any later consumer with the same tag.</summary>
     public string NextConsumerTag => HasConsumer || Unsettled.Count == 0 ? ConsumerTag : $"{ConsumerTag}+";
 
-    public bool HasGlobalLimit { get; private set; }
+    public bool HasGlobalLimit => _globalLimit > 0;
+
+    public bool IsAtGlobalLimit => HasGlobalLimit && Unsettled.Count >= _globalLimit;
 
     public List<long> Unconfirmed { get; } = [];
 
@@ -41,7 +44,7 @@ internal sealed class ChannelView
     public void Sent(Step step)
     {
         if (step.Method == Method.BasicPublish && Confirms) Unconfirmed.Add(++_published);
-        if (step.Method == Method.BasicQos) HasGlobalLimit = step["global"] is true && step["count"] is not (short)0;
+        if (step.Method == Method.BasicQos) _globalLimit = step["global"] is true && step["count"] is short count ? count : default;
         if (step.Method == Method.BasicRecover) Unsettled.Clear();
         if (step["tag"] is long tag) _uncommitted.AddRange(Remove(Unsettled, tag, step["multiple"] is true));
         if (step.Method == Method.TxRollback && IsTransactional) Unsettled.AddRange(_uncommitted);

@@ -122,6 +122,9 @@ internal sealed class Sequence(Choices choose, Session known) : ISequence
         var rival = at with { Connection = 1 - at.Connection };
         if (known[at] is { HasGlobalLimit: true, HasConsumer: true } && known[rival].HasConsumer)
             return Steps.Ack(at, tag, multiple: false);
+        // In the same race, a waiting message may overtake the requeued one.
+        if (known[at] is { IsAtGlobalLimit: true, HasConsumer: true })
+            return choose.Percent(50) ? Steps.Ack(at, tag, multiple: choose.Percent(30)) : Steps.Reject(at, tag, requeue: false);
         return choose.Below(10) switch
         {
             < 3 => Steps.Ack(at, tag, multiple: choose.Percent(30)),
