@@ -120,6 +120,18 @@ public sealed class ChannelTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_message_that_a_full_channel_requeues_is_delivered_before_the_waiting_ones()
+    {
+        await _client.PublishAsync("q", 2);
+        await _client.DeclareAsync("q");
+        await _client.CallAsync<BasicQosOk>(new BasicQos(0, 1, Global: true));
+        await _client.CallAsync<BasicConsumeOk>(new BasicConsume("q", "a"));
+        await _client.NextAsync<BasicDeliver>();
+
+        Assert.True((await _client.CallAsync<BasicDeliver>(new BasicReject(1, Requeue: true))).Redelivered);
+    }
+
+    [Fact]
     public async Task A_channel_with_a_limit_starves_none_of_its_queues()
     {
         string[] queues = ["q", "second", "third"];
