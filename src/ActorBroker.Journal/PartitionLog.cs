@@ -343,7 +343,7 @@ internal sealed partial class PartitionLog : IDisposable
         }
         catch (Exception e) when (LogStorageException.IsFull(e))
         {
-            Log.MaintenanceFailed(_logger, e, Directory, "Writing a checkpoint (tried again with the next record)");
+            Log.MaintenanceFailed(_logger, e, Directory, "Writing a checkpoint (to be retried)");
         }
     }
 

@@ -101,8 +101,7 @@ internal sealed class LogScrub(PartitionLog log, OffsetRange offsets) : IDisposa
         _indexes = ChecksOnlyEnds ? null : new IndexCheck(_walk.Segment, _walk.Batches.NextOffset);
         if (ChecksOnlyEnds) return _walk;
         log.RequestEpochCheck();
-        var start = _walk.Segment.BaseOffset;
-        if (!TransactionIndexCheck.IsReadable(_walk.Segment) && log.Damage.FirstFrom(start) is null) ReportTransactionIndex(start);
+        if (!TransactionIndexCheck.IsReadable(_walk.Segment)) ReportTransactionIndex(_walk.Segment.BaseOffset);
         return _walk;
     }
 

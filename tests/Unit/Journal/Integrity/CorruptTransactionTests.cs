@@ -128,6 +128,21 @@ public sealed class CorruptTransactionTests
     }
 
     [Fact]
+    public void A_shortened_index_of_a_corrupt_segment_is_still_distrusted_after_a_restart()
+    {
+        using (var scrubbed = Filled(_disk, later: 20))
+        {
+            CorruptEndOfFirstSegment();
+            scrubbed.Scrub();
+            _disk.Truncate(_disk.PathOf(0, SegmentName.TransactionIndex), 0);
+            scrubbed.Scrub();
+            scrubbed.Close(clean: true);
+        }
+        using var log = _disk.OpenClean(Config);
+        Assert.Null(AbortedAtStart(log));
+    }
+
+    [Fact]
     public void The_hole_that_a_later_entry_leaves_in_a_shortened_index_is_detected_after_a_restart()
     {
         using (var filled = Filled(_disk, later: 0)) filled.Close(clean: true);
