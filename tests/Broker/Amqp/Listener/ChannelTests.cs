@@ -129,6 +129,7 @@ public sealed class ChannelTests : IAsyncLifetime
         await _client.NextAsync<BasicDeliver>();
 
         Assert.True((await _client.CallAsync<BasicDeliver>(new BasicReject(1, Requeue: true))).Redelivered);
+        Assert.True((await _client.CallAsync<BasicDeliver>(new BasicNack(2, Requeue: true))).Redelivered);
     }
 
     [Fact]

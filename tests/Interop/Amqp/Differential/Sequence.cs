@@ -123,23 +123,24 @@ internal sealed class Sequence(Choices choose, Session known) : ISequence
         if (known[at] is { HasGlobalLimit: true, HasConsumer: true } && known[rival].HasConsumer)
             return Steps.Ack(at, tag, multiple: false);
         // In the same race, a waiting message may overtake the requeued one.
-        if (known[at] is { IsAtGlobalLimit: true, HasConsumer: true })
-            return choose.Percent(50) ? Steps.Ack(at, tag, multiple: choose.Percent(30)) : Steps.Reject(at, tag, requeue: false);
+        var queue = choose.Queues[at.Channel - 1];
+        var hasBacklog = known.HasReadyMessages(queue) || known.HasReadyMessages(Choices.DeadOf(queue));
+        var mayRequeue = !hasBacklog || known[at] is not { IsAtGlobalLimit: true, HasConsumer: true };
         return choose.Below(10) switch
         {
             < 3 => Steps.Ack(at, tag, multiple: choose.Percent(30)),
-            < 6 => Nack(at, tag),
-            < 9 => Steps.Reject(at, tag, requeue: choose.Percent(30)),
-            _ when known[at].HoldsMixedDeliveries => Steps.Reject(at, tag, requeue: true),
+            < 6 => Nack(at, tag, mayRequeue),
+            < 9 => Steps.Reject(at, tag, requeue: choose.Percent(30) && mayRequeue),
+            _ when known[at].HoldsMixedDeliveries || !mayRequeue => Steps.Reject(at, tag, requeue: mayRequeue),
             _ => Steps.Recover(at, requeue: true),
         };
     }
 
     /// <summary>If several dead letters overflow a priority queue together, the brokers drop them in different orders.</summary>
-    private Step Nack(Place at, long tag)
+    private Step Nack(Place at, long tag, bool mayRequeue)
     {
         var multiple = choose.Percent(30) && !known[at].HoldsMixedDeliveries;
-        var requeue = choose.Percent(50);
+        var requeue = choose.Percent(50) && mayRequeue;
         return Steps.Nack(at, tag, multiple && (requeue || !choose.HasLimitedPriorities), requeue);
     }
 }

@@ -13,6 +13,9 @@ internal sealed class Session(Uri broker) : IDisposable
     /// <summary>The queues that may exist, each with a connection that may use it.</summary>
     private readonly SortedDictionary<string, int> _queues = [];
 
+    /// <summary>The queues that had ready messages at the last observation.</summary>
+    private readonly HashSet<string> _backlogged = [];
+
     /// <summary>The answers since the start of the last step.</summary>
     private readonly List<string> _answers = [];
 
@@ -27,6 +30,8 @@ internal sealed class Session(Uri broker) : IDisposable
     public ChannelView this[Place place] => _channels.GetValueOrDefault(place) ?? new();
 
     public bool HasQueue(string name) => _queues.ContainsKey(name);
+
+    public bool HasReadyMessages(string queue) => _backlogged.Contains(queue);
 
     public void Run(Step step)
     {
@@ -44,9 +49,11 @@ internal sealed class Session(Uri broker) : IDisposable
         foreach (var place in _channels.Keys.Where(place => place.Channel != Observer).ToList())
             if (_channels.ContainsKey(place)) Call(Steps.DeclareExchange(place, "amq.direct", new("direct"), passive: true));
         var counts = new List<string>();
+        _backlogged.Clear();
         foreach (var (queue, connection) in _queues.ToList())
         {
             var answer = Call(Steps.DeclareQueue(new(connection, Observer), queue, new(), passive: true));
+            if (answer is (Method.QueueDeclareOk, var text) && !text.Contains(" has 0 ", StringComparison.Ordinal)) _backlogged.Add(queue);
             if (answer is (Method.ChannelClose, ['4', '0', '4', ..])) _queues.Remove(queue);
             else counts.Add($"{(IgnoresConsumers ? answer?.Text.Split(" for ")[0] : answer?.Text)}");
         }
