@@ -82,7 +82,7 @@ internal sealed class ClusterMonitor : IAsyncDisposable
         try
         {
             await timer.WaitForNextTickAsync(_stopping.Token);
-            await using var client = WebClients.Connect(_broker);
+            await using var client = WebClients.ConnectMonitor(_broker);
             var history = new ClusterHistory();
             var reader = new ClusterReader(client, update => update(history), reason => Log.FiguresUnknown(_log, reason));
             List<Alarm> stored = [];

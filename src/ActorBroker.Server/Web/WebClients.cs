@@ -1,3 +1,4 @@
+using ActorBroker.Apis;
 using ActorBroker.Client;
 using ActorBroker.Client.Connections;
 using ActorBroker.InProcess;
@@ -9,9 +10,13 @@ namespace ActorBroker.Server.Web;
 /// <summary>Clients of the server, in the broker's process.</summary>
 internal static class WebClients
 {
+    /// <summary>Creates a client with all rights, whose reads are not counted as the traffic of consumers.</summary>
+    public static KafkaClient ConnectMonitor(EmbeddedBroker broker) =>
+        new(LocalClients.OptionsOf(broker.Host.Options, broker.Gateway) with { ClientId = MonitorClientId.Of(broker.Host.Id) });
+
     /// <param name="user">The user whose rights the client has. With null it has all rights, so <see cref="WebAccess"/> must check each
     /// request.</param>
-    public static KafkaClient Connect(EmbeddedBroker broker, WebUser? user = null)
+    public static KafkaClient Connect(EmbeddedBroker broker, WebUser? user)
     {
         var options = broker.Host.Options;
         if (user is null) return new(LocalClients.OptionsOf(options, broker.Gateway));

@@ -46,7 +46,7 @@ internal sealed class GroupMetrics : IAsyncDisposable
     public GroupMetrics(EmbeddedBroker broker, ILoggerFactory logging)
     {
         _broker = broker;
-        _client = WebClients.Connect(broker);
+        _client = WebClients.ConnectMonitor(broker);
         _errors = new ScrapeErrors(_client.Options.Time, logging.CreateLogger<GroupMetrics>(), _disposed.Token);
         _queries = new(_client, LongestRequests, _errors.Add);
         _lagReader = new(_queries, MaxTimestamps);

@@ -1,8 +1,10 @@
 using System.Text;
 using ActorBroker.Core.Security;
+using ActorBroker.Core.Security.Acls;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Security;
+using ActorBroker.Security.Acls;
 using ActorBroker.Sockets;
 
 namespace ActorBroker.Apis;
@@ -12,6 +14,7 @@ internal sealed class RequestContext(ClientConnection client, ResponseStream str
 {
     private ReadOnlyMemory<byte> _frame;
     private byte[] _clientIdUtf8 = [];
+    private bool _hasMonitorId;
     private List<IDisposable>? _buffers;
 
     /// <summary>The address and port of the socket, even if the connection acts for another client.</summary>
@@ -44,6 +47,11 @@ internal sealed class RequestContext(ClientConnection client, ResponseStream str
 
     /// <summary>The client's id, or an empty string if it has none.</summary>
     public string ClientId { get; private set; } = "";
+
+    /// <summary>True if the client is a broker that collects metrics. Any client can send a <see cref="MonitorClientId"/>, so it also
+    /// needs the permission of a broker.</summary>
+    public bool IsMonitor =>
+        _hasMonitorId && Login is not { Principal: null } && Rights?.Has(Right.ClusterAction, AclMatching.ClusterName) is not false;
 
     /// <summary>Is cancelled when the connection closes.</summary>
     public CancellationToken Closed { get; } = closed;
@@ -142,6 +150,7 @@ internal sealed class RequestContext(ClientConnection client, ResponseStream str
     {
         (Key, Version) = (header.Key, header.Version);
         if (!header.ClientIdUtf8.SequenceEqual(_clientIdUtf8)) SetClientId(header);
+        if (IsMonitor) Status?.IsBroker = true;
         Quotas?.Identify(Principal, ClientId);
     }
 
@@ -152,6 +161,7 @@ internal sealed class RequestContext(ClientConnection client, ResponseStream str
         // An invalid byte becomes a character of three bytes.
         if (Encoding.UTF8.GetByteCount(clientId) > short.MaxValue) throw new WireException("The client id is too long.");
         ClientId = clientId;
+        _hasMonitorId = MonitorClientId.Matches(clientId);
         Status?.ClientId = clientId;
     }
 }

@@ -75,19 +75,26 @@ public sealed class AdminTaskTests(BrowserFixture browser)
     public async Task A_person_finds_a_client_on_another_broker_and_closes_its_connection()
     {
         await using var visit = await browser.OpenAsync("#/clients?filter=checkout");
-        await using var client = new KafkaClient(new(new ClientSettings
-        {
-            ["bootstrap.servers"] = browser.Cluster[2].BootstrapServers,
-            ["client.id"] = "checkout",
-            ["security.protocol"] = "SASL_PLAINTEXT",
-            ["sasl.username"] = "alice",
-            ["sasl.password"] = "secret",
-        }));
+        await using var client = ClientOf("alice", clientId: "checkout");
         var connection = await client.AnyAsync(default);
         await Expect(visit.Row("checkout").First).ToContainTextAsync("aliceKafka");
         await visit.ClickAsync("Close…", visit.Row("checkout"));
         await visit.SubmitAsync("connections close");
         await UntilAsync(() => connection.IsBroken);
+    }
+
+    [SkippableFact]
+    public async Task The_monitors_of_brokers_are_hidden_but_a_client_that_poses_as_one_is_not()
+    {
+        await using var visit = await browser.OpenAsync("#/clients?brokers=true&filter=-monitor");
+        await visit.SeesAsync("broker-1-monitor");
+        await using var impostor = ClientOf("bob", clientId: "broker-9-monitor");
+        await impostor.RefreshAsync(["orders"], default);
+
+        await visit.GoAsync("#/clients?filter=-monitor");
+
+        await Expect(visit.Row("broker-1-monitor")).ToHaveCountAsync(0);
+        await Expect(visit.Row("broker-9-monitor").First).ToContainTextAsync("bobKafka");
     }
 
     [SkippableFact]
@@ -199,4 +206,13 @@ public sealed class AdminTaskTests(BrowserFixture browser)
         await visit.ClickAsync("Reset…");
         await Expect(visit.Dialog.Locator(".output")).ToContainTextAsync("delete-topic shop-counts-changelog");
     }
+
+    private KafkaClient ClientOf(string user, string clientId) => new(new(new ClientSettings
+    {
+        ["bootstrap.servers"] = browser.Cluster[2].BootstrapServers,
+        ["client.id"] = clientId,
+        ["security.protocol"] = "SASL_PLAINTEXT",
+        ["sasl.username"] = user,
+        ["sasl.password"] = "secret",
+    }));
 }

@@ -17,7 +17,7 @@ public sealed class TrafficTests(WebFixture web) : IClassFixture<WebFixture>
         Assert.Equal(3, scrape["kafka_server_brokertopicmetrics_messagesin_total" + Partition]);
         Assert.True(scrape["kafka_server_brokertopicmetrics_bytesin_total" + Partition] > 60);
         Assert.True(scrape["kafka_server_brokertopicmetrics_bytesout_total" + Partition] > 60);
-        Assert.InRange(scrape["actorbroker_records_out_total" + Partition], 2, 4); // The scrape reads the first unread record.
+        Assert.InRange(scrape["actorbroker_records_out_total" + Partition], 2, 3); // The consumer prefetches.
         Assert.InRange(scrape["actorbroker_append_seconds_count" + Partition], 1, 3);
         Assert.InRange(scrape["actorbroker_append_seconds_sum" + Partition], double.Epsilon, 180);
         Assert.True(scrape["""kafka_network_requestmetrics_requests_total{request="Produce"}"""] >= 1);
@@ -25,6 +25,20 @@ public sealed class TrafficTests(WebFixture web) : IClassFixture<WebFixture>
             scrape["""kafka_network_requestmetrics_requests_total{request="Produce"}"""],
             scrape["""actorbroker_request_seconds_bucket{request="Produce",le="+Inf"}"""]);
         Assert.Equal(1, scrape["""kafka_network_requestmetrics_errors_total{request="CreateTopics",error="TOPIC_ALREADY_EXISTS"}"""]);
+    }
+
+    [Fact]
+    public async Task Measuring_a_lag_is_not_counted_as_consumption()
+    {
+        await web.RunAsync("a\nb\n", "produce", "unread", "--partition", "0");
+        await web.RunAsync("", "groups", "reset-offsets", "idle", "--topic", "unread", "--to-earliest", "--execute");
+        const string Lag = """actorbroker_consumergroup_lag_seconds{consumergroup="idle",topic="unread",partition="0"}""";
+
+        var scrape = await Scrape.ReadAsync(web.Http, Lag);
+
+        const string Partition = """{topic="unread",partition="0"}""";
+        Assert.Equal(2, scrape["kafka_server_brokertopicmetrics_messagesin_total" + Partition]);
+        Assert.Equal(double.NaN, scrape["actorbroker_records_out_total" + Partition]); // A partition's counter is omitted while it is 0.
     }
 
     [Fact]

@@ -64,7 +64,7 @@ internal sealed class FetchHandler(
             watched.Begin(request, session);
             await ReadAsync(request, watched, context, limit).ConfigureAwait(false);
             var partitions = watched.Select(limit);
-            Count(partitions);
+            if (!context.IsMonitor) Count(partitions); // Measuring the lag of a stalled group must not look like consumption.
             if (quotas is not null) context.ThrottleFor(quotas.Fetched(watched.Bytes));
             if (CallerThread.IsBorrowed && watched.Bytes > MaxBytesOnProducersThread) await _pool.SwitchTo();
             Write(session?.Id ?? 0, partitions, watched.Bytes, context);
