@@ -4,7 +4,6 @@ using ActorBroker.Core.Security.Acls;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Security;
-using ActorBroker.Security.Acls;
 using ActorBroker.Sockets;
 
 namespace ActorBroker.Apis;

@@ -93,8 +93,8 @@ public sealed class AdminTaskTests(BrowserFixture browser)
 
         await visit.GoAsync("#/clients?filter=-monitor");
 
-        await Expect(visit.Row("broker-1-monitor")).ToHaveCountAsync(0);
         await Expect(visit.Row("broker-9-monitor").First).ToContainTextAsync("bobKafka");
+        await Expect(visit.Row("broker-1-monitor")).ToHaveCountAsync(0);
     }
 
     [SkippableFact]

@@ -12,7 +12,9 @@ public sealed class TrafficTests(WebFixture web) : IClassFixture<WebFixture>
         var (exit, _) = await TestIo.RunAsync("", "topics", "create", "traffic", "--bootstrap-server", web.Broker.BootstrapServers);
         Assert.NotEqual(0, exit);
 
-        var scrape = await Scrape.ReadAsync(web.Http);
+        const string Committed = """kafka_consumergroup_current_offset{consumergroup="traffic",topic="traffic",partition="0"}""";
+        var scrape = await Scrape.ReadAsync(web.Http, Committed);
+        Assert.Equal(2, scrape[Committed]);
         const string Partition = """{topic="traffic",partition="0"}""";
         Assert.Equal(3, scrape["kafka_server_brokertopicmetrics_messagesin_total" + Partition]);
         Assert.True(scrape["kafka_server_brokertopicmetrics_bytesin_total" + Partition] > 60);
