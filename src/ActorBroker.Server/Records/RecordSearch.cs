@@ -8,14 +8,16 @@ namespace ActorBroker.Server.Records;
 /// <param name="From">The first record to search. A list of offsets also selects the partitions.</param>
 /// <param name="To">The first record not to search.</param>
 /// <param name="MaxBytes">The search stops after it has read this many bytes, counted after decompression.</param>
+/// <param name="IncludesLate">If <paramref name="To"/> is a time, reads each partition to its end, because a record may have been written
+/// long after its timestamp.</param>
 internal sealed record SearchQuery(
-    string Topic, RecordFilter Filter, int? Partition, ScanBound From, ScanBound To, long MaxMatches, long MaxBytes);
+    string Topic, RecordFilter Filter, int? Partition, ScanBound From, ScanBound To, long MaxMatches, long MaxBytes, bool IncludesLate);
 
 internal enum SearchState
 {
     Running,
 
-    /// <summary>Every readable record of the range was searched.</summary>
+    /// <summary>The search has reached the end of its range. See also <see cref="RecordSearch.MayMissLate"/>.</summary>
     Complete,
     MatchLimit,
     ByteLimit,
@@ -29,23 +31,33 @@ internal sealed class RecordSearch
     private const int FetchBytes = 64 << 10;
     private const int MaxWarnings = 20;
 
-    /// <summary>Timestamps are not in order, so a search reads up to this far beyond the end of its time range. It is the default
-    /// of <c>message.timestamp.after.max.ms</c>, by which a producer's clock may be ahead.</summary>
-    private const long MaxDisorderMs = TimeSpan.MillisecondsPerHour;
-
-    /// <summary>An hour of a busy partition would cost too much, so this many consecutive records beyond the range also end it.</summary>
+    /// <summary>Timestamps can be out of order, so a time range ends only after this many consecutive records beyond it.</summary>
     private const int MaxRecordsBeyond = 10_000;
+
+    /// <summary>The same limit for large records.</summary>
+    private const int MaxBytesBeyond = 4 << 20;
 
     private readonly SearchQuery _query;
     private readonly Queue<PartitionScan> _unfinished;
-    private readonly long _totalOffsets;
-    private readonly Dictionary<TopicPartition, int> _recordsBeyond = [];
+    private readonly Dictionary<TopicPartition, (long Records, long Bytes)> _beyond = [];
+    private readonly long _maxBytesBeyond;
 
-    private RecordSearch(SearchQuery query, List<PartitionScan> scans)
+    /// <summary>Where each scan will probably stop. An outlier among the timestamps makes the first estimate too low.</summary>
+    private readonly Dictionary<TopicPartition, long> _expectedEnds;
+
+    /// <summary>The partitions whose scans end at an open transaction.</summary>
+    private readonly HashSet<TopicPartition> _inTransaction;
+    private long _readOffsets;
+
+    private RecordSearch(
+        SearchQuery query, List<PartitionScan> scans, Dictionary<TopicPartition, long> expectedEnds, HashSet<TopicPartition> inTransaction)
     {
         _query = query;
+        _inTransaction = inTransaction;
+        _expectedEnds = expectedEnds;
         _unfinished = new(scans.Where(scan => !scan.IsDone));
-        _totalOffsets = RemainingOffsets;
+        // All partitions must be able to end within the byte limit, because a search that is continued starts counting again.
+        _maxBytesBeyond = Math.Clamp(query.MaxBytes / 2 / Math.Max(1, _unfinished.Count), 1, MaxBytesBeyond);
     }
 
     public SearchState State => _unfinished.Count == 0 ? SearchState.Complete
@@ -59,8 +71,8 @@ internal sealed class RecordSearch
 
     public long Matches { get; private set; }
 
-    /// <summary>The part of the range that was searched, from 0 to 1.</summary>
-    public double Done => _totalOffsets == 0 ? 1 : 1 - (RemainingOffsets / (double)_totalOffsets);
+    /// <summary>The part of the range that was searched, from 0 to 1. For a time range, it is an estimate.</summary>
+    public double Done => _unfinished.Count == 0 ? 1 : _readOffsets / (double)(_readOffsets + RemainingOffsets);
 
     /// <summary>The value of <see cref="SearchQuery.From"/> that continues this search, or empty if it is complete.</summary>
     public string Next => ScanBound.TextOf(_unfinished.Select(scan => (scan.Partition.Partition, scan.Position)), _query.From.TimeMs);
@@ -68,7 +80,11 @@ internal sealed class RecordSearch
     /// <summary>The parts of the range that could not be searched. If there are any, matches may be missing.</summary>
     public List<string> Warnings { get; } = [];
 
-    private long RemainingOffsets => _unfinished.Sum(scan => scan.End - scan.Position);
+    /// <summary>True if the search has left a partition that was past the time range, before its end. The unread records may include late
+    /// ones, whose timestamps are in the range.</summary>
+    public bool MayMissLate { get; private set; }
+
+    private long RemainingOffsets => _unfinished.Sum(scan => Math.Max(1, _expectedEnds[scan.Partition] - scan.Position));
 
     /// <exception cref="KafkaException">The topic or the partition does not exist, or the user may not describe the topic.</exception>
     public static async Task<RecordSearch> OpenAsync(KafkaClient client, SearchQuery query, CancellationToken cancellation)
@@ -76,16 +92,18 @@ internal sealed class RecordSearch
         IReadOnlyCollection<int>? partitions = query.Partition is { } only ? new[] { only } : query.From.Offsets?.Keys;
         var offsets = await TopicOffsets.ReadAsync(client, query.Topic, partitions, cancellation);
         var starts = await offsets.ResolveAsync(query.From, otherwise: offsets.Starts, cancellation);
-        var to = query.To.TimeMs is { } toMs ? new(toMs + MaxDisorderMs) : query.To;
-        var ends = await offsets.ResolveAsync(to, otherwise: offsets.Ends, cancellation);
-        var search = new RecordSearch(query,
+        var resolved = await offsets.ResolveAsync(query.To, otherwise: offsets.Ends, cancellation);
+        var ends = query.To.TimeMs is null ? resolved : offsets.Ends;
+        var expectedEnds = ends.ToDictionary(
+            end => end.Key, end => query.IncludesLate ? end.Value : Math.Min(end.Value, resolved[end.Key] + MaxRecordsBeyond));
+        List<PartitionScan> scans =
         [
             .. starts.OrderBy(start => start.Key.Partition)
                 .Select(start => new PartitionScan(client, start.Key, start.Value, ends[start.Key]) { IndexedKey = query.Filter.OnlyKey }),
-        ]);
+        ];
+        var search = new RecordSearch(query, scans, expectedEnds, [.. offsets.InTransaction.Where(id => ends[id] == offsets.Ends[id])]);
         foreach (var partition in offsets.Unavailable) search.Warn($"{partition} was not searched, because it has no available leader.");
-        foreach (var partition in offsets.InTransaction.Where(id => ends[id] == offsets.Ends[id]))
-            search.Warn($"{partition} was not searched from offset {ends[partition]} on, because a transaction is still open there.");
+        foreach (var scan in scans.Where(scan => scan.IsDone)) search.WarnIfAtTransaction(scan);
         return search;
     }
 
@@ -98,7 +116,8 @@ internal sealed class RecordSearch
         Invariant.Holds(State is SearchState.Running);
         var scan = _unfinished.Peek();
         var before = Bytes;
-        var beyond = _recordsBeyond.GetValueOrDefault(scan.Partition);
+        var from = scan.Position;
+        var beyond = _beyond.GetValueOrDefault(scan.Partition);
         var isReadable = true;
         try
         {
@@ -115,8 +134,13 @@ internal sealed class RecordSearch
             isReadable = false;
         }
         _unfinished.Dequeue();
-        _recordsBeyond[scan.Partition] = beyond;
-        if (isReadable && !scan.IsDone && beyond < MaxRecordsBeyond) _unfinished.Enqueue(scan);
+        _readOffsets += scan.Position - from;
+        _beyond[scan.Partition] = beyond;
+        if (beyond.Records == 0 && scan.Position > _expectedEnds[scan.Partition]) _expectedEnds[scan.Partition] = scan.End;
+        if (!isReadable) return;
+        if (scan.IsDone) WarnIfAtTransaction(scan);
+        else if (_query.IncludesLate || (beyond.Records < MaxRecordsBeyond && beyond.Bytes < _maxBytesBeyond)) _unfinished.Enqueue(scan);
+        else MayMissLate = true;
 
         bool Visit(FetchedRecords fetched)
         {
@@ -124,13 +148,19 @@ internal sealed class RecordSearch
             var record = fetched.Current;
             Records++;
             Bytes += record.Length;
-            beyond = record.TimestampMs >= _query.To.TimeMs ? beyond + 1 : 0;
-            var isOutside = beyond > 0 || record.TimestampMs < _query.From.TimeMs;
+            beyond = record.TimestampMs >= _query.To.TimeMs ? (beyond.Records + 1, beyond.Bytes + record.Length) : default;
+            var isOutside = beyond.Records > 0 || record.TimestampMs < _query.From.TimeMs;
             if (isOutside || !_query.Filter.Matches(record)) return Bytes < _query.MaxBytes;
             found(ConsumedRecord.Copy(fetched));
             Matches++;
             return Matches < _query.MaxMatches && Bytes < _query.MaxBytes;
         }
+    }
+
+    private void WarnIfAtTransaction(PartitionScan scan)
+    {
+        if (_inTransaction.Contains(scan.Partition))
+            Warn($"{scan.Partition} was not searched from offset {scan.End} on, because a transaction is still open there.");
     }
 
     private void Warn(string text)

@@ -27,6 +27,8 @@ internal static class SearchCommand
             "--from", "The first record: an offset, offsets such as 0:15,1:7, or a time (UTC if it has no zone)", "START",
             () => "earliest");
         var to = command.Flag("--to", "The first record not to search, in the same forms", "END", () => "latest");
+        var includesLate = command.Switch(
+            "--include-late", "If --to is a time, read each partition to its end, to find records written long after their timestamps");
         var maxMatches = command.Flag<long?>("--max-messages", "Stop after this many matches");
         var maxBytes = command.Flag("--max-bytes", "Stop after reading this many bytes", otherwise: () => 10L << 30);
         return command.Runs(async (client, output, cancellation) =>
@@ -37,7 +39,7 @@ internal static class SearchCommand
                 var query = new SearchQuery(
                     topic.Value, new(text.Value ?? "", mode.Value, part.Value, path.Value, ignoresCase.Value), partition.Value,
                     ScanBound.Parse(from.Name, from.Value), ScanBound.Parse(to.Name, to.Value), maxMatches.Value ?? long.MaxValue,
-                    maxBytes.Value);
+                    maxBytes.Value, includesLate.Value);
                 return await RunAsync(io, output, await RecordSearch.OpenAsync(client, query, cancellation), cancellation);
             }
             catch (FormatException e)
@@ -59,6 +61,9 @@ internal static class SearchCommand
         }
         foreach (var warning in search.Warnings) io.Warn(warning);
         if (!output.IsJson) io.Error.WriteLine($"{search.Matches} matches in {search.Records} records ({ByteSize.Text(search.Bytes)})");
+        if (search.MayMissLate)
+            io.Warn("Records that were written long after their timestamps may be missing. "
+                + "To find them, repeat the search from its original start with --include-late");
         if (search.State is not SearchState.Complete)
             io.Warn($"The search stopped at {(search.State is SearchState.MatchLimit ? "--max-messages" : "--max-bytes")}. "
                 + $"To continue, use --from {search.Next}");

@@ -102,7 +102,7 @@ internal static class DashboardEndpoints
         return new(
             TextOf("topic") ?? throw new UsageException("The topic is missing."), filter, NumberOf("partition"),
             ScanBound.Parse("From", TextOf("from") ?? "earliest"), ScanBound.Parse("To", TextOf("to") ?? "latest"),
-            Math.Clamp(NumberOf("take") ?? 100, 1, SearchPages.MaxMatches), SearchPages.MaxBytes);
+            Math.Clamp(NumberOf("take") ?? 100, 1, SearchPages.MaxMatches), SearchPages.MaxBytes, query["includeLate"] == "true");
 
         string? TextOf(string name) => query[name].ToString() is { Length: > 0 } text ? text : null;
 

@@ -126,8 +126,10 @@ internal static class PageRows
 
     /// <summary>One event of a search. The counts are totals, and the rows are new.</summary>
     /// <param name="State">A <see cref="SearchState"/> in camel case, or <c>failed</c>.</param>
+    /// <param name="MayMissLate">See <see cref="RecordSearch.MayMissLate"/>.</param>
     public sealed record SearchUpdate(
-        string State, Record[] Rows, long Records, long Bytes, double Done, string Next, string[] Warnings, string? Failure = null);
+        string State, Record[] Rows, long Records, long Bytes, double Done, string Next, string[] Warnings, bool MayMissLate,
+        string? Failure = null);
 
     /// <param name="Input">The text on standard input.</param>
     public sealed record CommandLine(string[] Arguments, string? Input = null);

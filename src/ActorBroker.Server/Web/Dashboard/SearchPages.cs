@@ -96,7 +96,7 @@ internal sealed class SearchPages(KafkaClient client, EmbeddedBroker broker, Rec
         var state = failure is null ? JsonNamingPolicy.CamelCase.ConvertName($"{search!.State}") : "failed";
         var update = new PageRows.SearchUpdate(
             state, [.. found], search?.Records ?? 0, search?.Bytes ?? 0, search?.Done ?? 0, search?.Next ?? "", [.. search?.Warnings ?? []],
-            failure);
+            search?.MayMissLate ?? false, failure);
         found.Clear();
         return JsonSerializer.Serialize(update, PageJson.Default.SearchUpdate);
     }

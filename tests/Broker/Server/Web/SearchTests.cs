@@ -59,13 +59,56 @@ public sealed class SearchTests(WebFixture web) : IClassFixture<WebFixture>
     [Fact]
     public async Task A_time_range_selects_by_each_timestamp_even_if_they_are_out_of_order()
     {
-        await web.RunAsync("", "topics", "create", "unordered", "--partitions", "1", "--config", "retention.ms=-1");
-        var lines = ((int[])[1800, 6, 1, 9, 7]).Select(at => $$"""{"value":"{\"id\":{{at}}}","timestamp":{{FirstMs + (at * 1000)}}}""");
-        await web.RunAsync(string.Join('\n', lines), "produce", "unordered", "--input-format", "json");
+        await FillAsync("unordered", [1800, 6, 1, 9, 7]);
 
         var (_, first) = await SearchAsync("unordered --from 2023-11-14T22:13:25Z --to 2023-11-14T22:13:28Z --max-messages 1");
         var (_, rest) = await SearchAsync($"unordered --from {first.Error.Trim().Split(' ')[^1]} --to 2023-11-14T22:13:28Z");
         Assert.Equal([6, 7], IdsOf(first).Concat(IdsOf(rest)));
+    }
+
+    [Fact]
+    public async Task A_record_far_beyond_a_time_range_does_not_hide_those_behind_it()
+    {
+        await FillAsync("outlier", [5, 86_400, 6]);
+        var (exit, io) = await SearchAsync("outlier --to 2023-11-14T22:13:28Z");
+        Assert.Equal([5, 6], IdsOf(io));
+        Assert.Equal(0, exit);
+        Assert.DoesNotContain("may be missing", io.Error);
+    }
+
+    [Fact]
+    public async Task A_search_says_when_it_may_miss_late_records_and_finds_them_on_request()
+    {
+        await FillAsync("backfilled", [5, .. Enumerable.Repeat(60, 40_000), 6]);
+        var (exit, quick) = await SearchAsync("backfilled --to 2023-11-14T22:13:28Z");
+        Assert.Equal([5], IdsOf(quick));
+        Assert.Equal(0, exit);
+        Assert.Contains("may be missing. To find them, repeat the search from its original start with --include-late", quick.Error);
+
+        var (_, thorough) = await SearchAsync("backfilled --to 2023-11-14T22:13:28Z --include-late");
+        Assert.Equal([5, 6], IdsOf(thorough));
+        Assert.DoesNotContain("may be missing", thorough.Error);
+    }
+
+    [Theory]
+    [InlineData(1_000_000_000)]
+    [InlineData(2_000_000)]
+    public async Task Large_records_beyond_a_time_range_end_a_search_within_its_byte_limit(int maxBytes)
+    {
+        var topic = $"beyond-{maxBytes}";
+        await web.RunAsync("", "topics", "create", topic, "--partitions", "1");
+        await web.RunAsync(string.Concat(Enumerable.Repeat(new string('x', 100_000) + "\n", 60)), "produce", topic);
+        var (exit, io) = await SearchAsync($"{topic} --to 2020-01-01T00:00 --max-bytes {maxBytes}");
+        Assert.Equal(0, exit);
+        Assert.Contains("may be missing", io.Error);
+    }
+
+    [Fact]
+    public async Task An_outlier_among_the_timestamps_does_not_complete_the_progress()
+    {
+        await FillAsync("early-outlier", [86_400, .. Enumerable.Repeat(1, 20_000), 2, .. Enumerable.Repeat(1, 20_000)]);
+        var updates = await web.Http.EventsAsync("search?topic=early-outlier&text=2&take=1&to=2023-11-14T22:13:28Z").ToListAsync();
+        Assert.Equal(0.5, (double)updates[^1]["done"]!, tolerance: 0.01);
     }
 
     [Fact]
@@ -84,6 +127,7 @@ public sealed class SearchTests(WebFixture web) : IClassFixture<WebFixture>
     public async Task A_search_that_ends_at_an_open_transaction_is_incomplete()
     {
         await web.RunAsync("", "topics", "create", "open", "--partitions", "1");
+        await web.RunAsync("before\n", "produce", "open");
         await using var client = await ActorBrokerClient.ConnectAsync($"kafka://{web.Broker.BootstrapServers}");
         await using var producer = client.CreateTransactionalProducer("open");
         await using var transaction = await producer.BeginAsync();
@@ -91,9 +135,12 @@ public sealed class SearchTests(WebFixture web) : IClassFixture<WebFixture>
         await UntilAsync(async () => (await SearchAsync("open")).Exit == 1);
         await web.RunAsync("4711\n", "produce", "open");
 
-        var (exit, io) = await SearchAsync("open 4711");
-        Assert.Equal((1, ""), (exit, io.Out));
-        Assert.Contains("open-0 was not searched from offset 0 on, because a transaction is still open", io.Error);
+        foreach (var range in (string[])["--from 0", "--from 1", "--to 2999-01-01T00:00"])
+        {
+            var (exit, io) = await SearchAsync($"open 4711 {range}");
+            Assert.Equal((1, ""), (exit, io.Out));
+            Assert.Contains("open-0 was not searched from offset 1 on, because a transaction is still open", io.Error);
+        }
     }
 
     [Fact]
@@ -208,5 +255,13 @@ public sealed class SearchTests(WebFixture web) : IClassFixture<WebFixture>
         }.ToJsonString());
         await web.RunAsync(string.Join('\n', lines), "produce", topic, "--input-format", "json", "--compression-codec", "zstd");
         return topic;
+    }
+
+    /// <param name="seconds">For each record, its id and the seconds from <see cref="FirstMs"/> to its timestamp.</param>
+    private async Task FillAsync(string topic, int[] seconds)
+    {
+        await web.RunAsync("", "topics", "create", topic, "--partitions", "1", "--config", "retention.ms=-1");
+        var lines = seconds.Select(at => $$"""{"value":"{\"id\":{{at}}}","timestamp":{{FirstMs + (at * 1000)}}}""");
+        await web.RunAsync(string.Join('\n', lines), "produce", topic, "--input-format", "json");
     }
 }

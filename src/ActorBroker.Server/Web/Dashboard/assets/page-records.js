@@ -6,6 +6,7 @@ import { anchor, change, code, commandHint, heading, link, notice, recordLink } 
 
 const maxRows = 500;
 const matchesPerRun = 100;
+const lateHint = 'Records that were written long after their timestamps may be missing. To find them, select "Include late records".';
 
 /** The broker has detected the format. Binary formats are labeled, so that a binary number is not mistaken for text. */
 export const preview = field => field === null ? el('i.quiet', null, 'null')
@@ -21,6 +22,7 @@ function formOf(topic, query) {
   const input = (name, label, attributes) => el('label', null, label, el('input', { name, value: query[name] ?? '', spellcheck: 'false', autocomplete: 'off', ...attributes }));
   const select = (name, label, options) =>
     el('label', null, label, el('select', { name }, options.map(([value, text]) => el('option', { value, selected: value === query[name] }, text))));
+  const check = (name, label, title) => el('label.check', { title }, el('input', { type: 'checkbox', name, value: 'true', checked: query[name] === 'true' }), label);
   const place = { size: 17, title: 'An offset, a time in UTC such as 2026-01-31T12:00, earliest, or latest' };
   return el('form.search', null,
     el('div.tools', null,
@@ -31,7 +33,8 @@ function formOf(topic, query) {
       select('match', 'Match', [['', 'contains'], ['equals', 'equals'], ['regex', 'regular expression']]),
       input('path', 'JSON path', { placeholder: '$.order.id', size: 14 }), input('partition', 'Partition', { type: 'number', min: 0, placeholder: 'all' }),
       input('from', 'From', { ...place, placeholder: 'offset or time (UTC)' }), input('to', 'Before', { ...place, placeholder: 'offset or time (UTC)' }),
-      el('label.check', null, el('input', { type: 'checkbox', name: 'ignoreCase', value: 'true', checked: query.ignoreCase === 'true' }), 'Ignore case')));
+      check('ignoreCase', 'Ignore case'),
+      check('includeLate', 'Include late records', 'If the range ends at a time, read each partition to its end. This takes longer.')));
 }
 
 function open(page, { name: topic, query }, setStatus) {
@@ -108,7 +111,7 @@ function open(page, { name: topic, query }, setStatus) {
     stream.onerror = () => report('The connection was interrupted, so records may be missing here.', offer);
   }
 
-  /** @param run { topics: those still to search, from: where the first continues, matches, records, bytes, gaps: what could not be searched } */
+  /** @param run { topics: those still to search, from: where the first continues, matches, records, bytes, gaps: what could not be searched, mayMissLate } */
   function search(run, limit = run.matches + matchesPerRun) {
     stop();
     const [name] = run.topics;
@@ -132,7 +135,8 @@ function open(page, { name: topic, query }, setStatus) {
         gaps: [...new Set([...before.gaps, ...update.warnings, ...update.failure ? [topic ? update.failure : `${name} was not searched: ${update.failure}`] : []])],
       });
       progress.value = (run.total - run.topics.length + update.done) / run.total;
-      warn(run.gaps);
+      run.mayMissLate ||= update.mayMissLate;
+      warn(run.mayMissLate ? [lateHint, ...run.gaps] : run.gaps);
       if (update.state === 'running') return showProgress();
       if (update.state === 'matchLimit') return pause('There may be more.');
       if (update.state === 'byteLimit') return pause('Paused to limit the load on the brokers.');
@@ -172,7 +176,7 @@ function open(page, { name: topic, query }, setStatus) {
 
   const { text, path, ignoreCase } = query;
   // A link can have any parameters, and must not add flags to a command that a person may copy.
-  const flags = { in: query.in, match: query.match, partition: query.partition, from: query.from, to: query.to };
+  const flags = { in: query.in, match: query.match, partition: query.partition, from: query.from, to: query.to, 'include-late': query.includeLate === 'true' };
   const focused = page.contains(document.activeElement) && document.activeElement.name;
   page.replaceChildren(heading(null, ['Records', topic && [' in ', anchor(link('topics', topic), topic)]], topic && change('produce', { topic, partition: query.partition }, 'Produce…')),
     form, names, el('p.progress', null, progress, summary, buttons), warnings, results,

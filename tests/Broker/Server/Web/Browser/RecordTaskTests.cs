@@ -56,6 +56,25 @@ public sealed class RecordTaskTests(BrowserFixture browser)
     }
 
     [SkippableFact]
+    public async Task A_person_is_told_how_to_find_a_late_record_and_finds_it()
+    {
+        await browser.RunAsync("topics create backfill --partitions 1 --config retention.ms=-1");
+        await browser.RunAsync("produce backfill", string.Concat(Enumerable.Repeat("a record that was written on time\n", 40_000)));
+        await browser.ProduceAsync("backfill", [new() { ["value"] = "late", ["timestamp"] = 1_000 }]);
+        await using var visit = await browser.OpenAsync("#/records/backfill?to=2020-01-01T00:00");
+        await visit.SeesAsync("Search complete: 0 results");
+        await visit.SeesAsync("may be missing");
+        await visit.ScreenshotAsync("late records");
+
+        await visit.Main.GetByLabel("Include late records").CheckAsync();
+        await visit.ClickAsync("Show");
+        await visit.SeesAsync("Search complete: 1 result");
+        await visit.SeesAsync("--include-late");
+        await Expect(visit.Main).Not.ToContainTextAsync("may be missing");
+        await browser.RunAsync("topics delete backfill");
+    }
+
+    [SkippableFact]
     public async Task A_person_inspects_a_poison_message_and_skips_it()
     {
         await browser.RunAsync("topics create jobs --partitions 1");
