@@ -67,7 +67,7 @@ const views = {
     answer(quotas, rows => localTable(count(rows.length, 'quota'), [
       { title: 'Applies to', key: q => JSON.stringify([q.user, q.clientId, q.ip, q.quota]),
         cell: q => [['user', q.user], ['client', q.clientId], ['address', q.ip]].filter(([, name]) => name !== null).map(([kind, name]) => `${kind} ${name}`).join(', ') },
-      { title: 'Quota', sort: 'quota', cell: q => el('code', null, q.quota.split(/(?<=_)/).flatMap(part => [part, el('wbr')])) },
+      { title: 'Quota', sort: 'quota', cell: q => el('code', null, q.quota.match(/[^_]*_?/g).flatMap(part => [part, el('wbr')])) },
       { title: 'Limit', sort: 'value', right: true, cell: q => q.quota.endsWith('byte_rate') ? `${bytes(q.value)}/s` : number(q.value) },
       { right: true, cell: q => q.user !== '' && q.clientId !== '' && change('removeQuota', q, 'Remove…') },
     ], rows, query, 'There are no quotas.')),
