@@ -1,7 +1,9 @@
 using System.Text.RegularExpressions;
 using ActorBroker.Amqp;
-using ActorBroker.Client;
-using ActorBroker.Client.Connections;
+using ActorBroker.Messages;
+using ActorBroker.Tests.Broker.Hosting;
+using Akka.Actor;
+using Akka.Configuration;
 using RabbitMQ.Client;
 using static Microsoft.Playwright.Assertions;
 
@@ -75,7 +77,7 @@ public sealed class AdminTaskTests(BrowserFixture browser)
     public async Task A_person_finds_a_client_on_another_broker_and_closes_its_connection()
     {
         await using var visit = await browser.OpenAsync("#/clients?filter=checkout");
-        await using var client = ClientOf("alice", clientId: "checkout");
+        await using var client = browser.ClientOf("alice", clientId: "checkout");
         var connection = await client.AnyAsync(default);
         await Expect(visit.Row("checkout").First).ToContainTextAsync("aliceKafka");
         await visit.ClickAsync("Close…", visit.Row("checkout"));
@@ -84,11 +86,31 @@ public sealed class AdminTaskTests(BrowserFixture browser)
     }
 
     [SkippableFact]
+    public async Task A_person_finds_an_akka_remote_client_and_closes_its_connection()
+    {
+        await using var visit = await browser.OpenAsync("#/clients?protocol=akka");
+        var config = ConfigurationFactory.ParseString("""
+            akka { loglevel = OFF, actor.provider = remote, remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 } }
+            """);
+        using var system = ActorSystem.Create("kiosk", config.WithFallback(GatewaySerializer.Config));
+        var port = browser.Cluster[2].Host.Endpoints[^1].Port;
+        var gateway = system.ActorSelection($"akka.tcp://actorbroker@127.0.0.1:{port}/user/gateway");
+        await gateway.Ask<LoggedIn>(new Login("alice", "secret"), BrokerCluster.Patience);
+
+        var row = visit.Row("aliceAkka.Remote");
+        await Expect(row).ToContainTextAsync("kiosk");
+        await visit.ScreenshotAsync("akka client");
+        await visit.ClickAsync("Close…", row);
+        await visit.SubmitAsync("connections close");
+        await Expect(row).ToHaveCountAsync(0);
+    }
+
+    [SkippableFact]
     public async Task The_monitors_of_brokers_are_hidden_but_a_client_that_poses_as_one_is_not()
     {
         await using var visit = await browser.OpenAsync("#/clients?brokers=true&filter=-monitor");
         await visit.SeesAsync("broker-1-monitor");
-        await using var impostor = ClientOf("bob", clientId: "broker-9-monitor");
+        await using var impostor = browser.ClientOf("bob", clientId: "broker-9-monitor");
         await impostor.RefreshAsync(["orders"], default);
 
         await visit.GoAsync("#/clients?filter=-monitor");
@@ -206,13 +228,4 @@ public sealed class AdminTaskTests(BrowserFixture browser)
         await visit.ClickAsync("Reset…");
         await Expect(visit.Dialog.Locator(".output")).ToContainTextAsync("delete-topic shop-counts-changelog");
     }
-
-    private KafkaClient ClientOf(string user, string clientId) => new(new(new ClientSettings
-    {
-        ["bootstrap.servers"] = browser.Cluster[2].BootstrapServers,
-        ["client.id"] = clientId,
-        ["security.protocol"] = "SASL_PLAINTEXT",
-        ["sasl.username"] = user,
-        ["sasl.password"] = "secret",
-    }));
 }

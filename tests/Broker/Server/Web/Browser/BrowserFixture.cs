@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
 using ActorBroker.Client.Connections;
+using ActorBroker.Journal.Files;
 using ActorBroker.Server.Monitoring;
 using ActorBroker.Server.Web;
 using ActorBroker.Server.Web.Metrics;
@@ -15,6 +16,10 @@ namespace ActorBroker.Tests.Broker.Server.Web.Browser;
 
 [CollectionDefinition(nameof(BrowserFixture))]
 public sealed class BrowserTests : ICollectionFixture<BrowserFixture>;
+
+/// <summary>Tests that would disturb others. They run alone, and each class gets a cluster of its own.</summary>
+[CollectionDefinition(nameof(IsolatedBrowserTests), DisableParallelization = true)]
+public sealed class IsolatedBrowserTests : IClassFixture<BrowserFixture>;
 
 /// <summary>Debian's Chromium, and three brokers with authentication and ACLs that hold something for every page. The user admin has all
 /// permissions, and alice has none until a test adds them.</summary>
@@ -32,8 +37,10 @@ public sealed class BrowserFixture : IAsyncLifetime
     private string _url = "";
     private string _readOnlyUrl = "";
 
+    /// <summary>Broker 4 runs only if a test starts it.</summary>
     internal BrokerCluster Cluster { get; } = new(
-        3, voters: 3, BrokerCluster.NoBrokerCrashes, ("listeners", "SASL_PLAINTEXT://127.0.0.1:0,AMQP://127.0.0.1:0"),
+        4, voters: 3, BrokerCluster.NoBrokerCrashes,
+        ("listeners", "SASL_PLAINTEXT://127.0.0.1:0,AMQP://127.0.0.1:0,SASL_AKKA://127.0.0.1:0"),
         ("listener.security.protocol.map", "HTTP:SASL_PLAINTEXT"), ("sasl.users.admin", "secret"), ("sasl.users.alice", "secret"),
         ("sasl.users.broker", "between"), ("sasl.inter.broker.username", "broker"), ("authorizer.class.name", "acls"),
         ("sasl.users.scanner", "secret"), ("super.users", "User:admin;User:broker;User:scanner"),
@@ -101,6 +108,15 @@ public sealed class BrowserFixture : IAsyncLifetime
         return await TestIo.RunAsync(input, [.. arguments, "-b", Cluster[1].BootstrapServers, "--command-config", file]);
     }
 
+    internal KafkaClient ClientOf(string user, string clientId) => new(new(new ActorBroker.Client.ClientSettings
+    {
+        ["bootstrap.servers"] = Cluster[2].BootstrapServers,
+        ["client.id"] = clientId,
+        ["security.protocol"] = "SASL_PLAINTEXT",
+        ["sasl.username"] = user,
+        ["sasl.password"] = "secret",
+    }));
+
     public async Task<JsonNode> QueryAsync(string line) => JsonNode.Parse(await RunAsync($"{line} --json"))!;
 
     /// <summary>Returns the values of all records of a topic, sorted.</summary>
@@ -112,6 +128,15 @@ public sealed class BrowserFixture : IAsyncLifetime
 
     public Task ProduceAsync(string topic, IEnumerable<JsonObject> records) =>
         RunAsync($"produce {topic} --input-format json", string.Join('\n', records.Select(record => record.ToJsonString())));
+
+    /// <summary>Overwrites a byte of a value in a broker's first segment of partition 0.</summary>
+    public void Corrupt(int broker, string topic, ReadOnlySpan<byte> value)
+    {
+        var disk = Cluster.DiskOf(broker);
+        var path = $"data/{topic}-0/{0:D20}.log";
+        using var file = disk.Open(path, LogFileMode.OpenExisting);
+        file.Write("?"u8, WholeFile.Read(disk, path).AsSpan().IndexOf(value));
+    }
 
     public static JsonArray Headers(params (string Key, string Value)[] headers) =>
         [.. headers.Select(header => new JsonObject { ["key"] = header.Key, ["value"] = header.Value })];

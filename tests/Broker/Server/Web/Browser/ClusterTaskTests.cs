@@ -1,4 +1,3 @@
-using ActorBroker.Journal.Files;
 using static Microsoft.Playwright.Assertions;
 
 namespace ActorBroker.Tests.Broker.Server.Web.Browser;
@@ -89,7 +88,7 @@ public sealed class ClusterTaskTests(BrowserFixture browser)
     {
         await browser.RunAsync("topics create fragile --replica-assignment 2");
         foreach (var value in (string[])["first", "doomed", "last"]) await browser.RunAsync("produce fragile", $"{value}\n");
-        Corrupt(broker: 2, "fragile", "doomed"u8);
+        browser.Corrupt(broker: 2, "fragile", "doomed"u8);
         Assert.Equal(1, (await browser.TryRunAsync("admin", ["log", "verify", "fragile"])).Exit);
 
         await using var visit = await browser.OpenAsync("#/cluster");
@@ -100,13 +99,5 @@ public sealed class ClusterTaskTests(BrowserFixture browser)
         await visit.SubmitAsync("log accept-loss --all --execute", ("confirm", "accept"));
         await visit.SeesAsync("No broker, disk or replica has a fault");
         Assert.Equal(["first", "last"], await browser.ValuesAsync("fragile"));
-    }
-
-    private void Corrupt(int broker, string topic, ReadOnlySpan<byte> value)
-    {
-        var disk = browser.Cluster.DiskOf(broker);
-        var path = $"data/{topic}-0/{0:D20}.log";
-        using var file = disk.Open(path, LogFileMode.OpenExisting);
-        file.Write("?"u8, WholeFile.Read(disk, path).AsSpan().IndexOf(value));
     }
 }
