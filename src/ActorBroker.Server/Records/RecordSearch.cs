@@ -34,7 +34,7 @@ internal sealed class RecordSearch
     /// <summary>Timestamps can be out of order, so a time range ends only after this many consecutive records beyond it.</summary>
     private const int MaxRecordsBeyond = 10_000;
 
-    /// <summary>The same limit for large records.</summary>
+    /// <summary>A time range also ends after this many consecutive bytes beyond it, which limits the cost of large records.</summary>
     private const int MaxBytesBeyond = 4 << 20;
 
     private readonly SearchQuery _query;
@@ -80,8 +80,8 @@ internal sealed class RecordSearch
     /// <summary>The parts of the range that could not be searched. If there are any, matches may be missing.</summary>
     public List<string> Warnings { get; } = [];
 
-    /// <summary>True if the search has left a partition that was past the time range, before its end. The unread records may include late
-    /// ones, whose timestamps are in the range.</summary>
+    /// <summary>True if the search stopped reading a partition early because its records were past the time range. The unread records may
+    /// include late ones, whose timestamps are in the range.</summary>
     public bool MayMissLate { get; private set; }
 
     private long RemainingOffsets => _unfinished.Sum(scan => Math.Max(1, _expectedEnds[scan.Partition] - scan.Position));
