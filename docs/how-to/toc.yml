@@ -42,7 +42,7 @@
     - href: deploy.md
     - href: configure.md
     - href: security.md
-    - href: rights.md
+    - href: permissions.md
     - href: dashboard.md
     - href: monitoring.md
     - href: maintenance.md

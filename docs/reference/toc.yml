@@ -18,7 +18,7 @@
     - href: memory.md
     - href: metrics.md
     - href: kafka-apis.md
-    - href: rights.md
+    - href: permissions.md
     - href: managed-topics.md
     - href: limits.md
     - href: amqp.md

@@ -1,6 +1,6 @@
 - name: Tutorials
   href: index.md
 - href: first-broker.md
-- href: first-akka-program.md
+- href: first-akka-application.md
 - href: counting.md
 - href: cluster.md

@@ -12,7 +12,7 @@ namespace ActorBroker.Tests.Unit.Security;
 public class RightsTableTests
 {
     [Fact]
-    public void The_documentation_has_the_rights_of_each_api() => GeneratedText.Verify("rights.md", ("rights", GeneratedText.Table(
+    public void The_documentation_has_the_rights_of_each_api() => GeneratedText.Verify("permissions.md", ("rights", GeneratedText.Table(
         ["API", "Right", "For", "Without it"],
         ApiRights.All.SelectMany(
             api => api.Needs.Distinct(), (api, need) => (string[])[$"{api.Key}", $"{need.Operation}", $"{need.Type}", EffectOf(need)]))));
