@@ -63,15 +63,13 @@ public sealed partial class ConfigPagesTests(WebFixture broker) : IClassFixture<
     private static string? BrokerKeyOf(DescribeConfigsResponse.Config config)
     {
         var keys = ConfFile.Read("reference.conf");
-        var key = keys.Find(key => key.Comment.EndsWith($"Topics: {config.Name}.", StringComparison.Ordinal))
+        var key = keys.Find(key => key.Comment.EndsWith($"Topic config: {config.Name}.", StringComparison.Ordinal))
             ?? keys.Find(key => config.Synonyms.Any(synonym => synonym.Name == key.Name));
         return key?.Name;
     }
 
-    /// <summary>With these words, a comment says that its key is not as in Kafka.</summary>
-    [GeneratedRegex(
-        "Kafka: |Not a key of Kafka|Unlike in Kafka|Kafka's default|while Kafka|Kafka always|Kafka does not|Kafka's Java consumer has"
-        + "|Not implemented|ActorBroker always")]
+    /// <summary>Phrases that mark a setting as different from Kafka's.</summary>
+    [GeneratedRegex("Specific to ActorBroker|Unlike in Kafka|Kafka's default|whereas Kafka|Not implemented|ActorBroker always")]
     private static partial Regex MarkOfDifference();
 
     [GeneratedRegex(@"docs/([\w/-]+\.md)")]
