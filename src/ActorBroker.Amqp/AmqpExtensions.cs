@@ -20,7 +20,7 @@ public static class AmqpExtensions
     public static Uri AmqpUri(this EmbeddedBroker broker)
     {
         var listener = broker.Host.Options.Listeners.FirstOrDefault(each => each.IsAmqp)
-            ?? throw new InvalidOperationException("The broker has no listener for AMQP. Call WithAmqp on its options.");
+            ?? throw new InvalidOperationException("The broker has no AMQP listener. Call WithAmqp on the broker options.");
         var (_, host, port) = broker.Host.Endpoints[broker.Host.Options.Listeners.IndexOf(listener)];
         return new UriBuilder(listener.Tls is null ? "amqp" : "amqps", host.Length == 0 ? "127.0.0.1" : host, port).Uri;
     }

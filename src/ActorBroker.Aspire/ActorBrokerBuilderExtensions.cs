@@ -55,7 +55,8 @@ public static class ActorBrokerBuilderExtensions
     public static IResourceBuilder<ActorBrokerResource> WithConfig(
         this IResourceBuilder<ActorBrokerResource> broker, string key, string value) =>
         OwnKeys.Contains(key)
-            ? throw new ArgumentException($"{key} is set by AddActorBroker and WithDataDirectory.", nameof(key))
+            ? throw new ArgumentException(
+                $"'{key}' is managed by AddActorBroker and WithDataDirectory and can't be set directly.", nameof(key))
             : broker.WithArgs("--set", $"{key}={value}");
 
     /// <summary>Also serves RabbitMQ's clients (AMQP 0-9-1), at <see cref="ActorBrokerResource.AmqpUri"/>.</summary>

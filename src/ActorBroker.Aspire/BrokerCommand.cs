@@ -20,8 +20,8 @@ internal static class BrokerCommand
                 .Append(tools).Select(folder => Path.Combine(folder, file));
         return candidates.Select(candidate => Path.GetFullPath(candidate, directory)).FirstOrDefault(File.Exists)
             ?? throw new FileNotFoundException(
-                $"There is no {path ?? file}. Install it by `dotnet tool install --global ActorBroker.Server`, "
-                + "or pass its path to AddActorBroker.");
+                $"Could not find '{path ?? file}'. Install it with `dotnet tool install --global ActorBroker.Server`, or pass its path to "
+                + "AddActorBroker.");
     }
 
     /// <exception cref="DistributedApplicationException">The command has failed. The message has its error.</exception>

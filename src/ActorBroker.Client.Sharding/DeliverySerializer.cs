@@ -41,7 +41,7 @@ internal sealed class DeliverySerializer(ExtendedActorSystem system) : Serialize
         if (manifest == Confirmed) return ConsumerController.Confirmed.Instance;
         // Akka.Remote drops the message after a SerializationException, but closes the connection after any other exception.
         if (!ByManifest.TryGetValue(manifest, out var codec))
-            throw new SerializationException($"This node lacks the call of WithTopicEntities for {manifest}");
+            throw new SerializationException($"WithTopicEntities has not been called for '{manifest}' on this node");
         try
         {
             var wire = new WireReader(bytes);
@@ -49,7 +49,7 @@ internal sealed class DeliverySerializer(ExtendedActorSystem system) : Serialize
         }
         catch (Exception e) when (e is not SerializationException)
         {
-            throw new SerializationException($"A delivery of {manifest} can't be read: {e.Message}", e);
+            throw new SerializationException($"Failed to deserialize a delivery for '{manifest}': {e.Message}", e);
         }
     }
 

@@ -52,5 +52,6 @@ public static class TopicEntityExtensions
     }
 
     private static string IdOf(RecordKey? key) =>
-        key?.ToString() is { Length: > 0 } id ? id : throw new InvalidDataException("The record has no key, so it has no entity");
+        key?.ToString() is { Length: > 0 } id ? id : throw new InvalidDataException(
+            "The record can't be routed to an entity because it has no key");
 }

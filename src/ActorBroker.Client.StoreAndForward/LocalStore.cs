@@ -55,7 +55,7 @@ public sealed class LocalStore : IAsyncDisposable
         "store-waiting-records",
         () => All.Keys.Select(store => new Measurement<long>(
             store.WaitingRecords, new KeyValuePair<string, object?>("messaging.client.id", store._client.Options.ClientId))),
-        "{record}", "Records in the local store that the brokers do not have yet");
+        "{record}", "Records in the local store that have not yet been delivered to a broker");
 
     /// <summary><see cref="StorePackage"/> calls this constructor.</summary>
     internal LocalStore(KafkaClient client) : this(client, new(client.Options.Settings))
@@ -117,7 +117,7 @@ public sealed class LocalStore : IAsyncDisposable
     /// <summary>Returns the store of a client. The client opens the store when it starts, and closes it when it is disposed.</summary>
     /// <exception cref="InvalidOperationException"><c>store.dir</c> is not set.</exception>
     public static LocalStore Get(ActorBrokerClient client) =>
-        client.Store as LocalStore ?? throw new InvalidOperationException("Set store.dir to the folder for the records");
+        client.Store as LocalStore ?? throw new InvalidOperationException("Set store.dir to the directory where records should be stored");
 
     /// <summary>Creates a producer that stores values of one type here. The producer needs no disposal.</summary>
     public StoreAndForwardProducer<T> CreateProducer<T>(IAsyncSerializer<T>? serializer = null) =>
@@ -173,10 +173,11 @@ public sealed class LocalStore : IAsyncDisposable
     internal Task StoreAsync(in ProducerRecord record, CancellationToken cancellation)
     {
         if (TopicNames.Problem(record.Topic) is { } problem) throw new KafkaException(ErrorCode.InvalidTopicException, problem);
-        if (record.Topic == Refused) throw new KafkaException(ErrorCode.InvalidTopicException, $"{Refused} is for refused records");
+        if (record.Topic == Refused) throw new KafkaException(ErrorCode.InvalidTopicException,
+            $"The name '{Refused}' is reserved for rejected records");
         ArgumentOutOfRangeException.ThrowIfNegative(record.Partition ?? 0);
         if (record.MaxBytes > Math.Min(MaxRecordBytes, _options.MaxBytes))
-            throw new KafkaException(ErrorCode.MessageTooLarge, $"The record has {record.MaxBytes} bytes, more than the store accepts");
+            throw new KafkaException(ErrorCode.MessageTooLarge, $"The record is too large for the local store ({record.MaxBytes} bytes)");
         return TryStore(record) ?? WaitAndStoreAsync(record.Copy(), cancellation);
     }
 
@@ -217,7 +218,7 @@ public sealed class LocalStore : IAsyncDisposable
         catch (TimeoutException)
         {
             throw new TimeoutException(
-                $"{_options.Directory} is full: it has store.max.bytes = {_options.MaxBytes}, and the brokers did not accept "
+                $"Local store '{_options.Directory}' is full (store.max.bytes = {_options.MaxBytes}), and the brokers did not accept "
                 + $"enough records within max.block.ms = {_options.MaxBlock.TotalMilliseconds}");
         }
     }

@@ -16,7 +16,7 @@ public sealed partial class AdminClient
     public async Task<GroupInfo> DescribeGroupAsync(string group, CancellationToken cancellation = default)
     {
         var found = await _groups.DescribeAsync(group, cancellation).ConfigureAwait(false);
-        if (found.IsUnknown) throw new KafkaException(ErrorCode.GroupIdNotFound, $"There is no group {group}");
+        if (found.IsUnknown) throw new KafkaException(ErrorCode.GroupIdNotFound, $"Group '{group}' does not exist");
         var type = found.Consumers is not null ? "consumer"
             : found.Group.ProtocolType == ShareGroupOffsets.GroupType ? ShareGroupOffsets.GroupType
             : "classic";

@@ -116,7 +116,7 @@ public sealed partial class AdminClient
         {
             var found = await _exchanges.TryFindAsync(exchange, cancellation).ConfigureAwait(false);
             if (found is not { HasTopic: true }) throw new InvalidDataException(refusal.Message, refusal);
-            if (found.Type != type) throw new InvalidDataException($"The exchange {exchange} has the type {found.Type}");
+            if (found.Type != type) throw new InvalidDataException($"Exchange '{exchange}' already exists with type {found.Type}");
         }
         foreach (var binding in bindings) await BindAsync(exchange, binding, cancellation).ConfigureAwait(false);
         return false;

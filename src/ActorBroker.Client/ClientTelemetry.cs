@@ -17,7 +17,7 @@ public static class ClientTelemetry
     /// <summary>The duration of an operation such as send or receive. The tag <c>messaging.operation.name</c> names the
     /// operation.</summary>
     internal static readonly Histogram<double> OperationDuration = Meter.CreateHistogram(
-        "messaging.client.operation.duration", "s", "Duration of messaging operations of producers and consumers", tags: null,
+        "messaging.client.operation.duration", "s", "Duration of producer and consumer operations", tags: null,
         new InstrumentAdvice<double>
         {
             HistogramBucketBoundaries = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.075, 0.1, 0.25, 0.5, 0.75, 1, 2.5, 5, 7.5, 10],

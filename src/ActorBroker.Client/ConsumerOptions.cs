@@ -36,7 +36,7 @@ public sealed record ConsumerOptions(ClientSettings Settings)
     internal IReadOnlyList<IAssignor> Assignors { get; init; } = Array.ConvertAll(
         Settings.Text("partition.assignment.strategy").Split(',', StringSplitOptions.TrimEntries),
         name => AssignorList.Find(name)
-            ?? throw Settings.Problem("partition.assignment.strategy", "range, roundrobin, sticky, cooperative-sticky"));
+            ?? throw Settings.Problem("partition.assignment.strategy", "range, roundrobin, sticky or cooperative-sticky"));
     public string? GroupInstanceId { get; init; } = Settings["group.instance.id"];
 
     /// <summary>The assignor that the broker uses for the group, or null for the broker's default.</summary>
@@ -83,7 +83,7 @@ public sealed record ConsumerOptions(ClientSettings Settings)
         if (settings["group.protocol"] is null) return classic is not null;
         var isClassic = settings.OneOf("group.protocol", ("consumer", false), ("classic", true));
         return isClassic || classic is null ? isClassic : throw new ClientConfigException(
-            $"{classic} needs group.protocol=classic. With the newer protocol, set group.remote.assignor, or a config of the group: "
+            $"{classic} requires group.protocol=classic. With the consumer protocol, set group.remote.assignor or a group config instead: "
             + "actorbroker groups alter GROUP --config consumer.session.timeout.ms=...");
     }
 }

@@ -175,7 +175,7 @@ public sealed class Consumer<T> : IAsyncDisposable
         var partition = PartitionOf(record);
         if (!Assigned.Contains(partition))
             throw new KafkaException(
-                ErrorCode.StaleMemberEpoch, $"{partition} no longer belongs to this consumer, so it can't commit its records");
+                ErrorCode.StaleMemberEpoch, $"Can't commit offsets for {partition}: the partition is no longer assigned to this consumer");
         return _consumer.CommitAsync(p => p.Id == partition ? RecordConsumer.Newer(p, new(record.Offset + 1)) : Offset.None, cancellation);
     }
 
@@ -269,7 +269,7 @@ public sealed class Consumer<T> : IAsyncDisposable
     private Reading BeginReading() =>
         Interlocked.Exchange(ref _isReading, 1) == 0
             ? new(this)
-            : throw new InvalidOperationException("Another loop reads this consumer's records");
+            : throw new InvalidOperationException("Another loop is already reading from this consumer");
 
     private async ValueTask<List<Record<T>>> ReceiveAsync(FetchedRecords from, int maxRecords, CancellationToken cancellation)
     {

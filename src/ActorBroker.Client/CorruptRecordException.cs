@@ -13,8 +13,8 @@ namespace ActorBroker.Client;
 public sealed class CorruptRecordException(TopicPartition partition, long offset, long nextOffset, string problem, Exception? cause = null)
     : RecordFormatException(
         ErrorCode.CorruptMessage,
-        $"The records of {partition} from offset {offset} on are damaged: {problem.TrimEnd('.')}. To go past them, "
-        + $"seek to offset {nextOffset}", cause)
+        $"Corrupt records in {partition} starting at offset {offset}: {problem.TrimEnd('.')}. To skip them, seek to offset "
+        + $"{nextOffset}", cause)
 {
     public TopicPartition Partition { get; } = partition;
 

@@ -10,8 +10,8 @@ namespace ActorBroker.Client;
 /// <param name="value">The record's value.</param>
 /// <param name="cause">The exception of the deserializer.</param>
 public sealed class DeserializationException(TopicPartition partition, long offset, byte[]? key, byte[] value, Exception cause)
-    : Exception($"The record of {partition} at offset {offset} can't be deserialized: {cause.Message.TrimEnd('.')}. To go past it, "
-        + $"seek to offset {offset + 1}", cause)
+    : Exception($"Failed to deserialize the record in {partition} at offset {offset}: {cause.Message.TrimEnd('.')}. To skip it, seek to "
+        + $"offset {offset + 1}", cause)
 {
     public TopicPartition Partition { get; } = partition;
 

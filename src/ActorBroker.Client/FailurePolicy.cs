@@ -69,7 +69,7 @@ public sealed record FailurePolicy
 
     private static TimeSpan Positive(TimeSpan value) => value > TimeSpan.Zero && value.TotalMilliseconds <= int.MaxValue
         ? value
-        : throw new ArgumentOutOfRangeException(nameof(value), value, "The backoff must be positive, and at most 24 days.");
+        : throw new ArgumentOutOfRangeException(nameof(value), value, "The backoff must be positive and at most 24 days.");
 }
 
 /// <summary>What a <see cref="FailurePolicy"/> does with a failed record.</summary>

@@ -47,11 +47,11 @@ internal static class JsonContracts
         };
         if (contract.PolymorphismOptions?.DerivedTypes.FirstOrDefault(d => d.TypeDiscriminator is null && d.DerivedType != contract.Type)
             is { DerivedType: { } nameless })
-            throw Refusal(nameless, $"its [JsonDerivedType] at {contract.Type.Name} has no name by which a reader finds the type");
+            throw Refusal(nameless, $"its [JsonDerivedType] attribute on {contract.Type.Name} has no type discriminator. Add one");
     }
 
     private static NotSupportedException Refusal(Type type, string reason) =>
-        new($"A {type.Name} would not read back from JSON with all its data, because {reason}, or pass a serializer of your own.");
+        new($"Type {type.Name} would lose data in a JSON round trip because {reason}, or pass a custom serializer.");
 
     /// <summary>Gives each member that a reader could not set a setter, which writes the member's field.</summary>
     /// <returns>The reason why the data of a field would be lost, or null if each field has a member.</returns>
@@ -70,8 +70,8 @@ internal static class JsonContracts
             if (member is { Get: not null, Set: null } && Accepts(field.FieldType, member.PropertyType)) member.Set = field.SetValue;
             if (member is null or { Get: null, AttributeProvider: PropertyInfo { GetMethod: null or { IsPublic: false } } }
                 || (member is { Get: not null, Set: null } && !IsParameter(contract.Type, field)))
-                lost ??= $"no member of the JSON restores its field {field.Name}. Add a public property of that name and type, "
-                    + "mark the field with [JsonInclude] or [JsonIgnore]";
+                lost ??= $"no JSON property restores its field {field.Name}. Add a public property with the same name and type, mark the "
+                    + "field with [JsonInclude] or [JsonIgnore]";
         }
         return lost;
     }
@@ -95,13 +95,13 @@ internal static class JsonContracts
     private static string? CollectionProblem(Type type)
     {
         if (type.IsGenericType && Stacks.Contains(type.GetGenericTypeDefinition()))
-            return "a stack reads back in reverse order. Use a list";
+            return "a stack is deserialized in reverse order. Use a list";
         if (type.IsGenericType && type.GetGenericTypeDefinition() == typeof(IGrouping<,>))
             return "a grouping would lose its key. Use a dictionary";
         var extra = FieldsOf(type).FirstOrDefault(field =>
             field.DeclaringType!.Namespace?.Split('.')[0] is not ("System" or "Microsoft") && !IsIgnored(field)
             && (field.IsPublic || field.Name.EndsWith(">k__BackingField", StringComparison.Ordinal) || IsShownBesideItems(field)));
-        return extra is null ? null : $"it is a collection with the further member {extra.Name}. Make the collection a member too";
+        return extra is null ? null : $"it is a collection with an additional member, {extra.Name}. Move the collection into a property";
     }
 
     /// <summary>A collection keeps its items and their count in private fields too, and those read back.</summary>

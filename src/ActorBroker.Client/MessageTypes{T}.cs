@@ -40,7 +40,8 @@ public sealed class MessageTypes<T> : IAsyncSerializer<T>, IMessageTypes
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
         var bytes = Serializers.StrictUtf8.GetBytes(name);
-        if (Find(bytes) is { } taken) throw new ArgumentException($"{name} is the name of {taken.Type.Name} already", nameof(name));
+        if (Find(bytes) is { } taken) throw new ArgumentException(
+            $"The name '{name}' is already registered for {taken.Type.Name}", nameof(name));
         serializer ??= Serializers.Default<TMessage>();
         return new([.. _entries, new(bytes, typeof(TMessage), new Derived<TMessage>(serializer), serializer)], _others);
     }
@@ -57,7 +58,8 @@ public sealed class MessageTypes<T> : IAsyncSerializer<T>, IMessageTypes
     {
         var type = value.GetType();
         var entry = Array.Find(_entries, each => each.Type == type)
-            ?? throw new NotSupportedException($"{type.Name} is none of the message types. Add it by With<{type.Name}>(name).");
+            ?? throw new NotSupportedException(
+                $"{type.Name} is not a registered message type. Register it by calling With<{type.Name}>(name).");
         for (var i = headers.Count - 1; i >= 0; i--)
             if (headers[i].Key == Header) headers.RemoveAt(i); // A record that was derived from another record has that record's headers.
         headers.Add(new(Header, [.. entry.Name]));
@@ -72,8 +74,8 @@ public sealed class MessageTypes<T> : IAsyncSerializer<T>, IMessageTypes
         for (var i = 0; i < headers.Count; i++)
             if (headers[i].Key == Header) name = headers[i].Value;
         var entry = Find(name) ?? _others ?? throw new InvalidDataException(name is null
-            ? $"It has no header {Header}"
-            : $"'{Encoding.UTF8.GetString(name, 0, Math.Min(name.Length, MaxQuotedBytes))}' is none of the message types");
+            ? $"Header '{Header}' is missing"
+            : $"'{Encoding.UTF8.GetString(name, 0, Math.Min(name.Length, MaxQuotedBytes))}' is not a registered message type");
         return entry.Serializer.DeserializeAsync(bytes, topic, headers, cancellation);
     }
 

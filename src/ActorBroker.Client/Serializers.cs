@@ -36,7 +36,7 @@ public static class Serializers
     internal static T? Tombstone<T>() => default(T) is null
         ? default
         : throw new InvalidDataException(
-            $"It is a tombstone, which a {typeof(T).Name} can't express. Read values of the type {typeof(T).Name}?");
+            $"The record is a tombstone, which {typeof(T).Name} can't represent. Use the nullable type '{typeof(T).Name}?' instead");
 
     /// <summary>Deserializes the value of a received record. The task has any exception of the serializer.</summary>
     internal static async ValueTask<Record<T>> ReadAsync<T>(
@@ -62,7 +62,7 @@ public static class Serializers
 
         public T Deserialize(ReadOnlySpan<byte> bytes) => bytes.Length == T.Zero.GetByteCount()
             ? T.ReadBigEndian(bytes, isUnsigned: false)
-            : throw new InvalidDataException($"{bytes.Length} bytes are not an {typeof(T).Name}");
+            : throw new InvalidDataException($"Can't deserialize {bytes.Length} byte(s) as {typeof(T).Name}");
     }
 
     private sealed class Utf8Serializer : ISerializer<string>
@@ -98,5 +98,5 @@ public sealed class JsonSerializer<T>(JsonSerializerOptions options) : ISerializ
 
     /// <exception cref="JsonException">The bytes are not JSON of this type, or are the JSON value null.</exception>
     public T Deserialize(ReadOnlySpan<byte> bytes) =>
-        JsonSerializer.Deserialize<T>(bytes, Options) ?? throw new JsonException($"null is not a {typeof(T).Name}");
+        JsonSerializer.Deserialize<T>(bytes, Options) ?? throw new JsonException($"Can't deserialize null as {typeof(T).Name}");
 }

@@ -15,7 +15,7 @@ internal static class StorePackage
     {
         const BindingFlags Constructor = BindingFlags.Instance | BindingFlags.NonPublic | BindingFlags.DoNotWrapExceptions;
         var store = Type.GetType($"ActorBroker.Client.LocalStore, {Name}")
-            ?? throw new ClientConfigException($"store.dir is set, so the program needs the package {Name}.");
+            ?? throw new ClientConfigException($"store.dir requires the {Name} package. Add it to the application.");
         return (IAsyncDisposable)Activator.CreateInstance(store, Constructor, binder: null, [client], culture: null)!;
     }
 }

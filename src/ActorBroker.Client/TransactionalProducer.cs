@@ -32,8 +32,8 @@ public sealed class TransactionalProducer : IAsyncDisposable
     internal TransactionalProducer(KafkaClient client, ProducerOptions options)
     {
         if (string.IsNullOrEmpty(options.TransactionalId))
-            throw new ClientConfigException("A transactional producer needs a transactional.id");
-        if (!options.Idempotent) throw new ClientConfigException("Transactions need enable.idempotence=true and acks=all");
+            throw new ClientConfigException("A transactional producer requires a transactional.id");
+        if (!options.Idempotent) throw new ClientConfigException("Transactions require enable.idempotence=true and acks=all");
         (_client, _options) = (client, options);
         _coordinator = new(client, CoordinatorType.Transaction, options.TransactionalId);
         _log = client.Options.Logging.CreateLogger<TransactionalProducer>();
@@ -48,7 +48,7 @@ public sealed class TransactionalProducer : IAsyncDisposable
     {
         if (!await _one.WaitAsync(_options.MaxBlock, cancellation).ConfigureAwait(false))
             throw new KafkaException(
-                ErrorCode.ConcurrentTransactions, "The last transaction of this producer is still open. Commit or dispose it first.");
+                ErrorCode.ConcurrentTransactions, "This producer's previous transaction is still open. Commit or dispose it first.");
         try
         {
             ObjectDisposedException.ThrowIf(_isDisposed, this);
@@ -120,7 +120,7 @@ public sealed class TransactionalProducer : IAsyncDisposable
         var connection = await Retry.RunAsync(_client.Options, _coordinator.ConnectAsync, cancellation).ConfigureAwait(false);
         if (connection.Versions.Pick(ApiKey.EndTxn) < FirstEndTxnWithEpochs)
             throw new KafkaException(
-                ErrorCode.UnsupportedVersion, "Transactions need a broker with transaction.version=2, as Kafka has since 4.0");
+                ErrorCode.UnsupportedVersion, "Transactions require a broker with transaction.version=2 (Kafka 4.0 or later)");
         var request = new InitProducerIdRequest(
             TransactionalId, (int)_options.TransactionTimeout.TotalMilliseconds, _identity.Id, _identity.Epoch);
         var response = await _coordinator.SendAsync(request, response => response.ErrorCode, cancellation).ConfigureAwait(false);

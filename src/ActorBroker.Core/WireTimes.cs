@@ -17,7 +17,7 @@ internal static class Milliseconds
 
     public static TimeSpan Read(ref WireReader wire) => wire.Int64() is var ms && ms is >= -Longest and <= Longest
         ? TimeSpan.FromMilliseconds(ms)
-        : throw new WireException($"{ms} is not a duration in milliseconds.");
+        : throw new WireException($"{ms} is not a valid duration in milliseconds.");
 
     public static void Write(WireWriter wire, TimeSpan time) => wire.Int64((long)Math.Ceiling(time.TotalMilliseconds));
 }
@@ -36,7 +36,7 @@ internal static class KafkaTimes
     {
         -1 => null,
         >= 0 and <= EndOfYear9999 and var ms => DateTimeOffset.FromUnixTimeMilliseconds(ms),
-        var ms => throw new WireException($"{ms} is not a time in milliseconds."),
+        var ms => throw new WireException($"{ms} is not a valid timestamp in milliseconds."),
     };
 
     public static void Write(WireWriter wire, TimeSpan timeout) => wire.Int32((int)timeout.TotalMilliseconds);

@@ -38,7 +38,7 @@ internal static class Symbols
         Regex.Match(text, @"^(\d{1,4})(\+|-(\d{1,4}))?$") is { Success: true, Groups: var parts }
         && (!parts[3].Success || Number(parts[1]) <= Number(parts[3]))
             ? (Number(parts[1]), parts[2].Value == "+" ? short.MaxValue : Number(parts[parts[3].Success ? 3 : 1]))
-            : throw new SchemaException(owner, $"\"{text}\" is no range of versions. Write \"3\", \"3+\" or \"3-5\"");
+            : throw new SchemaException(owner, $"\"{text}\" is not a version range. Use \"3\", \"3+\" or \"3-5\"");
 
     /// <summary>The expression that is true in these versions, or null if the attribute has no such argument.</summary>
     public static string? Condition(this ISymbol owner, object? versions) =>

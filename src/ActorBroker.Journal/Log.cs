@@ -9,39 +9,41 @@ internal static partial class Log
     public static partial void Rolled(ILogger logger, string directory, long baseOffset);
 
     [LoggerMessage(1002, LogLevel.Error,
-        "{Directory} is offline until it is opened again: a write or flush failed, and it is unknown what the disk has stored")]
+        "{Directory} is offline until it is reopened: a write or flush failed, leaving the on-disk state unknown")]
     public static partial void Offline(ILogger logger, Exception cause, string directory);
 
-    [LoggerMessage(1003, LogLevel.Warning, "{File}: truncated from {Total} to {Valid} bytes, as the next bytes are not a valid batch")]
+    [LoggerMessage(1003, LogLevel.Warning,
+        "{File}: truncated from {Total} to {Valid} bytes because the remaining bytes are not a valid batch")]
     public static partial void TailTruncated(ILogger logger, string file, long valid, long total);
 
-    [LoggerMessage(1004, LogLevel.Warning, "{File}: deleted, as the log now ends before this segment, at offset {LogEnd}")]
+    [LoggerMessage(1004, LogLevel.Warning, "{File}: deleted because the log now ends before this segment, at offset {LogEnd}")]
     public static partial void SegmentDropped(ILogger logger, string file, long logEnd);
 
-    [LoggerMessage(1005, LogLevel.Warning, "{File}: an index is missing or does not match the log; both indexes are rebuilt")]
+    [LoggerMessage(1005, LogLevel.Warning, "{File}: an index is missing or does not match the log; rebuilding both indexes")]
     public static partial void IndexesRebuilt(ILogger logger, string file);
 
-    [LoggerMessage(1006, LogLevel.Information, "{File}: removed, as {Reason}")]
+    [LoggerMessage(1006, LogLevel.Information, "{File}: removed because {Reason}")]
     public static partial void FileRemoved(ILogger logger, string file, string reason);
 
     [LoggerMessage(1007, LogLevel.Error,
-        "{Directory}: the checkpointed log start {Checkpointed} is damaged, as it contradicts the log's files. The log starts at {First}, "
-        + "which may bring deleted records back")]
+        "{Directory}: the checkpointed log start offset {Checkpointed} is inconsistent with the log files. Starting the log at {First}; "
+        + "deleted records may reappear")]
     public static partial void EndsBeforeStart(ILogger logger, string directory, long checkpointed, long first);
 
     [LoggerMessage(1008, LogLevel.Error,
-        "{Directory}: the records from offset {LogEnd} up to {Flushed} are lost. They were flushed before the last stop, so files were "
-        + "removed or damaged since")]
+        "{Directory}: the records from offset {LogEnd} up to {Flushed} are lost. They were flushed before the last shutdown, so files have "
+        + "since been removed or corrupted")]
     public static partial void FlushedIsLost(ILogger logger, string directory, long logEnd, long flushed);
 
     [LoggerMessage(1009, LogLevel.Debug,
-        "{Directory}: recovered offsets {LogStart} to {LogEnd} after an unclean stop, reading {Segments} segments")]
+        "{Directory}: recovered offsets {LogStart} to {LogEnd} after an unclean shutdown, reading {Segments} segment(s)")]
     public static partial void Recovered(ILogger logger, string directory, long logStart, long logEnd, int segments);
 
-    [LoggerMessage(1010, LogLevel.Warning, "{File} is damaged; {Instead}")]
+    [LoggerMessage(1010, LogLevel.Warning, "{File} is corrupt; {Instead}")]
     public static partial void CheckpointDamaged(ILogger logger, string file, string instead);
 
-    [LoggerMessage(1011, LogLevel.Information, "{Directory}: {Count} segments deleted ({Reason}); the log starts at {LogStart}")]
+    [LoggerMessage(1011, LogLevel.Information,
+        "{Directory}: deleted {Count} segment(s) ({Reason}); the log now starts at offset {LogStart}")]
     public static partial void Retained(ILogger logger, string directory, int count, string reason, long logStart);
 
     [LoggerMessage(1012, LogLevel.Information, "{Directory}: truncated to offset {LogEnd}")]
@@ -50,10 +52,11 @@ internal static partial class Log
     [LoggerMessage(1013, LogLevel.Warning, "{Directory}: {Doing} failed")]
     public static partial void MaintenanceFailed(ILogger logger, Exception cause, string directory, string doing);
 
-    [LoggerMessage(1014, LogLevel.Error, "{Path}: offsets {Offsets} are corrupt or missing. They are not served until they are repaired")]
+    [LoggerMessage(1014, LogLevel.Error,
+        "{Path}: offsets {Offsets} are corrupt or missing. They will not be served until they are repaired")]
     public static partial void Corrupt(ILogger logger, string path, OffsetRange offsets);
 
-    [LoggerMessage(1016, LogLevel.Warning, "{Directory}: the discarded records from offset {From} on are kept in {Folder}")]
+    [LoggerMessage(1016, LogLevel.Warning, "{Directory}: saved the discarded records starting at offset {From} in {Folder}")]
     public static partial void Quarantined(ILogger logger, string directory, long from, string folder);
 
     [LoggerMessage(1015, LogLevel.Debug, "{File}: compacted {Segments} segments from {Before} to {After} bytes")]

@@ -264,7 +264,7 @@ internal static class LogReading
             }
             // Even a compacted segment ends where the next one starts, unless the gap is too large for an index.
             if (!isActive && segmentEnd - segment.BaseOffset <= int.MaxValue)
-                return Lost(log, LogStorageFailure.Damaged, from, segmentEnd, $"no file after {segment.Path} has them");
+                return Lost(log, LogStorageFailure.Damaged, from, segmentEnd, $"no file after {segment.Path} contains them");
             if (upTo <= segmentEnd) return null;
         }
         return null;

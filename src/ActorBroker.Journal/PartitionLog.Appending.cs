@@ -46,7 +46,7 @@ internal sealed partial class PartitionLog
         // Recovery treats a batch with a lower epoch as damaged.
         if (leaderEpoch < Epochs.Latest)
             throw new ArgumentException(
-                $"{Partition}: a batch of leader epoch {leaderEpoch} after one of {Epochs.Latest}", nameof(leaderEpoch));
+                $"{Partition}: a batch with leader epoch {leaderEpoch} can't follow epoch {Epochs.Latest}", nameof(leaderEpoch));
         var placed = header with { BaseOffset = _staged.EndOffset, LeaderEpoch = leaderEpoch };
         RecordBatchPatch.AssignOffset(batch.Span, placed.BaseOffset, leaderEpoch);
         var isLogAppendTime = Config.TimestampType == TimestampType.LogAppendTime;

@@ -85,7 +85,7 @@ internal sealed partial class PartitionLog
         if (offset > LogEndOffset) return false;
         if (offset <= LogStartOffset && !_isDeletionUnfinished) return true;
         _isDeletionUnfinished = true;
-        Guarded("Deleting records of", () =>
+        Guarded("Deleting records from", () =>
         {
             // After a power cut the checkpointed start must not be above the log's end: see LogRecovery.
             if (offset > RecoveryPoint) Flush(nowMs);

@@ -91,7 +91,7 @@ internal sealed partial class PartitionLog
         _truncations++;
         Damage.Replace(repair.Offsets, repair.Remaining);
         Damage.KeepOnly(new(LogStartOffset, LogEndOffset));
-        Guarded("Rebuilding the producers of", RebuildStaleProducers);
+        Guarded("Rebuilding the producer state of", RebuildStaleProducers);
         return true;
     }
 
@@ -101,7 +101,7 @@ internal sealed partial class PartitionLog
         _isEpochCheckRequested = false;
         if (_epochs.Verify()) return;
         _isAsClosed = false;
-        Log.CheckpointDamaged(_logger, _epochs.Path, "it is written again");
+        Log.CheckpointDamaged(_logger, _epochs.Path, "it will be rewritten");
     }
 
     /// <summary>Tells the next process about a pending rebuild. It could not detect that an index has lost entries.</summary>
@@ -180,7 +180,7 @@ internal sealed partial class PartitionLog
         }
         catch (IOException e) when (LogStorageException.IsFull(e))
         {
-            Log.MaintenanceFailed(_logger, e, Directory, "Keeping the discarded records");
+            Log.MaintenanceFailed(_logger, e, Directory, "Saving the discarded records");
             Quarantine.Clear();
             return null;
         }

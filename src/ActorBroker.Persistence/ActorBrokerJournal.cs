@@ -118,7 +118,8 @@ public sealed class ActorBrokerJournal : AsyncWriteJournal
 
     private KafkaException TooLarge(PendingWrite write, int room) => new(
         ErrorCode.MessageTooLarge,
-        $"The events of one write need up to {write.Bytes} bytes, but max.message.bytes of {_events.Topic.Options.Name} leaves {room}.");
+        $"The events in this write require up to {write.Bytes} bytes, but max.message.bytes on topic '{_events.Topic.Options.Name}' leaves "
+        + $"room for only {room}.");
 
     /// <summary>An atomic write with its serialized events, or with the reason why it is rejected.</summary>
     private sealed class PendingWrite

@@ -32,7 +32,8 @@ public static class ActorBrokerPersistenceExtensions
         Action<AkkaPersistenceJournalBuilder>? journal = null)
     {
         if (!Configured.TryAdd(builder, builder))
-            throw new InvalidOperationException("WithActorBrokerPersistence was called before. Configure a second journal in HOCON.");
+            throw new InvalidOperationException(
+                "WithActorBrokerPersistence has already been called. Use HOCON to configure a second journal.");
         var hocon = new StringBuilder($"akka.persistence.snapshot-store.plugin = {ActorBrokerPersistence.SnapshotStoreId}\n");
         if (bootstrapServers is not null)
         {
@@ -57,7 +58,7 @@ public static class ActorBrokerPersistenceExtensions
     {
         if (system.Settings.Setup.Get<ClientSetup>() is not { HasValue: true, Value: var setup }) ActorBrokerClient.Get(system);
         else if (setup.Gateway is not null || setup.Settings["bootstrap.servers"] != bootstrapServers)
-            system.Log.Warning("The journal does not use {0}, because WithActorBroker has chosen other brokers", bootstrapServers);
+            system.Log.Warning("The journal is ignoring {0} because WithActorBroker specifies different brokers", bootstrapServers);
     }
 
     private sealed class Journal() : JournalOptions(isDefault: true)

@@ -34,7 +34,7 @@ public sealed class ActorBrokerReadJournal
     internal ActorBrokerReadJournal(ExtendedActorSystem system, string journal, string? snapshotStore)
     {
         var all = system.Settings.Config;
-        if (!all.HasPath(journal)) throw new ConfigurationException($"write-plugin: there is no {journal}.");
+        if (!all.HasPath(journal)) throw new ConfigurationException($"write-plugin: journal '{journal}' is not configured.");
         _system = system;
         _events = new(ActorBrokerPersistence.TopicOf(system, PluginTopic.OfJournal(all.GetConfig(journal)).ForQueries()));
         _reads = new(_events.Topic);
@@ -98,8 +98,8 @@ public sealed class ActorBrokerReadJournal
             Sequence { Value: > 0 } sequence when partitions == 1 => [sequence.Value],
             PartitionOffsets offsets when offsets.Next.Count == partitions && offsets.Next.Min() >= 0 => offsets.Next,
             _ => throw new ArgumentException(
-                $"A journal with {partitions} partitions continues after the offset "
-                + $"of one of its envelopes, not after the {offset.GetType().Name} {offset}.", nameof(offset)),
+                $"A query on a journal with {partitions} partitions can only resume from the offset of one of its envelopes, not from "
+                + $"{offset.GetType().Name} {offset}.", nameof(offset)),
         };
         return QuerySource.Of(() => new JournalEvents(_events, _reads, next, tag, isLive))
             .SelectMany(each => EnvelopesOf(each.Event, each.Offset))

@@ -27,7 +27,8 @@ public sealed class ActorBrokerSnapshotStore : SnapshotStore
             _system, config, ActorBrokerPersistence.SnapshotStoreId, "akka.persistence.snapshot-store-plugin-fallback");
         _limit = config.GetInt("max-snapshots-per-id", 1000) is >= 1 and <= 10_000 and var limit
             ? limit
-            : throw new ConfigurationException($"{ActorBrokerPersistence.SnapshotStoreId}: max-snapshots-per-id must be 1 to 10000.");
+            : throw new ConfigurationException(
+                $"{ActorBrokerPersistence.SnapshotStoreId}: max-snapshots-per-id must be between 1 and 10000.");
     }
 
     public override Task<PersistenceHealthCheckResult> CheckHealthAsync(CancellationToken cancellationToken = default) =>

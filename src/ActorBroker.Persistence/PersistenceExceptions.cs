@@ -3,7 +3,7 @@ namespace ActorBroker.Persistence;
 /// <summary>Another actor with the same persistence id has stored events that this actor has not seen. The write is not stored. Akka stops
 /// the actor, and its next start recovers the other writer's events.</summary>
 public sealed class ConcurrentWriterException(string persistenceId, long expected, long found) : Exception(
-    $"Another writer has stored events of '{persistenceId}': its last sequence number is {found}, and this writer expected {expected}.")
+    $"Another writer has stored events for '{persistenceId}': its last sequence number is {found}, but this writer expected {expected}.")
 {
     public string PersistenceId { get; } = persistenceId;
 
@@ -14,7 +14,7 @@ public sealed class ConcurrentWriterException(string persistenceId, long expecte
 /// <summary>A stored event or snapshot can't be deserialized, or a part of it is missing. The recovery or the query fails, because going on
 /// without it would give a wrong state.</summary>
 public sealed class UnreadableRecordException(string persistenceId, long sequenceNr, string what, Exception? cause = null) : Exception(
-    $"The {what} {sequenceNr} of '{persistenceId}' can't be read: {cause?.Message ?? "a part of it is missing."}", cause)
+    $"Failed to read {what} {sequenceNr} of '{persistenceId}': {cause?.Message ?? "part of it is missing."}", cause)
 {
     public string PersistenceId { get; } = persistenceId;
 

@@ -20,13 +20,14 @@ internal static class PluginSection
         var known = KeysOf(ActorBrokerPersistence.DefaultConfiguration.GetConfig(defaults))
             .Concat(KeysOf(system.Settings.Config.GetConfig(fallback))).Concat(AkkaKeys).Append(PluginTopic.AccessKey);
         if (KeysOf(section).Except(known).FirstOrDefault() is { } key)
-            throw new ConfigurationException($"{defaults} has no key {key}. The client's keys are in the section actorbroker.client.");
+            throw new ConfigurationException(
+                $"Unknown setting '{key}' in {defaults}. Client settings belong in the actorbroker.client section.");
         if (section.GetString("serializer") is not { Length: > 0 } name) return null;
         var added = system.Settings.Setup.Get<SerializationSetup>();
         return KeysOf(system.Settings.Config.GetConfig("akka.actor.serializers")).Contains(name)
             || (added.HasValue && added.Value.CreateSerializers(system).Any(serializer => serializer.Alias == name))
             ? name
-            : throw new ConfigurationException($"{defaults}.serializer: the actor system has no serializer {name}.");
+            : throw new ConfigurationException($"{defaults}.serializer: serializer '{name}' is not registered in the actor system.");
     }
 
     private static IEnumerable<string> KeysOf(Config? section) => section?.AsEnumerable().Select(each => each.Key) ?? [];

@@ -17,11 +17,11 @@ internal static class TopicNames
     /// <returns>Null if the name is allowed, or else a sentence that says why it is not.</returns>
     public static string? Problem(string? name) => name switch
     {
-        null or "" => "A topic's name must not be empty.",
+        null or "" => "The topic name must not be empty.",
         "." or ".." => $"A topic can't be named '{name}'.",
-        { Length: > MaxLength } => $"A topic's name has at most {MaxLength} characters, this one has {name.Length}.",
+        { Length: > MaxLength } => $"The topic name must not exceed {MaxLength} characters, but has {name.Length}.",
         _ when name.AsSpan().ContainsAnyExcept(Legal) =>
-            $"The topic name '{name}' has characters other than letters, digits, '.', '_' and '-'.",
+            $"Topic name '{name}' contains characters other than letters, digits, '.', '_' and '-'.",
         _ => null,
     };
 

@@ -66,7 +66,7 @@ public readonly ref struct KeyState<TState, TOut>
     public void MarkLate() => Changes.MarkLate();
 
     internal void SetUntil(TState value, long timerMs, long slot) =>
-        Changes.Set(slot, value ?? throw new ArgumentNullException(nameof(value), "Call Remove to empty a slot."), _states, timerMs);
+        Changes.Set(slot, value ?? throw new ArgumentNullException(nameof(value), "Call Remove to clear a slot."), _states, timerMs);
 
     internal void EmitAt(TOut? value, long timestampMs) => Changes.Emit(Key, value, _results, timestampMs);
 }

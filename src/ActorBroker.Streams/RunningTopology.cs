@@ -54,7 +54,7 @@ public sealed class RunningTopology : IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(key);
         if (!_runners.TryGetValue(step.Step.Name, out var runner) || runner.Step.Group != step.Step.Group)
-            throw new ArgumentException($"This instance has no step {step.Step.Group}.", nameof(step));
+            throw new ArgumentException($"Step '{step.Step.Group}' does not exist on this instance.", nameof(step));
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _stop.Token);
         try
         {
@@ -63,7 +63,7 @@ public sealed class RunningTopology : IAsyncDisposable
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            throw new InvalidOperationException("The instance has stopped. Its Completion has the reason.");
+            throw new InvalidOperationException("The instance has stopped. Await its Completion task to see why.");
         }
     }
 

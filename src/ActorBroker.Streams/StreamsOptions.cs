@@ -14,7 +14,7 @@ public sealed record StreamsOptions(string StateDirectory)
     public long CacheBytes
     {
         get;
-        init => field = value > 0 ? value : throw new ArgumentOutOfRangeException(nameof(value), "The cache needs a positive size.");
+        init => field = value > 0 ? value : throw new ArgumentOutOfRangeException(nameof(value), "The cache size must be positive.");
     } = 32 << 20;
 
     /// <summary>After a repartition, event time waits for the slowest source partition, unless that partition has sent nothing for this
@@ -58,7 +58,7 @@ internal static class Spans
         TimeSpan span, long minMs, [System.Runtime.CompilerServices.CallerArgumentExpression(nameof(span))] string? name = null) =>
         span.Ticks >= minMs * TimeSpan.TicksPerMillisecond && span <= Longest
             ? span
-            : throw new ArgumentOutOfRangeException(name, span, $"The time must be from {minMs} ms to 100 years.");
+            : throw new ArgumentOutOfRangeException(name, span, $"The duration must be between {minMs} ms and 100 years.");
 
     /// <summary>Formats whole milliseconds in the largest unit that divides them, such as <c>90s</c>. The result is stored.</summary>
     public static string Text(long ms) => ms switch

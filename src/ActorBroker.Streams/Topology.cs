@@ -78,13 +78,15 @@ public sealed class Topology
         var group = ApplicationNames.Group(ApplicationId, CheckedTopic(name));
         var output = repartitions ? CheckedTopic(ApplicationNames.Repartition(ApplicationId, name)) : name;
         if (_steps.Exists(step => step.Name == name))
-            throw new ArgumentException($"The topology has a step {name} already.", nameof(name));
+            throw new ArgumentException($"The topology already has a step named '{name}'.", nameof(name));
         if (_steps.SelectMany(step => step.Inputs).Concat(inputs).Any(input => input.Topic == output))
-            throw new ArgumentException($"The topology reads {output}, so results that go there could run in a circle.", nameof(name));
+            throw new ArgumentException(
+                $"The topology reads topic '{output}', so writing results to it could create a loop.", nameof(name));
         if (Array.Exists(inputs, input => input.Topic == LateTopic || input.Topic == DeadLetterTopic))
-            throw new ArgumentException("A step that fails would get its own letters. Read them in another topology.", nameof(inputs));
+            throw new ArgumentException(
+                "A failing step would consume its own dead letters. Read them in a separate topology.", nameof(inputs));
         if (Array.Exists(inputs, input => input.Topology != this) || inputs.DistinctBy(input => input.Topic).Count() < inputs.Length)
-            throw new ArgumentException("A join needs two different topics of the same topology.", nameof(inputs));
+            throw new ArgumentException("A join requires two different topics from the same topology.", nameof(inputs));
         var changelog = CheckedTopic(ApplicationNames.Changelog(ApplicationId, name));
         _steps.Add(new(this, name, group, changelog, output, inputs, onTimer, repartitions) { Operator = operation, Results = results });
         return _steps[^1];
@@ -98,14 +100,14 @@ public sealed class Topology
     internal string RepartitionAdvice(string topic)
     {
         var readers = _steps.Where(step => !step.Repartitions && Array.Exists(step.Inputs, input => input.Topic == topic));
-        return $"Insert .Repartition(\"{topic}-by-key\") after the input, and run {ResetCommand(readers)}. The records of a key that "
-            + "are in several partitions then arrive in any order, so a handler that depends on their order must compare timestamps.";
+        return $"Insert .Repartition(\"{topic}-by-key\") after the input, and run {ResetCommand(readers)}. Records for a key that spans "
+            + "several partitions can then arrive in any order, so a handler that depends on their order must compare timestamps.";
     }
 
     /// <exception cref="TopologyException">The topology has no step, or its dead letters would reach one of its steps.</exception>
     internal void Validate(StreamsOptions options)
     {
-        if (_steps.Count == 0) throw new TopologyException("The topology has no step.");
+        if (_steps.Count == 0) throw new TopologyException("The topology has no steps.");
         var topic = options.FailurePolicy.DeadLetterTopic;
         if (_steps.Find(step => step.Output == topic || Array.Exists(step.Inputs, input => input.Topic == topic)) is { } user)
             throw new TopologyException($"Topic '{topic}' can't be the dead-letter topic, because step '{user.Name}' reads or writes it.");

@@ -34,5 +34,6 @@ internal sealed class FailureSerializer(ExtendedActorSystem system) : Serializer
 
     public override object FromBinary(byte[] bytes, Type type) => InTransit.TryRemove(new Guid(bytes), out var failure)
         ? failure
-        : new Status.Failure(new InvalidOperationException("An actor in another process has failed, and a test can't get its exception."));
+        : new Status.Failure(new InvalidOperationException(
+            "An actor in another process failed. Its exception is not available to the test."));
 }

@@ -62,7 +62,7 @@ public sealed class TestBroker : IAsyncDisposable, IDisposable
         var options = new EmbeddedBrokerOptions();
         configure?.Invoke(options);
         if (options.ActorSystem is not null || options.Time is not null)
-            throw new BrokerConfigException(["A TestBroker has its own ActorSystem and Time. To choose them, start an EmbeddedBroker."]);
+            throw new BrokerConfigException(["A TestBroker creates its own ActorSystem and Time. To supply your own, use EmbeddedBroker."]);
         if (options.ConfigFile is null)
             foreach (var (key, value) in Defaults) options.Configs.TryAdd(key, value);
         var (clock, failures) = (new TestClock(), new ProduceFailures());
@@ -79,7 +79,7 @@ public sealed class TestBroker : IAsyncDisposable, IDisposable
         if (system.HasExtension<SystemClient>() || system.Settings.Setup.Get<ClientSetup>().HasValue
             || system.Settings.Config.HasPath(BootstrapKey))
             throw new InvalidOperationException(
-                $"The actor system {system.Name} already has a client or {BootstrapKey}, so its actors would use another broker.");
+                $"Actor system '{system.Name}' already has a client or {BootstrapKey}, so its actors would use a different broker.");
         var broker = Blocking.Run(() => StartAsync(configure));
         system.Settings.InjectTopLevelFallback(ConfigurationFactory.ParseString($"{BootstrapKey} = \"{broker.BootstrapServers}\""));
         FailureSerializer.AddTo(system);
@@ -109,7 +109,7 @@ public sealed class TestBroker : IAsyncDisposable, IDisposable
     {
         ArgumentException.ThrowIfNullOrEmpty(topic);
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(count);
-        if (error is ErrorCode.None) throw new ArgumentException("A failure needs an error.", nameof(error));
+        if (error is ErrorCode.None) throw new ArgumentException("An injected failure requires an error code.", nameof(error));
         _failures.Add(topic, error, count);
     }
 

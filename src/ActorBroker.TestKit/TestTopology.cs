@@ -58,7 +58,7 @@ public sealed class TestTopology
     public void Redeploy(Topology topology)
     {
         if (topology.ApplicationId != _topology.ApplicationId)
-            throw new ArgumentException("The topologies have different application ids, so they share no state.", nameof(topology));
+            throw new ArgumentException("The topologies have different application IDs, so they share no state.", nameof(topology));
         _cluster.Deploy(topology, _options);
         _topology = topology;
         _tasks.Clear();
@@ -134,7 +134,7 @@ public sealed class TestTopology
     private void Send(string topic, RecordKey? key, byte[]? value, RecordHeader[]? headers, DateTimeOffset? timestamp)
     {
         if (!_tasks.Exists(each => Array.Exists(each.Step.Inputs, input => input.Topic == topic)))
-            throw new ArgumentException($"No step reads {topic}. Add all steps before you create the TestTopology.", nameof(topic));
+            throw new ArgumentException($"No step reads topic '{topic}'. Add all steps before you create the TestTopology.", nameof(topic));
         Append(new(topic, key?.Bytes, ConsumedRecord.Optional(value), Headers: headers, TimestampMs: timestamp?.ToUnixTimeMilliseconds()));
         Run();
     }

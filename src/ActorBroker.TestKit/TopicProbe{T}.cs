@@ -31,7 +31,7 @@ public sealed class TopicProbe<T>
     /// <exception cref="RecordExpectationException">No record arrived in time.</exception>
     public async Task<Record<T>> ExpectRecordAsync(TimeSpan? timeout = null) =>
         await NextAsync(timeout ?? DefaultTimeout).ConfigureAwait(false)
-        ?? throw new RecordExpectationException($"Expected a record in {Topic}, but none has come within {timeout ?? DefaultTimeout}.");
+        ?? throw new RecordExpectationException($"Expected a record in '{Topic}', but none arrived within {timeout ?? DefaultTimeout}.");
 
     /// <summary>Returns the next record, which must have this value. Arrays are compared by their elements, other values by
     /// <c>Equals</c>.</summary>
@@ -56,7 +56,7 @@ public sealed class TopicProbe<T>
         }
         catch (OperationCanceledException)
         {
-            throw new RecordExpectationException($"The probe has not reached the end of {Topic} within {DefaultTimeout}.");
+            throw new RecordExpectationException($"The probe did not reach the end of '{Topic}' within {DefaultTimeout}.");
         }
         if (await NextAsync(duration ?? DefaultSilence).ConfigureAwait(false) is { } record) throw Unexpected("no record", record);
     }
@@ -83,8 +83,8 @@ public sealed class TopicProbe<T>
     }
 
     private RecordExpectationException Unexpected(string expected, Record<T> record) => new(
-        $"Expected {expected} in {Topic}, but offset {record.Offset} of partition {record.Partition} has the key "
-        + $"{record.Key?.ToString() ?? "null"} and the value {TextOf(record.Value)}.");
+        $"Expected {expected} in '{Topic}', but the record at offset {record.Offset} of partition {record.Partition} has key "
+        + $"{record.Key?.ToString() ?? "null"} and value {TextOf(record.Value)}.");
 
     /// <returns>The next record, or null after the timeout.</returns>
     private async Task<Record<T>?> NextAsync(TimeSpan timeout)

@@ -40,5 +40,5 @@ public static class TopologyAssert
     /// <exception cref="ArgumentException">The topologies have different application ids.</exception>
     public static IReadOnlyList<string> CanUpgrade(Topology previous, Topology next) => previous.ApplicationId == next.ApplicationId
         ? CanUpgrade(previous.Describe(), next)
-        : throw new ArgumentException("The topologies have different application ids, so they share no state.", nameof(next));
+        : throw new ArgumentException("The topologies have different application IDs, so they share no state.", nameof(next));
 }

@@ -81,7 +81,7 @@ public sealed class EmbeddedBroker : IAsyncDisposable
     public static EmbeddedBroker Get(ActorSystem system) =>
         SharedSystemBroker.Get(system).Broker
         ?? throw new InvalidOperationException(
-            $"No broker runs in the actor system {system.Name}. Call WithEmbeddedActorBroker before the methods that start actors.");
+            $"No broker is running in actor system '{system.Name}'. Call WithEmbeddedActorBroker before any method that starts actors.");
 
     /// <summary>Stops the broker: disconnects clients and closes the logs.</summary>
     public async ValueTask DisposeAsync()

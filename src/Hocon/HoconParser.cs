@@ -53,7 +53,7 @@ internal static class HoconParser
         }
         catch (Exception e)
         {
-            throw new HoconParserException(include.Origin, $"the include '{include.Name}' failed: {e.Message}", e);
+            throw new HoconParserException(include.Origin, $"failed to include '{include.Name}': {e.Message}", e);
         }
     }
 }

@@ -65,7 +65,7 @@ internal sealed class HoconValue
     /// <summary>Text that parses to an equal value.</summary>
     public override string ToString() => Node.ToString();
 
-    private HoconException IsNo(string expected) => new($"{Node.Origin}: {Node.Kind} is given, but {expected} is expected");
+    private HoconException IsNo(string expected) => new($"{Node.Origin}: expected {expected}, but found {Node.Kind}");
 }
 
 /// <summary>A parsed document with all substitutions resolved.</summary>

@@ -55,7 +55,7 @@ public sealed partial class BurrowTests : IDisposable
         // This member has the consumer protocol (KIP-848).
         await RunAsync("consume orders --group billing --max-messages 275");
         await ExpectLagAsync(burrow, "billing", 0, 0);
-        Assert.DoesNotContain("can't be served", broker.Log, StringComparison.Ordinal);
+        Assert.DoesNotContain("an invalid request from client", broker.Log, StringComparison.Ordinal);
 
         Task ProduceAsync(int partition, int count) => RunAsync($"produce orders --partition {partition}", Enumerable.Repeat("x", count));
 

@@ -76,6 +76,6 @@ public class RefusedStartTests
             "--config", Repository.ClusterConfig, "--data", folder["data"], "--listen", "127.0.0.1:0",
             "--set", $"akka.remote.dot-netty.tcp.port={((IPEndPoint)taken.LocalEndPoint!).Port}");
         Assert.Equal(1, code); // A failure that may pass, so that systemd starts the broker again.
-        Assert.Contains($"akka.remote.dot-netty.tcp: {address} can't be opened", errors, StringComparison.Ordinal);
+        Assert.Contains($"akka.remote.dot-netty.tcp: failed to listen for other brokers on {address}", errors, StringComparison.Ordinal);
     }
 }

@@ -59,7 +59,8 @@ internal sealed class ChannelActor : UntypedActor
     protected override void PostStop()
     {
         _channel.Server.Counts.Add(Counted.Channels, -1);
-        Context.Parent.Tell(new Ended(_number, _isClosed ? _channel.Error : ReplyCode.InternalError.Because("a channel has failed")));
+        Context.Parent.Tell(new Ended(_number, _isClosed ? _channel.Error : ReplyCode.InternalError.Because(
+            "a channel failed unexpectedly")));
         _publishing.Dispose();
         _consuming.Dispose();
         _throttle.Dispose();

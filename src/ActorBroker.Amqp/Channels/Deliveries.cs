@@ -57,7 +57,7 @@ internal sealed class Deliveries(ChannelState channel, QueueConsumers queues) : 
 
         held.Enqueue(new(delivery, record));
         if (!channel.Session.Memory.Responses.TryOverdraw(record.MaxBytes))
-            channel.Fail(ConnectionLimits.NoMemory("deliveries that wait for the prefetch limit or the quota"), cause: 0);
+            channel.Fail(ConnectionLimits.NoMemory("deliveries held back by the prefetch limit or a quota"), cause: 0);
     }
 
     /// <exception cref="AmqpException">A further unacknowledged delivery would exceed the memory. A get can't wait for that, because its

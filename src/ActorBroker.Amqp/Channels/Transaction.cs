@@ -28,7 +28,7 @@ internal sealed class Transaction(MemoryAccount memory)
     {
         if (!memory.TryReserve(bytes))
             throw ReplyCode.PreconditionFailed.Because(
-                $"the transaction exceeds its memory after {_bytes} bytes. Commit more often, or raise memory.budget.bytes");
+                $"transaction memory limit exceeded at {_bytes} bytes. Commit more often, or increase memory.budget.bytes");
         _bytes += bytes;
         _publishes.Add(publish);
     }

@@ -60,7 +60,7 @@ internal sealed class AmqpLogins
         var renewed = await VerifyAsync([0, .. Encoding.UTF8.GetBytes(user.Name), 0, .. secret]).ConfigureAwait(false);
         return renewed.Principal == user.Principal
             ? renewed
-            : throw new LoginException($"the new secret of {user.Principal} belongs to {renewed.Principal}");
+            : throw new LoginException($"the new secret for {user.Principal} belongs to {renewed.Principal}");
     }
 
     /// <param name="plain">The user and the password, as the mechanism PLAIN sends them.</param>

@@ -86,7 +86,8 @@ internal sealed class ChannelInbox(int maxMessageBytes) : IDisposable
 
     private void AddBody(ReadOnlySpan<byte> payload)
     {
-        if ((ulong)payload.Length > _missingBytes) throw new WireException("The body is longer than its header has announced.");
+        if ((ulong)payload.Length > _missingBytes) throw new WireException(
+            "The message body exceeds the size declared in the content header.");
         _missingBytes -= (ulong)payload.Length;
         if (!_isTooLarge) _bytes.Raw(payload);
     }

@@ -111,7 +111,7 @@ internal sealed class ConnectionActor : UntypedActor, IConnectionEffects
     protected override void PreStart()
     {
         if (_memory.TryStart()) _socket.OpenAsync().AsTask().PipeTo(Self, success: user => new Opened(user), failure: e => new Refused(e));
-        else Self.Tell(new Refused(new LoginException("its address has too many unauthenticated connections (memory.budget.bytes)")));
+        else Self.Tell(new Refused(new LoginException("too many unauthenticated connections from this address (memory.budget.bytes)")));
     }
 
     protected override void PostStop()
@@ -262,7 +262,8 @@ internal sealed class ConnectionActor : UntypedActor, IConnectionEffects
         var isSmall = _outbox.Bytes + frames.Length <= FreeOutputBytes;
         if (isSmall) _memory.Responses.Reserve(frames.Length);
         if (isSmall || _memory.Responses.TryOverdraw(frames.Length)) _outbox.Add(frames.WrittenSpan, (Sender, output.Receipt));
-        else Drop($"it has {_outbox.Bytes + frames.Length} unsent bytes, and its user is far above its share of memory.budget.bytes");
+        else Drop(
+            $"{_outbox.Bytes + frames.Length} unsent bytes are buffered, and the user has far exceeded its share of memory.budget.bytes");
     }
 
     private void SendOwn(ReadOnlySpan<byte> bytes)
@@ -297,7 +298,7 @@ internal sealed class ConnectionActor : UntypedActor, IConnectionEffects
         _isBlocked = isBlocked;
         _server.Counts.Add(Counted.Blocked, isBlocked ? 1 : -1);
         if (_machine is { Phase: Phase.Running, Agreed.KnowsBlocked: true })
-            Send(0, isBlocked ? new ConnectionBlocked("earlier messages are not stored yet") : new ConnectionUnblocked());
+            Send(0, isBlocked ? new ConnectionBlocked("waiting for earlier messages to be stored") : new ConnectionUnblocked());
     }
 
     private void CheckTimes(TimeSpan now)
@@ -314,20 +315,21 @@ internal sealed class ConnectionActor : UntypedActor, IConnectionEffects
             _machine.Fail(ReplyCode.ConnectionForced.Because(
                 "credential expired: renew it with connection.update-secret before the token or connections.max.reauth.ms expires"));
         if (_machine is { Pause: Pause.ForMemory, Incoming.HoldsIncomplete: true } && _liveness.IsStarved(now))
-            _machine.Fail(ConnectionLimits.NoMemory("interleaved messages of several channels"));
+            _machine.Fail(ConnectionLimits.NoMemory("messages interleaved across channels"));
         if (_liveness.IsMessageOverdue(_machine.Incoming.HoldsIncomplete, _machine.Incoming.Completed, now))
-            _machine.Fail(ReplyCode.ResourceError.Because($"a message is incomplete after {Liveness.MessageLimit.TotalMinutes} minutes"));
+            _machine.Fail(ReplyCode.ResourceError.Because(
+                $"a message is still incomplete after {Liveness.MessageLimit.TotalMinutes} minutes"));
     }
 
     private void Refuse(Exception cause)
     {
-        if (cause is LoginException) _server.Log.Closed(_client, $"its client has not authenticated: {cause.Message}");
+        if (cause is LoginException) _server.Log.Closed(_client, $"authentication failed: {cause.Message}");
         if (!_isOpened) Drop(null);
         else if (cause is not LoginException) _machine.Fail(_server.Log.ErrorOf(_client, cause));
-        else if (_user is not null) _machine.Fail(ReplyCode.NotAllowed.Because("New secret was refused. The broker's log has the reason."));
+        else if (_user is not null) _machine.Fail(ReplyCode.NotAllowed.Because("New secret was refused. See the broker log for details."));
         else
             _machine.Fail(ReplyCode.AccessRefused.Because(
-                $"Login was refused using authentication mechanism {_machine.Agreed.Mechanism}. The broker's log has the reason."));
+                $"Login was refused using authentication mechanism {_machine.Agreed.Mechanism}. See the broker log for details."));
     }
 
     /// <summary>Closes the socket without AMQP's handshake.</summary>
@@ -368,7 +370,7 @@ internal sealed class ConnectionActor : UntypedActor, IConnectionEffects
 
         var isDone = _hasFinished && _machine.Phase == Phase.Ended && (_cannotWrite || _outbox.Bytes == 0);
         if (!isDone && Now < _deadline) return;
-        if (_channels.Count > 0) _server.Log.Closed(_client, "its last messages were not stored in time, and may be lost");
+        if (_channels.Count > 0) _server.Log.Closed(_client, "timed out storing the last published messages, which may be lost");
         Context.Stop(Self);
     }
 

@@ -23,5 +23,5 @@ internal sealed record ConnectionLimits(int MessageBytes, string[] Hosts)
 
     /// <summary>Returns the error for a client whose user has no memory left for this purpose.</summary>
     public static AmqpException NoMemory(string purpose) => ReplyCode.ResourceError.Because(
-        $"no memory for {purpose}: the user has reached its share of memory.budget.bytes");
+        $"not enough memory for {purpose}: the user has reached its share of memory.budget.bytes");
 }

@@ -28,19 +28,19 @@ internal sealed partial class ConnectionLog(ILogger log, TimeProvider time)
     {
         if (AmqpException.Of(cause) is { } error) return error;
         if (_failed.Occurred(out var count)) Failed(log, cause, client.Id, client.Address, count);
-        return ReplyCode.InternalError.Because("the broker's log has the cause");
+        return ReplyCode.InternalError.Because("see the broker log for details");
     }
 
     private static string Printable(string text) => PrintableText.Of(text[..Math.Min(text.Length, MaxLength)].TrimEnd('.'));
 
     [LoggerMessage(7701, LogLevel.Warning,
-        "AMQP connection {Id} from {Client} is closed: {Why}. Connections closed for errors since the last such line: {Count}")]
+        "Closed AMQP connection {Id} from {Client}: {Why}. Connections closed with errors since last logged: {Count}")]
     private static partial void Closed(ILogger log, long id, string client, string why, int count);
 
     [LoggerMessage(7702, LogLevel.Information,
-        "Channel {Channel} of AMQP connection {Id} from {Client} is closed: {Why}. Channels closed since the last such line: {Count}")]
+        "Closed channel {Channel} on AMQP connection {Id} from {Client}: {Why}. Channels closed since last logged: {Count}")]
     private static partial void Refused(ILogger log, int channel, long id, string client, string why, int count);
 
-    [LoggerMessage(7703, LogLevel.Error, "AMQP connection {Id} from {Client} has failed. Failures since the last such line: {Count}")]
+    [LoggerMessage(7703, LogLevel.Error, "AMQP connection {Id} from {Client} failed. Failures since last logged: {Count}")]
     private static partial void Failed(ILogger log, Exception cause, long id, string client, int count);
 }

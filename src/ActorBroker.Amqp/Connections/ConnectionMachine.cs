@@ -238,7 +238,7 @@ internal sealed class ConnectionMachine(ConnectionLimits limits, ClientMemory me
     private void ReceiveForChannel(in Frame frame)
     {
         var id = frame.MethodId;
-        if (id >> 16 == ConnectionClass) throw ReplyCode.CommandInvalid.Because("a connection's methods belong on channel 0");
+        if (id >> 16 == ConnectionClass) throw ReplyCode.CommandInvalid.Because("connection methods must be sent on channel 0");
         // If both sides close a channel at once, some clients answer the broker's close, and others don't.
         if (!_channels.TryGetValue(frame.Channel, out var channel) || channel is { HasEnded: true, ClientCloses: true })
         {
@@ -258,7 +258,7 @@ internal sealed class ConnectionMachine(ConnectionLimits limits, ClientMemory me
     private void Open(ushort number)
     {
         if (number > Agreed.ChannelMax)
-            throw ReplyCode.NotAllowed.Because($"channel {number} is above the negotiated channel_max ({Agreed.ChannelMax})");
+            throw ReplyCode.NotAllowed.Because($"channel {number} exceeds the negotiated channel_max ({Agreed.ChannelMax})");
         if (!memory.Connection.TryReserve(ConnectionLimits.ChannelBytes)) throw ConnectionLimits.NoMemory("another channel");
         _channels[number] = new(number, new(limits.MessageBytes));
         effects.Start(number);

@@ -57,7 +57,7 @@ internal sealed class IncomingMemory(ClientMemory memory, Action admitted)
         {
             if (needed > account.MaxBytes)
                 throw ReplyCode.ResourceError.Because(
-                    $"the incomplete messages of all channels exceed {account.MaxBytes} bytes (queued.max.request.bytes)");
+                    $"incomplete messages across all channels exceed {account.MaxBytes} bytes (queued.max.request.bytes)");
             if (!account.TryReserve(needed - _reservedBytes)) return false;
         }
         else

@@ -77,7 +77,7 @@ internal sealed class ListenerActor(AmqpServer server) : UntypedActor
     private void CloseAfterLoss()
     {
         var lost = server.Queues.LostQueues;
-        if (lost != _lostQueues) TellAll(new ConnectionActor.Force("the broker was fenced, and has lost its temporary queues"));
+        if (lost != _lostQueues) TellAll(new ConnectionActor.Force("the broker was fenced and lost its temporary queues"));
         _lostQueues = lost;
     }
 

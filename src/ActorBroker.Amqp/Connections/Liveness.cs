@@ -53,8 +53,8 @@ internal sealed class Liveness(TimeSpan start, TimeSpan loginLimit, TimeSpan sta
     /// <summary>Returns why the client counts as gone, or null.</summary>
     public string? Problem(Phase phase, TimeSpan heartbeat, TimeSpan now)
     {
-        if (phase < Phase.Running && now - StartedAt > loginLimit) return $"no login within {loginLimit.TotalSeconds:0.#} s";
-        if (IsWriting && now - WriteChangedAt > stallLimit) return $"the client has read nothing for {stallLimit.TotalSeconds:0.#} s";
+        if (phase < Phase.Running && now - StartedAt > loginLimit) return $"authentication timed out after {loginLimit.TotalSeconds:0.#} s";
+        if (IsWriting && now - WriteChangedAt > stallLimit) return $"the client has not read any data for {stallLimit.TotalSeconds:0.#} s";
         return heartbeat > TimeSpan.Zero && IsReading && now - ReadChangedAt > 2.5 * heartbeat
             ? $"missed heartbeats from client, timeout: {heartbeat.TotalSeconds}s"
             : null;

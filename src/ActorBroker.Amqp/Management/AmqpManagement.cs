@@ -34,7 +34,7 @@ internal sealed class AmqpManagement(AmqpServer server) : IQueueFrontEnd
     public async Task<AlterTopologyResponse> AlterAsync(AlterTopologyRequest request, RequestContext context)
     {
         if (request.Changes.Length > AlterTopologyRequest.MaxChanges)
-            return new(ErrorCode.InvalidRequest, $"A request can have at most {AlterTopologyRequest.MaxChanges} changes.", []);
+            return new(ErrorCode.InvalidRequest, $"A request can contain at most {AlterTopologyRequest.MaxChanges} changes.", []);
         var changes = Array.ConvertAll(request.Changes, Func<Step> (change) =>
             () => TopologySteps.First(change, HostOf(change.VirtualHost, context), context.Principal.Name, server.Parts));
         var results = new Promise<AlterTopologyResponse.Result[]>(server.Parts.Environment.Pool);
@@ -76,7 +76,7 @@ internal sealed class AmqpManagement(AmqpServer server) : IQueueFrontEnd
     /// <summary>The request owns no exclusive queue.</summary>
     private VirtualHost HostOf(string name, RequestContext context)
     {
-        JsonFields.CheckShort(name, "the name of the virtual host");
+        JsonFields.CheckShort(name, "the virtual host name");
         if (name.Length == 0 || (server.Limits.Hosts.Length > 0 && !server.Limits.Hosts.Contains(name)))
             throw ReplyCode.NotFound.Because($"vhost '{name}' not found");
         return new(name, owner: "", context.Principal.Name, context.Rights, () => Queues.Image);
@@ -86,7 +86,7 @@ internal sealed class AmqpManagement(AmqpServer server) : IQueueFrontEnd
     {
         var host = HostOf(request.VirtualHost, context);
         var publish = new BasicPublish(
-            JsonFields.CheckShort(request.Exchange, "the name of the exchange"),
+            JsonFields.CheckShort(request.Exchange, "the exchange name"),
             JsonFields.CheckShort(request.RoutingKey, "the routing key"));
         if (request.Body.Length > server.Limits.MessageBytes)
             throw ReplyCode.PreconditionFailed.Because(

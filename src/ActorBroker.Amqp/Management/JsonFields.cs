@@ -98,7 +98,7 @@ internal static class JsonFields
     {
         foreach (var entry in table.EnumerateObject())
         {
-            wire.ShortString(CheckShort(entry.Name, "the name of a field"));
+            wire.ShortString(CheckShort(entry.Name, "a field name"));
             WriteField(wire, entry.Value);
         }
     }

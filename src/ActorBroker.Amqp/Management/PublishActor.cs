@@ -38,7 +38,8 @@ internal sealed class PublishActor : UntypedActor
     {
         _publisher.Dispose();
         _deadline.Dispose();
-        _response.Set(new(ErrorCode.RequestTimedOut, "A queue did not confirm the message in time. It may still have stored it.", true));
+        _response.Set(new(ErrorCode.RequestTimedOut,
+            "Timed out waiting for a queue to confirm the message. The message may still have been stored.", true));
     }
 
     protected override void OnReceive(object message)

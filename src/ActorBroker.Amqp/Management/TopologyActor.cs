@@ -88,7 +88,7 @@ internal sealed class TopologyActor : UntypedActor, IQueueEvents
         else StopIfDone();
     }
 
-    private static InvalidOperationException NoConsumer() => new("An admin request has no consumer and no reply address.");
+    private static InvalidOperationException NoConsumer() => new("Admin requests do not support consumers or reply addresses.");
 
     private void StopIfDone()
     {

@@ -14,7 +14,7 @@ internal static class TopologySteps
     public static Step First(TopologyChange change, VirtualHost host, string user, BrokerParts parts)
     {
         var label = AmqpManagement.CheckName(change.Label);
-        var source = JsonFields.CheckShort(change.Source, "the name of the source");
+        var source = JsonFields.CheckShort(change.Source, "the source name");
         var key = JsonFields.CheckShort(change.RoutingKey, "the routing key");
         var type = JsonFields.CheckShort(change.Type, "the type");
         var arguments = JsonFields.ToTable(change.Arguments);

@@ -52,7 +52,7 @@ internal sealed class RecordMaker(string user, string virtualHost = QueueNames.D
             else Add(name, FieldText.Of(new(type, wire.Take(Field.SizeOf(type))), buffer));
         }
 
-        if (wire.Remaining > 0) throw new WireException($"{wire.Remaining} bytes follow the message's last property.");
+        if (wire.Remaining > 0) throw new WireException($"Found {wire.Remaining} unexpected bytes after the last message property.");
         return Build(buffer[..Encoding.UTF8.GetBytes(publish.Key, buffer)], body, nowMs);
     }
 

@@ -37,8 +37,8 @@ internal static class ArgumentTable
     private const string NoStreams = "streams are not supported. Use a topic and a Kafka client";
     private const string NoHashing = "the consistent-hash exchange is not supported. Use a partitioned topic";
     private const string Placement = "The controller places the replicas and balances the leaders";
-    private const string Replicas = "`queue.replication.factor` sets the number of replicas of all queues";
-    private const string Storage = "A durable queue keeps only its next messages in memory";
+    private const string Replicas = "`queue.replication.factor` sets the replication factor for all queues";
+    private const string Storage = "A durable queue keeps only the messages near its head in memory";
     private const string Stored = "Stored and delivered unchanged";
 
     public static ImmutableArray<KnownArgument> All { get; } =
@@ -46,16 +46,16 @@ internal static class ArgumentTable
         .. In(
             ArgumentScope.Queue,
             Honored("x-queue-type", "`classic` or `quorum`. A durable queue of either type is replicated. `stream` is rejected"),
-            Honored("x-expires", "Deletes the queue after this many milliseconds without use"),
+            Honored("x-expires", "Deletes the queue after this many milliseconds of inactivity"),
             Honored("x-message-ttl", "Messages expire after this many milliseconds"),
             Honored("x-max-length", "The maximum number of ready messages"),
-            Honored("x-max-length-bytes", "The maximum total size of the bodies of the ready messages"),
+            Honored("x-max-length-bytes", "The maximum total body size of all ready messages"),
             Honored("x-overflow", "`drop-head`, `reject-publish` or `reject-publish-dlx`"),
-            Honored("x-max-priority", "The highest priority, up to 255. A quorum queue rejects it, because it always has two priorities"),
+            Honored("x-max-priority", "The highest priority, up to 255. Rejected for quorum queues, which always have two priority levels"),
             Honored("x-dead-letter-exchange", "Receives rejected, expired and overflowing messages"),
             Honored("x-dead-letter-routing-key", "Replaces the routing key of dead letters"),
             Honored("x-dead-letter-strategy", "`at-most-once` or `at-least-once`"),
-            Honored("x-delivery-limit", "How often a message may return to the queue. The count survives restarts and failovers"),
+            Honored("x-delivery-limit", "How many times a message can be requeued. The count survives restarts and failovers"),
             Honored("x-single-active-consumer", "Only one consumer at a time receives messages"),
             Honored("x-consumer-timeout", "Overrides `amqp.consumer.timeout.ms` for the queue"),
             NoEffect("x-queue-mode", Storage),
@@ -74,16 +74,16 @@ internal static class ArgumentTable
         .. In(
             ArgumentScope.Consumer,
             Honored("x-priority", "Consumers with a lower priority receive messages only while the others have no credit"),
-            Honored("x-consumer-timeout", "Overrides the timeout of the queue for this consumer"),
-            NoEffect("x-cancel-on-ha-failover", "Applied to mirrored queues, which RabbitMQ 4 has removed"),
+            Honored("x-consumer-timeout", "Overrides the queue's timeout for this consumer"),
+            NoEffect("x-cancel-on-ha-failover", "Applied only to mirrored queues, which were removed in RabbitMQ 4"),
             Rejected("x-credit", "consumer credit is not supported. Use basic.qos"),
             Rejected("x-stream-offset", NoStreams),
             Rejected("x-stream-filter", NoStreams),
             Rejected("x-stream-match-unfiltered", NoStreams)),
         .. In(
             ArgumentScope.Exchange,
-            Honored("alternate-exchange", "Receives the messages that match no binding"),
-            Honored("x-delayed-type", "The routing of an `x-delayed-message` exchange: `direct`, `fanout`, `topic` or `headers`"),
+            Honored("alternate-exchange", "Receives messages that don't match any binding"),
+            Honored("x-delayed-type", "The routing type of an `x-delayed-message` exchange: `direct`, `fanout`, `topic` or `headers`"),
             Rejected("hash-header", NoHashing),
             Rejected("hash-property", NoHashing)),
         .. In(ArgumentScope.Binding, Honored("x-match", "`all`, `any`, `all-with-x` or `any-with-x`. Values are compared as text")),
@@ -92,8 +92,9 @@ internal static class ArgumentTable
             NoEffect("content-type", Stored),
             NoEffect("content-encoding", Stored),
             Honored("headers", "Stored with their types, and matched by headers exchanges"),
-            NoEffect("delivery-mode", "A durable queue persists all messages, and any other queue none"),
-            Honored("priority", "Orders a queue with `x-max-priority`. In a quorum queue, priorities above 4 come first"),
+            NoEffect("delivery-mode", "Durable queues persist every message; other queues persist none"),
+            Honored("priority",
+                "Sets the delivery order in a queue with `x-max-priority`. In a quorum queue, priorities above 4 come first"),
             NoEffect("correlation-id", Stored),
             Honored("reply-to", "`amq.rabbitmq.reply-to` becomes the channel's address for direct replies"),
             Honored("expiration", "The message expires after this many milliseconds"),
@@ -105,14 +106,14 @@ internal static class ArgumentTable
             NoEffect("cluster-id", Stored)),
         .. In(
             ArgumentScope.Header,
-            Honored("CC", "Further routing keys"),
-            Honored("BCC", "Further routing keys, which consumers don't see"),
+            Honored("CC", "Additional routing keys"),
+            Honored("BCC", "Additional routing keys, hidden from consumers"),
             Honored("x-delay", "An `x-delayed-message` exchange routes the message after this many milliseconds")),
         .. In(
             ArgumentScope.Method,
-            Honored("basic.publish mandatory", "Returns a message that reaches no queue"),
-            Honored("basic.qos global", "Limits all consumers of the channel together"),
-            Honored("basic.consume exclusive", "The queue accepts no other consumer"),
+            Honored("basic.publish mandatory", "Returns the message if it can't be routed to any queue"),
+            Honored("basic.qos global", "Shares the limit among all consumers on the channel"),
+            Honored("basic.consume exclusive", "Makes this the queue's only consumer"),
             NoEffect("basic.consume no-local", "RabbitMQ ignores it too"),
             Rejected("basic.publish immediate", "closes the connection with 540, as in RabbitMQ"),
             Rejected("basic.qos prefetch-size", "closes the connection with 540, as in RabbitMQ"),

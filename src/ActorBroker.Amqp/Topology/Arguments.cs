@@ -23,7 +23,8 @@ internal sealed class Arguments(FieldTable table, string subject)
     public long? Number(string name, long min = 0, long max = long.MaxValue) => Read(name) switch
     {
         { Exists: false } => null,
-        { Integer: { } number } => number >= min && number <= max ? number : throw Invalid(name, $"{number} is not in {min}..{max}"),
+        { Integer: { } number } => number >= min && number <= max ? number : throw Invalid(name,
+            $"{number} is outside the range {min}..{max}"),
         _ => throw Invalid(name, "expected an integer"),
     };
 
@@ -33,7 +34,7 @@ internal sealed class Arguments(FieldTable table, string subject)
         { Exists: false } => null,
         { Text: { } text, Value.Length: <= byte.MaxValue } => allowed.Length == 0 || allowed.Contains(text)
             ? text
-            : throw Invalid(name, $"'{text}' is not supported, only {string.Join(", ", allowed)}"),
+            : throw Invalid(name, $"'{text}' is not supported; expected one of {string.Join(", ", allowed)}"),
         _ => throw Invalid(name, "expected a string of at most 255 bytes"),
     };
 

@@ -46,7 +46,7 @@ internal sealed class Bindings(VirtualHost host, string user)
             return binds ? throw host.NotFound(target) : done;
 
         if (binds && exists) return done;
-        var what = $"binding of {host.Describe(target)} to exchange '{sourceLabel}' by '{key}'";
+        var what = $"binding of {host.Describe(target)} to exchange '{sourceLabel}' with key '{key}'";
         return binds
             ? WithStandard(source, WithStandard(next, new(new ControllerCommand.Bind(source.Name, binding), what, () => done)))
             : new Step.Change(new ControllerCommand.Unbind(source.Name, binding), $"deletion of the {what}", () => done);

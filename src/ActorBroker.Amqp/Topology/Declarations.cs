@@ -165,7 +165,8 @@ internal sealed class Declarations(VirtualHost host, BrokerId self, string user,
     {
         arguments.RejectUnsupported(ArgumentScope.Exchange);
         var delays = declare.Type == Delayed;
-        var typeName = delays ? arguments.Text(DelayedType) ?? throw arguments.Invalid(DelayedType, "it is missing") : declare.Type;
+        var typeName = delays ? arguments.Text(DelayedType) ?? throw arguments.Invalid(DelayedType,
+            "the argument is required") : declare.Type;
         var type = Exchange.TypeNames.IndexOf(typeName);
         if (type < 0) throw ReplyCode.PreconditionFailed.Because($"unknown exchange type '{typeName}'");
         Target? alternate = arguments.Text(Alternate) is { } label ? new(TargetKind.Exchange, host.NameOf(label)) : null;

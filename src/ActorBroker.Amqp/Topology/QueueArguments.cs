@@ -21,7 +21,7 @@ internal static class QueueArguments
         arguments.RejectUnsupported(ArgumentScope.Queue);
         var isQuorum = arguments.Text(Type, Classic, Quorum) == Quorum;
         if (isQuorum && (!IsDurable(declare) || declare.AutoDelete || declare.Queue.Length == 0))
-            throw arguments.Invalid(Type, "a quorum queue is durable, has a name, and is neither exclusive nor auto-delete");
+            throw arguments.Invalid(Type, "a quorum queue must be durable and named, and can't be exclusive or auto-delete");
         arguments.Number(ConsumerTimeout, min: 1, RecordMaker.MaxTtlMs);
         var maxPriority = arguments.Number(MaxPriority, max: byte.MaxValue);
         if (isQuorum && maxPriority is not null) throw arguments.Invalid(MaxPriority, "a quorum queue always has two priorities");

@@ -117,6 +117,6 @@ internal sealed class VirtualHost(string name, string owner, string user, Client
 
     private AmqpException? Refusal(Right right, Resource resource, string aclName) => rights?.Check(right, aclName) is false
         ? ReplyCode.AccessRefused.Because(
-            $"access to {Describe(resource)} refused for user '{user}': it needs {right.Operation} on {right.Type} {aclName}")
+            $"access to {Describe(resource)} refused for user '{user}': requires {right.Operation} on {right.Type} {aclName}")
         : null;
 }

@@ -14,7 +14,7 @@ internal static class AmqpWire
     /// <summary>Refuses invalid UTF-8, because the replacement characters would make different names equal.</summary>
     public static string ShortString(this ref WireReader wire) => wire.ShortBytes() is var bytes && Utf8.IsValid(bytes)
         ? Encoding.UTF8.GetString(bytes)
-        : throw new WireException("A name or a routing key is not UTF-8.");
+        : throw new WireException("A name or routing key is not valid UTF-8.");
 
     public static byte[] LongString(this ref WireReader wire) => wire.LongBytes().ToArray();
 

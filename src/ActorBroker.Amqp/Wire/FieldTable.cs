@@ -35,7 +35,7 @@ internal readonly record struct FieldTable
     /// <exception cref="WireException">The table is malformed.</exception>
     public static ReadOnlySpan<byte> Checked(ReadOnlySpan<byte> bytes) => new Field('F', bytes).IsValid(Field.MaxDepth + 1)
         ? bytes
-        : throw new WireException($"A table is malformed, or has more than {Field.MaxDepth} levels.");
+        : throw new WireException($"A field table is malformed or nested more than {Field.MaxDepth} levels deep.");
 
     /// <summary>Makes a table of the values that are not null.</summary>
     public static FieldTable Of(params (string Name, object? Value)[] fields) => new(WireWriter.ToBytes(wire =>
@@ -63,6 +63,6 @@ internal readonly record struct FieldTable
         string text => new('S', Encoding.UTF8.GetBytes(text)),
         FieldTable table => new('F', table.Bytes),
         object[] items => new('A', WireWriter.ToBytes(wire => Array.ForEach(items, item => FieldOf(item).Write(wire)))),
-        _ => throw new ArgumentException($"A table can't have a {value.GetType()}.", nameof(value)),
+        _ => throw new ArgumentException($"Field tables do not support values of type {value.GetType()}.", nameof(value)),
     };
 }

@@ -18,7 +18,8 @@ internal abstract partial record Method
         var wire = new WireReader(payload);
         var id = wire.Int32();
         var method = Read(id, ref wire) ?? throw ReplyCode.NotImplemented.Because($"method {id & 0xFFFF} of class {id >>> 16}");
-        return wire.Remaining == 0 ? method : throw new WireException($"{wire.Remaining} bytes follow the method's last field.");
+        return wire.Remaining == 0 ? method : throw new WireException(
+            $"Found {wire.Remaining} unexpected bytes after the last method field.");
     }
 
     public abstract void WriteFields(WireWriter wire);

@@ -46,8 +46,8 @@ internal static class WindowReading
         }
         if (next < window.To) lost.Add(new(next, window.To));
         if (lost.Count == 0) return lost;
-        if (walk.Batches.HasUnreadableBlocks) throw new IOException($"The disk can't read {walk.Segment.Path} after offset {window.From}.");
-        if (!walk.IsCurrent) throw new IOException($"{log} has changed while it was read.");
+        if (walk.Batches.HasUnreadableBlocks) throw new IOException($"Failed to read '{walk.Segment.Path}' after offset {window.From}.");
+        if (!walk.IsCurrent) throw new IOException($"{log} changed while it was being read.");
         return lost;
     }
 }

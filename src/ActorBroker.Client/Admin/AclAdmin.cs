@@ -21,7 +21,7 @@ internal sealed class AclAdmin(KafkaClient client)
     {
         var response = await client.SendToAnyAsync(request, cancellation);
         KafkaException.ThrowIfError(response.ErrorCode, response.ErrorMessage);
-        return response.Decision ?? throw new InvalidDataException("The broker's response to CheckAccess has no decision.");
+        return response.Decision ?? throw new InvalidDataException("The broker's response to CheckAccess does not contain a result.");
     }
 
     /// <summary>Returns the recent denials of the brokers that are available.</summary>

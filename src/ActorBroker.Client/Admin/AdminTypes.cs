@@ -59,4 +59,4 @@ public sealed record GroupInfo(string Name, string Type, string State, IReadOnly
 public sealed record GroupMemberInfo(string Id, string? InstanceId, string ClientId, string Host, IReadOnlyList<TopicPartition> Partitions);
 
 /// <summary>There is no topic of this name.</summary>
-public sealed class TopicNotFoundException(string topic) : Exception($"Topic {topic} does not exist");
+public sealed class TopicNotFoundException(string topic) : Exception($"Topic '{topic}' does not exist");

@@ -19,7 +19,7 @@ internal sealed class ConnectionAdmin(KafkaClient client)
         ClientProtocol protocol, string? host, CancellationToken cancellation) =>
         EveryBroker.AskAsync(client, new ListConnectionsRequest(host, protocol), response =>
         {
-            KafkaException.ThrowIfError(response.ErrorCode, "Listing connections needs the Describe permission on the cluster.");
+            KafkaException.ThrowIfError(response.ErrorCode, "Listing connections requires the Describe permission on the cluster.");
             // A broker of the previous release ignores the protocol, and lists its AMQP connections.
             return response.Connections.Where(each => protocol is ClientProtocol.Any || each.Protocol == protocol);
         }, cancellation);
@@ -30,7 +30,7 @@ internal sealed class ConnectionAdmin(KafkaClient client)
         EveryBroker.AskAsync(client, new CloseConnectionRequest(name, reason, ClientProtocol.Any), IEnumerable<string> (response) =>
         {
             if (response.ErrorCode is ErrorCode.ResourceNotFound) return [];
-            KafkaException.ThrowIfError(response.ErrorCode, "Closing a connection needs the Alter permission on the cluster.");
+            KafkaException.ThrowIfError(response.ErrorCode, "Closing a connection requires the Alter permission on the cluster.");
             return [name];
         }, cancellation);
 

@@ -34,7 +34,7 @@ internal sealed class ExchangeAdmin(KafkaClient client)
             throw Missing(e);
         }
 
-        InvalidDataException Missing(Exception? cause) => new($"There is no exchange {name}", cause);
+        InvalidDataException Missing(Exception? cause) => new($"Exchange '{name}' does not exist", cause);
     }
 
     /// <returns>Null if the name is that of a topic without an exchange.</returns>
@@ -54,8 +54,8 @@ internal sealed class ExchangeAdmin(KafkaClient client)
     {
         // The text of a binding has either a key or headers, so the other part would be lost silently.
         if (found.Type == ExchangeType.Headers ? binding.Key.Length > 0 : !binding.Headers.IsEmpty)
-            throw new KafkaException(ErrorCode.InvalidConfig, $"{name} has the type {Exchange.TypeNames[(int)found.Type]}, "
-                + $"so its bindings have no {(found.Type == ExchangeType.Headers ? "key" : "headers")}");
+            throw new KafkaException(ErrorCode.InvalidConfig, $"Exchange '{name}' is of type {Exchange.TypeNames[(int)found.Type]}, so its "
+                + $"bindings can't specify {(found.Type == ExchangeType.Headers ? "a key" : "headers")}");
         var text = binding.ToText(found.Type);
         if (!isBound && !found.Bindings.Any(each => each.ToText(found.Type) == text)) return false;
         var request = new AlterBindingRequest(name, binding with { Headers = [.. binding.Headers.Distinct()] }, isBound);

@@ -40,7 +40,7 @@ internal sealed class GroupAdmin(KafkaClient client)
         var connection = await coordinator.ConnectAsync(cancellation);
         var described = response.Groups[0];
         if (described.ErrorCode == ErrorCode.GroupIdNotFound)
-            throw new KafkaException(described.ErrorCode, $"There is no group {group}");
+            throw new KafkaException(described.ErrorCode, $"Group '{group}' does not exist");
         return new(described, connection.Address, described.Members.ToDictionary(m => m.MemberId, AssignmentOf));
     }
 

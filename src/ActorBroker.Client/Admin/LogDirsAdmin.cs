@@ -41,9 +41,10 @@ internal sealed class LogDirsAdmin(KafkaClient client)
         return [.. response.Results.SelectMany(
             t => t.Partitions, (t, p) => new PartitionOutcome(new(t.Name, p.Index), p.ErrorCode, p.ErrorCode switch
         {
-            ErrorCode.LogDirNotFound => $"Broker {broker} has no such data directory. Give a path that log-dirs describe shows.",
-            ErrorCode.ReplicaNotAvailable => $"Broker {broker} has no replica of this partition.",
-            ErrorCode.KafkaStorageError => $"A data directory of broker {broker} has failed, or the new one is full.",
+            ErrorCode.LogDirNotFound =>
+                $"Broker {broker} has no such data directory. Use a path listed by 'actorbroker log-dirs describe'.",
+            ErrorCode.ReplicaNotAvailable => $"Broker {broker} does not host a replica of this partition.",
+            ErrorCode.KafkaStorageError => $"A data directory on broker {broker} has failed, or the target directory is full.",
             _ => null,
         }))];
     }
@@ -69,7 +70,7 @@ internal sealed class LogDirsAdmin(KafkaClient client)
         foreach (var broker in brokers ?? [])
             if (!running.Contains(broker))
                 throw new KafkaException(
-                    ErrorCode.BrokerNotAvailable, $"Broker {broker} does not run. The running brokers are {string.Join(", ", running)}.");
+                    ErrorCode.BrokerNotAvailable, $"Broker {broker} is not running. Running brokers: {string.Join(", ", running)}.");
         var asked = topics is null
             ? null
             : metadata.Response.Topics.Where(t => t.Name is not null).Select(t => new DescribeLogDirsRequest.Topic(

@@ -66,7 +66,8 @@ internal sealed partial class OwnedTopics(KafkaClient client)
             .FirstOrDefault(each => each.Alternate == name || each.Bindings.Any(binding => binding.Target == name));
         if (exchange is not null)
             throw new KafkaException(
-                ErrorCode.PolicyViolation, $"The exchange {exchange.Name} routes records to {name}. Unbind the topic, or use another one.");
+                ErrorCode.PolicyViolation,
+                $"Exchange '{exchange.Name}' routes records to topic '{name}'. Unbind the topic or use a different one.");
         if (await OwnConfigsAsync(name, cancellation) is not { } own) return true;
         var hasLayout = (wanted.NumPartitions == -1 || wanted.NumPartitions == topic.Partitions.Length)
             && topic.Partitions[0].ReplicaNodes.Length >= wanted.ReplicationFactor;
@@ -75,15 +76,16 @@ internal sealed partial class OwnedTopics(KafkaClient client)
         var sinks = (await client.SendToAnyAsync(new DescribeSinksRequest(Name: null), cancellation)).Sinks;
         string[] losses =
         [
-            .. sinks.Where(sink => sink.Topic == name).Select(sink => $"the sink {sink.Name}"), .. own.Select(key => $"the config {key}"),
+            .. sinks.Where(sink => sink.Topic == name).Select(sink => $"sink '{sink.Name}'"), .. own.Select(key => $"config '{key}'"),
         ];
         if (losses.Length == 0) return await TryDeleteAsync(topic, cancellation);
         // What was found may belong to a topic that another instance has just created under the same name.
         if ((await _topics.ListAsync([name], cancellation)).Topic(name)?.TopicId != topic.TopicId) return true;
         throw new KafkaException(
             ErrorCode.PolicyViolation,
-            $"{name} was auto-created, and {(hasLayout ? "the user lacks AlterConfigs for it" : "has other partitions or replicas")}. "
-            + $"Replacing it would drop {string.Join(", ", losses)}. Delete the topic, start the application, and then add them again.");
+            $"Topic '{name}' was auto-created, and "
+            + $"{(hasLayout ? "the user lacks AlterConfigs on it" : "has a different partition count or replication factor")}. Replacing "
+            + $"it would drop {string.Join(", ", losses)}. Delete the topic, start the application, and then add them again.");
     }
 
     /// <returns>The names of the configs that are set on the topic, or null if another instance has deleted it.</returns>
@@ -119,7 +121,8 @@ internal sealed partial class OwnedTopics(KafkaClient client)
             client.Options,
             async token => (await OwnConfigsAsync(wanted.Name, token))?.Contains(changes[0].Name) == true
                 ? true
-                : throw new KafkaException(ErrorCode.UnknownTopicOrPartition, $"The broker does not know the configs of {wanted.Name}."),
+                : throw new KafkaException(ErrorCode.UnknownTopicOrPartition,
+                    $"The broker returned no configuration for topic '{wanted.Name}'."),
             cancellation);
     }
 
@@ -143,6 +146,6 @@ internal sealed partial class OwnedTopics(KafkaClient client)
         }
     }
 
-    [LoggerMessage(9603, LogLevel.Warning, "The topic {Topic} is not protected, because it can't get the kind {Kind}: {Why}")]
+    [LoggerMessage(9603, LogLevel.Warning, "Topic '{Topic}' is unprotected because its kind could not be set to {Kind}: {Why}")]
     private static partial void LogUnprotected(ILogger logger, string topic, string kind, string why);
 }

@@ -14,7 +14,7 @@ internal sealed class SinkAdmin(KafkaClient client)
     public async Task<DescribeSinksResponse.Sink> FindAsync(string name, CancellationToken cancellation) =>
         (await client.SendToAnyAsync(new DescribeSinksRequest(name), cancellation)).Sinks is [var found]
             ? found
-            : throw new InvalidDataException($"There is no sink {name}");
+            : throw new InvalidDataException($"Sink '{name}' does not exist");
 
     /// <exception cref="TopicNotFoundException">The sink's topic does not exist.</exception>
     public Task AlterAsync(AlterSinkRequest request, CancellationToken cancellation) => client.SendAsync(

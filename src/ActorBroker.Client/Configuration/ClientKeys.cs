@@ -60,9 +60,9 @@ internal static class ClientKeys
         key = OtherNames.GetValueOrDefault(key, key);
         if (Defaults.ContainsKey(key)) return key;
         if (ForeignKeys.WhyRefused(key) is { } missing)
-            throw new ClientConfigException($"{key} asks for {missing}, which ActorBroker does not have yet.");
+            throw new ClientConfigException($"'{key}' configures {missing}, which ActorBroker does not support yet.");
         throw new ClientConfigException(
-            $"There is no config {key}. {SimilarNames.Suggest(key, Defaults.Keys) ?? "hocon/client.conf has all keys."}");
+            $"Unknown setting '{key}'. {SimilarNames.Suggest(key, Defaults.Keys) ?? "See hocon/client.conf for all settings."}");
     }
 
     /// <summary>Whether the key is a config of Kafka's clients that has no effect here.</summary>

@@ -93,10 +93,11 @@ public sealed class ClientSettings
             if (name.Equals(this[key], StringComparison.OrdinalIgnoreCase)) return value;
             names.Add(name);
         }
-        throw Problem(key, string.Join(", ", names));
+        throw Problem(key, $"one of {string.Join(", ", names)}");
     }
 
-    internal ClientConfigException Problem(string key, string allowed) => new($"{key} = '{this[key]}' is not allowed. Allowed: {allowed}.");
+    internal ClientConfigException Problem(string key, string allowed) => new(
+        $"Invalid value '{this[key]}' for '{key}'. Expected {allowed}.");
 }
 
 /// <summary>A config of the client is invalid. The message names the key, the value and the allowed values.</summary>

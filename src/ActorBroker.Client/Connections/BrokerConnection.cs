@@ -15,7 +15,7 @@ namespace ActorBroker.Client.Connections;
 /// </summary>
 internal sealed class BrokerConnection : IAsyncDisposable
 {
-    public const string AboutGateway = "A listener for AKKA serves programs with Akka.Remote and the package ActorBroker.Messages";
+    public const string AboutGateway = "AKKA listeners are for applications that use Akka.Remote with the ActorBroker.Messages package";
 
     private const int MaxResponseBytes = 512 << 20;
 
@@ -78,15 +78,16 @@ internal sealed class BrokerConnection : IAsyncDisposable
             if (options.ActsFor is { } user)
                 KafkaException.ThrowIfError(
                     (await connection.SendAsync(user, cancellation)).ErrorCode,
-                    $"{address} does not let this broker act for a user. Brokers need ClusterAction and Alter for the cluster.");
+                    $"{address} does not allow this broker to act on behalf of a user. Brokers require ClusterAction and Alter on the "
+                    + "cluster.");
             return connection;
         }
         catch (TimeoutException e)
         {
             await connection.DisposeAsync();
             throw new IOException(
-                $"{address} accepts connections but does not answer. The broker is starting, or waits for a majority of "
-                + "controller.quorum.voters; then its log names the missing ones.", e);
+                $"{address} accepts connections but is not responding. The broker is either starting or waiting for a majority of "
+                + "controller.quorum.voters; check its log for missing voters.", e);
         }
         catch
         {
@@ -105,7 +106,7 @@ internal sealed class BrokerConnection : IAsyncDisposable
         }
         catch (Exception e) when (e is IOException or OperationCanceledException && !cancellation.IsCancellationRequested)
         {
-            throw new IOException($"No connection to {address}: {(e is IOException ? e.Message : "no answer")}", e);
+            throw new IOException($"Failed to connect to {address}: {(e is IOException ? e.Message : "no response")}", e);
         }
     }
 
@@ -194,7 +195,7 @@ internal sealed class BrokerConnection : IAsyncDisposable
             response = await RequestVersionsAsync(Math.Min(range.MaxVersion, Preferred), cancellation);
         }
         if (response.ErrorCode == ErrorCode.MismatchedEndpointType)
-            throw new IOException($"{Address} is not for this client: use the port for Kafka's protocol, by default 9092. {AboutGateway}.");
+            throw new IOException($"{Address} is not a Kafka listener. Connect to the Kafka port (9092 by default). {AboutGateway}.");
         KafkaException.ThrowIfError(response.ErrorCode);
         return new(response);
     }
@@ -243,8 +244,8 @@ internal sealed class BrokerConnection : IAsyncDisposable
         }
         catch (TimeoutException)
         {
-            Abort($"no answer to {key}"); // The next request connects again, or uses another broker.
-            throw new TimeoutException($"{Address} did not answer {key} within {timeout.TotalSeconds:0.#} s");
+            Abort($"no response to {key}"); // The next request connects again, or uses another broker.
+            throw new TimeoutException($"{Address} did not respond to {key} within {timeout.TotalSeconds:0.#} s");
         }
         finally
         {
@@ -357,20 +358,20 @@ internal sealed class BrokerConnection : IAsyncDisposable
     private async ValueTask<int> ReadAsync(Memory<byte> buffer) =>
         await _transport.ReceiveAsync(buffer) is > 0 and var read
             ? read
-            : throw (IsAtFirstRequest ? new FirstRequestException() : new IOException("the broker closed it"));
+            : throw (IsAtFirstRequest ? new FirstRequestException() : new IOException("closed by the broker"));
 
     private bool IsAtFirstRequest => _correlationId <= 2 && _options.Login is null;
 
     /// <summary>A broker that closes a connection with unread bytes resets it, which has the same causes as an orderly close.</summary>
     private IOException Broken(Exception cause) => new(
-        $"The connection to {Address} broke: {cause.Message}"
+        $"Lost the connection to {Address}: {cause.Message}"
         + (IsAtFirstRequest && cause is IOException and not FirstRequestException ? $" ({FirstRequestException.Advice})" : ""),
         cause);
 
     private InvalidDataException NotKafka(WireException? cause) =>
         Fail(
             new InvalidDataException(
-                $"{Address} does not speak Kafka's protocol{(cause is null ? "" : $": {cause.Message}")}", cause));
+                $"{Address} does not speak the Kafka protocol{(cause is null ? "" : $": {cause.Message}")}", cause));
 
     private T Fail<T>(T error)
         where T : Exception

@@ -18,15 +18,15 @@ internal sealed class BrokerVersions
     public short Pick(ApiKey key, short maxVersion = short.MaxValue)
     {
         if (!ApiVersionTable.TryGet(key, out var ours))
-            throw new KafkaException(ErrorCode.UnsupportedVersion, $"This program does not support {key}");
+            throw new KafkaException(ErrorCode.UnsupportedVersion, $"This client does not support {key}");
         if (!_ranges.TryGetValue(key, out var theirs))
             throw new KafkaException(ErrorCode.UnsupportedVersion, $"The broker does not support {key}");
         var version = Math.Min(Math.Min(ours.Max, theirs.Max), maxVersion);
         return version >= Math.Max(ours.Min, theirs.Min)
             ? version
             : throw new KafkaException(ErrorCode.UnsupportedVersion,
-                $"{key}: the broker supports versions {theirs.Min}-{theirs.Max}, "
-                + $"this program {ours.Min}-{Math.Min(ours.Max, maxVersion)}");
+                $"{key}: the broker supports versions {theirs.Min}-{theirs.Max}, but this client supports "
+                + $"{ours.Min}-{Math.Min(ours.Max, maxVersion)}");
     }
 
     public bool Supports(ApiKey key) => _ranges.ContainsKey(key);

@@ -23,7 +23,7 @@ internal static class ClientLogin
             return async cancellation => new(mechanism, "", await TokenAsync(provider, cancellation).ConfigureAwait(false));
         }
         if ((settings["sasl.username"] ?? jaas?.Username, settings["sasl.password"] ?? jaas?.Password) is not ({ } name, { } password))
-            throw new ClientConfigException("A login needs sasl.username and sasl.password, or sasl.jaas.config.");
+            throw new ClientConfigException("SASL authentication requires either sasl.username and sasl.password, or sasl.jaas.config.");
         var user = Task.FromResult<SaslUser>(new(mechanism, name, password));
         return _ => user;
     }
@@ -55,7 +55,7 @@ internal static class ClientLogin
         // The provider is the application's code, so any exception is possible.
         catch (Exception e) when (e is not KafkaException && !cancellation.IsCancellationRequested)
         {
-            throw new TokenException(limit.IsCancellationRequested ? "no answer" : e.Message, e);
+            throw new TokenException(limit.IsCancellationRequested ? "no response" : e.Message, e);
         }
     }
 
@@ -73,4 +73,4 @@ internal static class ClientLogin
 }
 
 /// <summary>The client has no token for a login.</summary>
-internal sealed class TokenException(string why, Exception cause) : IOException($"There is no token for the login: {why}", cause);
+internal sealed class TokenException(string why, Exception cause) : IOException($"Failed to obtain an authentication token: {why}", cause);

@@ -51,10 +51,10 @@ internal sealed record ClientOptions(ClientSettings Settings)
     {
         const string Key = "bootstrap.servers";
         if (settings[Key]?.Split(',').Any(IsOfAkka) == true)
-            throw settings.Problem(Key, $"addresses for Kafka's protocol, such as localhost:9092. {BrokerConnection.AboutGateway}");
+            throw settings.Problem(Key, $"Kafka listener addresses, such as localhost:9092. {BrokerConnection.AboutGateway}");
         return HostAndPort.TryParseList(settings[Key], out var addresses)
             ? addresses
-            : throw settings.Problem(Key, "HOST:PORT, separated by commas");
+            : throw settings.Problem(Key, "a comma-separated list of HOST:PORT");
 
         static bool IsOfAkka(string address) =>
             address.Split("://") is [var scheme, _] && scheme.Contains("akka", StringComparison.OrdinalIgnoreCase);

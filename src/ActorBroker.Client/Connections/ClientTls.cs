@@ -30,7 +30,7 @@ internal sealed class ClientTls
         catch (Exception e)
             when (e is FormatException or CryptographicException or IOException or UnauthorizedAccessException or ArgumentException)
         {
-            throw new ClientConfigException($"The certificates of the ssl. keys can't be used: {e.Message}");
+            throw new ClientConfigException($"Failed to load the certificates in the ssl.* settings: {e.Message}");
         }
     }
 
@@ -50,7 +50,7 @@ internal sealed class ClientTls
             await encrypted.DisposeAsync().ConfigureAwait(false);
             if (e is AuthenticationException) throw new IOException((e.InnerException ?? e).Message);
             if (e is IOException)
-                throw new IOException("the other side has ended the TLS handshake. Does this listener use TLS (security.protocol)?");
+                throw new IOException("the peer aborted the TLS handshake. Check that the listener uses TLS (security.protocol).");
             throw;
         }
     }

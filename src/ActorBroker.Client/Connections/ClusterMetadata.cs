@@ -62,9 +62,9 @@ internal sealed class ClusterMetadata
     /// <exception cref="KafkaException">The topic does not exist, or the broker returned an error for it.</exception>
     public MetadataResponse.Topic RequireTopic(string name)
     {
-        var topic = Topic(name) ?? throw new KafkaException(ErrorCode.UnknownTopicOrPartition, $"Topic {name} does not exist");
+        var topic = Topic(name) ?? throw new KafkaException(ErrorCode.UnknownTopicOrPartition, $"Topic '{name}' does not exist");
         if (topic.ErrorCode == ErrorCode.UnknownTopicOrPartition)
-            throw new KafkaException(topic.ErrorCode, $"Topic {name} does not exist");
+            throw new KafkaException(topic.ErrorCode, $"Topic '{name}' does not exist");
         KafkaException.ThrowIfError(topic.ErrorCode, $"{name}: {ErrorTexts.SentenceOf(topic.ErrorCode)}");
         return topic;
     }

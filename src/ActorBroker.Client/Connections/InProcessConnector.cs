@@ -64,14 +64,14 @@ internal sealed class InProcessConnector(IActorRef firstGateway, Connect toOther
         {
             var answer = gateway.Ask(new Open(served, user, address, Throttled), cancellation);
             if (await Task.WhenAny(answer, stopped).ConfigureAwait(false) == stopped)
-                throw new IOException("The broker in this process has stopped");
+                throw new IOException("The in-process broker has stopped");
             switch (await answer.ConfigureAwait(false))
             {
                 case Opened opened:
                     _inMetadata = new(opened.Host, opened.Port);
                     return client;
                 case Refused refused: throw new IOException(refused.Reason);
-                case var other: throw new IOException($"{gateway} is no gateway of a broker: it answered {other}");
+                case var other: throw new IOException($"{gateway} is not a broker gateway: it responded with {other}");
             }
         }
         catch // The caller gets the exception, and no connection.

@@ -115,7 +115,7 @@ internal sealed partial class KafkaClient(ClientOptions options) : IAsyncDisposa
     {
         var metadata = await RefreshAsync([], cancellation);
         if (metadata.Response.ControllerId.IsNone)
-            throw new KafkaException(ErrorCode.BrokerNotAvailable, "The cluster has no controller at the moment");
+            throw new KafkaException(ErrorCode.BrokerNotAvailable, "The cluster currently has no controller");
         // Any broker forwards to the controller and answers after it has applied the change, so the next command to that broker sees it.
         return await AnyAsync(cancellation);
     }
@@ -181,10 +181,10 @@ internal sealed partial class KafkaClient(ClientOptions options) : IAsyncDisposa
         _closing.Dispose();
     }
 
-    [LoggerMessage(9601, LogLevel.Warning, "No broker answers. The client tries again until one does: {Why}")]
+    [LoggerMessage(9601, LogLevel.Warning, "No broker is reachable; the client will keep retrying: {Why}")]
     private static partial void LogNoBroker(ILogger logger, string why);
 
-    [LoggerMessage(9602, LogLevel.Information, "The broker at {Address} answers")]
+    [LoggerMessage(9602, LogLevel.Information, "The broker at {Address} is now reachable")]
     private static partial void LogBrokerAnswers(ILogger logger, HostAndPort address);
 }
 
@@ -192,7 +192,7 @@ internal sealed partial class KafkaClient(ClientOptions options) : IAsyncDisposa
 /// <param name="failed">The error of each address.</param>
 internal sealed class NoBrokerException(IReadOnlyList<IOException> failed, bool isRetriable)
     : IOException(
-        failed.Count == 1 ? failed[0].Message : $"No broker answers.\n  {string.Join("\n  ", failed.Select(e => e.Message))}",
+        failed.Count == 1 ? failed[0].Message : $"No broker is reachable.\n  {string.Join("\n  ", failed.Select(e => e.Message))}",
         failed[^1])
 {
     public bool IsRetriable => isRetriable;

@@ -29,11 +29,11 @@ internal sealed class TokenEndpoint(Uri url, string id, string secret, string? s
         var secret = settings["sasl.oauthbearer.client.credentials.client.secret"] ?? jaas?.Options.GetValueOrDefault("clientSecret");
         if (text is null || id is null || secret is null)
             throw new ClientConfigException(
-                "OAUTHBEARER needs a TokenProvider, or sasl.oauthbearer.token.endpoint.url with "
+                "OAUTHBEARER requires a TokenProvider, or sasl.oauthbearer.token.endpoint.url with "
                 + "sasl.oauthbearer.client.credentials.client.id and sasl.oauthbearer.client.credentials.client.secret.");
         return Uri.TryCreate(text, UriKind.Absolute, out var url) && url.Scheme is "http" or "https"
             ? new(url, id, secret, settings["sasl.oauthbearer.scope"] ?? jaas?.Options.GetValueOrDefault("scope"), TimeProvider.System)
-            : throw settings.Problem("sasl.oauthbearer.token.endpoint.url", "an address that starts with https://");
+            : throw settings.Problem("sasl.oauthbearer.token.endpoint.url", "an https:// URL");
     }
 
     /// <summary>Returns a token that is valid for some time.</summary>
@@ -68,7 +68,7 @@ internal sealed class TokenEndpoint(Uri url, string id, string secret, string? s
         using var response = await Http.SendAsync(request, cancellation).ConfigureAwait(false);
         var text = await response.Content.ReadAsStringAsync(cancellation).ConfigureAwait(false);
         if (response.StatusCode is HttpStatusCode.BadRequest or HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden)
-            throw new KafkaException(ErrorCode.SaslAuthenticationFailed, $"{url} refuses {id}: {text}");
+            throw new KafkaException(ErrorCode.SaslAuthenticationFailed, $"{url} rejected client '{id}': {text}");
         response.EnsureSuccessStatusCode();
         using var answer = JsonDocument.Parse(text);
         var token = answer.RootElement.TryGetProperty("access_token", out var value) ? value.GetString() : null;

@@ -279,7 +279,7 @@ internal sealed class AssignedPartition(TopicPartition id)
         }
         if (next <= from)
         {
-            Error = new CorruptRecordException(Id, from.Value, from.Value + 1, "the response has no whole batch");
+            Error = new CorruptRecordException(Id, from.Value, from.Value + 1, "the response does not contain a complete batch");
             return;
         }
         var aborted = options.IsolationLevel == IsolationLevel.ReadCommitted ? answer.Head.AbortedTransactions : null;

@@ -50,7 +50,7 @@ internal sealed class ClassicAssignment(KafkaClient client, Subscription subscri
         }
         catch (Exception e) when (e is ArgumentException or NotSupportedException)
         {
-            throw new ClientConfigException($"'{pattern}' is not a pattern for topics: {e.Message}");
+            throw new ClientConfigException($"Invalid topic pattern '{pattern}': {e.Message}");
         }
     }
 

@@ -13,10 +13,10 @@ internal static class ConsumerMetrics
     private static readonly ConcurrentDictionary<ShareFlow, string> ShareFlows = new();
 
     private static readonly Counter<long> ConsumedMessages = ClientTelemetry.Meter.CreateCounter<long>(
-        "messaging.client.consumed.messages", "{message}", "Records that applications have received");
+        "messaging.client.consumed.messages", "{message}", "Records delivered to the application");
 
     private static readonly Histogram<double> ProcessDuration = ClientTelemetry.Meter.CreateHistogram<double>(
-        "messaging.process.duration", "s", "Time for which an application processes a record");
+        "messaging.process.duration", "s", "Time the application spends processing a record");
 
     private static readonly Counter<long> DeadLetters = ClientTelemetry.Meter.CreateCounter<long>(
         "kafka.consumer.dead-letters", "{message}", "Records that the failure policy has copied to the dead-letter topic");
@@ -26,19 +26,19 @@ internal static class ConsumerMetrics
 
     private static readonly Counter<long> Failures = ClientTelemetry.Meter.CreateCounter<long>(
         "kafka.consumer.failures", "{attempt}",
-        "Failed attempts to deserialize or process a record. The tag failure.action is retry, dead-letter, skip or stop");
+        "Failed attempts to deserialize or process a record. The failure.action tag is retry, dead-letter, skip or stop");
 
     private static readonly Counter<long> StuckMembers = ClientTelemetry.Meter.CreateCounter<long>(
         "kafka.consumer.stuck", "{member}",
-        "Members that left their group because the application did not go on within max.poll.interval.ms");
+        "Members that left their group because the application made no progress within max.poll.interval.ms");
 
     static ConsumerMetrics()
     {
         ClientTelemetry.Meter.CreateObservableGauge(
-            "kafka.consumer.records-lag", Lags, "{record}", "Records of a partition that the consumer has not read yet");
+            "kafka.consumer.records-lag", Lags, "{record}", "Records in the partition that the consumer has not yet read");
         ClientTelemetry.Meter.CreateObservableGauge(
             "kafka.consumer.blocked-partitions", BlockedPartitions, "{partition}",
-            "1 for a partition that is paused behind a failing key or record, and 0 for the other assigned partitions");
+            "1 if the assigned partition is paused behind a failing key or record; otherwise 0");
     }
 
     public static void Add(RecordConsumer consumer, string? group) => Consumers[consumer] = group;

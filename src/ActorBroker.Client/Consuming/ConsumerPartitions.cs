@@ -298,10 +298,10 @@ internal sealed class ConsumerPartitions(ConsumerOptions options)
                 if (partition.StuckFor(HasUnfinished(partition), time) > options.MaxPollInterval)
                 {
                     if (partition.Tracker is not null) _stuck = (partition.Id, partition.Committable);
-                    return $"finish the record of {partition.Id} at offset {partition.Committable}";
+                    return $"finish processing the record in {partition.Id} at offset {partition.Committable}";
                 }
             if (_reading is not null || !Array.Exists(_sorted, p => p.IsReadable)) _askedAt = time.GetTimestamp();
-            return time.GetElapsedTime(_askedAt) > options.MaxPollInterval ? "read the records" : null;
+            return time.GetElapsedTime(_askedAt) > options.MaxPollInterval ? "poll for records" : null;
         }
     }
 

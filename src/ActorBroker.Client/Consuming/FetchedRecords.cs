@@ -146,7 +146,7 @@ internal sealed class FetchedRecords(
         {
             RecordBatchHeader.TryRead(bytes.Span, out _header);
             if (_header.Crc != RecordBatchHeader.ComputeCrc(bytes.Span))
-                throw new RecordFormatException(ErrorCode.CorruptMessage, "the CRC of a batch is wrong");
+                throw new RecordFormatException(ErrorCode.CorruptMessage, "a batch failed its CRC check");
             var batch = new RecordCursor(bytes, maxDecompressedBytes);
             _batch?.Dispose();
             _batch = batch;

@@ -122,7 +122,8 @@ internal sealed class Fetcher(KafkaClient client, ConsumerOptions options, Consu
         if (targets.TopicId.IsNone) return MaxVersion;
         return versions.Pick(ApiKey.Fetch, VersionWithTopicIds) == VersionWithTopicIds
             ? VersionWithTopicIds
-            : throw new KafkaException(ErrorCode.UnsupportedVersion, "The broker can't fetch by topic id. Kafka 3.1 or later is required");
+            : throw new KafkaException(ErrorCode.UnsupportedVersion,
+                "The broker does not support fetching by topic ID. Kafka 3.1 or later is required");
     }
 
     private void Pause(BrokerId leader, int partitionCount)

@@ -5,22 +5,22 @@ namespace ActorBroker.Client.Consuming;
 
 internal static partial class Log
 {
-    [LoggerMessage(12001, LogLevel.Debug, "A fetch from broker {Leader} failed and is repeated: {Reason}")]
+    [LoggerMessage(12001, LogLevel.Debug, "Fetch from broker {Leader} failed; retrying: {Reason}")]
     public static partial void FetchFailed(ILogger logger, BrokerId leader, string reason);
 
     [LoggerMessage(
-        12002, LogLevel.Warning, "The offsets where the consumer starts are not available yet, and are requested again: {Reason}")]
+        12002, LogLevel.Warning, "The consumer's starting offsets are not available yet; retrying: {Reason}")]
     public static partial void LookupFailed(ILogger logger, string reason);
 
-    [LoggerMessage(12003, LogLevel.Debug, "The request for metadata failed and is repeated: {Reason}")]
+    [LoggerMessage(12003, LogLevel.Debug, "Metadata request failed; retrying: {Reason}")]
     public static partial void RefreshFailed(ILogger logger, string reason);
 
-    [LoggerMessage(12004, LogLevel.Warning, "The position of {Partition} is outside of its log. The consumer continues at {Reset}")]
+    [LoggerMessage(12004, LogLevel.Warning, "The position in {Partition} is out of range; resetting to {Reset}")]
     public static partial void OutOfRange(ILogger logger, TopicPartition partition, OffsetReset reset);
 
     [LoggerMessage(12005, LogLevel.Warning,
-        "{Partition} has lost records that this consumer has read: a leader without them was elected. "
-        + "The consumer continues where the logs diverge")]
+        "{Partition} lost records that this consumer had already read, because a replica without them was elected leader. Resuming at the "
+        + "offset where the logs diverge")]
     public static partial void Truncated(ILogger logger, TopicPartition partition);
 
     [LoggerMessage(12006, LogLevel.Information, "{Group}: assigned {Partitions}")]
@@ -32,22 +32,22 @@ internal static partial class Log
     [LoggerMessage(12008, LogLevel.Warning, "{Group}: lost {Partitions}. Other members may read the same records again")]
     public static partial void Lost(ILogger logger, string group, string partitions);
 
-    [LoggerMessage(12009, LogLevel.Warning, "{Group}: the group has removed this member, which joins again: {Reason}")]
+    [LoggerMessage(12009, LogLevel.Warning, "{Group}: this member was removed from the group; rejoining: {Reason}")]
     public static partial void Removed(ILogger logger, string group, string reason);
 
-    [LoggerMessage(12010, LogLevel.Debug, "{Group}: a heartbeat failed and is repeated: {Reason}")]
+    [LoggerMessage(12010, LogLevel.Debug, "{Group}: heartbeat failed; retrying: {Reason}")]
     public static partial void HeartbeatFailed(ILogger logger, string group, string reason);
 
     [LoggerMessage(12011, LogLevel.Warning,
-        "{Group}: this member leaves the group, because the application did not {Stuck} within max.poll.interval.ms = {Limit}. "
-        + "It joins again when the application does so")]
+        "{Group}: leaving the group because the application did not {Stuck} within max.poll.interval.ms = {Limit}. The consumer will "
+        + "rejoin when the application resumes")]
     public static partial void Stuck(ILogger logger, string group, string stuck, TimeSpan limit);
 
     [LoggerMessage(
-        12012, LogLevel.Warning, "{Group}: the member could not leave the group, which waits for the end of its session: {Reason}")]
+        12012, LogLevel.Warning, "{Group}: failed to leave the group; this member will be removed when its session times out: {Reason}")]
     public static partial void LeaveFailed(ILogger logger, string group, string reason);
 
-    [LoggerMessage(12015, LogLevel.Warning, "{Group}: the member releases records that it can't read: {Reason}")]
+    [LoggerMessage(12015, LogLevel.Warning, "{Group}: releasing unreadable records: {Reason}")]
     public static partial void Unreadable(ILogger logger, string group, string reason);
 
     [LoggerMessage(12030, LogLevel.Warning,
@@ -82,14 +82,14 @@ internal static partial class Log
     public static partial void Unblocked(ILogger logger, TopicPartition partition, string? group);
 
     [LoggerMessage(12037, LogLevel.Warning,
-        "The workers of topic '{Topic}' in share group '{Group}' are blocked: {Failing} failing records occupy all workers and "
+        "The workers for topic '{Topic}' in share group '{Group}' are blocked: {Failing} failing records occupy all workers and "
         + "MaxWaitingRecords. Fix the cause, or set a FailurePolicy that dead-letters or skips such records")]
     public static partial void ShareBlocked(ILogger logger, string topic, string group, int failing);
 
-    [LoggerMessage(12038, LogLevel.Information, "The workers of topic '{Topic}' in share group '{Group}' are no longer blocked")]
+    [LoggerMessage(12038, LogLevel.Information, "The workers for topic '{Topic}' in share group '{Group}' are no longer blocked")]
     public static partial void ShareUnblocked(ILogger logger, string topic, string group);
 
-    [LoggerMessage(12014, LogLevel.Warning, "{Group}: a callback for the group's changes failed")]
+    [LoggerMessage(12014, LogLevel.Warning, "{Group}: a rebalance callback failed")]
     public static partial void CallbackFailed(ILogger logger, Exception cause, string group);
 
     [LoggerMessage(12013, LogLevel.Warning, "{Group}: a commit failed, so records may be read again: {Reason}")]

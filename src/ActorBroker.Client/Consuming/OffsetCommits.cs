@@ -50,7 +50,7 @@ internal sealed class OffsetCommits(GroupCoordinator coordinator, ConsumerPartit
                 // This check must follow the read of the epoch, because a member that has joined again has a new epoch.
                 member => ends.Keys.All(partitions.IsAssigned)
                     ? transaction.CommitOffsetsAsync(coordinator, member, offsets, partitions.EpochBefore, cancellation)
-                    : throw new KafkaException(ErrorCode.StaleMemberEpoch, "The records belong to another member of the group now"),
+                    : throw new KafkaException(ErrorCode.StaleMemberEpoch, "The records are now assigned to another group member"),
                 isOwner: () => ends.Keys.All(partitions.IsAssigned),
                 cancellation);
             partitions.Committed(offsets); // This keeps an automatic commit from sending the offsets again.

@@ -166,4 +166,4 @@ internal sealed class PartitionReader : IAsyncDisposable
 
 /// <summary>A topic has a new id, so the offsets of a reader no longer apply.</summary>
 internal sealed class TopicRecreatedException(string topic)
-    : InvalidOperationException($"Topic '{topic}' was deleted and created again, so its offsets are invalid. Restart the application.");
+    : InvalidOperationException($"Topic '{topic}' was deleted and re-created, so its offsets are invalid. Restart the application.");

@@ -36,6 +36,6 @@ internal sealed class PositionLookup(
     private static KafkaException Unknown(AssignedPartition partition) => new(
         ErrorCode.OffsetOutOfRange,
         partition.WasOutOfRange
-            ? $"The position of {partition.Id} is outside of its log, and auto.offset.reset is none"
+            ? $"The position in {partition.Id} is out of range, and auto.offset.reset is none"
             : $"{partition.Id} has no committed offset, and auto.offset.reset is none");
 }

@@ -71,9 +71,9 @@ internal sealed class RecordConsumer : IAssignmentListener, IAsyncDisposable
     /// <summary>Joins the group.</summary>
     public void Subscribe(Subscription subscription)
     {
-        if (_coordinator is null) throw new InvalidOperationException("Only a consumer with a group can subscribe");
+        if (_coordinator is null) throw new InvalidOperationException("Subscribing requires a consumer group (group.id)");
         if (_membership is not null || Assigned.Count > 0)
-            throw new InvalidOperationException("The consumer has partitions or a subscription already. Use another one.");
+            throw new InvalidOperationException("The consumer already has an assignment or a subscription. Create a new consumer.");
         GroupProtocol protocol = _options.IsClassic
             ? new ClassicGroupProtocol(_coordinator, _options, subscription, Partitions, this)
             : new ConsumerGroupProtocol(_coordinator, _options, subscription, this);
@@ -93,7 +93,7 @@ internal sealed class RecordConsumer : IAssignmentListener, IAsyncDisposable
     public async Task AssignAsync(IReadOnlyDictionary<TopicPartition, Offset> positions, CancellationToken cancellation)
     {
         if (_membership is not null)
-            throw new InvalidOperationException("The consumer is a member of a group, which assigns its partitions");
+            throw new InvalidOperationException("Partitions can't be assigned manually while the consumer is a member of a group");
         await Retry.RunAsync(
             _client.Options, token => _client.RefreshAsync([.. positions.Keys.Select(p => p.Topic).Distinct()], token), cancellation);
         Partitions.Remove(Assigned.Where(p => !positions.ContainsKey(p)));
@@ -179,7 +179,8 @@ internal sealed class RecordConsumer : IAssignmentListener, IAsyncDisposable
         CommitAsync(p => Newer(p, p.Tracker is null ? p.Position : p.Committable), cancellation);
 
     public Task CommitAsync(Func<AssignedPartition, Offset> choose, CancellationToken cancellation) =>
-        (_commits ?? throw new InvalidOperationException("Only a consumer with a group can commit")).CommitAsync(choose, cancellation);
+        (_commits ?? throw new InvalidOperationException(
+            "Committing offsets requires a consumer group (group.id)")).CommitAsync(choose, cancellation);
 
     /// <inheritdoc cref="OffsetCommits.CommitAsync(Transaction, IReadOnlyDictionary{AssignedPartition, Offset}, CancellationToken)"/>
     public Task CommitAsync(
@@ -190,7 +191,7 @@ internal sealed class RecordConsumer : IAssignmentListener, IAsyncDisposable
     public Task<Dictionary<TopicPartition, Offset>> CommittedAsync(
         IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellation) =>
         GroupOffsets.FetchAsync(
-            _coordinator ?? throw new InvalidOperationException("Only a consumer with a group has committed offsets"),
+            _coordinator ?? throw new InvalidOperationException("Reading committed offsets requires a consumer group (group.id)"),
             partitions, cancellation, requireStable: true);
 
     /// <summary>Finds the offsets of records by their timestamps. See <see cref="OffsetQueries"/>.</summary>

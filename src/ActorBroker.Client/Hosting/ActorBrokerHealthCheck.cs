@@ -22,7 +22,7 @@ public sealed class ActorBrokerHealthCheck(ActorBrokerClient client) : IHealthCh
         }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)
         {
-            var reason = e is OperationCanceledException ? $"No broker has answered for {Limit.TotalSeconds} seconds." : e.Message;
+            var reason = e is OperationCanceledException ? $"No broker responded within {Limit.TotalSeconds} seconds." : e.Message;
             return new HealthCheckResult(context.Registration.FailureStatus, reason, e);
         }
     }

@@ -65,7 +65,8 @@ internal sealed class PreparedSends(KafkaClient client, RecordProducer producer,
         var serializing = ProducerRecord.OfAsync(record, serializer, activity, cancellation);
         var prepared = await LimitAsync(serializing, record.Topic, "its serializer did not return", cancellation).ConfigureAwait(false);
         if (record.Timing is { IsDelayed: true })
-            await LimitAsync(CheckOf(record.Topic), record.Topic, "no broker said whether the topic delays records", cancellation)
+            await LimitAsync(CheckOf(record.Topic), record.Topic,
+                "no broker confirmed that the topic supports delayed delivery", cancellation)
                 .ConfigureAwait(false);
         return prepared;
     }
@@ -80,7 +81,7 @@ internal sealed class PreparedSends(KafkaClient client, RecordProducer producer,
         {
             throw new KafkaException(
                 ErrorCode.RequestTimedOut,
-                $"A record for {topic} waited for {maxBlock.TotalSeconds:0.#} s (max.block.ms), because {reason}");
+                $"Sending to topic '{topic}' timed out after {maxBlock.TotalSeconds:0.#} s (max.block.ms) because {reason}");
         }
     }
 
@@ -107,8 +108,10 @@ internal sealed class PreparedSends(KafkaClient client, RecordProducer producer,
         }
         catch (TopicNotFoundException e)
         {
-            throw new KafkaException(ErrorCode.UnknownTopicOrPartition, $"Create {topic} with {DeliveryHeaders.DelayConfig}=0 first", e);
+            throw new KafkaException(ErrorCode.UnknownTopicOrPartition,
+                $"Create topic '{topic}' with {DeliveryHeaders.DelayConfig}=0 first", e);
         }
-        throw new KafkaException(ErrorCode.InvalidConfig, $"{topic} delays no records. Give it the config {DeliveryHeaders.DelayConfig}=0");
+        throw new KafkaException(ErrorCode.InvalidConfig,
+            $"Delayed delivery is not enabled for topic '{topic}'. Set the topic config {DeliveryHeaders.DelayConfig}=0");
     }
 }

@@ -10,7 +10,7 @@ internal sealed class ProducerMetrics : IDisposable
     private static readonly ConcurrentDictionary<ProducerMetrics, bool> All = new();
 
     private static readonly Counter<long> SentMessages = ClientTelemetry.Meter.CreateCounter<long>(
-        "messaging.client.sent.messages", "{message}", "Records that producers sent, delivered or not");
+        "messaging.client.sent.messages", "{message}", "Records that producers attempted to send");
 
     private readonly KeyValuePair<string, object?> _client;
     private readonly long _bufferBytes;
@@ -19,10 +19,10 @@ internal sealed class ProducerMetrics : IDisposable
 
     static ProducerMetrics()
     {
-        Gauge("batch-size-avg", "By", "Size of the last batches before compression, moving average", m => m._batchBytes);
-        Gauge("record-queue-time-avg", "ms", "Time of the last batches before they were sent, moving average", m => m._queueMs);
-        Gauge("requests-in-flight", "{request}", "Produce requests without an answer", m => m.RequestsInFlight);
-        Gauge("buffer-available-bytes", "By", "Free part of buffer.memory", m => Math.Max(0, m._bufferBytes - m.BufferedBytes));
+        Gauge("batch-size-avg", "By", "Moving average of the batch size before compression", m => m._batchBytes);
+        Gauge("record-queue-time-avg", "ms", "Moving average of the time batches spend queued before being sent", m => m._queueMs);
+        Gauge("requests-in-flight", "{request}", "Produce requests awaiting a response", m => m.RequestsInFlight);
+        Gauge("buffer-available-bytes", "By", "Unused bytes of buffer.memory", m => Math.Max(0, m._bufferBytes - m.BufferedBytes));
     }
 
     public ProducerMetrics(string clientId, long bufferBytes)

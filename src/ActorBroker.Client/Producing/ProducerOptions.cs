@@ -20,7 +20,7 @@ internal sealed record ProducerOptions(ClientSettings Settings)
     public short Acks { get; init; } = (short)Settings.OneOf("acks", ("all", -1), ("1", 1), ("0", 0), ("-1", -1));
     public CompressionCodec Codec { get; init; } = Compressors.TryParse(Settings["compression.type"], out var codec)
         ? codec
-        : throw Settings.Problem("compression.type", "none, gzip, snappy, lz4, zstd");
+        : throw Settings.Problem("compression.type", "none, gzip, snappy, lz4 or zstd");
     public int BatchBytes { get; init; } = Settings.Number("batch.size");
     public TimeSpan Linger { get; init; } = Settings.Milliseconds("linger.ms");
 
@@ -70,7 +70,7 @@ internal sealed record ProducerOptions(ClientSettings Settings)
     {
         if (settings["enable.idempotence"] is null) return true;
         if (!settings.Flag("enable.idempotence")) return false;
-        if (settings["acks"] is not ("all" or "-1")) throw settings.Problem("acks", "all, because enable.idempotence is true");
+        if (settings["acks"] is not ("all" or "-1")) throw settings.Problem("acks", "'all' when enable.idempotence is true");
         settings.Number("retries", min: 1);
         settings.Number("max.in.flight.requests.per.connection", max: MaxIdempotentInFlight);
         return true;

@@ -101,7 +101,7 @@ internal sealed partial class RecordProducer
             if (now - _refreshedAt > _client.Options.MaxMetadataAge) _accumulator.RequestMetadata(isNeeded: true);
             _accumulator.Tick(now);
         }
-        foreach (var connection in silent) connection.Abort($"no answer within {_client.Options.RequestTimeout.TotalSeconds:0.#} s");
+        foreach (var connection in silent) connection.Abort($"no response within {_client.Options.RequestTimeout.TotalSeconds:0.#} s");
         Act(isCaller: false);
     }
 
@@ -158,7 +158,7 @@ internal sealed partial class RecordProducer
     private async Task IdentifyAsync()
     {
         if (_options.TransactionalId is not null)
-            throw new KafkaException(ErrorCode.TransactionAbortable, "An earlier record of the transaction was not delivered");
+            throw new KafkaException(ErrorCode.TransactionAbortable, "An earlier record in the transaction was not delivered");
         var identity = await ProducerIdentity.RequestAsync(_client, _stopping.Token);
         lock (_lock) _accumulator.Identify(identity, Now);
     }

@@ -27,10 +27,10 @@ internal sealed partial class RecordProducer
             if (e is OperationCanceledException) throw;
             throw new KafkaException(
                 ErrorCode.RequestTimedOut,
-                $"A record for {record.Record.Topic} waited for {_options.MaxBlock.TotalSeconds:0.#} s (max.block.ms), because "
+                $"Sending to topic '{record.Record.Topic}' timed out after {_options.MaxBlock.TotalSeconds:0.#} s (max.block.ms) because "
                 + (_accumulator.IsFull
-                    ? $"{_options.BufferBytes} bytes are not delivered yet (buffer.memory)"
-                    : "the topic has no metadata yet"),
+                    ? $"{_options.BufferBytes} bytes are still awaiting delivery (buffer.memory)"
+                    : "the topic's metadata is not available yet"),
                 e);
         }
     }

@@ -89,7 +89,8 @@ internal sealed partial class RecordProducer : IAsyncDisposable
         if (bytes > _options.MaxRequestBytes)
             throw new KafkaException(
                 ErrorCode.MessageTooLarge,
-                $"A record for {record.Topic} has up to {bytes} bytes, and max.request.size is {_options.MaxRequestBytes}");
+                $"A record for topic '{record.Topic}' takes up to {bytes} bytes, which exceeds max.request.size "
+                + $"({_options.MaxRequestBytes})");
         if (_options.Partitioner is not null && record.Partition is null && TryPlace(record, out var placed))
             return SendAsync(placed, cancellation);
 
@@ -139,7 +140,7 @@ internal sealed partial class RecordProducer : IAsyncDisposable
             if (result.IsCompleted) return null;
             if (_client.Outage is { } outage)
                 return new KafkaException(
-                    ErrorCode.RequestTimedOut, $"The record waits, because no broker answers: {outage.Message}", outage);
+                    ErrorCode.RequestTimedOut, $"The record is still queued because no broker is reachable: {outage.Message}", outage);
         }
     }
 

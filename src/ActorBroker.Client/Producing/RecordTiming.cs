@@ -20,7 +20,8 @@ internal sealed record RecordTiming(
     public List<RecordHeader> AddTo(IReadOnlyList<RecordHeader> headers)
     {
         if ((Delay is null ? 0 : 1) + (DeliverAt is null ? 0 : 1) + (CancelsDelayed ? 1 : 0) > 1)
-            throw new ArgumentException($"A record has only one of {nameof(Delay)}, {nameof(DeliverAt)} and {nameof(CancelsDelayed)}");
+            throw new ArgumentException(
+                $"Only one of {nameof(Delay)}, {nameof(DeliverAt)} and {nameof(CancelsDelayed)} can be set on a record");
         var all = headers.ToList();
         if (IsDelayed) all.RemoveAll(header => DeliveryHeaders.IsDelay(header.Key));
         if (Delay is { } delay) all.Add(Header(DeliveryHeaders.After, delay, nameof(Delay)));

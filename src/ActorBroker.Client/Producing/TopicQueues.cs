@@ -31,7 +31,7 @@ internal sealed class TopicQueues(string name)
         return (uint)index < (uint)_count
             ? _partitions[index]
             : throw new KafkaException(
-                ErrorCode.UnknownTopicOrPartition, $"{Name} has partitions 0 to {_count - 1}, not {index}");
+                ErrorCode.UnknownTopicOrPartition, $"Topic '{Name}' has partitions 0 to {_count - 1}; partition {index} does not exist");
     }
 
     /// <param name="leaderOf">Finds the queue of a broker.</param>

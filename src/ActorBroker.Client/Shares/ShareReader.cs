@@ -29,7 +29,7 @@ internal sealed class ShareReader : IAsyncDisposable
     {
         (_client, _options, _topics) = (client, options, [.. topics]);
         _log = client.Options.Logging.CreateLogger<ShareReader>();
-        var group = options.GroupId ?? throw new ClientConfigException("A share consumer needs a group.id");
+        var group = options.GroupId ?? throw new ClientConfigException("A share consumer requires a group.id");
         _protocol = new(new(client, group), _topics, _changed.Set);
         _membership = new(_protocol, partitions: null);
         Watch(_membership.Running);
@@ -61,7 +61,7 @@ internal sealed class ShareReader : IAsyncDisposable
     {
         ObjectDisposedException.ThrowIf(_stop.IsCancellationRequested, this);
         if (Held.FirstOrDefault(range => range.Answer is null or AcknowledgeType.Renew) is { Record: { } open })
-            throw new InvalidOperationException($"Accept, release or reject the record of {open.Partition} at offset {open.Offset} first");
+            throw new InvalidOperationException($"Accept, release or reject the record in {open.Partition} at offset {open.Offset} first");
         while (true)
             if (await PollAsync(maxRecords, cancellation) is { Count: > 0 } records) return records;
     }

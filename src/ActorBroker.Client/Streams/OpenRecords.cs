@@ -143,9 +143,10 @@ internal sealed class OpenRecords(RecordConsumer consumer, TimeSpan maxProcessin
             Arrive(origin);
             if (origin.State == OriginState.Abandoned && _hasLeftEarly)
                 throw new InvalidOperationException(
-                    $"{origin} has a result more than {MaxWait} after the end of its source. It is not committed");
+                    $"{origin} produced a result more than {MaxWait} after its source completed. The result will not be committed");
             if (origin.State == OriginState.Abandoned) return; // The next owner of the partition makes this result again.
-            if (origin.Results?.Count >= MaxResults) throw new InvalidOperationException($"{origin} has more than {MaxResults} results");
+            if (origin.Results?.Count >= MaxResults) throw new InvalidOperationException(
+                $"{origin} produced more than {MaxResults} results");
             (origin.Results ??= []).Add(record);
             _load++;
             Change(result, uses: -1);
@@ -219,8 +220,8 @@ internal sealed class OpenRecords(RecordConsumer consumer, TimeSpan maxProcessin
     }
 
     private static InvalidOperationException Vanished(string record, string when) => new(
-        $"{record} has not reached the sink {when}, so no later offset can be committed. If the stream drops a record "
-        + "by another stage than Where, WhereNot, Collect or SelectMany on the CommittableRecord itself, call its Commit()");
+        $"{record} has not reached the sink {when}, so no later offset can be committed. If the stream drops a record in any stage other "
+        + "than Where, WhereNot, Collect or SelectMany on the CommittableRecord itself, call its Commit() method");
 
     private IEnumerable<RecordOrigin> Heads() => _open.Values.Where(queue => queue.Count > 0).Select(queue => queue.Peek());
 
@@ -255,7 +256,7 @@ internal sealed class OpenRecords(RecordConsumer consumer, TimeSpan maxProcessin
     {
         if (origin.State != OriginState.Complete) return;
         var error = new InvalidOperationException(
-            $"{origin} gets a result after it was committed. Make all results of a record at once, by ToMany or inside SelectMany");
+            $"{origin} produced a result after it was committed. Emit all results for a record together, using ToMany or SelectMany");
         Abandon(partition => partition == origin.Partition);
         consumer.Partitions.Rewind(origin.Partition, origin.Offset);
         Fail(error);

@@ -37,7 +37,7 @@ internal sealed class RecordOrigin(OpenRecords source, AssignedPartition partiti
     /// <summary>The timestamp of the first check that found a later record at the sink while this one was missing.</summary>
     public long? OvertakenSince { get; set; }
 
-    public override string ToString() => $"The record of {Partition.Id} at offset {Offset}";
+    public override string ToString() => $"The record in {Partition.Id} at offset {Offset}";
 }
 
 internal enum OriginState

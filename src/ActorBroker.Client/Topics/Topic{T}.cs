@@ -38,7 +38,7 @@ public sealed class Topic<T> : UntypedActor
     {
         (_topic, _key, _producer) = (topic, key, producer);
         var log = Context.GetLogger();
-        _failures = new(error => log.Error(error, "A value or batch for {0} was not stored", topic));
+        _failures = new(error => log.Error(error, "Failed to store a value or batch in topic '{0}'", topic));
     }
 
     protected override void OnReceive(object message)
@@ -63,7 +63,8 @@ public sealed class Topic<T> : UntypedActor
                 var received = new Sent(message, Equals(Sender, Context.System.DeadLetters) ? null : Sender, null);
                 if (_waiting < MaxWaiting) Buffer(received);
                 else Refuse(received, new KafkaException(
-                    ErrorCode.RequestTimedOut, $"buffer.memory is full, and {MaxWaiting} values for {_topic} wait already"));
+                    ErrorCode.RequestTimedOut,
+                    $"buffer.memory is exhausted, and {MaxWaiting} values are already queued for topic '{_topic}'"));
                 break;
             default:
                 Unhandled(message);
@@ -89,7 +90,7 @@ public sealed class Topic<T> : UntypedActor
         else if (from.TryReceive()) Buffer(new(value, asked?.ReplyTo, from));
         else Refuse(
             new(value, asked?.ReplyTo ?? Sender, null),
-            new InvalidOperationException("A producer may send one value for each RequestNext"));
+            new InvalidOperationException("A producer can send only one value per RequestNext"));
     }
 
     private void Buffer(Sent sent)

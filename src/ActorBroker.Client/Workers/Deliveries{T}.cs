@@ -25,13 +25,13 @@ internal sealed class Deliveries<T>(DeliveryOptions options)
             ?? (ignored.Message as ConsumerController.Delivery<Record<T>>)?.ConfirmTo;
         var names = owner.Path.Elements;
         if (confirmTo is null || !confirmTo.Path.Elements.Take(names.Count).SequenceEqual(names)) return;
-        var problem = $"{ignored.Recipient.Path} ignores its records: it has no handler for {TypeName}";
+        var problem = $"{ignored.Recipient.Path} is ignoring records: it has no handler for {TypeName}";
         log.Error("{0}", problem);
         confirmTo.Tell(new Status.Failure(new InvalidOperationException(problem)));
     }
 
     public void ReportSilence(string partition, long offset, ILoggingAdapter log) => log.Warning(
-        "{0} at offset {1} is not confirmed after {2} seconds, and fails after {3}. A worker must answer each {4} by "
+        "{0} at offset {1} is still unconfirmed after {2} seconds and will fail after {3}. Workers must reply to each {4} with "
         + "ConfirmTo.Tell(ConsumerController.Confirmed.Instance)",
         partition, offset, SilentSeconds, options.ConfirmTimeout, TypeName);
 }

@@ -12,7 +12,8 @@ public sealed record ShareWorkerOptions : DeliveryOptions
     public int MaxPrefetch
     {
         get;
-        init => field = value >= 0 ? value : throw new ArgumentOutOfRangeException(nameof(MaxPrefetch), value, "It must not be negative.");
+        init => field = value >= 0 ? value : throw new ArgumentOutOfRangeException(nameof(MaxPrefetch), value,
+            "The value must not be negative.");
     } = 500;
 
     /// <summary>The number of failed records that may wait for their next attempt without occupying a worker. The member keeps their

@@ -52,7 +52,7 @@ internal sealed class ShareWorkers<T>(
                 Context.Stop(Self);
                 break;
             case Ended(var error):
-                _log.Error(error, "The records could not be read. The next attempt follows in {0}", JoinDelay);
+                _log.Error(error, "Failed to read records; retrying in {0}", JoinDelay);
                 _flow = null;
                 foreach (var slot in Context.GetChildren()) Context.Stop(slot);
                 Timers.StartSingleTimer(JoinDelay, new JoinAgain(), JoinDelay);

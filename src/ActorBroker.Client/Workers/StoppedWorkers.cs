@@ -17,7 +17,7 @@ internal sealed class StoppedWorkers
         var stopped = _causes.ToArray();
         if (stopped.Length == 0) return null;
         var sentences = stopped.Select(each =>
-            $"The failure policy has stopped the workers of topic '{each.Key.Topic}' in group '{each.Key.Group}': "
+            $"The failure policy stopped the workers for topic '{each.Key.Topic}' in group '{each.Key.Group}': "
             + $"{each.Value.Message.TrimEnd('.')}.");
         return ($"{string.Join(' ', sentences)} Fix the cause and restart the application.", stopped[0].Value);
     }

@@ -315,7 +315,7 @@ internal sealed class TopicWorkers<T> : UntypedActor, IWithTimers
             catch (Exception e)
             {
                 if (stop.IsCancellationRequested) return;
-                _log.Error(e, "The records could not be read. The next attempt follows in a second");
+                _log.Error(e, "Failed to read records; retrying in 1 second");
                 await Task.Delay(Second).ConfigureAwait(false);
             }
         }

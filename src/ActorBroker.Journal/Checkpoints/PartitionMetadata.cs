@@ -27,10 +27,10 @@ internal static class PartitionMetadata
         if (id.IsNone || (found == id && hasChecksum)) return;
         if (!found.IsNone && found != id)
             throw new LogStorageException(LogStorageFailure.Directory, directory,
-                $"{directory} belongs to topic id {found}, not {id}: another topic of that name. "
-                + "Move the folder away if its records are not needed.");
+                $"{directory} belongs to a different topic with the same name (topic ID {found}, expected {id}). Move the directory "
+                + "elsewhere if its records are not needed.");
         var path = Path.Combine(directory, FileName);
-        if (found.IsNone && files.FileExists(path)) Log.CheckpointDamaged(logger, path, "the topic id is taken from the metadata");
+        if (found.IsNone && files.FileExists(path)) Log.CheckpointDamaged(logger, path, "using the topic ID from the cluster metadata");
         try
         {
             // After an upgrade, flushing thousands of these files would delay the start. A lost file is written again.

@@ -62,7 +62,7 @@ internal sealed class LogCompaction : IDisposable
         catch (RecordFormatException e)
         {
             throw new LogStorageException(
-                LogStorageFailure.Damaged, _log.Directory, $"{_log.Directory} has a damaged batch: {e.Message}", e);
+                LogStorageFailure.Damaged, _log.Directory, $"{_log.Directory} contains a corrupt batch: {e.Message}", e);
         }
         catch (Exception e) when (LogStorageException.IsStorageError(e))
         {
@@ -201,7 +201,7 @@ internal sealed class LogCompaction : IDisposable
             }
             if (!walk.IsCurrent || walk.Segment != segment) transactions.Reset(); // Retention has deleted the segment.
             if (_log.Damage.Ranges is [var corrupt, ..]) throw Damaged(segment, $"offsets {corrupt} are corrupt");
-            if (_log.Damage.IsStale) throw Damaged(segment, "its transaction index is wrong, and will be rebuilt");
+            if (_log.Damage.IsStale) throw Damaged(segment, "its transaction index is invalid and will be rebuilt");
         }
 
         // A transaction in the range may end after it, or an index entry may claim that.
@@ -231,7 +231,7 @@ internal sealed class LogCompaction : IDisposable
         if (free < 0 || free >= needed) return; // A negative number means that the free space is unknown.
         throw new LogStorageException(
             LogStorageFailure.DiskFull, _log.Directory,
-            $"Compacting {_log.Directory} needs {needed} bytes, but the disk has only {free}. Free space or lower retention.");
+            $"Compacting {_log.Directory} requires {needed} bytes, but only {free} are free. Free up disk space or reduce retention.");
     }
 
     /// <returns>How many bytes were read.</returns>
@@ -279,7 +279,7 @@ internal sealed class LogCompaction : IDisposable
         if (_output.Length == 0) return;
         // A producer may have compressed its batches better.
         if (to.SizeBytes + _output.Length > int.MaxValue)
-            throw new LogStorageException(LogStorageFailure.Damaged, to.Path, $"{to.Path} would have more than 2 GiB after compaction");
+            throw new LogStorageException(LogStorageFailure.Damaged, to.Path, $"{to.Path} would exceed 2 GiB after compaction");
         var file = to.Acquire();
         try
         {

@@ -22,11 +22,11 @@ internal sealed class DirectoryCheckpoints
 
     public DirectoryCheckpoints(ILogFileSystem files, string directory, ILogger logger)
     {
-        _recoveryPoints = Read(OffsetCheckpoint.RecoveryPoint, "logs are read from their start");
-        _highWatermarks = Read(OffsetCheckpoint.Replication, "high watermarks start at the logs' start");
-        _logStarts = Read(OffsetCheckpoint.LogStart, "logs start at their first segments");
-        _cleaned = Read(OffsetCheckpoint.Cleaner, "logs are compacted from their start");
-        _removedTombstones = Read(OffsetCheckpoint.Removed, "the next compactions find the offsets again");
+        _recoveryPoints = Read(OffsetCheckpoint.RecoveryPoint, "logs will be recovered from the beginning");
+        _highWatermarks = Read(OffsetCheckpoint.Replication, "high watermarks will be reset to the log start offsets");
+        _logStarts = Read(OffsetCheckpoint.LogStart, "each log will start at its first segment");
+        _cleaned = Read(OffsetCheckpoint.Cleaner, "logs will be compacted from the beginning");
+        _removedTombstones = Read(OffsetCheckpoint.Removed, "the next compaction will recompute the offsets");
 
         Checkpoint Read(string name, string instead)
         {

@@ -24,8 +24,8 @@ internal static class DirectoryOwnership
         }
         else if (found.Broker != owner.Broker)
             throw new LogStorageException(LogStorageFailure.Directory, path,
-                $"{path} belongs to broker {found.Broker}, this is broker {owner.Broker}. "
-                + "Correct broker.id or log.dirs; a broker never takes another's data.");
+                $"{path} belongs to broker {found.Broker}, but this is broker {owner.Broker}. Correct broker.id or log.dirs; a broker "
+                + "can't use another broker's data.");
         else if (owner.ClusterId is { } cluster && found.ClusterId != cluster) throw OfAnotherCluster(path, found.ClusterId, cluster);
     }
 
@@ -36,14 +36,14 @@ internal static class DirectoryOwnership
         if (MetaProperties.IsOfKafka(files, path) || files.FileExists(Path.Combine(path, "bootstrap.checkpoint"))
             || PartitionMetadata.Read(files, Path.Combine(path, $"{MetadataFolder}-0")) == KafkasMetadataTopic)
             throw new LogStorageException(LogStorageFailure.Directory, path,
-                $"{path} has Kafka's files. ActorBroker can't use the data directories of Kafka, and has changed nothing in this one. "
-                + "Set log.dirs to an empty directory, and copy the topics through clients.");
+                $"{path} contains Apache Kafka files. ActorBroker can't use Kafka data directories and has left this one unchanged. Set "
+                + "log.dirs to an empty directory and copy the topics with a client.");
         return MetaProperties.Read(files, path);
     }
 
     internal static LogStorageException OfAnotherCluster(string path, string found, string cluster) => new(
         LogStorageFailure.Directory, path,
-        $"{path} belongs to cluster {found}, this is cluster {cluster}. Correct log.dirs or the cluster's id.");
+        $"{path} belongs to cluster {found}, but this is cluster {cluster}. Correct log.dirs or the cluster ID.");
 
     private static void CheckIsNew(ILogFileSystem files, string path)
     {
@@ -52,9 +52,9 @@ internal static class DirectoryOwnership
             if (entry.IsDirectory && (PartitionFolderName.TryParse(entry.Name, out _) || PartitionFolderName.IsDeleted(entry.Name))
                 && files.List(Path.Combine(path, entry.Name)).Any(IsOfLog))
                 throw new LogStorageException(LogStorageFailure.Directory, path,
-                    $"{path} has the partition {entry.Name}, but no {MetaProperties.FileName} that names its owner. If the directory "
-                    + "belongs to this broker, write that file with the lines version=1, cluster.id=ID and node.id=ID, in this order. "
-                    + "Otherwise correct log.dirs.");
+                    $"{path} contains partition {entry.Name} but no {MetaProperties.FileName} identifying its owner. If the directory "
+                    + "belongs to this broker, create that file with the lines version=1, cluster.id=ID and node.id=ID, in that order. "
+                    + "Otherwise, correct log.dirs.");
     }
 
     /// <summary>Returns whether a folder only has the name of a partition, such as <c>backup-2026</c>: it has files, but none of a

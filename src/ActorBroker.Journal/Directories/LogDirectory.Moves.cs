@@ -71,7 +71,7 @@ internal sealed partial class LogDirectory
     /// may have the partition's folder.</summary>
     /// <param name="hasFolder">Returns whether any directory has the partition.</param>
     /// <exception cref="LogStorageException">A folder can't be renamed or removed.</exception>
-    public void ResolveCopies(Predicate<TopicPartition> hasFolder) => WhileOpen("Finishing the moves of logs to", () =>
+    public void ResolveCopies(Predicate<TopicPartition> hasFolder) => WhileOpen("Completing log moves to", () =>
     {
         foreach (var folder in FutureFolders())
         {

@@ -98,7 +98,7 @@ internal sealed partial class LogDirectory : IDisposable
     {
         lock (_whileChecking)
             if (!_isClosed)
-                Guarded("Writing the scrubber's checkpoint of", schedule.Save);
+                Guarded("Writing the scrubber checkpoint in", schedule.Save);
     }
 
     /// <summary>Creates the directory if it is missing, locks it, and checks that it belongs to this broker.</summary>
@@ -114,8 +114,8 @@ internal sealed partial class LogDirectory : IDisposable
             DirectoryOwnership.Check(files, path, owner); // The lock would already create a file.
             held = files.TryLock(System.IO.Path.Combine(path, LockFile))
                 ?? throw new LogStorageException(LogStorageFailure.Directory, path,
-                    $"{path} is in use by another process. Stop it, or give this one a directory of its own "
-                    + "(log.dirs of a broker, store.dir of a client).");
+                    $"{path} is in use by another process. Stop that process or use a different directory (log.dirs for a broker, "
+                    + "store.dir for a client).");
             return new LogDirectory(files, path, owner, logger, held);
         }
         catch (Exception e) when (LogStorageException.IsStorageError(e))
@@ -219,7 +219,7 @@ internal sealed partial class LogDirectory : IDisposable
     public void CheckRoom()
     {
         lock (_whileChecking)
-            if (!_isClosed) Guarded("Reserving room in", Reserve.Check);
+            if (!_isClosed) Guarded("Reserving space in", Reserve.Check);
     }
 
     /// <summary>Writes all checkpoints. The broker does so about every minute.</summary>
@@ -325,7 +325,7 @@ internal sealed partial class LogDirectory : IDisposable
         }
         catch (LogStorageException e) when (e.Failure == LogStorageFailure.DiskFull)
         {
-            Log.MaintenanceFailed(_logger, e, Path, "Saving the state of a log before it is opened again");
+            Log.MaintenanceFailed(_logger, e, Path, "Saving the log state before reopening");
             return false;
         }
     }
@@ -365,7 +365,7 @@ internal sealed partial class LogDirectory : IDisposable
 
     private void RenewBootMarkIfRecovered()
     {
-        if (_boot is not null && (WasClosedCleanly || _unopened.IsEmpty)) Guarded("Recording the boot in", _boot.Renew);
+        if (_boot is not null && (WasClosedCleanly || _unopened.IsEmpty)) Guarded("Recording the boot ID in", _boot.Renew);
     }
 
     /// <summary>If the folder can't be read, opening that partition's log will fail, but the directory can be used.</summary>

@@ -38,8 +38,8 @@ internal sealed record MetaProperties(string ClusterId, BrokerId Broker, TopicId
             || !int.TryParse(values.GetValueOrDefault("node.id"), NumberStyles.None, CultureInfo.InvariantCulture, out var id)
             || values.GetValueOrDefault("cluster.id") is not { Length: > 0 } cluster)
             throw new LogStorageException(LogStorageFailure.Directory, path,
-                $"{path} is damaged: it must give version, cluster.id and node.id. "
-                + "Restore it from another data directory of this broker, or correct it.");
+                $"{path} is corrupt: it must contain version, cluster.id and node.id. Restore it from another data directory on this "
+                + "broker, or correct it.");
         _ = TopicId.TryParse(values.GetValueOrDefault("directory.id"), out var directoryId);
         return new(cluster, new BrokerId(id), directoryId);
     }

@@ -32,4 +32,4 @@ internal static class DiskWaits
 }
 
 /// <summary>A read needs the disk, and its thread must not wait. It is no <see cref="IOException"/>, because nothing has failed.</summary>
-internal sealed class WouldWaitException() : Exception("The bytes are not in the page cache, and this thread must not wait for the disk.");
+internal sealed class WouldWaitException() : Exception("The data is not in the page cache, and this thread must not block on disk I/O.");

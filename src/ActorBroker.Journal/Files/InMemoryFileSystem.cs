@@ -75,7 +75,7 @@ internal sealed class InMemoryFileSystem(TimeProvider clock) : ILogFileSystem
         lock (_names)
         {
             if (!_directories.Contains(from)) throw new DirectoryNotFoundException($"Could not find '{from}'.");
-            if (_directories.Contains(to)) throw new IOException($"'{to}' is there already.");
+            if (_directories.Contains(to)) throw new IOException($"'{to}' already exists.");
             MoveDirectory(from, to);
         }
     }

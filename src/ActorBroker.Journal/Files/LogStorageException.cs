@@ -65,9 +65,10 @@ public sealed class LogStorageException : IOException
         var failure = KindOf(cause);
         var advice = failure switch
         {
-            LogStorageFailure.DiskFull => ". Free space or lower retention.",
+            LogStorageFailure.DiskFull => ". Free up disk space or reduce retention.",
             LogStorageFailure.Inaccessible =>
-                ". Restore the file or the broker's access to it, then restart the broker. Other replicas repair lost files after that.",
+                ". Restore the file or the broker's access to it, then restart the broker. Lost files will then be repaired from other "
+                + "replicas.",
             LogStorageFailure.OutOfHandles => ". Raise ulimit -n.",
             _ => "",
         };

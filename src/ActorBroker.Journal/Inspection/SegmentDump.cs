@@ -96,7 +96,7 @@ internal static class SegmentDump
 
     private static Offset BaseOffsetOf(string path) => SegmentName.TryParse(Path.GetFileName(path), out var offset, out _)
         ? offset
-        : throw new ArgumentException($"{path} is not named after an offset: 20 digits and a suffix are expected.", nameof(path));
+        : throw new ArgumentException($"{path} is not named after an offset. Expected 20 digits and a file extension.", nameof(path));
 }
 
 /// <summary>A batch in a <c>.log</c> file.</summary>

@@ -44,7 +44,8 @@ internal sealed class KeyRead(PartitionLog log, SegmentList segments, ReadKeyReq
         var next = request.MaxBytes <= 0 ? end
             : request.FromSequence == ReadKeyRequest.LastRecord ? CopyLast(from)
             : CopyFrom(from, isNumbered ? Math.Max(request.FromSequence, state.DeletedTo + 1) : 0);
-        if (next.IsNone) return new(ErrorCode.InvalidRequest, "Too many of the key's last records are aborted. Read all its records.");
+        if (next.IsNone) return new(ErrorCode.InvalidRequest,
+            "Too many of the key's most recent records were aborted. Read all of its records instead.");
         return new(ErrorCode.None)
         {
             LastSequence = state.Last,
@@ -130,7 +131,8 @@ internal sealed class KeyRead(PartitionLog log, SegmentList segments, ReadKeyReq
         // The CRC does not cover a batch's offset. If it was lowered by less than the batch's size, the key's next entry shows that.
         if (!matchesEntry)
             throw new LogStorageException(
-                LogStorageFailure.Damaged, segment.Path, $"{segment.Path} is corrupt: the batch of offset {first} has other offsets.");
+                LogStorageFailure.Damaged, segment.Path,
+                $"{segment.Path} is corrupt: the batch indexed at offset {first} contains different offsets.");
         if (count > 0) _rewriter.Build(_output, MaxPlainBytes);
         return new(header.BaseOffset, last + 1);
     }

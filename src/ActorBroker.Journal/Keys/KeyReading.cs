@@ -75,7 +75,8 @@ internal static class KeyReading
         }
         catch (RecordFormatException e)
         {
-            throw new LogStorageException(LogStorageFailure.Damaged, log.Directory, $"{log.Directory} has a damaged batch: {e.Message}", e);
+            throw new LogStorageException(LogStorageFailure.Damaged, log.Directory,
+                $"{log.Directory} contains a corrupt batch: {e.Message}", e);
         }
     }
 }

@@ -105,7 +105,7 @@ internal sealed class KeyRun
                 var span = bytes.AsSpan(0, SizeOf(page));
                 if (!TryFill(file(), span, _pagesAt + ((long)page * PageBytes))
                     || BinaryPrimitives.ReadUInt32BigEndian(span) != CrcOf(page, span))
-                    throw new InvalidDataException($"Page {page} of the run at position {_pagesAt - _head.Length} is damaged");
+                    throw new InvalidDataException($"Page {page} of the run at position {_pagesAt - _head.Length} is corrupt");
                 loaded = page;
             }
             return KeyEntry.Read(bytes.AsSpan(sizeof(uint) + (within * KeyEntry.SizeBytes)));

@@ -157,7 +157,7 @@ internal sealed class SegmentKeys(LogSegment segment, ILogFileSystem files, stri
     private LogStorageException OutOfOrder(in RecordBatchHeader batch)
     {
         Truncate(_end.LastBatchAt);
-        return new(LogStorageFailure.Damaged, segment.Path, $"{segment.Path} has offset {batch.BaseOffset} out of order.");
+        return new(LogStorageFailure.Damaged, segment.Path, $"{segment.Path} contains out-of-order offset {batch.BaseOffset}.");
     }
 
     private void Index(in RecordBatchSlice batch)
@@ -174,7 +174,8 @@ internal sealed class SegmentKeys(LogSegment segment, ILogFileSystem files, stri
         catch (RecordFormatException e)
         {
             Truncate(RunsEnd); // The table has a part of the batch.
-            throw new LogStorageException(LogStorageFailure.Damaged, segment.Path, $"{segment.Path} has a damaged batch: {e.Message}", e);
+            throw new LogStorageException(LogStorageFailure.Damaged, segment.Path,
+                $"{segment.Path} contains a corrupt batch: {e.Message}", e);
         }
     }
 

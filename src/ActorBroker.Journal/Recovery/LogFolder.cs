@@ -87,16 +87,16 @@ internal sealed class LogFolder
 
     private void RemoveDeleted()
     {
-        foreach (var name in Ending(SegmentName.Deleted)) Remove(name, "its deletion was not finished");
-        foreach (var name in Ending(SegmentName.Repaired)) Remove(name, "its repair was not finished");
-        foreach (var name in Ending(".tmp")) Remove(name, "its writing was not finished");
+        foreach (var name in Ending(SegmentName.Deleted)) Remove(name, "its deletion was interrupted");
+        foreach (var name in Ending(SegmentName.Repaired)) Remove(name, "its repair was interrupted");
+        foreach (var name in Ending(".tmp")) Remove(name, "it was only partially written");
     }
 
     /// <summary>Compaction renames the log file of a new segment last, so if it has the suffix <c>.swap</c>, all files of that segment are
     /// complete. They replace the segments that they cover. All other files of compactions are removed.</summary>
     private void FinishCompactions()
     {
-        foreach (var name in Ending(SegmentName.Cleaned)) Remove(name, "its compaction was not finished");
+        foreach (var name in Ending(SegmentName.Cleaned)) Remove(name, "its compaction was interrupted");
         foreach (var name in Ending(SegmentName.Log + SegmentName.Swap))
         {
             if (!SegmentName.TryParse(name, out var start, out _)) continue;
@@ -106,7 +106,7 @@ internal sealed class LogFolder
                     RemoveSegment(covered, "it was compacted");
             foreach (var suffix in SegmentName.OfSegment.Reverse()) FinishSwap(SegmentName.Of(start, suffix));
         }
-        foreach (var name in Ending(SegmentName.Swap)) Remove(name, "its compaction was not finished");
+        foreach (var name in Ending(SegmentName.Swap)) Remove(name, "its compaction was interrupted");
     }
 
     private void FinishSwap(string name)

@@ -131,7 +131,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
             return;
         }
         _needsFlush = true;
-        Log.CheckpointDamaged(logger, _savedEpochs.Path, "leader epochs are read from the batches");
+        Log.CheckpointDamaged(logger, _savedEpochs.Path, "rebuilding leader epochs from the batches");
         for (var i = 0; i < firstToScan; i++) ReadEpochs(_segments[i], _segments.ElementAtOrDefault(i + 1));
     }
 

@@ -79,7 +79,7 @@ internal sealed class IndexFile : IDisposable
                 var read = file.ReadBatches(entries[..inFile], (long)first * _entryBytes);
                 // Unless the owner has just truncated the index, another program has shortened the file.
                 if (read < inFile && !IsOnlyHint && first + (read / _entryBytes) < FirstInMemory)
-                    throw new LogStorageException(LogStorageFailure.Damaged, Path, $"{Path} has lost entries.");
+                    throw new LogStorageException(LogStorageFailure.Damaged, Path, $"{Path} is missing entries.");
                 entries[read..inFile].Clear();
             }
             catch (LogStorageException e) when (e.Failure == LogStorageFailure.Damaged && IsOnlyHint)

@@ -51,12 +51,12 @@ internal static class MessageCodec
             if (reader.Int32() is not 0 and var size)
                 throw new GatewayException(
                     id, GatewayError.MessageTooLarge,
-                    $"The request has {size} bytes, and a frame has room for {frameBytes - Frames.EnvelopeBytes}. Send fewer records, or "
-                    + "raise akka.remote.dot-netty.tcp.maximum-frame-size of the sender, to at most 4 MiB.");
+                    $"The request is {size} bytes, but a frame can hold only {frameBytes - Frames.EnvelopeBytes}. Send fewer records, or "
+                    + "increase the sender's akka.remote.dot-netty.tcp.maximum-frame-size (up to 4 MiB).");
             return Requests.TryGetValue(manifest, out var format)
                 ? (Request)format.Read(reader, id)
                 : throw new GatewayException(
-                    id, GatewayError.UnsupportedVersion, "This release knows no such request, or not its version.");
+                    id, GatewayError.UnsupportedVersion, "This release does not support the request type or version.");
         }
         catch (ArgumentException e)
         {
@@ -65,11 +65,11 @@ internal static class MessageCodec
     }
 
     private static GatewayException Unreadable(Guid id, ArgumentException cause) =>
-        new(id, GatewayError.InvalidRequest, $"The message can't be read: {cause.Message}");
+        new(id, GatewayError.InvalidRequest, $"Failed to deserialize the message: {cause.Message}");
 
     private static Format FormatOf(object message) =>
         ByType.GetValueOrDefault(message.GetType())
-            ?? throw new SerializationException($"{message.GetType()} is no message of the gateway");
+            ?? throw new SerializationException($"{message.GetType()} is not a gateway message");
 }
 
 /// <summary>How one type of message is written and read.</summary>

@@ -19,7 +19,7 @@ internal sealed class MessageReader(ReadOnlyMemory<byte> rest)
 
     public DateTimeOffset Time() => DateTimeOffset.FromUnixTimeMilliseconds(Int64());
 
-    public string Text() => (Bytes() ?? throw new ArgumentException("a text is null or no valid Unicode")).Text;
+    public string Text() => (Bytes() ?? throw new ArgumentException("a string is null or is not valid Unicode")).Text;
 
     public Bytes? Bytes() => Int32() is not -1 and var length ? Messages.Bytes.Wrap(Take(length)) : null;
 
@@ -27,7 +27,7 @@ internal sealed class MessageReader(ReadOnlyMemory<byte> rest)
     {
         // Each item has at least four bytes, so a small message can't allocate a large list.
         var count = Int32();
-        if (count < 0 || count > rest.Length / sizeof(int)) throw new ArgumentException("a list is null, has a null, or is incomplete");
+        if (count < 0 || count > rest.Length / sizeof(int)) throw new ArgumentException("a list is null, contains null, or is incomplete");
         if (count == 0) return [];
         var items = new T[count];
         for (var i = 0; i < count; i++) items[i] = read(this);
@@ -38,7 +38,7 @@ internal sealed class MessageReader(ReadOnlyMemory<byte> rest)
 
     private ReadOnlyMemory<byte> Take(int count)
     {
-        if (count < 0 || count > rest.Length) throw new ArgumentException("it ends within a field");
+        if (count < 0 || count > rest.Length) throw new ArgumentException("the message ends in the middle of a field");
         var taken = rest[..count];
         rest = rest[count..];
         return taken;

@@ -22,8 +22,8 @@ internal sealed class EventComparer(
         {
             var inSource = i < source.Count ? source[i].SequenceNr : long.MaxValue;
             var inTarget = i < target.Count ? target[i].SequenceNr : long.MaxValue;
-            if (inSource < inTarget) return $"event {inSource} is missing in the target";
-            if (inSource > inTarget) return $"event {inTarget} is missing in the source";
+            if (inSource < inTarget) return $"event {inSource} is missing from the target";
+            if (inSource > inTarget) return $"event {inTarget} is missing from the source";
             if (Difference(source[i], target[i]) is { } difference) return $"event {inSource} {difference}";
         }
         return null;

@@ -16,7 +16,8 @@ internal sealed class MigrationRun(
 
     private const int MaxReportedIds = 100;
 
-    private const string SnapshotRemedy = $"if the source has deleted it on purpose, set {nameof(MigrationOptions.AllowSnapshotLoss)}";
+    private const string SnapshotRemedy =
+        $"if it was intentionally deleted from the source, set {nameof(MigrationOptions.AllowSnapshotLoss)}";
 
     private readonly ConcurrentDictionary<string, Entity> _entities = new(StringComparer.Ordinal);
     private readonly ProgressReporter _progress = new(options.OnProgress);
@@ -138,7 +139,7 @@ internal sealed class MigrationRun(
         var wanted = await source.Journal.RangeAsync(id);
         var actual = await CopyDeletionsAsync(id, wanted);
         if (actual.Highest < entity.Highest || actual.Highest > wanted.Highest)
-            throw Mismatch(id, $"its highest sequence number is {actual.Highest} in the target, and {wanted.Highest} in the source");
+            throw Mismatch(id, $"its highest sequence number is {actual.Highest} in the target, but {wanted.Highest} in the source");
         if (!actual.IsEmpty && actual.First < wanted.First) throw Mismatch(id, $"the target did not delete event {actual.First}");
         await CompareAsync(id, Math.Max(wanted.First, entity.Checked + 1), actual.Highest);
         if (actual.Highest < wanted.Highest)

@@ -69,7 +69,7 @@ internal sealed class PluginCalls(ActorSystem system, TimeSpan timeout, Cancella
             if (result.Task.IsCompleted) return;
             if (message is Terminated)
             {
-                result.SetException(new InvalidOperationException($"Plugin '{plugin.Path.Name}' has stopped. The log has the cause."));
+                result.SetException(new InvalidOperationException($"Plugin '{plugin.Path.Name}' has stopped. See the log for details."));
                 return;
             }
             _responses.Add(message);

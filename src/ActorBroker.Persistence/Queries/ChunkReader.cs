@@ -35,7 +35,7 @@ internal sealed class ChunkReader(KeyedTopic topic, long[] starts) : IAsyncDispo
     public async Task<RecordChunk> ReadAsync(CancellationToken cancellation)
     {
         _reader ??= await OpenAsync(cancellation);
-        return Decode(await _reader.NextAsync(cancellation) ?? throw new InvalidOperationException("A live reader has ended."));
+        return Decode(await _reader.NextAsync(cancellation) ?? throw new InvalidOperationException("A live reader stopped unexpectedly."));
     }
 
     public ValueTask DisposeAsync() => _reader?.DisposeAsync() ?? ValueTask.CompletedTask;

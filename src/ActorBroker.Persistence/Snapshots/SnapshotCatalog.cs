@@ -65,7 +65,7 @@ internal static class SnapshotCatalog
     public static List<CatalogEntry> Read(ReadOnlySpan<byte> bytes)
     {
         if (bytes is not [Version, ..] || bytes.Length % EntryBytes != 1)
-            throw new InvalidDataException("The record is no list of snapshots.");
+            throw new InvalidDataException("The record is not a snapshot list.");
         var entries = new List<CatalogEntry>();
         for (var at = bytes[1..]; !at.IsEmpty; at = at[EntryBytes..])
         {

@@ -43,7 +43,8 @@ internal sealed class SnapshotLog(KeyedTopic topic)
         var key = EventLog.KeyOf(persistenceId);
         var open = await topic.OpenAsync(cancellation);
         var partBytes = Math.Min(open.MaxBatchBytes, 1 << 20) - PartOverheadBytes - (3 * payload.Manifest.Length);
-        if (partBytes <= 0) throw new KafkaException(ErrorCode.MessageTooLarge, $"max.message.bytes of {topic.Options.Name} is too low.");
+        if (partBytes <= 0) throw new KafkaException(ErrorCode.MessageTooLarge,
+            $"max.message.bytes is too low on topic '{topic.Options.Name}'.");
         var parts = Math.Max(1, (int)((payload.Bytes.LongLength + partBytes - 1) / partBytes));
         var entry = new CatalogEntry(sequenceNr, timestamp, Guid.NewGuid(), parts, IsWhole: false);
         await ChangeAsync(key, catalog => SnapshotCatalog.Begin(catalog, entry), cancellation);
@@ -60,7 +61,7 @@ internal sealed class SnapshotLog(KeyedTopic topic)
         // The tombstones of that deletion may be older than some parts.
         for (var part = 0; part < parts; part++)
             await AppendAsync(key, Batch(batch => AddTombstones(batch, [entry.KeyOf(part)])), cancellation);
-        throw new InvalidOperationException($"The snapshot {sequenceNr} of '{persistenceId}' was deleted while it was being saved.");
+        throw new InvalidOperationException($"Snapshot {sequenceNr} of '{persistenceId}' was deleted while it was being saved.");
     }
 
     public Task DeleteAsync(string persistenceId, Predicate<CatalogEntry> matches, CancellationToken cancellation) =>

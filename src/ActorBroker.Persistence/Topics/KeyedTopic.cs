@@ -77,8 +77,8 @@ internal sealed class KeyedTopic(KafkaClient client, PluginTopic options) : IAsy
         }
         catch (Exception e) // The result carries the cause.
         {
-            var reason = e is OperationCanceledException ? client.Outage?.Message ?? "no leader has answered in time." : e.Message;
-            return new(PersistenceHealthStatus.Unhealthy, $"{options.Name} can't be read: {reason}", e);
+            var reason = e is OperationCanceledException ? client.Outage?.Message ?? "no leader responded in time." : e.Message;
+            return new(PersistenceHealthStatus.Unhealthy, $"Failed to read topic '{options.Name}': {reason}", e);
         }
     }
 
@@ -87,7 +87,7 @@ internal sealed class KeyedTopic(KafkaClient client, PluginTopic options) : IAsy
     public static async Task<TopicId> RefreshAsync(KafkaClient client, string name, TopicId id, CancellationToken cancellation) =>
         (await client.RefreshAsync([name], cancellation)).RequireTopic(name).TopicId == id
             ? id
-            : throw new InvalidOperationException($"{name} was deleted and created again. Restart the program.");
+            : throw new InvalidOperationException($"Topic '{name}' was deleted and re-created. Restart the application.");
 
     public async ValueTask DisposeAsync()
     {
@@ -103,7 +103,8 @@ internal sealed class KeyedTopic(KafkaClient client, PluginTopic options) : IAsy
         }
         catch (KafkaException e) when (e.Code == ErrorCode.TopicAuthorizationFailed) // The broker's message does not name the topic.
         {
-            throw new KafkaException(e.Code, $"The user needs Read, Write, DescribeConfigs and, at first, Create for {options.Name}.", e);
+            throw new KafkaException(e.Code,
+                $"The user needs Read, Write and DescribeConfigs on topic '{options.Name}', plus Create on first use.", e);
         }
     }
 }

@@ -54,7 +54,7 @@ internal sealed record Payload(byte[] Bytes, int SerializerId, string Manifest)
         try
         {
             return system.Serialization.Deserialize(Bytes, SerializerId, Manifest)
-                ?? throw new InvalidDataException("The serializer has returned null.");
+                ?? throw new InvalidDataException("The serializer returned null.");
         }
         catch (Exception e) // A serializer may throw anything, and does not know which record it reads.
         {

@@ -118,7 +118,7 @@ internal sealed record PluginTopic(string Name, int Partitions, short Replicatio
         var partitions = plugin.GetInt("partitions");
         var replicas = plugin.GetInt("replication-factor");
         if (partitions < 1 || replicas is < 0 or > short.MaxValue)
-            throw new ConfigurationException($"{defaults}: partitions must be 1 or more, and replication-factor 0 or more.");
+            throw new ConfigurationException($"{defaults}: partitions must be at least 1, and replication-factor must not be negative.");
         var configs = plugin.GetStringList("topic-configs");
         var names = configs.Select(config => config.Split('=', 2, StringSplitOptions.TrimEntries)[0]);
         var isList = plugin.GetValue("topic-configs").GetString() is null or "";
@@ -133,8 +133,8 @@ internal sealed record PluginTopic(string Name, int Partitions, short Replicatio
         foreach (var (name, value) in options.Explicit)
             if (name is "retention.ms" or "retention.bytes" && value != "-1")
                 throw new ConfigurationException(
-                    $"{defaults}: {name} has no effect on a compacted topic. Delete events and snapshots through their actor, "
-                    + "and set max.compaction.lag.ms if they must leave the disk by a deadline.");
+                    $"{defaults}: {name} has no effect on a compacted topic. Delete events and snapshots through their actor, and set "
+                    + "max.compaction.lag.ms if they must be erased from disk by a deadline.");
         return options;
     }
 }

@@ -36,8 +36,8 @@ internal sealed class TopicSetup(KafkaClient client, PluginTopic options, Cancel
         var topic = await Retry.RunAsync(client.Options, DescribeTopicAsync, closing);
         if (topic.Partitions.Length != options.Partitions)
             throw new ConfigurationException(
-                $"{options.Name} has {topic.Partitions.Length} partitions, but the plugin's configuration has {options.Partitions}. "
-                + "With another number, persistence ids would not find their records.");
+                $"Topic '{options.Name}' has {topic.Partitions.Length} partition(s), but the plugin is configured for "
+                + $"{options.Partitions}. The counts must match, or persistence IDs would map to the wrong partitions.");
         var (configs, own) = await DescribeConfigsAsync(removed: []);
         RequireFixedConfigs(configs);
         if (options.Access != TopicAccess.Read) await RequireReplicasAsync(topic);
@@ -64,8 +64,8 @@ internal sealed class TopicSetup(KafkaClient client, PluginTopic options, Cancel
         var missing = options.Required.Where(each => configs.GetValueOrDefault(each.Key) != each.Value).ToList();
         if (missing.Count == 0) return;
         throw new ConfigurationException(
-            $"{options.Name} lacks {string.Join(", ", missing.Select(each => $"{each.Key}={each.Value}"))}. If a client has created it by "
-            + "reading, delete it, and the plugin creates it anew. Otherwise choose another topic.");
+            $"Topic '{options.Name}' is missing {string.Join(", ", missing.Select(each => $"{each.Key}={each.Value}"))}. If a consumer "
+            + "auto-created the topic, delete it so that the plugin can re-create it. Otherwise, choose another topic.");
     }
 
     /// <summary>Moving replicas copies the whole journal, so the plugin leaves that to an operator.</summary>
@@ -133,7 +133,7 @@ internal sealed class TopicSetup(KafkaClient client, PluginTopic options, Cancel
         var current = ReplicaCounts(await Retry.RunAsync(client.Options, DescribeTopicAsync, closing));
         if (!options.AreReplicasSettled(counts, isReassigning) || !current.SequenceEqual(counts))
         {
-            Log.MinInSyncReplicasUnchanged(_log, options.Name, value, "its partitions may be in a reassignment");
+            Log.MinInSyncReplicasUnchanged(_log, options.Name, value, "a partition reassignment may be in progress");
             return false;
         }
         try
@@ -226,7 +226,8 @@ internal sealed class TopicSetup(KafkaClient client, PluginTopic options, Cancel
             }
             catch (TopicNotFoundException e)
             {
-                throw new KafkaException(ErrorCode.UnknownTopicOrPartition, "This broker does not know the new topic yet.", e);
+                throw new KafkaException(ErrorCode.UnknownTopicOrPartition,
+                    "This broker has not received metadata for the new topic yet.", e);
             }
             string[] own = [.. configs.Where(config => config.ConfigSource == ConfigSource.TopicConfig).Select(config => config.Name)];
             if (own.Intersect(removed).Any())

@@ -100,7 +100,7 @@ internal static class ConsumerProtocol
     private static short ReadVersion(ref WireReader wire)
     {
         var version = wire.Int16();
-        return version >= 0 ? version : throw new WireException($"Unknown version {version} of the consumers' protocol.");
+        return version >= 0 ? version : throw new WireException($"Unknown consumer protocol version {version}.");
     }
 
     private static void WriteUserData(WireWriter wire, IReadOnlyCollection<TopicPartition> owned, int generation)

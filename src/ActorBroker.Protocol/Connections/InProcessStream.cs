@@ -75,7 +75,7 @@ internal sealed class InProcessStream : DuplexStream, IValueTaskSource
         _sending.SetResult(true);
     }
 
-    private static StreamEndedException Ended() => new("the connection within the process was closed");
+    private static StreamEndedException Ended() => new("the in-process connection was closed");
 
     void IValueTaskSource.GetResult(short token) => _sending.GetResult(token);
 

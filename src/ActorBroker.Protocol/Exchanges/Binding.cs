@@ -32,10 +32,10 @@ public sealed record Binding(string Target, string Key, ImmutableArray<HeaderCon
         var (target, pattern) = at < 0 ? (text, "") : (text[..at], text[(at + 1)..]);
         if (type == ExchangeType.Headers) return ReadHeaders(target, pattern, out binding);
         var key = Uri.UnescapeDataString(pattern);
-        if (type == ExchangeType.Fanout && key.Length > 0) return "an exchange of the type fanout has no routing keys";
-        if (Encoding.UTF8.GetByteCount(key) > Exchange.MaxKeyBytes) return $"a routing key has at most {Exchange.MaxKeyBytes} bytes";
+        if (type == ExchangeType.Fanout && key.Length > 0) return "fanout exchanges do not use routing keys";
+        if (Encoding.UTF8.GetByteCount(key) > Exchange.MaxKeyBytes) return $"a routing key must not exceed {Exchange.MaxKeyBytes} bytes";
         if (type == ExchangeType.Topic && Array.Exists(key.Split('.'), word => word.Length > 1 && word.AsSpan().ContainsAny('*', '#')))
-            return "* and # stand for whole words between dots";
+            return "* and # must be whole dot-separated words";
         binding = new(target, key);
         return null;
     }
@@ -62,11 +62,11 @@ public sealed record Binding(string Target, string Key, ImmutableArray<HeaderCon
     {
         binding = null;
         var parts = pattern.Split('&');
-        if (parts[0] is not (All or Any)) return $"after '{target}?' follows {All} or {Any}, then the headers";
+        if (parts[0] is not (All or Any)) return $"'{target}?' must be followed by {All} or {Any}, and then the headers";
         var headers = parts.Skip(1).Select(part => part.Split('=', 2)).Select(part => new HeaderCondition(
             Uri.UnescapeDataString(part[0]), part.Length == 1 ? null : Uri.UnescapeDataString(part[1]))).Distinct().ToImmutableArray();
-        if (headers.Any(header => header.Name.Length == 0)) return "a header has no name";
-        if (headers.IsEmpty && parts[0] == Any) return "no record has any of no headers";
+        if (headers.Any(header => header.Name.Length == 0)) return "a header name is empty";
+        if (headers.IsEmpty && parts[0] == Any) return "'any' requires at least one header";
         binding = new(target, "", headers, parts[0] == Any);
         return null;
     }

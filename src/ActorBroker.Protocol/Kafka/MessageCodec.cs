@@ -52,7 +52,7 @@ internal abstract class MessageCodec<T>
 
     protected abstract void WriteFields(WireWriter wire, T message, short version);
 
-    protected static WireException Unknown(string name) => new($"The {typeof(T).Name} {name} is newer than this broker.");
+    protected static WireException Unknown(string name) => new($"{typeof(T).Name} '{name}' requires a newer broker release.");
 
     protected static ArgumentException NotSent(T message) => new($"{message?.GetType()} is never sent.", nameof(message));
 }

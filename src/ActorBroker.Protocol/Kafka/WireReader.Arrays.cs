@@ -48,9 +48,10 @@ internal ref partial struct WireReader
 
     private void CountItems(int count)
     {
-        if ((_items += count) > MaxRequestItems) throw new WireException($"The lists of a request have more than {MaxRequestItems} items.");
+        if ((_items += count) > MaxRequestItems) throw new WireException(
+            $"The arrays in the request contain more than {MaxRequestItems} items.");
         if ((_repeatedNameBytes += count * _nameBytes) > FreeRepeatedNameBytes + ((long)RepeatedNamesFactor * _frame.Length))
-            throw new WireException("A request has too many items below very long names.");
+            throw new WireException("The request contains too many items nested under very long names.");
     }
 
     private T[] Items<T>(int count, short version, ReadItem<T> read)

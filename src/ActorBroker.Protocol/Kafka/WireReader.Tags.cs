@@ -24,7 +24,7 @@ internal ref partial struct WireReader
         tags.Number = UnsignedVarint();
         var size = UnsignedVarint();
         if (size > (uint)Remaining)
-            throw new WireException($"Tagged field {tags.Number} has {size} bytes, but only {Remaining} are left.");
+            throw new WireException($"Tagged field {tags.Number} is {size} bytes long, but only {Remaining} remain.");
         tags.End = _position + (int)size;
         return true;
     }

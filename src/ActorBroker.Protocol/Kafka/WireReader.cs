@@ -80,7 +80,7 @@ internal ref partial struct WireReader
     /// <exception cref="WireException">The number is not between 0 and <paramref name="newest"/>.</exception>
     public short FormatVersion(short newest, string what) => Int16() is var version && version >= 0 && version <= newest
         ? version
-        : throw new WireException($"Version {version} of {what} is newer than this broker.");
+        : throw new WireException($"Version {version} of {what} requires a newer broker release.");
 
     /// <summary>Reads seven bits from each byte, the lowest first. The number has no sign, unlike the varints in records.</summary>
     public uint UnsignedVarint()
@@ -94,7 +94,7 @@ internal ref partial struct WireReader
             if (next < 0x80) return value;
         }
 
-        throw new WireException($"The varint before byte {_position} has more than 32 bits.");
+        throw new WireException($"The varint before byte {_position} exceeds 32 bits.");
     }
 
     public string String(bool flexible)
@@ -146,7 +146,7 @@ internal ref partial struct WireReader
         var text = Encoding.UTF8.GetString(utf8);
         // An invalid byte becomes a character of three bytes.
         if (utf8.Length > MaxStringBytes / 3 && Encoding.UTF8.GetByteCount(text) > MaxStringBytes)
-            throw new WireException($"A string before byte {_position} has more than {MaxStringBytes} bytes.");
+            throw new WireException($"A string before byte {_position} exceeds {MaxStringBytes} bytes.");
         return text;
     }
 
@@ -162,7 +162,7 @@ internal ref partial struct WireReader
     }
 
     private readonly int NotNull(int length) =>
-        length != -1 ? length : throw new WireException($"Null before byte {_position}, where a value is required.");
+        length != -1 ? length : throw new WireException($"Unexpected null before byte {_position}; a value is required.");
 
     /// <summary>Reads bytes without a length.</summary>
     public ReadOnlySpan<byte> Take(int length)
@@ -174,7 +174,7 @@ internal ref partial struct WireReader
     }
 
     private readonly WireException TooShort(int length) =>
-        new($"A value at byte {_position} has {length} bytes, but only {_frame.Length - _position} are left.");
+        new($"The value at byte {_position} is {length} bytes long, but only {_frame.Length - _position} remain.");
 }
 
 /// <summary>A range of bytes in a frame, for a caller that does not copy them.</summary>

@@ -176,7 +176,7 @@ internal sealed partial class WireWriter(int capacity = 1024) : IDisposable
     {
         if (flexible) UnsignedVarint((uint)(length + 1));
         else if (length <= short.MaxValue) Int16((short)length);
-        else throw new ArgumentException($"A string has {length} bytes, more than the protocol's maximum of 32,767.");
+        else throw new ArgumentException($"A string of {length} bytes exceeds the protocol maximum of 32,767.");
     }
 
     private Span<byte> Next(int count)

@@ -21,11 +21,11 @@ internal readonly record struct KeyCondition(int Index, UInt128 Key, KeyHeaders 
             var isValid = KeyHeaders.TryRead(record, out var headers);
             if (isValid && headers == KeyHeaders.None) continue;
             var problem =
-                !isValid ? $"{KeyHeaders.SequenceName} or else {KeyHeaders.DeleteToName} must be a decimal number from 1 on, and "
-                    + $"{KeyHeaders.ExpectedSequenceName} and {KeyHeaders.ExpectedOffsetName} one from 0 on."
-                : headers.NeedKey && !record.HasKey ? "A record with a sequence number or an expected one must have a key."
-                : records.Header.Attributes.IsTransactional ? "A record of a transaction can have no sequence number and no condition."
-                : rules.DeliveryDelayMs >= 0 ? "A record of a topic with delivery.delay.ms can have no sequence number and no condition."
+                !isValid ? $"{KeyHeaders.SequenceName} or {KeyHeaders.DeleteToName} (but not both) must be a positive decimal integer, and "
+                    + $"{KeyHeaders.ExpectedSequenceName} and {KeyHeaders.ExpectedOffsetName} must be non-negative decimal integers."
+                : headers.NeedKey && !record.HasKey ? "A record with a sequence number or an expected sequence number must have a key."
+                : records.Header.Attributes.IsTransactional ? "Transactional records can't have a sequence number or a condition."
+                : rules.DeliveryDelayMs >= 0 ? "Records in a topic with delivery.delay.ms can't have a sequence number or a condition."
                 : null;
             if (problem is not null) return new(ErrorCode.InvalidRecord, problem, [new(record.OffsetDelta, problem)]);
             conditions.Add(new(record.OffsetDelta, HashOf(record.Key), headers));

@@ -88,7 +88,7 @@ internal sealed class RecordBatchBuilder : IDisposable
     /// <summary>Completes an uncompressed batch without a copy. The bytes are valid until the next call of this builder.</summary>
     public ReadOnlyMemory<byte> BuildInPlace()
     {
-        if (Options.Codec != CompressionCodec.None) throw new InvalidOperationException("Compressed records need another buffer");
+        if (Options.Codec != CompressionCodec.None) throw new InvalidOperationException("Compressed records require a separate buffer");
         WriteHeader(_batch.Written);
         return _batch.WrittenMemory;
     }

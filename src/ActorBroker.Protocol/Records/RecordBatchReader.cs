@@ -36,13 +36,14 @@ internal readonly ref struct RecordBatchReader
     internal static PooledBuffer? Decompress(ReadOnlySpan<byte> batch, int maxDecompressedBytes, out RecordBatchHeader header)
     {
         if (!RecordBatchHeader.TryRead(batch, out header))
-            throw new RecordFormatException(ErrorCode.CorruptMessage, $"{batch.Length} bytes are less than a batch header");
+            throw new RecordFormatException(ErrorCode.CorruptMessage, $"The batch ({batch.Length} bytes) is shorter than a batch header");
         if (header.Magic != RecordBatchHeader.CurrentMagic)
             throw new RecordFormatException(
                 ErrorCode.UnsupportedForMessageFormat, $"Message format {header.Magic} is not supported");
         if (header.TotalBytes < RecordBatchHeader.SizeBytes || header.TotalBytes > batch.Length)
             throw new RecordFormatException(
-                ErrorCode.CorruptMessage, $"The length field of the batch is {header.TotalBytes} bytes, but there are {batch.Length}");
+                ErrorCode.CorruptMessage,
+                $"The batch declares a length of {header.TotalBytes} bytes, but its actual length is {batch.Length}");
         if (header.Attributes.Codec == CompressionCodec.None || header.RecordCount == 0) return null;
 
         var buffer = new PooledBuffer(maxDecompressedBytes);
@@ -89,7 +90,7 @@ internal readonly ref struct RecordBatchReader
                 return _position == _records.Length
                     ? false
                     : throw new RecordFormatException(
-                        ErrorCode.InvalidRecord, $"{_records.Length - _position} bytes follow the last record");
+                        ErrorCode.InvalidRecord, $"Found {_records.Length - _position} unexpected bytes after the last record");
             _layout.ReadNext(_records, ref _position, _read, _header);
             _read++;
             return true;

@@ -18,31 +18,31 @@ internal static class RecordBatchValidator
             return Corrupt(
                 batch.IsEmpty
                     ? "No record batch"
-                    : $"A record batch has {RecordBatchHeader.SizeBytes} bytes or more, not {batch.Length}");
+                    : $"A record batch must be at least {RecordBatchHeader.SizeBytes} bytes long, not {batch.Length}");
         if (header.Magic != RecordBatchHeader.CurrentMagic)
-            return Invalid($"Message format {header.Magic}: only record batch version 2 is stored");
+            return Invalid($"Message format {header.Magic}: only record batch version 2 is supported");
         if (header.TotalBytes < RecordBatchHeader.SizeBytes || header.TotalBytes > batch.Length)
-            return Corrupt($"The length field of the batch is {header.TotalBytes} bytes, but the request has {batch.Length}");
+            return Corrupt($"The batch declares a length of {header.TotalBytes} bytes, but the request contains {batch.Length}");
         if (header.TotalBytes < batch.Length)
-            return Invalid("A Produce request must have exactly one record batch for each partition");
+            return Invalid("A Produce request must contain exactly one record batch per partition");
         if (header.Crc != RecordBatchHeader.ComputeCrc(batch))
-            return Corrupt("CRC-32C of the record batch is wrong");
+            return Corrupt("The record batch failed its CRC-32C check");
         if (header.BaseOffset != Offset.Zero)
-            return Invalid($"Base offset {header.BaseOffset}: a producer's batch starts at 0");
+            return Invalid($"Invalid base offset {header.BaseOffset}: a producer batch must start at 0");
         if (header.RecordCount <= 0 || header.LastOffsetDelta != header.RecordCount - 1)
             return Invalid($"{header.RecordCount} records cannot end at offset delta {header.LastOffsetDelta}");
         if (header.Attributes.IsControl)
-            return Invalid("Only brokers write control batches");
+            return Invalid("Clients are not allowed to write control batches");
         if (header.Attributes.HasDeleteHorizon)
-            return Invalid("Only compaction sets a delete horizon");
+            return Invalid("Only compaction can set a delete horizon");
         if (header.HasProducerId && (header.ProducerEpoch < 0 || header.BaseSequence < 0))
             return Invalid($"Producer {header.ProducerId} sent epoch {header.ProducerEpoch} and sequence {header.BaseSequence}");
         if (header.ProducerId == RecordBatchHeader.DelayedProducerId)
-            return Invalid($"Only brokers use the producer id {header.ProducerId}");
+            return Invalid($"Producer ID {header.ProducerId} is reserved for brokers");
         if (header.Attributes.IsTransactional && !header.HasProducerId)
-            return Invalid("A transactional batch needs a producer id");
+            return Invalid("A transactional batch requires a producer ID");
         if (header.Attributes.Codec > CompressionCodec.Zstd)
-            return new(ErrorCode.UnsupportedCompressionType, $"Compression codec {(int)header.Attributes.Codec} does not exist");
+            return new(ErrorCode.UnsupportedCompressionType, $"Unknown compression codec {(int)header.Attributes.Codec}");
         return header.Attributes.Codec == CompressionCodec.None ? CheckRecordsFillBatch(batch, header) : Ok;
     }
 
@@ -76,11 +76,11 @@ internal static class RecordBatchValidator
         if (!RecordBatchHeader.TryRead(bytes, out header))
             return Corrupt($"Only {bytes.Length} bytes are left, less than a batch header");
         if (header.Magic != RecordBatchHeader.CurrentMagic)
-            return Corrupt($"Message format {header.Magic} instead of 2");
+            return Corrupt($"Expected message format 2, but found {header.Magic}");
         if (header.TotalBytes < RecordBatchHeader.SizeBytes || header.TotalBytes > bytes.Length)
-            return Corrupt($"The length field of the batch is {header.TotalBytes} bytes, but {bytes.Length} are left");
+            return Corrupt($"The batch declares a length of {header.TotalBytes} bytes, but only {bytes.Length} remain");
         if (header.Crc != RecordBatchHeader.ComputeCrc(bytes[..(int)header.TotalBytes]))
-            return Corrupt("CRC-32C of the record batch is wrong");
+            return Corrupt("The record batch failed its CRC-32C check");
         if (header.BaseOffset.IsNone || header.LastOffsetDelta < 0 || header.RecordCount < 0)
             return Corrupt(
                 $"Offset {header.BaseOffset}, last offset delta {header.LastOffsetDelta} and {header.RecordCount} records are not valid");
@@ -101,7 +101,7 @@ internal static class RecordBatchValidator
                 return Invalid($"Record {i} of {header.RecordCount} is malformed");
             if (record.OffsetDelta != i) return Invalid($"Record {i} has offset delta {record.OffsetDelta}");
         }
-        return position == records.Length ? Ok : Invalid($"{records.Length - position} bytes follow the last record");
+        return position == records.Length ? Ok : Invalid($"Found {records.Length - position} unexpected bytes after the last record");
     }
 
     private static BatchError Corrupt(string message) => new(ErrorCode.CorruptMessage, message);

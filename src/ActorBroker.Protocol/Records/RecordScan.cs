@@ -117,7 +117,7 @@ internal sealed class RecordScan(RecordBatchHeader header, TopicRecordRules rule
             if (_index < header.RecordCount || _skip > 0 || _shift > 0) throw Malformed();
             // .NET accepts a gzip stream without its trailer, which ends with the length. Java's consumer fails on such a stream.
             if (codec == CompressionCodec.Gzip && BinaryPrimitives.ReadInt32LittleEndian(stored[^sizeof(int)..]) != Length)
-                return new(ErrorCode.CorruptMessage, "The records are not one complete gzip stream");
+                return new(ErrorCode.CorruptMessage, "The records are not a single complete gzip stream");
             return _code == ErrorCode.None ? default : new(_code, _errors[0].Message, _errors);
         }
         catch (RecordFormatException e)
@@ -137,7 +137,8 @@ internal sealed class RecordScan(RecordBatchHeader header, TopicRecordRules rule
         switch (_field)
         {
             case Field.Length:
-                if (_index == header.RecordCount) throw new RecordFormatException(ErrorCode.InvalidRecord, "Bytes follow the last record");
+                if (_index == header.RecordCount) throw new RecordFormatException(ErrorCode.InvalidRecord,
+                    "Found unexpected bytes after the last record");
                 (_recordEnd, _skip) = (position + number, 1); // The skipped byte has the record's attributes, of which none is defined.
                 break;
             case Field.TimestampDelta: _timestampMs = unchecked(header.BaseTimestampMs + number); break;

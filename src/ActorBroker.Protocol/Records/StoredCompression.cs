@@ -16,7 +16,7 @@ internal readonly record struct StoredCompression(CompressionCodec Codec, int? L
     public byte[] Apply(ReadOnlySpan<byte> batch, int maxDecompressedBytes)
     {
         if (!RecordBatchHeader.TryRead(batch, out var header))
-            throw new RecordFormatException(ErrorCode.CorruptMessage, $"{batch.Length} bytes are less than a batch header");
+            throw new RecordFormatException(ErrorCode.CorruptMessage, $"The batch ({batch.Length} bytes) is shorter than a batch header");
         var records = batch[RecordBatchHeader.SizeBytes..];
         using var plain = new PooledBuffer(maxDecompressedBytes);
         using var output = new PooledBuffer(initialBytes: batch.Length);

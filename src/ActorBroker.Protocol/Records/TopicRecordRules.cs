@@ -44,23 +44,25 @@ internal sealed record TopicRecordRules(
     public BatchError CheckSize(int batchBytes) =>
         batchBytes <= MaxBatchBytes ? default
         : batchBytes > MaxMessageBytes
-            ? new(ErrorCode.MessageTooLarge, $"The record batch has {batchBytes} bytes, more than max.message.bytes = {MaxMessageBytes}")
-            : new(ErrorCode.RecordListTooLarge, $"The record batch has {batchBytes} bytes, more than segment.bytes = {SegmentBytes}");
+            ? new(ErrorCode.MessageTooLarge, $"The record batch is {batchBytes} bytes, which exceeds max.message.bytes = {MaxMessageBytes}")
+            : new(ErrorCode.RecordListTooLarge, $"The record batch is {batchBytes} bytes, which exceeds segment.bytes = {SegmentBytes}");
 
     /// <summary>Checks the rules that concern a single record: its key and its timestamp.</summary>
     /// <param name="nowMs">The leader's clock, milliseconds since 1970.</param>
     public BatchError CheckRecord(bool hasKey, long timestampMs, long nowMs)
     {
-        if (RequiresKeys && !hasKey) return new(ErrorCode.InvalidRecord, "Records of a compacted topic must have a key");
+        if (RequiresKeys && !hasKey) return new(ErrorCode.InvalidRecord, "Records in a compacted topic must have a key");
         if (TimestampType == TimestampType.LogAppendTime || timestampMs < 0) return default;
         if (nowMs - timestampMs <= TimestampBeforeMaxMs) return CheckNotAhead(timestampMs, nowMs);
         return new(ErrorCode.InvalidTimestamp, string.Create(
             CultureInfo.InvariantCulture,
-            $"Timestamp {timestampMs} is {nowMs - timestampMs} ms old, above message.timestamp.before.max.ms = {TimestampBeforeMaxMs}"));
+            $"Timestamp {timestampMs} is {nowMs - timestampMs} ms old, which exceeds message.timestamp.before.max.ms = "
+            + $"{TimestampBeforeMaxMs}"));
     }
 
     internal BatchError CheckNotAhead(long timestampMs, long nowMs) =>
         timestampMs <= nowMs || timestampMs - nowMs <= TimestampAfterMaxMs ? default : new(ErrorCode.InvalidTimestamp, string.Create(
             CultureInfo.InvariantCulture,
-            $"Timestamp {timestampMs} is {timestampMs - nowMs} ms ahead, above message.timestamp.after.max.ms = {TimestampAfterMaxMs}"));
+            $"Timestamp {timestampMs} is {timestampMs - nowMs} ms ahead, which exceeds message.timestamp.after.max.ms = "
+            + $"{TimestampAfterMaxMs}"));
 }

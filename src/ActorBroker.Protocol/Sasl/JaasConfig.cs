@@ -24,15 +24,16 @@ internal sealed partial record JaasConfig(string Module, ImmutableDictionary<str
     public static JaasConfig Parse(string text)
     {
         var tokens = Token().Matches(text).Where(token => !token.Groups["comment"].Success).Select(token => token.Value).ToList();
-        if (tokens.Contains("\"") || tokens.Contains("'")) throw new FormatException("a quote is not closed");
+        if (tokens.Contains("\"") || tokens.Contains("'")) throw new FormatException("missing closing quote");
         if (tokens is not [var module, var flag, .., ";"]
             || flag.ToLowerInvariant() is not ("required" or "requisite" or "sufficient" or "optional"))
-            throw new FormatException("expected is: MODULE required KEY=\"VALUE\" ...;");
+            throw new FormatException("expected MODULE required KEY=\"VALUE\" ...;");
         var options = ImmutableDictionary.CreateBuilder<string, string>(StringComparer.Ordinal);
         foreach (var option in tokens[2..^1].Chunk(3))
         {
             if (option is not [not ("=" or ";") and var key, "=", not ("=" or ";") and var value])
-                throw new FormatException($"the option number {options.Count + 1} is not KEY=\"VALUE\", or there is a second module");
+                throw new FormatException(
+                    $"option {options.Count + 1} is not in the form KEY=\"VALUE\", or more than one module is specified");
             options[Unquote(key)] = Unquote(value);
         }
         return new JaasConfig(module[(module.LastIndexOf('.') + 1)..], options.ToImmutable());

@@ -19,8 +19,8 @@ internal sealed record SaslUser(string Mechanism, string Name, string Password)
         var chosen = await choose(new(Mechanism)).ConfigureAwait(false);
         if (chosen.ErrorCode != ErrorCode.None)
             throw new SaslException(chosen.ErrorCode, chosen.ErrorCode == ErrorCode.IllegalSaslState
-                ? "The listener has no login: use security.protocol without SASL_."
-                : $"The listener does not allow {Mechanism}, only {string.Join(", ", chosen.Mechanisms)}.");
+                ? "The listener does not use SASL authentication. Set security.protocol to PLAINTEXT or SSL."
+                : $"The listener does not support {Mechanism}. Enabled mechanisms: {string.Join(", ", chosen.Mechanisms)}.");
         ISaslClient client = ScramHash.Parse(Mechanism) is not ScramMechanism.Unknown and var scram
             ? new ScramClient(scram, Name, Password, Convert.ToBase64String(RandomNumberGenerator.GetBytes(24)))
             : Mechanism == OAuthBearerClient.Mechanism ? new OAuthBearerClient(Password) : new PlainClient(Name, Password);
@@ -29,10 +29,10 @@ internal sealed record SaslUser(string Mechanism, string Name, string Password)
         {
             answer = await authenticate(new(token)).ConfigureAwait(false);
             if (answer.ErrorCode != ErrorCode.None)
-                throw new SaslException(answer.ErrorCode, answer.ErrorMessage ?? "The login is refused.");
+                throw new SaslException(answer.ErrorCode, answer.ErrorMessage ?? "Authentication failed.");
         }
         return answer.SessionLifetimeMs > 0 ? TimeSpan.FromMilliseconds(answer.SessionLifetimeMs) : null;
     }
 
-    public override string ToString() => $"{Name} by {Mechanism}"; // The text must not have the password.
+    public override string ToString() => $"{Name} via {Mechanism}"; // The text must not have the password.
 }

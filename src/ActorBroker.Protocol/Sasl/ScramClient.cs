@@ -27,7 +27,7 @@ internal sealed class ScramClient(ScramMechanism mechanism, string user, string 
             default:
                 if (ScramMessage.Bytes(ScramMessage.Parse(challenge)[0, 'v']) is not { } signature
                     || !CryptographicOperations.FixedTimeEquals(signature, _signature))
-                    throw new SaslException("The server can't prove that it knows the user's password.");
+                    throw new SaslException("The server failed to prove that it knows the user's password.");
                 return null;
         }
     }
@@ -39,7 +39,7 @@ internal sealed class ScramClient(ScramMechanism mechanism, string user, string 
             || ScramMessage.Bytes(message[1, 's']) is not { } salt
             || !int.TryParse(message[2, 'i'], NumberStyles.None, CultureInfo.InvariantCulture, out var iterations)
             || iterations is < 1 or > MaxIterations)
-            throw new SaslException("The server's answer is not of SCRAM.");
+            throw new SaslException("The server sent an invalid SCRAM response.");
         var salted = ScramHash.SaltedPassword(mechanism, password, salt, iterations);
         var proof = ScramHash.ClientKey(mechanism, salted);
         var last = $"c={Convert.ToBase64String(Encoding.UTF8.GetBytes(Binding))},r={both}";

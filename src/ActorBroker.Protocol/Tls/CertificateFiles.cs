@@ -26,7 +26,7 @@ internal static class CertificateFiles
         var keySource = store.Key ?? store.Certificates;
         var key = store.Key is null ? text : Encoding.UTF8.GetString(Read(store.Key));
         if (!key.Contains("PRIVATE KEY-----", StringComparison.Ordinal))
-            throw new CryptographicException($"{(IsPath(keySource) ? keySource : "The PEM text")} has no private key.");
+            throw new CryptographicException($"{(IsPath(keySource) ? keySource : "The PEM text")} does not contain a private key.");
         var password = store.KeyPassword ?? store.Password;
         using var own = password is null
             ? X509Certificate2.CreateFromPem(text, key)
@@ -46,7 +46,7 @@ internal static class CertificateFiles
         if (!IsPem(bytes)) return Pkcs12(store.Certificates, bytes, store.Password);
         var all = new X509Certificate2Collection();
         all.ImportFromPem(Encoding.UTF8.GetString(bytes));
-        return all.Count > 0 ? all : throw new CryptographicException("It has no certificate.");
+        return all.Count > 0 ? all : throw new CryptographicException("No certificate was found.");
     }
 
     private static byte[] Read(string source) => IsPath(source) ? File.ReadAllBytes(source) : Encoding.UTF8.GetBytes(source);
@@ -57,8 +57,8 @@ internal static class CertificateFiles
     {
         if (bytes.AsSpan().StartsWith(OldJavaFormat))
             throw new CryptographicException(
-                "It has Java's old format. Convert it: "
-                + $"keytool -importkeystore -srckeystore {file} -destkeystore {file}.p12 -deststoretype PKCS12");
+                $"The legacy Java keystore format is not supported. Convert it: keytool -importkeystore -srckeystore {file} -destkeystore "
+                + $"{file}.p12 -deststoretype PKCS12");
         var all = new X509Certificate2Collection();
         all.Import(bytes, password);
         return all;
@@ -67,7 +67,7 @@ internal static class CertificateFiles
     private static X509Certificate2Collection KeyFirst(X509Certificate2Collection all, string file)
     {
         var own = all.FirstOrDefault(certificate => certificate.HasPrivateKey)
-            ?? throw new CryptographicException($"{file} has no private key.");
+            ?? throw new CryptographicException($"{file} does not contain a private key.");
         all.Remove(own);
         all.Insert(0, own);
         return all;

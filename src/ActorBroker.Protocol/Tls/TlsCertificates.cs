@@ -61,7 +61,7 @@ internal sealed class TlsCertificates
         var now = Current();
         return new()
         {
-            ServerCertificateContext = now.Own ?? throw new InvalidOperationException("A server needs a certificate."),
+            ServerCertificateContext = now.Own ?? throw new InvalidOperationException("A server certificate is required."),
             EnabledSslProtocols = _settings.Protocols,
             ClientCertificateRequired = asksClient,
             CertificateChainPolicy = PolicyOf(now.Trusted),

@@ -87,7 +87,7 @@ internal sealed class Redeployment
     {
         if (old.Operator != declared.Operator) return $"its operator changed from '{old.Operator}' to '{declared.Operator}'";
         if (old.OutputPartitions is { } had && declared.OutputPartitions is { } wanted && had != wanted)
-            return $"its number of partitions changed from {had} to {wanted}";
+            return $"its partition count changed from {had} to {wanted}";
         foreach (var (before, after) in old.Inputs.Zip(declared.Inputs))
         {
             if (before.Topic != after.Topic) return $"its input changed from topic '{before.Topic}' to topic '{after.Topic}'";
@@ -124,8 +124,9 @@ internal sealed class Redeployment
         var stored = record.States[^1];
         if (step.MigrationFrom(stored) is not null)
         {
-            if (IsRunning(step.Name)) Reject(step, "its state can't be migrated while other instances run", "Stop them first.");
-            Notes.Add($"Step '{step.Name}' migrates its state from {stored.Type} to {shape.Type}. No older instance may be running.");
+            if (IsRunning(step.Name)) Reject(step, "its state can't be migrated while other instances are running", "Stop them first.");
+            Notes.Add($"Step '{step.Name}' is migrating its state from {stored.Type} to {shape.Type}. Make sure that no older instances "
+                + "are running.");
             record = record with { States = [.. record.States, shape], RemovedMembers = [] };
             return true;
         }
@@ -183,7 +184,8 @@ internal sealed class Redeployment
                 Reject(
                     step, $"{problem} may have old results left to read",
                     $"Run the previous version until '{name}' has no lag and stop all its instances, or {Rebuild(step)}.");
-            else Notes.Add($"The results of step '{step.Name}' get a new type. Step '{name}' must have processed all earlier ones.");
+            else Notes.Add(
+                $"The result type of step '{step.Name}' is changing. Step '{name}' must already have processed all earlier results.");
         }
     }
 
@@ -193,7 +195,7 @@ internal sealed class Redeployment
         var changelog = TopicOf(step.Changelog);
         var output = TopicOf(step.Output);
         var hasState = changelog is { IsUnused: false };
-        if (hasState) Notes.Add($"Step '{step.Name}' has state without a record of its origin, and assumes that it is compatible.");
+        if (hasState) Notes.Add($"Step '{step.Name}' has state of unknown origin; assuming that it is compatible.");
         return declared with
         {
             Inputs = Array.ConvertAll(declared.Inputs, input => CreateInput(step, input, isVerified: !hasState)),
@@ -212,7 +214,8 @@ internal sealed class Redeployment
         else if (writer is null) input = input with { AcceptedGaps = GapsBeforeApplication(topic) };
         if (isVerified && writer is { HasIncompleteResults: true } && !IsRepublished(input, writer))
             LoseData(
-                step, $"it starts from the beginning, but the older results of step '{input.Writer}' have another type or are gone",
+                step, $"it starts from the beginning, but the older results of step '{input.Writer}' have a different type or have been "
+                    + "deleted",
                 () => $"{Regenerate(step, input)} To compute the step from the newer results, {AcceptLoss}.");
         else if (isVerified && input.LacksRecords(topic.Starts)) ReportPurged(step, input, topic);
         var first = topic.Starts.Select((start, partition) => Math.Max(start, input.FirstOffsets.ElementAtOrDefault(partition)));
@@ -251,15 +254,15 @@ internal sealed class Redeployment
         .SelectMany(step => step.Value.Inputs.Where(input => input.TopicId == topic.Id), (step, input) => (step.Key, input));
 
     private string Regenerate(Step step, InputRecord input) => Records.GetValueOrDefault(input.Writer ?? "") is { Repartitions: true }
-        ? $"Give the step a Repartition of its own, which keeps all existing state, or {Rebuild(step, input.Writer)}."
-        : $"To produce them again, {Rebuild(step, input.Writer)}.";
+        ? $"Give the step its own Repartition, which keeps all existing state, or {Rebuild(step, input.Writer)}."
+        : $"To regenerate them, {Rebuild(step, input.Writer)}.";
 
     private bool AcceptsLoss(Step step) => !_failsOnDataLoss || _deployed.Steps.GetValueOrDefault(step.Name) is { AcceptsDataLoss: true };
 
     private void LoseData(Step step, string problem, Func<string> remedies)
     {
         if (!AcceptsLoss(step)) Reject(step, problem, remedies());
-        else Notes.Add($"Step '{step.Name}' continues although {problem}.");
+        else Notes.Add($"Step '{step.Name}' is continuing even though {problem}.");
     }
 
     private void Reject(Step step, string problem, string remedies) =>

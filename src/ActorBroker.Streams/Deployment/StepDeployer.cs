@@ -36,7 +36,7 @@ internal sealed class StepDeployer(KafkaClient client, IReadOnlyList<Step> steps
         }
         catch (InvalidDataException e)
         {
-            throw new TopologyException($"{e.Message} Delete that record, or use another application id.", e);
+            throw new TopologyException($"{e.Message} Delete that record, or use a different application ID.", e);
         }
     }
 

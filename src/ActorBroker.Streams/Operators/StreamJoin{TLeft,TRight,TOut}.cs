@@ -51,7 +51,7 @@ internal sealed class StreamJoin<TLeft, TRight, TOut>(
             if (alone is not null && side == Right && other.IsMatched == 0) key.SetUntil((1, other.Value), ExpiryOf(otherAt), slot);
             isMatched = 1;
         }
-        if (own >> TimeShift != at) throw new InvalidDataException("The key has too many records in this millisecond.");
+        if (own >> TimeShift != at) throw new InvalidDataException("Too many records have the same key and millisecond timestamp.");
         key.SetUntil((isMatched, value), ExpiryOf(at), own | (long)side);
     }
 

@@ -20,7 +20,8 @@ public static class Windowing
         var (sizeMs, advanceMs) = (Spans.Checked(size, minMs: 1).Ms(), Spans.Checked(advance, minMs: 1).Ms());
         return advanceMs <= sizeMs && sizeMs <= advanceMs * MaxOverlap
             ? new(stream, sizeMs, advanceMs, Spans.Checked(grace, minMs: 0).Ms())
-            : throw new ArgumentOutOfRangeException(nameof(advance), advance, "Windows advance by a thousandth to all of their size.");
+            : throw new ArgumentOutOfRangeException(nameof(advance), advance,
+                "The advance interval must be between 1/1000 of the window size and the full window size.");
     }
 
     /// <summary>Sessions, each of which has the records that follow each other within a gap.</summary>

@@ -47,7 +47,7 @@ internal sealed class InputPositions(StepContext context, Progress? progress)
             throw new TopologyException(
                 $"Step '{step.Name}' can't continue: {problem}. To accept the loss, start once with StreamsOptions.FailOnDataLoss = false. "
                 + $"To rebuild the step, run {step.ResetCommand}.");
-        Log.DeploymentNote(context.Log, step.Topology.ApplicationId, $"Step '{step.Name}' continues although {problem}.");
+        Log.DeploymentNote(context.Log, step.Topology.ApplicationId, $"Step '{step.Name}' is continuing even though {problem}.");
         return resumeAt;
     }
 }

@@ -37,7 +37,7 @@ internal sealed class QueryRouter(ActorSystem system, ActorBrokerClient client, 
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            throw new TimeoutException($"Partition {partition} of the step {runner.Step.Name} has not answered within {timeout}: {why}");
+            throw new TimeoutException($"Partition {partition} of step '{runner.Step.Name}' did not respond within {timeout}: {why}");
         }
     }
 
@@ -49,15 +49,15 @@ internal sealed class QueryRouter(ActorSystem system, ActorBrokerClient client, 
         {
             owner = _owners.GetValueOrDefault((step.Group, partition))
                 ?? await FindAsync(step, partition, cancellation).ConfigureAwait(false);
-            if (owner is null) return (null, "no instance has the partition.");
+            if (owner is null) return (null, "the partition is not assigned to any instance.");
             var query = new QueryActor.Query(step.Name, partition, key.Bytes.ToArray());
             var answer = await system.ActorSelection(owner).Ask<QueryActor.Answer>(query, QueryActor.Timeout, cancellation)
                 .ConfigureAwait(false);
-            return (answer.Slots, $"{owner} is restoring its state, or is overloaded.");
+            return (answer.Slots, $"{owner} is restoring its state or is overloaded.");
         }
         catch (Exception e) when (e is AskTimeoutException || (e is OperationCanceledException && owner is not null))
         {
-            return (null, $"{owner} does not answer. Instances in different actor systems need Akka.Remote.");
+            return (null, $"{owner} is not responding. Instances in different actor systems need Akka.Remote.");
         }
         catch (Exception e) when (Retry.IsRetriable(e) || e is KafkaException { Code: ErrorCode.GroupIdNotFound })
         {

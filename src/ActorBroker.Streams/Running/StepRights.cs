@@ -18,11 +18,12 @@ internal static class StepRights
             Code: ErrorCode.TopicAuthorizationFailed or ErrorCode.GroupAuthorizationFailed or ErrorCode.TransactionalIdAuthorizationFailed,
         } refused => new(
             refused.Code,
-            $"The step {step.Name} lacks a right. It needs Read for {string.Join(" and ", step.Inputs.Select(input => input.Topic))}; "
-            + (step.HasNextStep ? $"DescribeConfigs for {step.Output}; " : "")
-            + $"Read, Write and DescribeConfigs for {step.Changelog} and {ApplicationNames.Metadata(step.Topology.ApplicationId)}; "
-            + $"Write for {step.Output}, {step.Topology.LateTopic} and any dead-letter topic; Create for those that are missing; "
-            + $"Read for the group {step.Group}; and Write for the transactional ids that begin with {step.Topology.ApplicationId}-.",
+            $"Step '{step.Name}' is missing a permission. It requires Read on "
+            + $"{string.Join(" and ", step.Inputs.Select(input => input.Topic))}; "
+            + (step.HasNextStep ? $"DescribeConfigs on {step.Output}; " : "")
+            + $"Read, Write and DescribeConfigs on {step.Changelog} and {ApplicationNames.Metadata(step.Topology.ApplicationId)}; Write on "
+            + $"{step.Output}, {step.Topology.LateTopic} and any dead-letter topic; Create on any of these topics that don't exist yet; "
+            + $"Read on group {step.Group}; and Write on transactional IDs prefixed with '{step.Topology.ApplicationId}-'.",
             refused)
         {
             Data = { [nameof(StepRights)] = step.Name },

@@ -40,7 +40,7 @@ internal sealed class StepRun : IAsyncDisposable
         _consumer.OnRevoked = revoked => _failure is null ? InTurnAsync(() => RevokeAsync(revoked)) : Task.CompletedTask;
         _consumer.OnLost = _ =>
         {
-            _failure ??= new IOException("The group has removed this member.");
+            _failure ??= new IOException("This member was removed from the group.");
             return Task.CompletedTask;
         };
     }
@@ -224,5 +224,5 @@ internal sealed class StepRun : IAsyncDisposable
 
     private OwnedTask? Find(int partition) => _tasks.FirstOrDefault(task => task.Partition == partition);
 
-    private static IOException Changed(string topic) => new($"{topic} has more partitions now, or was created again.");
+    private static IOException Changed(string topic) => new($"Topic '{topic}' has gained partitions or was re-created.");
 }

@@ -61,8 +61,8 @@ internal sealed class StepRunner(Step step, StreamsOptions options, ClientOption
             catch (Exception e) when (RefusedRecord(e) is { } refusal)
             {
                 throw new TopologyException(
-                    $"A topic refuses the records of the step {step.Name}. Change its configs, or lower max.request.size if a record is "
-                    + $"too large, so that the failure policy applies to it. {refusal.Message}", refusal);
+                    $"A topic rejected records from step '{step.Name}'. Change the topic's configuration or, if a record is too large, "
+                    + $"lower max.request.size so that the failure policy handles it. {refusal.Message}", refusal);
             }
             catch (Exception e) when (!IsFatal(e)) // The next run, or the next owner, continues after the last commit.
             {
@@ -109,7 +109,8 @@ internal sealed class StepRunner(Step step, StreamsOptions options, ClientOption
     private static ProducerOptions ProducerOptionsOf(ClientSettings settings, string id)
     {
         var given = new ProducerOptions(settings) { TransactionalId = id, Partitioner = null, Interceptors = [], AsOwner = true };
-        if (!given.Idempotent) throw new ClientConfigException("A topology needs transactions, so enable.idempotence=true and acks=all");
+        if (!given.Idempotent) throw new ClientConfigException(
+            "Topologies use transactions, which require enable.idempotence=true and acks=all");
         return settings.Given.Any(setting => setting is { Key: "transaction.timeout.ms", Value: not null })
             ? given
             : given with { TransactionTimeout = TransactionTimeout };

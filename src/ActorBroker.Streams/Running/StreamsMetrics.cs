@@ -8,20 +8,20 @@ namespace ActorBroker.Streams.Running;
 internal static class StreamsMetrics
 {
     private static readonly Counter<long> Late = ClientTelemetry.Meter.CreateCounter<long>(
-        "kafka.streams.late-records", "{record}", "Records whose window had closed, and that are in the topic for late records");
+        "kafka.streams.late-records", "{record}", "Records written to the late-records topic because their window had closed");
 
     private static readonly Counter<long> DeadLetters = ClientTelemetry.Meter.CreateCounter<long>(
         "kafka.streams.dead-letters", "{record}",
-        "Records and timers that a step could not process, and that are in the dead-letter topic");
+        "Records and timers that were dead-lettered because a step could not process them");
 
     private static readonly Counter<long> Restarts = ClientTelemetry.Meter.CreateCounter<long>(
-        "kafka.streams.restarts", "{restart}", "Failures after which a step has returned to its last commit");
+        "kafka.streams.restarts", "{restart}", "Failures that caused a step to restart from its last commit");
 
     private static readonly Counter<long> Skipped = ClientTelemetry.Meter.CreateCounter<long>(
-        "kafka.streams.skipped-records", "{record}", "Failed records and timers that the failure policy has skipped");
+        "kafka.streams.skipped-records", "{record}", "Failed records and timers skipped by the failure policy");
 
     private static readonly Counter<long> Unmatched = ClientTelemetry.Meter.CreateCounter<long>(
-        "kafka.streams.unmatched-records", "{record}", "Records that a table join has dropped, because the table had no row for their key");
+        "kafka.streams.unmatched-records", "{record}", "Records dropped by a table join because the table had no row for their key");
 
     public static void Committed(string group, TaskResults results)
     {

@@ -34,7 +34,7 @@ internal sealed class TableReader<T> : IAsyncDisposable
         (_client, _topic, _serializer, _log) = (new(options), topic, serializer, options.Logging.CreateLogger<Table<T>>());
 
     public TableRows<T> Rows =>
-        _stop.IsCancellationRequested ? throw new ObjectDisposedException($"The table {_topic}") : _content.Rows;
+        _stop.IsCancellationRequested ? throw new ObjectDisposedException($"Table '{_topic}'") : _content.Rows;
 
     public static async Task<TableReader<T>> OpenAsync(
         ClientOptions options, string topic, ValueCodec<T> serializer, CancellationToken cancellation)
@@ -77,7 +77,7 @@ internal sealed class TableReader<T> : IAsyncDisposable
             var reached = Volatile.Read(ref _loaded) + ends.Keys.Sum(partition => content.Positions.GetValueOrDefault(partition).Value);
             if (reached != last) (since, last) = (time.GetTimestamp(), reached);
             else if (time.GetElapsedTime(since) >= _client.Options.RetryTimeout)
-                throw new TimeoutException($"The table {_topic} makes no progress. A transaction may be open there.", _failure);
+                throw new TimeoutException($"Table '{_topic}' is not making progress. An open transaction may be blocking it.", _failure);
             // A timeout only repeats the checks above.
             await progress.WaitAsync(CheckInterval, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             cancellation.ThrowIfCancellationRequested();
@@ -151,7 +151,7 @@ internal sealed class TableReader<T> : IAsyncDisposable
         {
             var record = records.Current;
             // A compacted topic refuses records without a key, but may have some from before it was compacted.
-            if (!record.HasKey) Log.Unreadable(_log, records.Partition, record.Offset.Value, "It has no key.");
+            if (!record.HasKey) Log.Unreadable(_log, records.Partition, record.Offset.Value, "The record has no key.");
             else content.Rows.Apply(new RecordKey(record.Key), Read(records));
             records.Accept(record.Offset);
         }

@@ -56,7 +56,8 @@ internal sealed class TaskRestore(StepContext context, RecordConsumer member, in
         {
             store?.Dispose();
             if (e is not (InvalidDataException or JsonException)) throw;
-            throw new TopologyException($"{_changelog} has a record that the step has not written. Run {context.Step.ResetCommand}.", e);
+            throw new TopologyException(
+                $"{_changelog} contains a record that was not written by this step. Run {context.Step.ResetCommand}.", e);
         }
         finally
         {

@@ -74,8 +74,8 @@ internal sealed class TopicSetup(KafkaClient client)
         var count = inputs[0].Partitions.Length;
         if (inputs[^1].Partitions.Length != count)
             throw new TopologyException(
-                $"The step {step.Name} joins {inputs[0].Name} with {count} partitions and {inputs[^1].Name} with "
-                + $"{inputs[^1].Partitions.Length}. Repartition one of them to the other's number.");
+                $"Step '{step.Name}' joins topics with different partition counts: '{inputs[0].Name}' has {count} and '{inputs[^1].Name}' "
+                + $"has {inputs[^1].Partitions.Length}. Repartition one of them to match the other.");
         var changelog = await EnsureOwnedAsync(step, step.Changelog, TopicKind.Changelog, Compacted(count), cancellation)
             .ConfigureAwait(false);
         if (changelog.Partitions.Length < count
@@ -84,7 +84,7 @@ internal sealed class TopicSetup(KafkaClient client)
         else if (changelog.Partitions.Length != count)
             throw new TopologyException(
                 $"Topic '{inputs[0].Name}' has {count} partitions, but the state of step '{step.Name}' is divided into "
-                + $"{changelog.Partitions.Length}, so keys would move away from their state. "
+                + $"{changelog.Partitions.Length}, so keys would be separated from their state. "
                 + $"{step.Topology.RepartitionAdvice(step.Inputs[0].Topic)} From then on, the topic can gain partitions at any time.");
         var tombstoneMs = await RequireCompactedAsync(step.Changelog, cancellation).ConfigureAwait(false);
         await PrepareOutputAsync(step, count, cancellation).ConfigureAwait(false);
@@ -113,8 +113,8 @@ internal sealed class TopicSetup(KafkaClient client)
         return configs["cleanup.policy"].Value == "compact"
             ? long.Parse(configs["delete.retention.ms"].Value!, CultureInfo.InvariantCulture)
             : throw new TopologyException(
-                $"Topic '{topic}' needs cleanup.policy=compact, or retention deletes the values of its keys. "
-                + $"Run 'actorbroker topics alter {topic} --config cleanup.policy=compact'.");
+                $"Topic '{topic}' requires cleanup.policy=compact; otherwise retention will delete the values of its keys. Run "
+                + $"'actorbroker topics alter {topic} --config cleanup.policy=compact'.");
     }
 
     /// <summary>Waits for a topic that another broker may know earlier.</summary>
@@ -146,8 +146,8 @@ internal sealed class TopicSetup(KafkaClient client)
         topic.Kind == kind && (topic.Owner.Length == 0 || topic.Owner == step.Group || topic.Owner == step.Topology.ApplicationId);
 
     private static TopologyException Foreign(Step step, MetadataResponse.Topic topic) => new(
-        $"The step {step.Name} would write to {topic.Name}, which has the kind {topic.Kind.Name()} and the owner '{topic.Owner}'. "
-        + "Give the step or the application another name.");
+        $"Step '{step.Name}' would write to topic '{topic.Name}', which is of kind {topic.Kind.Name()} and owned by '{topic.Owner}'. "
+        + "Rename the step or the application.");
 
     /// <summary>A record that the producer accepts and the topic refuses would fail each transaction of its step.</summary>
     private void AllowLargestRecords(TopicOptions options)
@@ -167,16 +167,18 @@ internal sealed class TopicSetup(KafkaClient client)
         if (isPrivate && output.IsAutoCreated) await RequireNoExpiryAsync(step.Output, cancellation).ConfigureAwait(false);
         if (step.OutputPartitions is { } wanted && output.Partitions.Length != wanted)
             throw new TopologyException(
-                $"{step.Output} has {output.Partitions.Length} partitions, not {wanted}. Undo the change, or run {step.ResetCommand}.");
+                $"Topic '{step.Output}' has {output.Partitions.Length} partition(s), not {wanted}. Undo the change, or run "
+                + $"{step.ResetCommand}.");
         // The next step would follow the event time of the fastest task that writes to its partition.
         if (step is { Repartitions: false, HasNextStep: true } && output.Partitions.Length != count)
             throw new TopologyException(
-                $"{step.Output} has {output.Partitions.Length} partitions. Another step reads it, so it needs the {count} of its input. "
-                + "Add partitions with 'actorbroker topics alter', or delete the topic. "
-                + $"If the step has state, also run {step.ResetCommand}.");
+                $"Topic '{step.Output}' has {output.Partitions.Length} partition(s), but because another step reads it, it must have "
+                + $"{count} to match the input. Add partitions with 'actorbroker topics alter', or delete the topic. If the step is "
+                + $"stateful, also run {step.ResetCommand}.");
         if (step.HasNextStep
             && (await ConfigsAsync(step.Output, cancellation).ConfigureAwait(false))["message.timestamp.type"].Value != "CreateTime")
-            throw new TopologyException($"{step.Output} needs message.timestamp.type=CreateTime, or the next step loses the event time.");
+            throw new TopologyException(
+                $"Topic '{step.Output}' requires message.timestamp.type=CreateTime to preserve event time for the next step.");
     }
 
     private async Task RequireNoExpiryAsync(string topic, CancellationToken cancellation)
@@ -185,7 +187,7 @@ internal sealed class TopicSetup(KafkaClient client)
         if (configs["cleanup.policy"].Value != "delete" || configs["retention.ms"].Value != "-1"
             || configs["retention.bytes"].Value != "-1")
             throw new TopologyException(
-                $"{topic} was auto-created, and could lose records that the next step has not read. Delete the topic, or set "
+                $"Topic '{topic}' was auto-created and could lose records that the next step has not read. Delete the topic, or set "
                 + "cleanup.policy=delete, retention.ms=-1 and retention.bytes=-1.");
     }
 
@@ -206,7 +208,7 @@ internal sealed class TopicSetup(KafkaClient client)
     private async Task<MetadataResponse.Topic> InputAsync(string topic, CancellationToken cancellation)
     {
         for (var attempt = 1; await IsMissingAsync(topic, cancellation).ConfigureAwait(false); attempt++)
-            if (attempt == 10) throw new TopologyException($"The input {topic} does not exist. Create it first.");
+            if (attempt == 10) throw new TopologyException($"Input topic '{topic}' does not exist. Create it first.");
             else await Task.Delay(TimeSpan.FromMilliseconds(100), client.Options.Time, cancellation).ConfigureAwait(false);
         return await DescribeAsync(topic, cancellation).ConfigureAwait(false);
     }

@@ -27,7 +27,8 @@ internal static class ShapeChanges
         }
         var removed = OnlyIn(stored, current);
         var added = OnlyIn(current, stored).FindAll(path => !IsVariant(path));
-        if (removed.Count > 0 && added.Count > 0) return $"'{removed[0]}' was removed and '{added[0]}' was added, as in a rename";
+        if (removed.Count > 0 && added.Count > 0) return $"'{removed[0]}' was removed and '{added[0]}' was added, which looks like a "
+            + "rename";
         if (removed.Find(path => !IsOptional(stored.Members[path])) is { } lost) return $"'{lost}' was removed";
         return added.Find(path => !IsOptional(current.Members[path])) is { } missing
             ? $"'{missing}' was added, and is not optional (nullable, or a constructor parameter with a default value)"

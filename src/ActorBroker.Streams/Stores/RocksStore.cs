@@ -99,7 +99,7 @@ internal sealed class RocksStore : IStateStore, IDisposable
     {
         _isDamaged = !error.Message.StartsWith("IO error", StringComparison.Ordinal)
             || error.Message.Contains("No such file", StringComparison.Ordinal);
-        var state = _isDamaged ? "is damaged, and will be restored from its changelog" : "can't be used";
+        var state = _isDamaged ? "is corrupt and will be restored from its changelog" : "can't be used";
         return new($"The store in {_folder} {state}: {error.Message}", error);
     }
 }

@@ -17,10 +17,10 @@ internal sealed record Checkpoint(string TopicId, long Offset, long AtMs)
     /// <summary>Returns why the changelog's later records can't complete the store, or null if they can.</summary>
     /// <param name="tombstoneMs">The changelog's <c>delete.retention.ms</c>. Half of it is a margin for clocks and slow reads.</param>
     public string? ProblemWith(string topicId, long startOffset, long endOffset, long tombstoneMs, long nowMs) =>
-        topicId != TopicId ? "the changelog is a new topic"
-        : Offset < startOffset || Offset > endOffset ? $"offset {Offset} is outside of the changelog"
+        topicId != TopicId ? "the changelog topic was re-created"
+        : Offset < startOffset || Offset > endOffset ? $"offset {Offset} is out of range for the changelog"
         // The marker of the last transaction follows the checkpoint.
-        : endOffset > Offset + 1 && nowMs - AtMs > tombstoneMs / 2 ? "compaction may have removed tombstones that it lacks"
+        : endOffset > Offset + 1 && nowMs - AtMs > tombstoneMs / 2 ? "compaction may have removed tombstones that it has not applied"
         : null;
 }
 
@@ -62,7 +62,7 @@ internal sealed class StateTable(IStateStore store)
         foreach (var (key, value) in changes.Records)
             if (key.AsSpan().SequenceEqual(StateLayout.ProgressKey)) yield return (StateLayout.StoredProgressKey, value);
             else if (key.Length < StateLayout.Number || value is { Length: < StateLayout.Number })
-                throw new InvalidDataException("The changelog has a record that no step has written.");
+                throw new InvalidDataException("The changelog contains a record that was not written by a step.");
             else
             {
                 yield return (StateLayout.SlotKeyOf(key), value);

@@ -58,9 +58,9 @@ internal sealed class KeyChanges(Step step, StateCache cache, TaskResults result
     public void Set(long slot, byte[] value, long timerMs)
     {
         if (timerMs != Cell.NoTimer && step.OnTimer is null)
-            throw new InvalidOperationException($"The step {step.Name} sets a timer, but has no handler for timers.");
+            throw new InvalidOperationException($"Step '{step.Name}' set a timer but has no timer handler.");
         if (Record is null && timerMs <= TimestampMs)
-            throw new InvalidOperationException("The handler of a timer may set only later timers, or the timers would never end.");
+            throw new InvalidOperationException("A timer handler can only set timers for a later time; otherwise it would loop forever.");
         results.CheckSize(Key, value);
         Change(slot, new(value, timerMs));
     }

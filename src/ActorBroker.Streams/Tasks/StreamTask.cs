@@ -160,7 +160,8 @@ internal sealed class StreamTask
             var record = input.Input.Read(input.First, out var atMs);
             if (atMs < 0) throw new InvalidDataException($"The record's event time, {atMs} ms, is before 1970. Is it missing?");
             if (atMs > nowMs + _maxAheadMs)
-                throw new InvalidDataException($"The record's event time is {atMs - nowMs} ms ahead, more than MaxTimestampAhead.");
+                throw new InvalidDataException(
+                    $"The record's event time is {atMs - nowMs} ms in the future, which exceeds MaxTimestampAhead.");
             input.Read = (record, atMs);
             return true;
         }
@@ -213,7 +214,8 @@ internal sealed class StreamTask
         _changes.Begin(key, record: null, timer.AtMs, _clock.TimeMs);
         try
         {
-            if (_step.OnTimer is null) throw new InvalidOperationException("The step has no handler for the timers in its state.");
+            if (_step.OnTimer is null) throw new InvalidOperationException(
+                "The step's state contains timers, but the step has no timer handler.");
             _step.OnTimer(_changes, timer.Slot);
             _changes.Keep();
             _failures.Succeeded();
@@ -232,8 +234,8 @@ internal sealed class StreamTask
 
     /// <summary>The key may have state in another partition too, where joins and queries would look for it.</summary>
     private TopologyException Misplaced(ConsumedRecord record) => new(
-        $"Step '{_step.Name}' needs all records of a key in one partition, but the record at offset {record.Offset} of {record.Partition} "
-        + $"belongs in partition {Murmur2.PartitionOf(record.Key, _settings.Partitions)}. Either its producer does not partition by "
-        + "murmur2, which Confluent.Kafka and librdkafka don't by default, or the topic has gained partitions. "
+        $"Step '{_step.Name}' requires all records with the same key to be in one partition, but the record at offset {record.Offset} of "
+        + $"{record.Partition} belongs in partition {Murmur2.PartitionOf(record.Key, _settings.Partitions)}. Either its producer does not "
+        + "partition by murmur2, which Confluent.Kafka and librdkafka don't by default, or the topic has gained partitions. "
         + _step.Topology.RepartitionAdvice(record.Partition.Topic));
 }

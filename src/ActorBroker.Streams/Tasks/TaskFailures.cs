@@ -24,7 +24,7 @@ internal sealed class TaskFailures(Step step, FailurePolicy policy, TaskResults 
     {
         var attempts = (Blocking?.Attempts ?? 0) + 1;
         var position = record.Offset.IsNone
-            ? $"a timer of key '{(RecordKey?)record.Key}'"
+            ? $"a timer for key '{(RecordKey?)record.Key}'"
             : $"offset {record.Offset} of {record.Partition} (key '{(RecordKey?)record.Key}')";
         Blocking = null;
         switch (policy.ActionAfter(attempts))

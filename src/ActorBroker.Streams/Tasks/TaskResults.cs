@@ -69,7 +69,7 @@ internal sealed class TaskResults(Step step, int partition, int maxRequestBytes)
         long size = key.Bytes.Length + (value?.Length ?? 0);
         foreach (var header in headers ?? []) size += HeaderBytes + Encoding.UTF8.GetByteCount(header.Key) + (header.Value?.Length ?? 0);
         if (size > maxRequestBytes - MarginBytes)
-            throw new InvalidDataException($"The key and the value have {size} bytes, and max.request.size is {maxRequestBytes}.");
+            throw new InvalidDataException($"The key and value total {size} bytes, but max.request.size is {maxRequestBytes}.");
     }
 
     /// <param name="timeMs">The event time of the task.</param>
@@ -86,7 +86,8 @@ internal sealed class TaskResults(Step step, int partition, int maxRequestBytes)
     public void AddLate(ConsumedRecord record, long eventTimeMs, long timeMs)
     {
         Late++;
-        var reason = $"Its event time is {RecordView.TimeOf(eventTimeMs):O}, and the step had reached {RecordView.TimeOf(timeMs):O}.";
+        var reason = $"The record's event time is {RecordView.TimeOf(eventTimeMs):O}, but the step had already reached "
+            + $"{RecordView.TimeOf(timeMs):O}.";
         AddLetter(step.Topology.LateTopic, record, FromOrigin(new(DeadLetterReason.Late, reason), record));
     }
 

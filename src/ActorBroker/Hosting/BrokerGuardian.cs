@@ -196,14 +196,15 @@ internal sealed class BrokerGuardian : ReceiveActor, IBrokerActors
             // If the other process is alive, the next registration is refused, and this process exits with the reason.
             other => ControllerStart.Rejoin(
                 parts,
-                $"the metadata have another registration, at {string.Join(", ", other.Endpoints.Select(e => $"{e.Host}:{e.Port}"))}"),
+                "the cluster metadata contains a different registration for it, at "
+                + $"{string.Join(", ", other.Endpoints.Select(e => $"{e.Host}:{e.Port}"))}"),
             parts.LogOf<MetadataFollower>())
         {
             Lease = parts.Metadata.Lease,
             Clock = parts.Clock,
             Time = parts.Environment.Time,
             Voters = [.. parts.Options.Cluster.Voters.Select(v => v.Id)],
-            Unregistered = () => ControllerStart.Rejoin(parts, "it was unregistered while it was away"),
+            Unregistered = () => ControllerStart.Rejoin(parts, "it was unregistered while it was offline"),
             Refused = why => parts.StartFailed.Set(new BrokerConfigException([$"broker.id = {parts.Options.Id}: {why}"])),
             LeaseEnded = () =>
             {

@@ -127,7 +127,7 @@ internal sealed class BrokerHost : IAsyncDisposable
     {
         if (environment.AmqpListener is null && options.Listeners.FirstOrDefault(listener => listener.IsAmqp) is { } amqp)
             throw new BrokerConfigException(
-                [$"listeners: '{amqp.Name}' needs the package ActorBroker.Amqp, and a call of WithAmqp on the broker's options."]);
+                [$"listeners: '{amqp.Name}' requires the ActorBroker.Amqp package and a call to WithAmqp on the broker options."]);
         while (true)
         {
             cancellation.ThrowIfCancellationRequested();
@@ -221,7 +221,7 @@ internal sealed class BrokerHost : IAsyncDisposable
         {
             const string tcp = "akka.remote.dot-netty.tcp";
             var (host, port) = (options.Config.GetString($"{tcp}.hostname"), options.Config.GetString($"{tcp}.port"));
-            throw new IOException($"{tcp}: {host}:{port} can't be opened for other brokers: {error.Message}.", e);
+            throw new IOException($"{tcp}: failed to listen for other brokers on {host}:{port}: {error.Message}.", e);
         }
     }
 

@@ -41,7 +41,7 @@ internal sealed class BrokerJoining(
         if (BrokerConfigs.ClusterId.Of(_options.Settings) is { } wanted && (image.ClusterId.Length > 0 ? image.ClusterId : newId) is var id
             && id != wanted)
             throw new BrokerConfigException(
-                [$"cluster.id = {wanted}: the cluster has the id {id}. Correct this key or CLUSTER_ID, or remove it."]);
+                [$"cluster.id = {wanted}: the actual cluster ID is {id}. Correct or remove this setting (or CLUSTER_ID)."]);
         if (ObsoleteState.ProblemWith(image) is { } obsolete)
             throw new LogStorageException(LogStorageFailure.Directory, _options.Logs.Directories[0], obsolete);
         if (image.ClusterId.Length == 0) ControllerStorage.CheckIsNew(parts.Directories);
@@ -60,7 +60,7 @@ internal sealed class BrokerJoining(
     {
         if (found == cluster) return;
         throw new LogStorageException(LogStorageFailure.Directory, _options.Logs.Directories[0],
-            $"The data directories belong to cluster {found}, and the controller's journal to cluster {cluster}. Correct log.dirs.");
+            $"The data directories belong to cluster {found}, but the controller journal belongs to cluster {cluster}. Correct log.dirs.");
     }
 
     private async Task<ControllerCommand.RegisterBroker.Answer> RegisterAsync(
@@ -114,11 +114,11 @@ internal sealed class BrokerJoining(
         var first = await Task.WhenAny(task, failed, stopped).ConfigureAwait(false);
         if (first == task) return await task.ConfigureAwait(false);
         if (first == stopped)
-            throw new OperationCanceledException("The broker was stopped before it was ready; its log says why.");
+            throw new OperationCanceledException("The broker stopped before it was ready. See the broker log for details.");
         var cause = await failed.ConfigureAwait(false);
         if (cause is BrokerConfigException) throw cause;
         var folder = ControllerStorage.FolderIn(parts.Environment.Files, parts.Directories);
         throw new LogStorageException(
-            LogStorageFailure.InputOutput, folder, $"The controller's journal in {folder} can't be read: {cause.Message}", cause);
+            LogStorageFailure.InputOutput, folder, $"Failed to read the controller journal in {folder}: {cause.Message}", cause);
     }
 }

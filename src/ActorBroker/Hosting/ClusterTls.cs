@@ -37,7 +37,7 @@ internal static class ClusterTls
         }
         catch (Exception e) when (e is FormatException or CryptographicException or IOException or UnauthorizedAccessException)
         {
-            throw new BrokerConfigException([$"{Akka}.enable-ssl needs certificates: {e.Message}"]);
+            throw new BrokerConfigException([$"{Akka}.enable-ssl requires certificates: {e.Message}"]);
         }
     }
 }

@@ -50,7 +50,7 @@ internal sealed class ControlledShutdown(BrokerParts parts, IController controll
         {
             if (without > parts.Options.Cluster.QuorumElectionTimeout)
             {
-                Log.StopsAsLeader(log, parts.Options.Id, "it reaches no controller.");
+                Log.StopsAsLeader(log, parts.Options.Id, "no controller is reachable.");
                 return false;
             }
             await Task.WhenAny(task, Task.Delay(CheckInterval, parts.Environment.Time)).ConfigureAwait(false);

@@ -36,24 +36,23 @@ internal static class ControllerStorage
         var (single, quorum) = (Path.Combine(folder, Journal), Path.Combine(folder, Quorum));
         if (!isClustered && files.DirectoryExists(quorum))
             throw new LogStorageException(LogStorageFailure.Directory, folder,
-                $"{folder} has the metadata of a cluster (akka.actor.provider = cluster), which does not fit this broker's configuration. "
-                + "Correct the configuration or log.dirs.");
+                $"{folder} contains metadata for a cluster (akka.actor.provider = cluster), which does not match this broker's "
+                + "configuration. Correct the configuration or log.dirs.");
         if (isClustered && files.DirectoryExists(single))
         {
             // With other voters in the list, several single brokers would each continue as a separate cluster.
             if (options.Cluster.Voters is not [var only] || only.Id != options.Id || files.DirectoryExists(quorum))
                 throw new LogStorageException(LogStorageFailure.Directory, folder,
-                    $"{folder} has the metadata of a single broker, which can't join another cluster. Correct the "
-                    + "configuration or log.dirs. "
-                    + $"To grow a cluster from this broker, start it with only itself in controller.quorum.voters "
+                    $"{folder} contains metadata for a standalone broker, which can't join another cluster. Correct the configuration or "
+                    + "log.dirs. To grow a cluster from this broker, start it with only itself in controller.quorum.voters "
                     + $"({options.Id}@HOST:PORT), start the others with empty directories, and run: actorbroker cluster add-voter");
             files.RenameDirectory(single, quorum);
             files.FlushDirectory(folder);
         }
         if (!isClustered && MayBeLost(files, folder, directories))
             throw new LogStorageException(LogStorageFailure.Directory, folder,
-                $"None of the working data directories has the broker's metadata ({Folder}). Repair the failed directory "
-                + "(see the log), or remove it from log.dirs if it never had them.");
+                $"None of the healthy data directories contains the broker's metadata ({Folder}). Repair the failed directory (see the "
+                + "log), or remove it from log.dirs if it never held the metadata.");
         // In a cluster, other brokers may have the metadata. The same check follows when the controller has answered.
         if (!isClustered && !files.DirectoryExists(folder)) CheckIsNew(directories);
     }
@@ -64,9 +63,9 @@ internal static class ControllerStorage
     {
         if (directories.All.SelectMany(d => d.Found).FirstOrDefault() is not { } orphan) return;
         throw new LogStorageException(LogStorageFailure.Directory, orphan.Directory,
-            $"{orphan.Directory} has a partition, but no data directory has a {Folder} with its topic. Was a directory removed from "
-            + "log.dirs, or were files deleted? Correct log.dirs, restore "
-            + $"{Folder}, or move the partitions to another place.");
+            $"{orphan.Directory} contains a partition, but no data directory has a {Folder} that lists its topic. A directory may have "
+            + $"been removed from log.dirs, or files may have been deleted. Correct log.dirs, restore {Folder}, or move the partitions "
+            + "elsewhere.");
     }
 
     /// <summary>Checks that the cluster knows at least one topic of an unknown broker. After the loss of all journals, a node without
@@ -77,8 +76,8 @@ internal static class ControllerStorage
         var found = directories.All.SelectMany(d => d.Found).ToList();
         if (found.Count == 0 || found.Exists(partition => image.Topic(partition.TopicId) is not null)) return;
         throw new LogStorageException(LogStorageFailure.Directory, found[0].Directory,
-            $"{found[0].Directory} has a partition, but the cluster knows neither this broker nor any of its topics. Did the voters lose "
-            + $"their disks? Restore their {Folder}, or empty this broker's data directories to join as a new broker.");
+            $"{found[0].Directory} contains a partition, but the cluster has no record of this broker or any of its topics. The voters may "
+            + $"have lost their disks. Restore their {Folder}, or empty this broker's data directories to join as a new broker.");
     }
 
     /// <summary>The folder of the voter's journal.</summary>

@@ -86,10 +86,10 @@ internal sealed class KafkaListeners : IKafkaListeners
             foreach (var (_, listener) in bound) listener.DisposeAsync().AsTask().GetAwaiter().GetResult();
             var failed = options.Listeners[bound.Count];
             if (e is not SocketException)
-                throw new IOException($"The certificates of the listener {failed.Name} can't be read: {e.Message}", e);
+                throw new IOException($"Failed to load the certificates for listener {failed.Name}: {e.Message}", e);
             throw new IOException(
-                $"listeners: {failed.Name}://{failed.Host}:{failed.Port} can't be opened: {e.Message}. "
-                + "Set another address by listeners, or by --listen of actorbroker serve.", e);
+                $"listeners: failed to listen on {failed.Name}://{failed.Host}:{failed.Port}: {e.Message}. Choose a different address with "
+                + "the listeners setting or 'actorbroker serve --listen'.", e);
         }
 
         IClientListener Bind(ListenerOptions listener)

@@ -11,31 +11,32 @@ internal static partial class Log
     [LoggerMessage(5002, LogLevel.Information, "Broker {Broker} of cluster {Cluster} is ready on {Address} after {ElapsedMs} ms")]
     public static partial void Ready(ILogger log, Protocol.BrokerId broker, string cluster, string address, long elapsedMs);
 
-    [LoggerMessage(5003, LogLevel.Information, "Broker {Broker} stops")]
+    [LoggerMessage(5003, LogLevel.Information, "Broker {Broker} is shutting down")]
     public static partial void Stopping(ILogger log, Protocol.BrokerId broker);
 
     [LoggerMessage(5004, LogLevel.Information, "Broker {Broker} has stopped")]
     public static partial void Stopped(ILogger log, Protocol.BrokerId broker);
 
-    [LoggerMessage(5005, LogLevel.Critical, "{Part} has failed. The broker stops")]
+    [LoggerMessage(5005, LogLevel.Critical, "{Part} has failed; shutting down the broker")]
     public static partial void PartFailed(ILogger log, ActorPath part);
 
-    [LoggerMessage(5006, LogLevel.Warning, "Replicas did not close their logs in time. The next start recovers the logs")]
+    [LoggerMessage(5006, LogLevel.Warning,
+        "Timed out waiting for replicas to close their logs. The logs will be recovered on the next startup")]
     public static partial void ReplicasStayOpen(ILogger log);
 
-    [LoggerMessage(5008, LogLevel.Warning, "Another process is registered as broker {Broker}. Waiting up to {Timeout} for its end")]
+    [LoggerMessage(5008, LogLevel.Warning, "Another process is registered as broker {Broker}. Waiting up to {Timeout} for it to exit")]
     public static partial void WaitsForOtherProcess(ILogger log, Protocol.BrokerId broker, TimeSpan timeout);
 
-    [LoggerMessage(5009, LogLevel.Information, "Broker {Broker} still leads {Partitions} partitions that others could lead")]
+    [LoggerMessage(5009, LogLevel.Information, "Broker {Broker} still leads {Partitions} partition(s) that other brokers could take over")]
     public static partial void StillLeads(ILogger log, Protocol.BrokerId broker, int partitions);
 
-    [LoggerMessage(5011, LogLevel.Warning, "Broker {Broker} joins the cluster again with a new actor system, because {Reason}")]
+    [LoggerMessage(5011, LogLevel.Warning, "Broker {Broker} is rejoining the cluster with a new actor system because {Reason}")]
     public static partial void Rejoins(ILogger log, Protocol.BrokerId broker, string reason);
 
-    [LoggerMessage(5090, LogLevel.Critical, "Broker {Broker} can't join the cluster again, and stops")]
+    [LoggerMessage(5090, LogLevel.Critical, "Broker {Broker} can't rejoin the cluster; shutting down")]
     public static partial void RejoinFailed(ILogger log, Exception cause, Protocol.BrokerId broker);
 
-    [LoggerMessage(5091, LogLevel.Error, "Broker {Broker} can't join the cluster again yet: {Reason}")]
+    [LoggerMessage(5091, LogLevel.Error, "Broker {Broker} can't rejoin the cluster yet: {Reason}")]
     public static partial void RejoinWaits(ILogger log, Protocol.BrokerId broker, string reason);
 
     [LoggerMessage(5092, LogLevel.Warning,
@@ -44,15 +45,14 @@ internal static partial class Log
     public static partial void WaitsForDns(ILogger log, string host);
 
     [LoggerMessage(5012, LogLevel.Error,
-        "Broker {Broker} does not vote in the metadata quorum, because its copy of the journal may be in a data directory that has "
-        + "failed")]
+        "Broker {Broker} will not vote in the metadata quorum because its copy of the journal may be in a data directory that has failed")]
     public static partial void VoterNotStarted(ILogger log, Protocol.BrokerId broker);
 
-    [LoggerMessage(5010, LogLevel.Warning, "Broker {Broker} stops although it still leads partitions: {Reason}")]
+    [LoggerMessage(5010, LogLevel.Warning, "Broker {Broker} is shutting down while still leading partitions: {Reason}")]
     public static partial void StopsAsLeader(ILogger log, Protocol.BrokerId broker, string reason);
 
     [LoggerMessage(5013, LogLevel.Warning,
-        "There is no user who could log in at listener {Listener}. Set sasl.users.NAME=PASSWORD for the first one, "
-        + "or create users through another listener")]
+        "No users are configured for listener {Listener}. Set sasl.users.NAME=PASSWORD to add the first user, or create users through "
+        + "another listener")]
     public static partial void NoUsers(ILogger log, string listener);
 }

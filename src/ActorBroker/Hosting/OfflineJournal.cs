@@ -31,7 +31,7 @@ internal sealed class OfflineJournal : IDisposable
     public static OfflineJournal Open(
         ILogFileSystem files, IReadOnlyList<string> directories, IEnumerable<BrokerId> intact, TimeProvider time)
     {
-        var none = $"{string.Join(", ", directories)} has no journal of a cluster's controller. Give the data directories of a voter.";
+        var none = $"No cluster controller journal found in {string.Join(", ", directories)}. Specify the data directories of a voter.";
         var directory = directories.FirstOrDefault(d => files.DirectoryExists(JournalIn(d))) ?? throw new InvalidDataException(none);
         var broker = DirectoryOwnership.IdentityOf(files, directory)?.Broker ?? throw new InvalidDataException(none);
         var store = VoterStore.Open(
@@ -46,7 +46,7 @@ internal sealed class OfflineJournal : IDisposable
         }
         catch (WireException e)
         {
-            throw new InvalidDataException($"The controller's journal in {directory} can't be read: {e.Message}", e);
+            throw new InvalidDataException($"Failed to read the controller journal in {directory}: {e.Message}", e);
         }
         finally
         {

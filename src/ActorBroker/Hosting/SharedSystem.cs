@@ -38,14 +38,15 @@ internal sealed class SharedSystem : BrokerSystem
     {
         if (options.Cluster.IsClustered)
             throw new BrokerConfigException(
-                ["akka.actor.provider = cluster: a broker in a program's own actor system can't belong to a cluster of brokers."]);
+                ["akka.actor.provider = cluster: a broker that shares the application's actor system can't join a broker cluster."]);
         if (system.Settings.SerializeAllMessages)
             throw new BrokerConfigException(
-                ["akka.actor.serialize-messages = on: a broker's messages can't be serialized. Give it no ActorSystem."]);
+                ["akka.actor.serialize-messages = on: broker messages can't be serialized. Leave ActorSystem unset in the broker "
+                    + "options."]);
         var slot = SharedSystemBroker.Get(system);
         var shared = new SharedSystem(system, slot, slot.NextName());
         if (!slot.TryTake(shared))
-            throw new BrokerConfigException([$"The actor system {system.Name} already has a broker. Dispose it first."]);
+            throw new BrokerConfigException([$"Actor system '{system.Name}' already hosts a broker. Dispose that broker first."]);
         system.Settings.InjectTopLevelFallback(PartFor(ReplicaDispatchers.ConfigOf(options.Logs).WithFallback(options.Config)));
         return shared;
     }

@@ -24,5 +24,5 @@ internal sealed class UnboundSerializer : Serializer
 
     /// <exception cref="SerializationException">It is always thrown.</exception>
     public override object FromBinary(byte[] bytes, Type type) =>
-        throw new SerializationException("Messages in JSON are not accepted.");
+        throw new SerializationException("JSON messages are not accepted.");
 }

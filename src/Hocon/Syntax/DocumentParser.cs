@@ -55,7 +55,7 @@ internal sealed class DocumentParser
         }
 
         SkipBlank();
-        return _token.Kind == TokenKind.End ? root : throw Unexpected("after the root's closing bracket nothing may follow");
+        return _token.Kind == TokenKind.End ? root : throw Unexpected("expected nothing after the root's closing bracket");
     }
 
     /// <summary>Parses the fields and the token after them.</summary>
@@ -89,7 +89,7 @@ internal sealed class DocumentParser
 
         if (!separated && _token.Kind != end)
             throw Unexpected(end == TokenKind.ArrayEnd
-                ? "expected a comma, a new line or ]" : "expected a comma, a new line or the end of the object");
+                ? "expected a comma, a newline or ]" : "expected a comma, a newline or the end of the object");
     }
 
     private void Member(DraftObject members)
@@ -205,7 +205,7 @@ internal sealed class DocumentParser
         var include = IncludeStatement.Parse(line, origin);
         if (_includes >= Limits.IncludeDepth)
             throw new HoconParserException(origin,
-                $"'{include.Name}' is nested in {Limits.IncludeDepth} other includes; do they include each other?");
+                $"'{include.Name}' is nested in {Limits.IncludeDepth} other includes; check for a circular include");
 
         switch (_load(include))
         {
@@ -223,7 +223,7 @@ internal sealed class DocumentParser
     private void Enter(int levels, Origin origin)
     {
         if ((_depth += levels) > Limits.WrittenDepth)
-            throw new HoconParserException(origin, $"nested more than {Limits.WrittenDepth} deep");
+            throw new HoconParserException(origin, $"nested more than {Limits.WrittenDepth} levels deep");
     }
 
     private Token Take()

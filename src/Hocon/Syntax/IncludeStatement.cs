@@ -38,7 +38,7 @@ internal static class IncludeStatement
         };
         if (kind is null || string.IsNullOrEmpty(name))
             throw new HoconParserException(origin,
-                "include takes a quoted name, or file(\"...\"), url(\"...\"), classpath(\"...\"), each also in required(...)");
+                "include takes a quoted name, or file(\"...\"), url(\"...\"), classpath(\"...\"), optionally wrapped in required(...)");
         return new Include(kind.Value, RelativeTo(origin.Source, kind.Value, name), required, origin);
     }
 

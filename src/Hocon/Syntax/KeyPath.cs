@@ -56,7 +56,7 @@ internal static class KeyPath
             var text = quoted ? name.ToString() : name.ToString().Trim();
             if (text.Length == 0 && !quoted)
                 throw new HoconParserException(
-                    origin, "a key has no name before, between or after its dots; an empty name is written \"\"");
+                    origin, "a key has a leading, trailing or repeated dot; use \"\" for an empty path element");
             names.Add(text);
             name.Clear();
             quoted = false;
@@ -73,7 +73,7 @@ internal static class KeyPath
     {
         for (var i = 0; i < names.Length; i++)
             if ((names[i] = names[i].Trim()).Length == 0)
-                throw new HoconParserException(origin, $"the path '{path}' has an empty name");
+                throw new HoconParserException(origin, $"path '{path}' contains an empty element");
         return names;
     }
 }

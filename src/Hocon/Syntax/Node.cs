@@ -15,7 +15,7 @@ internal abstract class Node
         Height = parts.Count == 0 ? 1 : parts.Max(part => part.Height) + 1;
         _size = parts.Sum(part => part._size) + ownSize + 1;
         if (Height > Limits.ResolvedDepth)
-            throw new HoconParserException(origin, $"objects and lists are nested more than {Limits.ResolvedDepth} deep");
+            throw new HoconParserException(origin, $"objects and lists are nested more than {Limits.ResolvedDepth} levels deep");
         if (_size > Limits.Expansion)
             throw new HoconParserException(origin, $"substitutions expand the document to more than {Limits.Expansion} elements");
     }

@@ -112,7 +112,7 @@ internal sealed class Resolver(Draft root, Func<string, string?> environment)
         return reference.Optional
             ? null
             : throw new HoconParserException(reference.Origin,
-                $"{reference} was not found: there is no such key (or only the key itself), and no environment variable of that name");
+                $"could not resolve {reference}: no other key or environment variable has that name");
     }
 
     /// <summary>Finds a path and resolves only the fields on it, so that an object can refer to its own fields.</summary>
@@ -182,7 +182,7 @@ internal sealed class Resolver(Draft root, Func<string, string?> environment)
         if (solid.TrueForAll(p => p is Scalar))
             return JoinText(parts, concat.Origin);
         throw new HoconParserException(concat.Origin,
-            $"{solid[0].Kind} and {solid.Find(p => p.GetType() != solid[0].GetType())!.Kind} can't be joined into one value");
+            $"{solid[0].Kind} and {solid.Find(p => p.GetType() != solid[0].GetType())!.Kind} can't be concatenated");
     }
 
     private static bool IsSpace(Node node) => node is Scalar { Quoted: false } text && string.IsNullOrWhiteSpace(text.Text);

@@ -100,7 +100,7 @@ internal sealed class Scanner(string text, string? source)
         _at += 3;
         var start = _at;
         var end = text.IndexOf("\"\"\"", _at, StringComparison.Ordinal);
-        if (end < 0) throw new HoconParserException(origin, "the text after \"\"\" has no closing \"\"\"");
+        if (end < 0) throw new HoconParserException(origin, "multiline string is missing its closing \"\"\"");
         while (end + 3 < text.Length && text[end + 3] == '"') end++; // Additional quotes before the closing three belong to the text.
         for (; _at < end + 3;)
             if (text[_at++] == '\n') StartLine();
@@ -124,7 +124,7 @@ internal sealed class Scanner(string text, string? source)
                 case '\n':
                 case '\0' when _at >= text.Length:
                     throw new HoconParserException(
-                        origin, "the quote is not closed on its line; text over several lines takes \"\"\"");
+                        origin, "missing closing quote; use \"\"\" for multiline strings");
                 case var c:
                     value.Append(c);
                     break;

@@ -19,7 +19,7 @@ namespace ActorBroker.Tests.Actors.Controller;
 /// the next id is the number of changes that a controller has.</summary>
 public class ControllerJournalTests : TestKit
 {
-    private const string VotesAgain = "The controller's journal can be written in 3 again";
+    private const string VotesAgain = "The controller journal in 3 is writable again";
     private const int MaxEntryBytes = 10_000;
 
     private static readonly ImmutableArray<BrokerId> Voters = [new(1), new(2), new(3)];
@@ -121,7 +121,7 @@ public class ControllerJournalTests : TestKit
         Allocate(Start(1));
         var second = Start(2);
         Allocate(second);
-        AwaitCondition(() => _log.Has("Broker 2 has taken over as controller"), Patience, Often);
+        AwaitCondition(() => _log.Has("Broker 2 has become controller"), Patience, Often);
         Allocate(second);
     }
 
@@ -164,7 +164,7 @@ public class ControllerJournalTests : TestKit
         _files.MakeUnreadable("3/quorum-state", 0..1);
         StartVoter(Voters[2]);
         Allocate(controller);
-        AwaitCondition(() => _log.Has("this voter gets it from the others"), Patience, Often);
+        AwaitCondition(() => _log.Has("it will be replicated from the other voters"), Patience, Often);
     }
 
     [Fact]
@@ -218,7 +218,7 @@ public class ControllerJournalTests : TestKit
         StartVoter(Voters[2]);
         Allocate(controller);
         AwaitCondition(() => _log.Count(VotesOf(3)) > votes, Patience, Often);
-        Assert.True(_log.Has("can't be read, and was renamed"));
+        Assert.True(_log.Has("is unreadable and was renamed"));
         StopVoter(Voters[1]);
         Allocate(controller);
         Stop(controller);
@@ -238,7 +238,7 @@ public class ControllerJournalTests : TestKit
             StartVoter(voter);
         }
         controller = Start(1);
-        AwaitCondition(() => _log.Has("3 has set its corrupt journal aside"), Patience, Often);
+        AwaitCondition(() => _log.Has("3 has quarantined its corrupt journal"), Patience, Often);
         Stop(controller);
 
         var warnings = _log.Count("No controller was elected");
@@ -264,7 +264,7 @@ public class ControllerJournalTests : TestKit
         StartVoter(Voters[1]);
         StopVoter(Voters[2]);
         Allocate(Start(1));
-        Assert.False(_log.Has("can't be read"));
+        Assert.False(_log.Has("is unreadable"));
     }
 
     [Fact]
@@ -286,7 +286,7 @@ public class ControllerJournalTests : TestKit
         disk.FreeBytes = 10;
         Allocate(controller, 2);
         AwaitCondition(() => writes >= 3, Patience, Often);
-        Assert.Equal(1, _log.Count("There is no room for the controller's journal in 3")); // Not at each attempt.
+        Assert.Equal(1, _log.Count("No space left for the controller journal in 3")); // Not at each attempt.
         Assert.False(_log.Has("   at ") || _log.Has("recovered"));
 
         disk.FreeBytes = long.MaxValue;
@@ -358,7 +358,7 @@ public class ControllerJournalTests : TestKit
         _files.RenameDirectory("other-2", "2");
         StartVoter(Voters[1]);
         Allocate(controller);
-        AwaitCondition(() => _log.Has("Voter 2 has the journal of another cluster's controller"), Patience, Often);
+        AwaitCondition(() => _log.Has("Ignoring voter 2 because its controller journal belongs to another cluster"), Patience, Often);
         Stop(controller);
         Allocate(Start(3));
     }
@@ -422,7 +422,7 @@ public class ControllerJournalTests : TestKit
             TimeProvider.System, _log)),
         $"voter-{id}-{Interlocked.Increment(ref _unique)}");
 
-    private static string VotesOf(int voter) => $"Voter {voter} has all committed changes";
+    private static string VotesOf(int voter) => $"Voter {voter} has stored all committed changes";
 
     private void StopVoter(BrokerId id) => Stop(_voters[id]);
 

@@ -130,7 +130,7 @@ public sealed class DamagedJournalTests() : TestKit(
         files.FreeBytes = long.MaxValue;
         time.Advance(DiskBackoff.LongestPause);
         Assert.True(RequestVote(voter) is { HasLostJournal: true });
-        Assert.Equal(1, log.Count("Voter with an empty disk"));
+        Assert.Equal(1, log.Count("Voter starting with an empty controller journal"));
     }
 
     /// <summary>On a full disk, the flushed mark is deleted instead of lowered. The log must still count as flushed.</summary>

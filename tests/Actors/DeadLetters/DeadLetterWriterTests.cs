@@ -63,7 +63,7 @@ public sealed class DeadLetterWriterTests : TestKit
             while (_retries < attempt) Deliver(writer);
         }
 
-        Assert.Equal(5, _log.Count("Dead letters of sink 's' in jobs-0 can't be stored in topic 'dead': the topic does not exist"));
+        Assert.Equal(5, _log.Count("Failed to store dead letters from sink 's' in jobs-0 in topic 'dead': the topic does not exist"));
         Assert.Equal((1, 60), (Metric("letters_waiting"), Metric("failures_total")));
     }
 
@@ -118,7 +118,7 @@ public sealed class DeadLetterWriterTests : TestKit
         Write(writer, 7);
         Deliver(writer);
         Assert.Equal((DeadLetterOutcome.Dropped, true), (Assert.Single(_results).Outcome, writer.HasRoom));
-        Assert.True(_log.Has("Dropped 1 dead letters of sink 's'"));
+        Assert.True(_log.Has("Dropped 1 dead letter(s) from sink 's'"));
     }
 
     [Fact]
@@ -131,7 +131,7 @@ public sealed class DeadLetterWriterTests : TestKit
         }
 
         Assert.Equal((3, 0), (Metric("lost_total"), Metric("letters_waiting")));
-        Assert.True(_log.Has("Lost 3 records of sink 's' in jobs-0 before their dead letters were stored: retention deleted them"));
+        Assert.True(_log.Has("Lost 3 record(s) from sink 's' in jobs-0 before they could be dead-lettered: retention deleted them"));
     }
 
     [Theory]

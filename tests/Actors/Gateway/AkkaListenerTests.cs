@@ -48,8 +48,8 @@ public sealed class AkkaListenerTests(GatewayFixture fixture)
     {
         using var stranger = await ConnectAsync(
             fixture.Port, Hello, Tell(GatewaySerializer.Id, "produce2", new byte[30]), Tell(GatewaySerializer.Id, "produce1", [1]));
-        Assert.True(await ReceivesAsync(stranger, "knows no such request"));
-        Assert.True(await ReceivesAsync(stranger, "can't be read"));
+        Assert.True(await ReceivesAsync(stranger, "does not support the request type"));
+        Assert.True(await ReceivesAsync(stranger, "Failed to deserialize"));
     }
 
     [Fact]

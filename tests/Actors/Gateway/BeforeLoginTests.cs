@@ -50,9 +50,9 @@ public sealed class BeforeLoginTests(GatewayFixture fixture)
         }
         var early = Enumerable.Repeat(Tell(new InitProducer()), 100);
         using var user = await ConnectAsync(port, [Hello, .. early, Tell(new Login("alice", "secret")), large]);
-        Assert.True(await ReceivesAsync(user, "knows no such request"));
+        Assert.True(await ReceivesAsync(user, "does not support the request type"));
         using var anonymous = await ConnectAsync(fixture.Port, Hello, large);
-        Assert.True(await ReceivesAsync(anonymous, "knows no such request"));
+        Assert.True(await ReceivesAsync(anonymous, "does not support the request type"));
     }
 
     private sealed class UnreadStream(byte[] input) : MemoryStream(input)

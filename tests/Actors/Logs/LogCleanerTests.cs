@@ -142,10 +142,10 @@ public sealed class LogCleanerTests : ReplicaTest
         foreach (var minutes in new[] { 5, 10, 20, 40, 80, 160, 320, 640, 1280, 1440 })
         {
             var delay = TimeSpan.FromMinutes(minutes);
-            await UntilAsync(() => lines.Has($"tries again after {delay}"));
+            await UntilAsync(() => lines.Has($"retrying in {delay}"));
             clock.Now += delay;
         }
-        await UntilAsync(() => lines.Count($"tries again after {TimeSpan.FromDays(1)}") == 2);
+        await UntilAsync(() => lines.Count($"retrying in {TimeSpan.FromDays(1)}") == 2);
     }
 
     [Fact]

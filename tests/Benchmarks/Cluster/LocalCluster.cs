@@ -11,7 +11,7 @@ namespace ActorBroker.Tests.Benchmarks.Cluster;
 /// <c>hocon/cluster.conf</c> in a temporary folder.</summary>
 internal sealed class LocalCluster : IAsyncDisposable
 {
-    private const string ControllerStarts = "Controller starts at metadata version";
+    private const string ControllerStarts = "Controller starting at metadata version";
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("actorbroker-cluster-");
     private readonly Dictionary<string, string> _environment = [];

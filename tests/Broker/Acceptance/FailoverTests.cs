@@ -33,7 +33,7 @@ public sealed class FailoverTests
         Assert.Equal(ErrorCode.NotEnoughReplicas, await last.ErrorOfProduceAsync("strict", 0, TestBatch.Of("refused")));
         await last.ProduceAsync("lax", 0, "after");
         Assert.Equal(["before", "after"], await last.ReadValuesAsync("lax", 0));
-        await cluster.LogOf(5).UntilAsync("lax-0: of 3 replicas only this one is in sync, so acks=all promises no more than acks=1");
+        await cluster.LogOf(5).UntilAsync("lax-0: only 1 of 3 replicas is in sync, so acks=all is no safer than acks=1");
     }
 
     /// <summary>The topic requires all three replicas to be in sync.</summary>

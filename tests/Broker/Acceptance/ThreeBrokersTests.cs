@@ -171,14 +171,15 @@ public sealed class ThreeBrokersTests(ThreeBrokers brokers) : IClassFixture<Thre
             Assert.Equal(oldest, (await client.AskAsync(new DescribeClusterRequest())).ControllerId.Value);
         }
         foreach (var id in ThreeBrokers.Ids)
-            Assert.Equal(id == oldest, brokers.Cluster.LogOf(id).Has("Controller starts at metadata version"));
+            Assert.Equal(id == oldest, brokers.Cluster.LogOf(id).Has("Controller starting at metadata version"));
     }
 
     [Fact]
     public async Task The_controller_logs_the_registration_of_brokers()
     {
         var log = brokers.Cluster.LogOf(brokers.Cluster.ControllerId());
-        foreach (var id in ThreeBrokers.Ids) await log.UntilAsync($"Broker {id} is reachable and has caught up; it may lead");
+        foreach (var id in ThreeBrokers.Ids) await log.UntilAsync(
+            $"Broker {id} is reachable and has caught up; it is now eligible for leadership");
     }
 
     [Fact]

@@ -30,7 +30,7 @@ public sealed class ExchangeClusterTests
 
     [Theory]
     [InlineData("down-0 has no leader", 3)]
-    [InlineData("down-0 has too few replicas in sync", 1, 3)]
+    [InlineData("down-0 has too few in-sync replicas", 1, 3)]
     public async Task While_a_bound_topic_takes_no_records_the_others_get_no_attempts(string problem, params int[] replicas)
     {
         await using var cluster = await BrokerCluster.StartAsync(

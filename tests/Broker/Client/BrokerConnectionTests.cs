@@ -99,7 +99,7 @@ public sealed class BrokerConnectionTests
         broker.OnRaw(ApiKey.ApiVersions, frame => [.. frame.Span.Slice(4, 4), 0, 0, 0x7F, 0xFF, 0xFF, 0xFF]);
         await using var client = new KafkaClient(broker.ClientOptions);
         var error = await Assert.ThrowsAsync<InvalidDataException>(() => client.RefreshAsync([], None));
-        Assert.Contains("does not speak Kafka's protocol", error.Message, StringComparison.Ordinal);
+        Assert.Contains("does not speak the Kafka protocol", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -112,7 +112,7 @@ public sealed class BrokerConnectionTests
         using var connection = await web.AcceptSocketAsync();
         await connection.SendAsync("HTTP/1.1 400 Bad Request\r\n"u8.ToArray());
         var error = await Assert.ThrowsAsync<InvalidDataException>(() => refreshing);
-        Assert.Contains("does not speak Kafka's protocol", error.Message, StringComparison.Ordinal);
+        Assert.Contains("does not speak the Kafka protocol", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -195,7 +195,7 @@ public sealed class BrokerConnectionTests
         await using var client = new KafkaClient(broker.ClientOptions with { IsCommand = true, RetryTimeout = TimeSpan.FromHours(1) });
         var error = await Assert.ThrowsAnyAsync<IOException>(
             () => Retry.RunAsync(client.Options, token => client.RefreshAsync(null, token), None).WaitAsync(TimeSpan.FromMinutes(1)));
-        Assert.Contains("need a login", error.Message, StringComparison.Ordinal);
+        Assert.Contains("SASL authentication", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]

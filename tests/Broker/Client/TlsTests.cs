@@ -37,9 +37,9 @@ public sealed class TlsTests : IDisposable
     [Theory]
     [InlineData("SSL", "SSL", "127.0.0.2", null, "RemoteCertificateNameMismatch")]
     [InlineData("SSL", "SSL", "localhost", "other", "certificate chain")]
-    [InlineData("SSL", "PLAINTEXT", "localhost", null, "Does it use TLS")]
-    [InlineData("PLAINTEXT", "SSL", "localhost", null, "Does this listener use TLS")]
-    [InlineData("SSL", "SSL", "localhost", "required", "need a certificate")]
+    [InlineData("SSL", "PLAINTEXT", "localhost", null, "whether the listener requires TLS")]
+    [InlineData("PLAINTEXT", "SSL", "localhost", null, "Check that the listener uses TLS")]
+    [InlineData("SSL", "SSL", "localhost", "required", "or a client certificate")]
     public async Task A_connection_that_can_not_be_encrypted_fails_at_once_with_the_reason(
         string listener, string client, string host, string? problem, string reason)
     {

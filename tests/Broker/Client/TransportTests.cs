@@ -171,7 +171,7 @@ public sealed class TransportTests
     {
         await using var broker = await StartAsync(protocol: "AKKA");
         var wrong = await Assert.ThrowsAnyAsync<IOException>(() => ActorBrokerClient.ConnectAsync($"{Address}"));
-        Assert.Contains("by default 9092", wrong.Message, StringComparison.Ordinal);
+        Assert.Contains("9092 by default", wrong.Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -180,7 +180,7 @@ public sealed class TransportTests
     public async Task An_address_of_Akka_Remote_is_refused_with_the_address_to_use(string servers)
     {
         var wrong = await Assert.ThrowsAsync<ClientConfigException>(() => ActorBrokerClient.ConnectAsync(servers));
-        Assert.Contains("Kafka's protocol, such as localhost:9092", wrong.Message, StringComparison.Ordinal);
+        Assert.Contains("Kafka listener addresses, such as localhost:9092", wrong.Message, StringComparison.Ordinal);
     }
 
     private Task<EmbeddedBroker> StartAsync(string? folder = null, string protocol = "PLAINTEXT") => EmbeddedBroker.StartAsync(new()

@@ -112,7 +112,7 @@ public sealed class AdminApisTests : IAsyncLifetime
 
         var id = await DescribeAsync(ConfigResourceType.Broker, "0", "broker.id");
         Assert.Equal(("0", ConfigSource.DefaultConfig, true), (id.Value, id.ConfigSource, id.ReadOnly));
-        Assert.StartsWith("Id of this broker", id.Documentation, StringComparison.Ordinal);
+        Assert.StartsWith("The broker ID", id.Documentation, StringComparison.Ordinal);
 
         var missing = await _client.AskAsync(
             new DescribeConfigsRequest(
@@ -142,7 +142,7 @@ public sealed class AdminApisTests : IAsyncLifetime
         var refused = Assert.Single((await _client.AskAsync(new IncrementalAlterConfigsRequest(
             [new(ConfigResourceType.Topic, "t", [new("retention.ms", ConfigOperation.Set, "soon")])]))).Responses);
         Assert.Equal(ErrorCode.InvalidConfig, refused.ErrorCode);
-        Assert.Contains("allowed is", refused.ErrorMessage, StringComparison.Ordinal);
+        Assert.Contains(". Expected ", refused.ErrorMessage, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -23,7 +23,7 @@ public sealed class ClusterFaultTests
         var refused = await Assert.ThrowsAsync<BrokerConfigException>(() => cluster.StartRivalAsync(1))
             .WaitAsync(BrokerCluster.Patience);
         Assert.Contains("broker.id = 1", refused.Message, StringComparison.Ordinal);
-        Assert.Contains("Another process is broker 1", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("Another process is already registered as broker 1", refused.Message, StringComparison.Ordinal);
         await cluster.LogOf(1).UntilAsync("the registration: DuplicateBrokerRegistration");
         Assert.Equal(1, cluster[1].Host.Metadata.Current.Brokers[new BrokerId(1)].Epoch);
         using var client = await TestKafkaClient.ConnectAsync(cluster[1]);
@@ -65,7 +65,7 @@ public sealed class ClusterFaultTests
         await cluster.StopAsync(1);
         cluster.DiskOf(1).DeleteDirectory("data/__cluster_metadata");
         var refused = await Assert.ThrowsAsync<LogStorageException>(() => cluster.StartOneAsync(1)).WaitAsync(BrokerCluster.Patience);
-        Assert.Contains("has a partition", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("contains a partition", refused.Message, StringComparison.Ordinal);
         Assert.True(cluster.DiskOf(1).DirectoryExists("data/t-0"));
     }
 
@@ -79,9 +79,9 @@ public sealed class ClusterFaultTests
         cluster.ReplaceDisk(3, new InMemoryFileSystem(TimeProvider.System));
         cluster.LogOf(3).Clear(); // The first process began with an empty disk too.
         await cluster.StartOneAsync(3).WaitAsync(BrokerCluster.Patience);
-        await cluster.LogOf(3).UntilAsync("Voter with an empty disk");
+        await cluster.LogOf(3).UntilAsync("Voter starting with an empty controller journal");
         // The broker serves without its vote. If another voter crashed before the new disk counts, no majority would be left.
-        await cluster.LogOf(3).UntilAsync("its vote counts");
+        await cluster.LogOf(3).UntilAsync("is now eligible to vote");
         await cluster.UntilAsync(image => image.Topic("t")!.Partitions.All(p => p.Isr.Length == 3));
 
         // Now the journal and the partition need broker 3 for a majority.
@@ -115,7 +115,7 @@ public sealed class ClusterFaultTests
         var now = cluster[1].Host.Metadata.Current;
         Assert.Equal(Shown(before, "t"), Shown(now, "t"));
         Assert.All(now.Brokers.Values, b => Assert.True(b.IsActive));
-        for (var id = 1; id <= 3; id++) Assert.False(cluster.LogOf(id).Has("the controller fences it"));
+        for (var id = 1; id <= 3; id++) Assert.False(cluster.LogOf(id).Has("is unreachable; fencing it"));
     }
 
     /// <summary>As in Kafka, records with a timestamp in the future (message.timestamp.after.max.ms) are refused.</summary>
@@ -129,7 +129,7 @@ public sealed class ClusterFaultTests
         Assert.Equal(ErrorCode.InvalidTimestamp, await client.ErrorOfProduceAsync("t", 0, TestBatch.Of("too early")));
         cluster.TimeOf(1).Ahead = TimeSpan.Zero;
         Assert.Equal(0, await client.ProduceAsync("t", 0, "in time"));
-        Assert.False(cluster.LogOf(1).Has("the controller fences it"));
+        Assert.False(cluster.LogOf(1).Has("is unreachable; fencing it"));
     }
 
     [Fact]
@@ -146,10 +146,10 @@ public sealed class ClusterFaultTests
 
         var tooMany = await client.TryCreateAsync(new() { Name = "u", NumPartitions = 1, ReplicationFactor = 3 });
         Assert.Equal(ErrorCode.InvalidReplicationFactor, tooMany.ErrorCode); // 38
-        Assert.Contains("3 is larger than the number of available brokers, 2", tooMany.ErrorMessage!, StringComparison.Ordinal);
+        Assert.Contains("3 exceeds the number of available brokers (2)", tooMany.ErrorMessage!, StringComparison.Ordinal);
         var moved = await MoveAsync(client, "t", home.Leader, new(9));
         Assert.Equal(ErrorCode.InvalidReplicaAssignment, moved.ErrorCode); // 39
-        Assert.Contains("broker 9", moved.ErrorMessage, StringComparison.Ordinal);
+        Assert.Contains("Broker 9", moved.ErrorMessage, StringComparison.Ordinal);
         var stale = await AskAsync<ControllerCommand.ChangeBroker.Answer>(
             cluster, new ControllerCommand.ChangeBroker(dead.Id, dead.Epoch - 1, BrokerChange.Unfence));
         Assert.Equal(ErrorCode.StaleBrokerEpoch, stale.Verdict.Error); // 77
@@ -165,11 +165,11 @@ public sealed class ClusterFaultTests
         Assert.DoesNotContain(metadata.Brokers, b => b.NodeId.Value == spare);
         foreach (var line in new[]
         {
-            "the creation of topic u: InvalidReplicationFactor. The replication factor 3",
-            "the reassignment of t-0: InvalidReplicaAssignment. There is no broker 9",
-            "the change of a broker: StaleBrokerEpoch.",
-            "the replicas in sync: StaleBrokerEpoch",
-            "the removal of a broker: BrokerIdNotRegistered. There is no broker 9",
+            "(creation of topic u): InvalidReplicationFactor. Replication factor 3",
+            "(reassignment of t-0): InvalidReplicaAssignment. Broker 9 does not exist",
+            "(broker update): StaleBrokerEpoch.",
+            "(ISR change): StaleBrokerEpoch",
+            "(removal of a broker): BrokerIdNotRegistered. Broker 9 does not exist",
         }) await LogLines.UntilAnyAsync(Enumerable.Range(1, 3).Select(cluster.LogOf), line);
 
         await cluster.StartOneAsync(spare).WaitAsync(BrokerCluster.Patience);
@@ -208,7 +208,7 @@ public sealed class ClusterFaultTests
     {
         await using var cluster = new BrokerCluster(3, voters: 3, ("broker.session.timeout.ms", "2500"));
         var one = cluster.StartOneAsync(1);
-        await cluster.LogOf(1).UntilAsync("[2, 3] don't answer");
+        await cluster.LogOf(1).UntilAsync("[2, 3] are not responding");
         Assert.False(one.IsCompleted);
         var two = cluster.StartOneAsync(2);
         await cluster.LogOf(1).UntilAsync("No controller was elected");

@@ -44,23 +44,23 @@ public sealed class KafkaClusterTests
     {
         var options = Load($"{line} controller.listener.names=CONTROLLER listeners=PLAINTEXT://a:9092,CONTROLLER://a:9093");
         Assert.Equal((true, 0, 2), (options.Cluster.IsClustered, options.Cluster.Voters.Length, options.Cluster.BootstrapServers.Length));
-        Assert.Contains("only joins a cluster that exists", Assert.Single(options.Warnings), StringComparison.Ordinal);
+        Assert.Contains("can only join an existing cluster", Assert.Single(options.Warnings), StringComparison.Ordinal);
     }
 
     [Theory]
     [InlineData("process.roles=broker", "needs controller.quorum.voters")]
-    [InlineData($"{Voter} process.roles=broker", "its roles are broker,controller")]
-    [InlineData($"{Voter} process.roles=controller", "only controller.listener.names")]
+    [InlineData($"{Voter} process.roles=broker", "its roles must be broker,controller")]
+    [InlineData($"{Voter} process.roles=controller", "only listeners in controller.listener.names")]
     [InlineData("process.roles=controller controller.listener.names=C listeners=C://:9093", "needs controller.quorum.voters")]
-    [InlineData($"{Voter} akka.actor.provider=local", "forbids one")]
-    [InlineData("controller.quorum.voters=a:9093", "is not ID@HOST:PORT")]
-    [InlineData("node.id=1 broker.id=2", "mean the same")]
+    [InlineData($"{Voter} akka.actor.provider=local", "requires a cluster, which conflicts")]
+    [InlineData("controller.quorum.voters=a:9093", "is not in the form ID@HOST:PORT")]
+    [InlineData("node.id=1 broker.id=2", "conflicting values for the same setting")]
     [InlineData($"{Voter} akka.cluster.min-nr-of-members=3", "must be 1")]
     [InlineData("cluster.id=a/b", "random-uuid")]
-    [InlineData($"{Voter} {Map}=CONTROLLER:SASL_PLAINTEXT", "its port would be open")]
-    [InlineData($"{Voter} {Map}=CONTROLLER:SASL_PLAINTEXT akka.actor.provider=cluster", "its port would be open")]
-    [InlineData($"{Voter} {Map}=CONTROLLER:SSL {Tcp}.enable-ssl=off", "asks for TLS")]
-    [InlineData($"{Voter} {Map}=CONTROLLER:TLS", "speaks TLS")]
+    [InlineData($"{Voter} {Map}=CONTROLLER:SASL_PLAINTEXT", "its port would be unprotected")]
+    [InlineData($"{Voter} {Map}=CONTROLLER:SASL_PLAINTEXT akka.actor.provider=cluster", "its port would be unprotected")]
+    [InlineData($"{Voter} {Map}=CONTROLLER:SSL {Tcp}.enable-ssl=off", "requires TLS")]
+    [InlineData($"{Voter} {Map}=CONTROLLER:TLS", "unsupported protocol TLS")]
     [InlineData($"{Voter} {Map}=PLAINTEXT:SASL_PLAINTEXT sasl.users.b=x sasl.inter.broker.username=b", "other machines can use CLUSTER")]
     public void No_key_that_changes_the_cluster_is_ignored(string lines, string reason) =>
         Assert.Contains(reason, Assert.Throws<BrokerConfigException>(() => Load(lines)).Message, StringComparison.Ordinal);
@@ -131,7 +131,7 @@ public sealed class KafkaClusterTests
 
     [Theory]
     [InlineData("KAFKA_NUM_PARTITIONS=many", "KAFKA_NUM_PARTITIONS: Invalid value 'many'")]
-    [InlineData("KAFKA_CFG_SSL_ENGINE_FACTORY_CLASS=x", "asks for a setting of TLS")]
+    [InlineData("KAFKA_CFG_SSL_ENGINE_FACTORY_CLASS=x", "configures a TLS option")]
     [InlineData("KAFKA_SSL_KEY_CREDENTIALS=missing", "KAFKA_SSL_KEY_CREDENTIALS: ")]
     [InlineData("KAFKA_CLIENT_USERS=a,b KAFKA_CLIENT_PASSWORDS=x", "one password for each user")]
     public void A_wrong_variable_is_named(string variables, string problem) => Assert.Contains(
@@ -145,7 +145,7 @@ public sealed class KafkaClusterTests
         var lines = $"listeners=PLAINTEXT://127.0.0.1:0 log.dir={folder.Path}";
         await (await EmbeddedBroker.StartAsync(Load($"{lines} cluster.id=first"))).DisposeAsync();
         var refusal = await Assert.ThrowsAsync<BrokerConfigException>(() => EmbeddedBroker.StartAsync(Load($"{lines} cluster.id=second")));
-        Assert.Contains("the cluster has the id first", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("the actual cluster ID is first", refusal.Message, StringComparison.Ordinal);
     }
 
     private static BrokerOptions Load(string lines) =>

@@ -168,7 +168,7 @@ public sealed class OptionsTests : IDisposable
         Assert.Equal("24", options.Settings["log.retention.hours"]);
         Assert.Equal(
             [$"{file}:4: num.network.threads has no effect: connections are served by the runtime's thread pool.",
-                $"{file}:8: zookeeper.connect has no effect: ActorBroker needs no ZooKeeper."],
+                $"{file}:8: zookeeper.connect has no effect: ActorBroker does not use ZooKeeper."],
             options.Warnings.AsEnumerable());
     }
 
@@ -204,14 +204,14 @@ public sealed class OptionsTests : IDisposable
             .Problems;
         Assert.Contains($"{file}:2: unknown key num.partitoins (value '3'). Did you mean num.partitions?", problems);
         Assert.Contains(
-            $"{file}:3: Invalid value 'soon' for log.retention.hours: allowed is a whole number of 32 bits, at least -1.",
+            $"{file}:3: Invalid value 'soon' for 'log.retention.hours'. Expected a 32-bit integer, at least -1.",
             problems);
         Assert.Contains(
-            $"{file}:5: the key broker.id is outside of actorbroker. Write actorbroker.broker.id, or akka for settings of the "
-            + "actor system.",
+            $"{file}:5: key 'broker.id' is outside the actorbroker section. Use actorbroker.broker.id, or the akka section for actor "
+            + "system settings.",
             problems);
         Assert.Contains(
-            "--set: Invalid value 'rar' for compression.type: allowed is text, one of uncompressed, zstd, lz4, snappy, gzip, producer.",
+            "--set: Invalid value 'rar' for 'compression.type'. Expected a string, one of uncompressed, zstd, lz4, snappy, gzip, producer.",
             problems);
         Assert.Equal(4, problems.Length);
     }
@@ -250,7 +250,7 @@ public sealed class OptionsTests : IDisposable
             new("listener.security.protocol.map", "HTTP:SASL_PLAINTEXT"), new("sasl.enabled.mechanisms", "OAUTHBEARER"),
             new("sasl.oauthbearer.jwks.endpoint.url", "file:///keys"),
         ])).Problems);
-        Assert.Contains("HTTP has no logins by token", problem, StringComparison.Ordinal);
+        Assert.Contains("The HTTP listener does not support token authentication", problem, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -48,7 +48,7 @@ public sealed class ReplicaShardingTests
         Akka.Cluster.Cluster.Get(cluster[1].System).Down(Akka.Cluster.Cluster.Get(before).SelfAddress);
         await cluster.UntilAsync(
             image => image.Brokers[new(3)] is { Epoch: 2, IsActive: true } && image.Topic("t")!.Partitions[0].Isr.Length == 3, 1);
-        await cluster.LogOf(3).UntilAsync("joins the cluster again");
+        await cluster.LogOf(3).UntilAsync("is rejoining the cluster");
         using var patience = new CancellationTokenSource(Patience);
         while (downed.System == before) await Task.Delay(10, patience.Token);
         Assert.False(downed.Stopped.IsCompleted);

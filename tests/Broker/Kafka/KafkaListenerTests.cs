@@ -440,7 +440,7 @@ public sealed class KafkaListenerTests : IAsyncLifetime
         await UntilAsync(() => _listener!.ConnectionCount == 2);
         var third = await ConnectAsync();
         Assert.True(await third.IsClosedByBrokerAsync());
-        await UntilAsync(() => _log.Lines.Any(l => l.Contains($"the limit {key} is 2")));
+        await UntilAsync(() => _log.Lines.Any(l => l.Contains($"and {key} is 2")));
         first.Dispose();
         await UntilAsync(() => _listener!.ConnectionCount == 1);
         await AssertIsServedAsync(await ConnectAsync());
@@ -461,7 +461,7 @@ public sealed class KafkaListenerTests : IAsyncLifetime
         Listen(handles: handles);
         for (var i = 0; i < 20; i++) Assert.True(await (await ConnectAsync()).IsClosedByBrokerAsync());
         Assert.Equal(0, _listener!.ConnectionCount);
-        Assert.Contains("ulimit -n (files and connections) is 100", Assert.Single(_log.Lines, l => l.Contains("refused")));
+        Assert.Contains("ulimit -n (files and connections) is 100", Assert.Single(_log.Lines, l => l.Contains("Rejected")));
     }
 
     [Fact]
@@ -474,7 +474,7 @@ public sealed class KafkaListenerTests : IAsyncLifetime
             await client.SendAsync("GET / HTTP/1.1\r\n\r\n"u8.ToArray());
             Assert.True(await client.IsClosedByBrokerAsync());
         }
-        Assert.Single(_log.Lines, l => l.Contains("does not speak Kafka's protocol"));
+        Assert.Single(_log.Lines, l => l.Contains("is not using the Kafka protocol"));
     }
 
     [Fact]
@@ -486,8 +486,8 @@ public sealed class KafkaListenerTests : IAsyncLifetime
         await client.ReceiveAsync();
         await client.SendAsync([0, 0, 0, 1, 0]); // One byte is no header.
         Assert.True(await client.IsClosedByBrokerAsync());
-        await UntilAsync(() => _log.Lines.Any(l => l.Contains("a request of client")));
-        Assert.DoesNotContain("..", _log.Lines.Single(l => l.Contains("a request of client")));
+        await UntilAsync(() => _log.Lines.Any(l => l.Contains("an invalid request from client")));
+        Assert.DoesNotContain("..", _log.Lines.Single(l => l.Contains("an invalid request from client")));
     }
 
     [Fact]
@@ -499,7 +499,7 @@ public sealed class KafkaListenerTests : IAsyncLifetime
         _produce.Fails = true;
         await client.SendAsync(RawClient.Produce(2));
         Assert.True(await client.IsClosedByBrokerAsync());
-        await UntilAsync(() => _log.Lines.Any(l => l.Contains("Produce version 7 of client raw failed")));
+        await UntilAsync(() => _log.Lines.Any(l => l.Contains("failing to handle Produce version 7 from client raw")));
     }
 
     [Fact]

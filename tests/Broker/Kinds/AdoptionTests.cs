@@ -131,7 +131,7 @@ public sealed class AdoptionTests
         await broker.Kafka.DescribeAsync("t", create: true);
         await broker.Kafka.CreateExchangeAsync(new() { Name = "x" }, "t");
         var error = await Assert.ThrowsAsync<KafkaException>(() => EnsureChangelogAsync(broker, "t", partitions: 1));
-        Assert.Contains("The exchange x", error.Message, StringComparison.Ordinal);
+        Assert.Contains("Exchange 'x'", error.Message, StringComparison.Ordinal);
         Assert.Single(broker.Image.Exchange("x")!.Bindings);
     }
 

@@ -18,7 +18,7 @@ public sealed class TopologyTopicsTests
     {
         await using var broker = await KindsBroker.StartAsync();
         await broker.Kafka.TryCreateAsync(new() { Name = topic, Kind = kind, Owner = owner });
-        Assert.Contains($"would write to {topic},", await RefusalAsync(broker), StringComparison.Ordinal);
+        Assert.Contains($"would write to topic '{topic}',", await RefusalAsync(broker), StringComparison.Ordinal);
     }
 
     [Fact]

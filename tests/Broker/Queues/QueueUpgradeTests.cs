@@ -54,7 +54,7 @@ public sealed class QueueUpgradeTests
         {
             var error = await Assert.ThrowsAsync<OperationInterruptedException>(() => early.DeclareAsync("q", (argument, value)));
             Assert.Equal(406, error.ShutdownReason!.ReplyCode);
-            Assert.Contains("needs metadata.version 7", error.ShutdownReason.ReplyText, StringComparison.Ordinal);
+            Assert.Contains("requires metadata.version 7", error.ShutdownReason.ReplyText, StringComparison.Ordinal);
         }
 
         await FinalizeAsync(broker);
@@ -95,11 +95,11 @@ public sealed class QueueUpgradeTests
         await using var user = await ConnectAsync(broker);
         await user.Channel.QueueBindAsync(await user.Channel.QueueDeclareAsync("q"), "x", "");
         foreach (var body in (string[])["stored", "rejected"]) await kafka.ProduceAsync("x", 0, body.PadRight(100_000));
-        await _log.UntilAsync("refuses the record at offset 1");
+        await _log.UntilAsync("rejected the record at offset 1");
 
         await FinalizeAsync(broker);
         await kafka.ProduceAsync("x", 0, "kept".PadRight(100_000));
-        await _log.UntilAsync("In-memory queue 'q' is full; its records wait from offset 2");
+        await _log.UntilAsync("In-memory queue 'q' is full; its records are held back starting at offset 2");
         await user.ConsumeAsync("q", autoAck: true);
         Assert.Equal(["stored", "kept"], (await user.ReceiveAsync(2)).Select(each => each.Body.TrimEnd()));
     }

@@ -86,7 +86,7 @@ public sealed class TransactionTests : IAsyncLifetime
             for (var i = 0; i < 20; i++) await _user.Channel.BasicPublishAsync("", "in", body);
             await _user.Channel.TxCommitAsync();
         });
-        Assert.Contains("the transaction exceeds its memory", failure.ShutdownReason!.ReplyText, StringComparison.Ordinal);
+        Assert.Contains("transaction memory limit exceeded", failure.ShutdownReason!.ReplyText, StringComparison.Ordinal);
         await AssertRequeuedAsync();
     }
 

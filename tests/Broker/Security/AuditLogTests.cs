@@ -71,7 +71,7 @@ public sealed class AuditLogTests
         for (var i = 0; i < 2; i++)
             await client.AskAsync(
                 new OffsetCommitRequest { GroupId = "g", Topics = [new("t", [new(0, Offset.Zero, Epoch.None, null)])] }, version: 9);
-        Assert.Single(audit.Lines, line => line.Contains("change of offsets of group g: ", StringComparison.Ordinal));
+        Assert.Single(audit.Lines, line => line.Contains("change of offsets for group g: ", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -15,6 +15,6 @@ public class MissingUsersTests
             Logging = log,
             Configs = { ["listeners"] = "PLAINTEXT://127.0.0.1:0,SASL_PLAINTEXT://127.0.0.1:0", [config] = "1000" },
         });
-        Assert.Equal(warns, log.Has("no user who could log in at listener SASL_PLAINTEXT"));
+        Assert.Equal(warns, log.Has("No users are configured for listener SASL_PLAINTEXT"));
     }
 }

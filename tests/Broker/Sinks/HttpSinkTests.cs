@@ -117,7 +117,7 @@ public sealed class HttpSinkTests : SinkTest
 
         await Client.DeleteTopicAsync("dead");
         await Client.ProduceAsync("t", 0, "bad");
-        await UntilProblemAsync("dead can't get the dead letter: the topic does not exist");
+        await UntilProblemAsync("writing to dead-letter topic 'dead' failed: the topic does not exist");
     }
 
     [Fact]
@@ -126,7 +126,7 @@ public sealed class HttpSinkTests : SinkTest
         Server.AnswerWith(values => values.Contains("bad") ? 422 : 200);
         await Client.ProduceAsync("t", 0, "1", "bad", "3");
         await CreateAsync();
-        await UntilProblemAsync("answers 422 to offset 1, and the sink has no dead-letter topic");
+        await UntilProblemAsync("returned 422 for offset 1, and the sink has no dead-letter topic");
         Assert.Equal(1, Metric("failing_partitions"));
         Assert.EndsWith("failing 2", (await RunAsync("sinks list")).Lines[1], StringComparison.Ordinal);
         await RunAsync("sinks reset-offsets s --topic t:0 --shift-by 1 --execute");
@@ -136,11 +136,11 @@ public sealed class HttpSinkTests : SinkTest
     }
 
     [Theory]
-    [InlineData("slow", "does not answer within 1000 ms")]
+    [InlineData("slow", "did not respond within 1000 ms")]
     [InlineData("closes", "fails: ")]
     [InlineData("503", "answers 503")]
     [InlineData("401", "answers 401")]
-    [InlineData("307", "answers 307, and a sink follows no redirect")]
+    [InlineData("307", "returned 307, and sinks do not follow redirects")]
     public async Task A_bad_server_is_reported_and_gets_all_records_when_it_has_recovered(string fault, string problem)
     {
         await using var forbidden = await TestServer.StartAsync();
@@ -264,7 +264,7 @@ public sealed class HttpSinkTests : SinkTest
         await RunAsync("configs alter topic __share_group_state --add max.message.bytes=70"); // The store rejects each write.
         await Client.ProduceAsync("t", 0, "1");
         await CreateAsync();
-        await UntilAsync(() => Log.Has("The position of sink 's' in t-0 can't be loaded or stored: MessageTooLarge"));
+        await UntilAsync(() => Log.Has("Failed to load or store the position of sink 's' in t-0: MessageTooLarge"));
         Assert.EndsWith("starting -", (await RunAsync("sinks list")).Lines[1], StringComparison.Ordinal);
     }
 
@@ -344,7 +344,7 @@ public sealed class HttpSinkTests : SinkTest
     {
         await Client.ProduceAsync("t", 0, "1", "2", "3");
         await RunAsync("sinks create s --topic t --url http://127.0.0.1:1");
-        await UntilProblemAsync("the request to http://127.0.0.1:1 fails");
+        await UntilProblemAsync("the request to http://127.0.0.1:1 failed");
         await using var groups = new GroupMetrics(Broker, NullLoggerFactory.Instance);
         await using var web = WebServer.Start(Broker, groups, new HostAndPort("127.0.0.1", 0), NullLoggerFactory.Instance);
         using var http = new HttpClient { BaseAddress = new((await web.UrlAsync())!) };

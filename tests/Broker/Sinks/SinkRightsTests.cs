@@ -15,7 +15,7 @@ public sealed class SinkRightsTests : SinkTest
         await RunAsync("acls add --allow-principal User:ANONYMOUS --operation all --topic * --group * --cluster");
         await RunAsync($"acls add --deny-principal User:ANONYMOUS {denied}");
         var create = $"sinks create s --topic t --url {Server.Origin} --dead-letters dead";
-        Assert.Contains("lacks the permission", (await RunAsync(create, succeeds: false)).Error, StringComparison.Ordinal);
+        Assert.Contains("permission on this", (await RunAsync(create, succeeds: false)).Error, StringComparison.Ordinal);
         Assert.Single((await RunAsync("sinks list")).Lines);
         await RunAsync($"acls remove --deny-principal User:ANONYMOUS {denied} --force");
         await RunAsync(create);

@@ -126,7 +126,7 @@ public sealed class ChainedStepsTests : StreamsKit
         await (await transaction.SendAsync(new("users", "1"u8.ToArray(), "1"u8.ToArray()))).StoredAsync();
         await SendAsync([new Record<string>("orders", "1", "1")]);
         await using var instance = await Topology.StartAsync(NewSystem(), OptionsIn("state") with { IdleTimeout = Second / 10 });
-        await LoggedAsync("shop-joined waits until the step shop-by-id has reached offset 1 of users-0");
+        await LoggedAsync("'shop-joined' is waiting for step 'shop-by-id' to reach offset 1 of users-0");
         await transaction.AbortAsync();
         Assert.Equal("no row", (await Broker.CreateProbe<string>("joined").ExpectRecordAsync(Patience)).Value);
     }
@@ -176,7 +176,7 @@ public sealed class ChainedStepsTests : StreamsKit
         await (await StartAsync("state")).DisposeAsync();
         counts.Tumbling(Second, Second).Count("windows");
         var error = await Assert.ThrowsAsync<TopologyException>(() => StartAsync("state"));
-        Assert.Contains("counts needs message.timestamp.type=CreateTime", error.Message);
+        Assert.Contains("counts' requires message.timestamp.type=CreateTime", error.Message);
     }
 
     private static IEnumerable<Record<string>> Backlog(string topic) =>

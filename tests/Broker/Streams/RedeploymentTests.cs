@@ -39,7 +39,7 @@ public sealed class RedeploymentTests : StreamsKit
         Assert.DoesNotContain("renamed", await Admin.ListTopicsAsync());
 
         var partial = await Admin.ResetStreamsApplicationAsync("shop", new() { Steps = ["counts"], DryRun = true });
-        Assert.Contains("Reset step 'by-city' too", Assert.Single(partial.Obstacles));
+        Assert.Contains("Also reset step 'by-city'", Assert.Single(partial.Obstacles));
         var plan = await Admin.ResetStreamsApplicationAsync("shop", new() { Steps = ["by-city"], DryRun = true });
         Assert.Equal(["by-city", "counts"], plan.Steps);
         Assert.Empty(plan.DeletedTopics.Except(await Admin.ListTopicsAsync()));
@@ -92,7 +92,7 @@ public sealed class RedeploymentTests : StreamsKit
             await ProcessedAsync();
             Assert.Contains("'$.amount' was removed and '$.value' was added", await RejectionAsync(updates));
             sums.MigrateState((Euros old) => new Cents(100 * old.Amount));
-            Assert.Contains("while other instances run", await RejectionAsync(updates));
+            Assert.Contains("while other instances are running", await RejectionAsync(updates));
         }
         await SendAsync([new Record<int>("orders", "7", 1)]);
         // Instances that start together agree on one migration.
@@ -142,7 +142,7 @@ public sealed class RedeploymentTests : StreamsKit
         var updates = Orders().Count("counts").Count("updates");
         Assert.Contains("compaction", await FailureAsync(updates));
         var plan = await Admin.ResetStreamsApplicationAsync("shop", new() { Steps = ["updates"], DryRun = true });
-        Assert.Contains("Reset step 'counts' too", Assert.Single(plan.Obstacles));
+        Assert.Contains("Also reset step 'counts'", Assert.Single(plan.Obstacles));
         await Admin.ResetStreamsApplicationAsync("shop", new() { Steps = ["updates"], AcceptDataLoss = true });
         await Admin.AlterConfigsAsync(ConfigResourceType.Topic, "counts", new() { ["min.compaction.lag.ms"] = "3600000" });
         await using var running = await StartAsync(updates);

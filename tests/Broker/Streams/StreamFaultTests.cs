@@ -105,7 +105,7 @@ public sealed class StreamFaultTests : StreamsKit
         await SendAsync(Views(3, keys: 1));
         await UntilAsync(async () => await instance.AskAsync(counts, "0") == 3);
         await Admin.DeleteTopicAsync("views");
-        await LoggedAsync("views was deleted");
+        await LoggedAsync("'views' was deleted; step");
         await CreateAsync<string>("views", 1);
         await SendAsync(Views(5, keys: 1));
         if (failsOnDataLoss) await Assert.ThrowsAsync<TopologyException>(() => instance.Completion.WaitAsync(Patience));

@@ -78,7 +78,7 @@ public sealed class StreamRightsTests : StreamsKit
         foreach (var missing in NeededForReset)
         {
             var error = await Assert.ThrowsAsync<KafkaException>(() => admin.ResetStreamsApplicationAsync("shop"));
-            Assert.Contains("A reset needs the permissions", error.Message);
+            Assert.Contains("A reset requires the application's own permissions", error.Message);
             await admin.CreateAclsAsync([missing]);
         }
         var plan = await admin.ResetStreamsApplicationAsync("shop");

@@ -21,7 +21,7 @@ public abstract class StreamsKit : IAsyncLifetime
 
     protected Dictionary<string, string> BrokerConfigs { get; } = [];
 
-    protected int Restarts => Log.Count(line => line.Contains("continues after its last commit", StringComparison.Ordinal));
+    protected int Restarts => Log.Count(line => line.Contains("will resume from its last commit", StringComparison.Ordinal));
 
     public async Task InitializeAsync() => Broker = await TestBroker.StartAsync(options =>
     {

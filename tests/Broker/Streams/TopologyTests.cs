@@ -75,7 +75,7 @@ public sealed class TopologyTests : StreamsKit
             }
             else File.Delete(file);
         await CountOnceAsync(counts, "state", keys: 3000, expected: 2);
-        await LoggedAsync("is damaged");
+        await LoggedAsync("is corrupt");
     }
 
     [Fact]
@@ -156,7 +156,7 @@ public sealed class TopologyTests : StreamsKit
         var policy = FailurePolicy.DeadLetter(Topology.DeadLetterTopic) with { Backoff = backoff };
         await using var instance = await Topology.StartAsync(NewSystem(), retrying with { FailurePolicy = policy });
         await Broker.CreateProbe<string>(Topology.DeadLetterTopic).ExpectRecordAsync("one", Patience);
-        await LoggedAsync("1 dead letters");
+        await LoggedAsync("1 dead letter(s)");
         await UntilAsync(async () => await instance.AskAsync(counts, "ada") == 1);
     }
 
@@ -190,9 +190,9 @@ public sealed class TopologyTests : StreamsKit
     {
         var orders = await CreateAsync<int>("orders", 2);
         orders.JoinTable("joined", Topology.Stream<string>("users"), (order, user) => user);
-        await RefusedAsync("users does not exist");
+        await RefusedAsync("'users' does not exist");
         await CreateAsync<string>("users", 1);
-        await RefusedAsync("orders with 2 partitions and users with 1");
+        await RefusedAsync("'orders' has 2 and 'users' has 1");
         await Broker.Client.Admin.CreatePartitionsAsync("users", 2);
         await CreateAsync<string>("shop-joined-changelog", 2);
         await RefusedAsync("cleanup.policy=compact");
@@ -218,7 +218,7 @@ public sealed class TopologyTests : StreamsKit
         var counts = (await CreateAsync<string>("views", 1)).Count("counts");
         Broker.FailNextProduce("counts", ErrorCode.PolicyViolation, count: 2);
         await CountOnceAsync(counts, "state", keys: 10, expected: 1);
-        await LoggedAsync("continues after its last commit");
+        await LoggedAsync("will resume from its last commit");
     }
 
     /// <summary>Sends a record for each key, and runs an instance until it has counted them.</summary>

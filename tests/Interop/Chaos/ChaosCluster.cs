@@ -10,7 +10,7 @@ namespace ActorBroker.Tests.Interop.Chaos;
 internal sealed class ChaosCluster : IAsyncDisposable
 {
     private const int Count = 3;
-    private const string ControllerStarts = "Controller starts at metadata version";
+    private const string ControllerStarts = "Controller starting at metadata version";
     private static readonly TimeSpan _interval = TimeSpan.FromMilliseconds(250);
     private readonly IReadOnlyDictionary<int, ChaosNode> _nodes;
     private readonly BlockedLinks _blocked;

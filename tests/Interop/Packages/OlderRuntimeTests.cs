@@ -121,7 +121,8 @@ public sealed class OlderRuntimeTests(Xunit.Abstractions.ITestOutputHelper outpu
             var errors = broker.StandardError.ReadToEndAsync();
             var ready = await broker.StandardOutput.ReadLineAsync() ?? throw new InvalidOperationException(await errors);
             Assert.Equal(
-                ".NET 8\nqueue 17\nworker 17\nstore.dir is set, so the program needs the package ActorBroker.Client.StoreAndForward.\n",
+                ".NET 8\nqueue 17\nworker 17\nstore.dir requires the ActorBroker.Client.StoreAndForward package. Add it to the "
+                + "application.\n",
                 await _feed.RunAsync(_feed.PathOf("bin/program"), ready[ready.IndexOf("kafka://", StringComparison.Ordinal)..]));
         }
         finally

@@ -31,16 +31,19 @@ public sealed class ClientSettingsTests
     }
 
     [Theory]
-    [InlineData("linger.mss", "5", "There is no config linger.mss. Did you mean linger.ms?")]
-    [InlineData("linger.ms", "soon", "linger.ms = 'soon' is not allowed. Allowed: a number from 0 to 2147483647.")]
-    [InlineData("linger.ms", "-1", "linger.ms = '-1' is not allowed. Allowed: a number from 0 to 2147483647.")]
+    [InlineData("linger.mss", "5", "Unknown setting 'linger.mss'. Did you mean linger.ms?")]
+    [InlineData("linger.ms", "soon", "Invalid value 'soon' for 'linger.ms'. Expected a number from 0 to 2147483647.")]
+    [InlineData("linger.ms", "-1", "Invalid value '-1' for 'linger.ms'. Expected a number from 0 to 2147483647.")]
     [InlineData("auto.offset.reset", "middle",
-        "auto.offset.reset = 'middle' is not allowed. Allowed: latest, earliest, none, largest, smallest, end, beginning, error.")]
-    [InlineData("bootstrap.servers", "a b", "bootstrap.servers = 'a b' is not allowed. Allowed: HOST:PORT, separated by commas.")]
+        "Invalid value 'middle' for 'auto.offset.reset'. Expected one of latest, earliest, none, largest, smallest, end, beginning, "
+        + "error.")]
+    [InlineData("bootstrap.servers", "a b", "Invalid value 'a b' for 'bootstrap.servers'. Expected a comma-separated list of HOST:PORT.")]
     [InlineData("sasl.kerberos.service.name", "k",
-        "sasl.kerberos.service.name asks for a setting of authentication, which ActorBroker does not have yet.")]
-    [InlineData("security.protocol", "SASL_PLAINTEXT", "A login needs sasl.username and sasl.password, or sasl.jaas.config.")]
-    [InlineData("security.protocol", "TLS", "security.protocol = 'TLS' is not allowed. Allowed: PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL.")]
+        "'sasl.kerberos.service.name' configures an authentication option, which ActorBroker does not support yet.")]
+    [InlineData("security.protocol", "SASL_PLAINTEXT",
+        "SASL authentication requires either sasl.username and sasl.password, or sasl.jaas.config.")]
+    [InlineData("security.protocol", "TLS",
+        "Invalid value 'TLS' for 'security.protocol'. Expected one of PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL.")]
     public void An_error_names_the_key_the_value_and_what_is_allowed(string key, string value, string message)
     {
         var error = Assert.Throws<ClientConfigException>(() =>

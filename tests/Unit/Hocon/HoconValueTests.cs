@@ -24,9 +24,9 @@ public class HoconValueTests
     [Fact]
     public void An_error_for_a_value_of_another_type_names_its_line()
     {
-        Assert.Equal("line 1: a list is given, but text is expected", Message(() => A["c"].Value.GetString()));
-        Assert.EndsWith("text is given, but a list is expected", Message(() => A["d"].Value.GetArray()), StringComparison.Ordinal);
-        Assert.EndsWith("text is given, but an object is expected", Message(() => A["d"].Value.GetObject()), StringComparison.Ordinal);
+        Assert.Equal("line 1: expected text, but found a list", Message(() => A["c"].Value.GetString()));
+        Assert.EndsWith("expected a list, but found text", Message(() => A["d"].Value.GetArray()), StringComparison.Ordinal);
+        Assert.EndsWith("expected an object, but found text", Message(() => A["d"].Value.GetObject()), StringComparison.Ordinal);
 
         static string Message(Func<object?> read) => Assert.Throws<HoconException>(read).Message;
     }

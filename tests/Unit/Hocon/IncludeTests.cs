@@ -72,7 +72,7 @@ public class IncludeTests
     {
         var error = Assert.Throws<HoconParserException>(
             () => HoconParser.Parse("include \"x\"", (_, _) => throw new IOException("disk on fire")));
-        Assert.Equal("line 1: the include 'x' failed: disk on fire", error.Message);
+        Assert.Equal("line 1: failed to include 'x': disk on fire", error.Message);
         Assert.IsType<IOException>(error.InnerException);
     }
 
@@ -89,7 +89,7 @@ public class IncludeTests
     {
         _files["x"] = "include \"y\"";
         _files["y"] = "include \"x\"";
-        Assert.Contains("include each other", Assert.Throws<HoconParserException>(() => Parse("include \"x\"")).Message);
+        Assert.Contains("circular include", Assert.Throws<HoconParserException>(() => Parse("include \"x\"")).Message);
     }
 
     [Theory]

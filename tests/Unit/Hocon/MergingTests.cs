@@ -42,7 +42,7 @@ public class MergingTests
 
     [Fact]
     public void Plus_equals_on_another_type_is_refused() =>
-        Assert.Equal("line 2: text and a list can't be joined into one value", Refused("a = 1\na += 2").Message);
+        Assert.Equal("line 2: text and a list can't be concatenated", Refused("a = 1\na += 2").Message);
 
     [Theory]
     [InlineData("a = {x = 1} [1]")]

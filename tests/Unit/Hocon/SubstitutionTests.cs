@@ -35,7 +35,7 @@ public class SubstitutionTests
 
     [Fact]
     public void A_substitution_without_a_value_is_refused() => Assert.Equal(
-        "line 2: ${no.such} was not found: there is no such key (or only the key itself), and no environment variable of that name",
+        "line 2: could not resolve ${no.such}: no other key or environment variable has that name",
         Refused("a = 1\nb = ${no.such}").Message);
 
     [Fact]

@@ -64,7 +64,7 @@ public sealed class EventClockTests
     [InlineData("id", 0, 11, 1000, null)]
     [InlineData("id", 0, 50, 500, null)]
     [InlineData("id", 0, 50, 501, "tombstones")]
-    [InlineData("other", 0, 50, 0, "new topic")]
+    [InlineData("other", 0, 50, 0, "re-created")]
     [InlineData("id", 0, 9, 0, "outside")]
     [InlineData("id", 11, 50, 0, "outside")]
     public void A_store_is_used_only_if_the_changelog_still_has_all_that_it_lacks(

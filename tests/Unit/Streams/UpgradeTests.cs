@@ -103,7 +103,7 @@ public sealed class UpgradeTests
 
     [Fact]
     public void Another_number_of_partitions_needs_a_reset() => Assert.Contains(
-        "number of partitions changed from 4 to 8",
+        "partition count changed from 4 to 8",
         Rejection(Shop(orders => orders.Repartition("x", 4).Count("counts")), Shop(orders => orders.Repartition("x", 8).Count("counts"))));
 
     [Fact]

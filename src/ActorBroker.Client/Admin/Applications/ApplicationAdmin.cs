@@ -55,8 +55,8 @@ internal sealed class ApplicationAdmin(KafkaClient client)
             // The broker's error names neither the resource nor the operation.
             throw new KafkaException(
                 e.Code,
-                "A reset needs the permissions of the application, plus Delete on the groups and Alter and Delete on the topics that begin "
-                + $"with '{application}-', and Read and DescribeConfigs on the inputs and the results. Grant them, and reset again.", e);
+                "A reset requires the application's own permissions, plus Delete on groups and Alter and Delete on topics prefixed with "
+                + $"'{application}-', and Read and DescribeConfigs on the input and output topics. Grant these permissions and retry.", e);
         }
     }
 

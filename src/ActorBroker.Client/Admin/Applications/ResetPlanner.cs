@@ -45,8 +45,8 @@ internal static class ResetPlanner
             var writer = input.Writer is null ? null : steps.GetValueOrDefault(input.Writer);
             var isPurged = topics.TryGetValue(input.Topic, out var topic) && topic.Id == input.TopicId && input.LacksRecords(topic.Starts);
             if (isPurged || writer is { HasIncompleteResults: true } || (!input.IsTable && compacted.Contains(input.Topic)))
-                yield return $"Step '{name}' can no longer read all records of topic '{input.Topic}' that it has processed. "
-                    + (writer is null ? "To" : $"Reset step '{input.Writer}' too, which produces them again. Or, to")
+                yield return $"Step '{name}' has processed records that are no longer available in topic '{input.Topic}'. "
+                    + (writer is null ? "To" : $"Also reset step '{input.Writer}' to regenerate them. Alternatively, to")
                     + " rebuild from the remaining records, pass --accept-data-loss (AcceptDataLoss in .NET).";
         }
     }

@@ -24,7 +24,8 @@ internal sealed class ExchangeRules : IControllerRules
 
     public Verdict CheckConfigs(MetadataImage image, string topic, ImmutableSortedDictionary<string, string?> changes) =>
         Delays(changes) && image.Routes.To(new(TargetKind.Topic, topic)).Any()
-            ? Refuse($"{topic} gets records from an exchange, so it can't delay them. Set {TopicConfigs.DeliveryDelay} for the exchange.")
+            ? Refuse($"Topic '{topic}' can't use delayed delivery because it receives records from an exchange. Set "
+                + $"{TopicConfigs.DeliveryDelay} on the exchange instead.")
             : Verdict.Ok;
 
     /// <summary>Checks a binding to a topic. A binding fits its exchange if it survives the round trip through its text.</summary>
@@ -34,7 +35,7 @@ internal sealed class ExchangeRules : IControllerRules
         if (Binding.Read(text, exchange.Type, out var read) is { } problem) return Refuse($"Invalid binding '{text}': {problem}.");
         return BindingImage.Of(read!) == binding
             ? CheckTarget(image, exchange.Name, binding.Target.Name)
-            : Refuse($"The binding '{text}' does not fit an exchange of the type {Exchange.TypeNames[(int)exchange.Type]}.");
+            : Refuse($"Binding '{text}' is not valid for a {Exchange.TypeNames[(int)exchange.Type]} exchange.");
     }
 
     /// <summary>Checks the topic of a binding, or the alternate topic.</summary>
@@ -42,11 +43,11 @@ internal sealed class ExchangeRules : IControllerRules
     {
         if (target.Contains('/', StringComparison.Ordinal))
             return Refuse($"'{target}' is not a topic. To deliver records to actors, bind a topic and consume it with workers.");
-        if (image.Topic(target) is null) return Refuse($"{exchange} can't be bound to '{target}', because the topic does not exist.");
+        if (image.Topic(target) is null) return Refuse($"Can't bind exchange '{exchange}' to '{target}': the topic does not exist.");
         if (TopicKinds.ProblemWith(image, target, TopicOperation.RouteTo) is { } problem) return Refuse(problem);
         return Delays(image.ConfigsOf(ConfigResource.Topic(target)))
-            ? Refuse($"'{target}' delays records, so it can't get them from an exchange. "
-                + $"Set {TopicConfigs.DeliveryDelay} for {exchange} instead.")
+            ? Refuse($"Topic '{target}' uses delayed delivery, so it can't receive records from an exchange. Set "
+                + $"{TopicConfigs.DeliveryDelay} on exchange '{exchange}' instead.")
             : Verdict.Ok;
     }
 
@@ -63,7 +64,7 @@ internal sealed class ExchangeRules : IControllerRules
             {
                 if (!cameFrom.TryAdd(target, from)) continue;
                 if (target == inbox)
-                    return Refuse($"Records of {inbox} would come back to it: {string.Join(" to ", WayTo(inbox, cameFrom))}.");
+                    return Refuse($"Records from '{inbox}' would be routed in a loop: {string.Join(" to ", WayTo(inbox, cameFrom))}.");
                 next.Enqueue(target);
             }
         }

@@ -87,7 +87,7 @@ internal sealed class Forwarding
         {
             var isTemporary = error is ErrorCode.CoordinatorLoadInProgress or ErrorCode.CoordinatorNotAvailable or ErrorCode.NotCoordinator
                 or ErrorCode.ConcurrentTransactions;
-            Failed($"its transaction coordinator responds with {error}", isTemporary);
+            Failed($"the transaction coordinator returned {error}", isTemporary);
             return;
         }
         if (State is States.Committing) Effects.Enqueue(ForwardingEffect.CountRound);
@@ -208,18 +208,18 @@ internal sealed class Forwarding
         Effects.Enqueue(ForwardingEffect.CancelTimers);
         switch (state)
         {
-            case States.Initializing: Await("its transaction coordinator does not respond", ForwardingEffect.InitProducer); break;
+            case States.Initializing: Await("the transaction coordinator is not responding", ForwardingEffect.InitProducer); break;
             case States.Loading: Effects.Enqueue(ForwardingEffect.LoadPosition); break;
             case States.Reading: Effects.Enqueue(ForwardingEffect.Pull); break;
-            case States.Checking: Await("a bound topic accepts no records", ForwardingEffect.CheckTargets); break;
+            case States.Checking: Await("a bound topic is not accepting records", ForwardingEffect.CheckTargets); break;
             // The publisher retries by itself. It has no deadline, because a new forwarder would repeat its records.
             case States.Publishing: Effects.Enqueue(ForwardingEffect.Publish); break;
-            case States.Writing: Await("a bound topic does not respond", ForwardingEffect.Write); break;
+            case States.Writing: Await("a bound topic is not responding", ForwardingEffect.Write); break;
             case States.Storing:
                 _problem = "its position can't be stored";
                 Effects.Enqueue(ForwardingEffect.StartDeadline);
                 break;
-            case States.Committing: Await("its transaction coordinator does not respond", ForwardingEffect.Commit); break;
+            case States.Committing: Await("the transaction coordinator is not responding", ForwardingEffect.Commit); break;
             default: Effects.Enqueue(ForwardingEffect.Stop); break;
         }
     }

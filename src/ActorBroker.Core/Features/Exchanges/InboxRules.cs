@@ -23,7 +23,7 @@ internal static class InboxRules
             : CreateTopic(edit, topic, role, policy, firstEpoch);
         if (!verdict.IsOk) return verdict;
         if (edit.Image.Exchange(topic.Name) is { } declared && Conflict(declared, command) is { } conflict)
-            return new(ErrorCode.InvalidConfig, $"A client has declared the exchange '{topic.Name}' {conflict}.");
+            return new(ErrorCode.InvalidConfig, $"A client has already declared exchange '{topic.Name}' {conflict}.");
         var user = edit.Image.Allows(MetadataVersion.V7) ? command.User : "";
         edit.Add(new MetadataEvent.InboxChanged(topic.Name, command.Type, command.Alternate) { User = user });
         // The controller can't know whether the topic is empty.
@@ -63,7 +63,7 @@ internal static class InboxRules
             || (wanted.ReplicationFactor != -1 && wanted.ReplicationFactor != existing.ReplicationFactor))
             return new(
                 ErrorCode.InvalidRequest,
-                $"Topic '{existing.Name}' was auto-created with {existing.Partitions.Length} partitions and the replication factor "
+                $"Topic '{existing.Name}' was auto-created with {existing.Partitions.Length} partition(s) and replication factor "
                 + $"{existing.ReplicationFactor}. Create the exchange without these options, and then alter or reassign the topic.");
         var verdict = ConfigRules.ForNewTopic(wanted.Configs, out var configs);
         configs = TopicKindRules.Complete(role.Kind, configs);
@@ -76,8 +76,8 @@ internal static class InboxRules
     }
 
     private static string? Conflict(ExchangeImage declared, ControllerCommand.CreateInbox command) =>
-        declared.Type != command.Type ? $"with the type {Exchange.TypeNames[(int)declared.Type]}"
+        declared.Type != command.Type ? $"with type {Exchange.TypeNames[(int)declared.Type]}"
         : declared.IsInternal ? "as internal, so producers can't write to it"
-        : command.Alternate is not null ? "already, so its alternate can't change"
+        : command.Alternate is not null ? "over AMQP, so its alternate can't be changed"
         : null;
 }

@@ -66,7 +66,7 @@ internal sealed class RouteRules(MetadataImage image, ControllerPolicy policy, E
 
     private Verdict Delete(ExchangeImage exchange, bool ifUnused)
     {
-        if (ifUnused && !exchange.Bindings.IsEmpty) return new(ErrorCode.InvalidRequest, $"The exchange '{exchange.Label}' is in use.");
+        if (ifUnused && !exchange.Bindings.IsEmpty) return new(ErrorCode.InvalidRequest, $"Exchange '{exchange.Label}' is in use.");
         if (exchange.HasOwnTopic && !policy.DeleteTopicEnabled) return TopicRules.DeletionDisabled;
         _edit.Delete(exchange);
         return Verdict.Ok;
@@ -95,5 +95,6 @@ internal sealed class RouteRules(MetadataImage image, ControllerPolicy policy, E
         return Verdict.Ok;
     }
 
-    private static Verdict Missing(string what, string name) => new(ErrorCode.UnknownTopicOrPartition, $"There is no {what} '{name}'.");
+    private static Verdict Missing(string what, string name) => new(ErrorCode.UnknownTopicOrPartition,
+        $"The {what} '{name}' does not exist.");
 }

@@ -57,7 +57,7 @@ internal static class PolicyRules
     private static PolicyImage Checked(PolicyImage policy, RouteTable routes)
     {
         if (policy.Name.Length is 0 or > MaxNameLength || policy.VirtualHost.Length is 0 or > MaxNameLength)
-            throw new FormatException($"Its name and its virtual host must have 1 to {MaxNameLength} characters.");
+            throw new FormatException($"The policy name and virtual host must each be 1 to {MaxNameLength} characters long.");
         if (policy.Pattern.Length > MaxPatternLength) throw new FormatException($"The pattern exceeds {MaxPatternLength} characters.");
         if (policy.Definition.Length > MaxDefinitionLength)
             throw new FormatException($"The definition exceeds {MaxDefinitionLength} characters.");
@@ -65,7 +65,7 @@ internal static class PolicyRules
             throw new FormatException($"'apply-to' must be one of {string.Join(", ", PolicyImage.Scopes)}.");
         var others = routes.Policies.Remove((policy.VirtualHost, policy.Name));
         if (others.Count >= MaxPolicies || others.Keys.Count(key => key.Host == policy.VirtualHost) >= MaxPerHost)
-            throw new FormatException($"A virtual host has at most {MaxPerHost} policies, and a cluster {MaxPolicies}.");
+            throw new FormatException($"Too many policies. The limit is {MaxPerHost} per virtual host and {MaxPolicies} per cluster.");
         var alternate = PolicyDefinition.Parse(policy.Definition).Alternate;
         return policy with { Alternate = alternate is null ? null : QueueNames.Of(policy.VirtualHost, alternate) };
     }

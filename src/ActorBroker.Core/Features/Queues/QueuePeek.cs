@@ -30,5 +30,5 @@ internal sealed class QueuePeek(long maxMessages, Settlement settlement) : IQueu
         return null;
     }
 
-    public void Published(string target, string? failure) => throw new InvalidOperationException("A peek publishes nothing.");
+    public void Published(string target, string? failure) => throw new InvalidOperationException("A peek can't publish messages.");
 }

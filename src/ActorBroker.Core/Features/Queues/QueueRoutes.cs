@@ -36,7 +36,7 @@ internal sealed class QueueRoutes
         if (_router.WasTooCostly) Problem = ExchangeRouter.TooCostly;
         for (var i = 0; keys > 1 && i < targets.Count; i++)
             if (targets[i].Kind is TargetKind.Topic && image.Routes.OfInbox(targets[i].Name) is not null)
-                Problem = "a message that waits in an exchange can have only one routing key";
+                Problem = "a message delayed by an exchange can have only one routing key";
         if (Problem is not null) targets.Clear();
         return targets;
     }

@@ -45,7 +45,7 @@ internal sealed class QueueRules : IControllerRules
                 ? QueueTopics.Adopt(edit, queue, topic, command.MayAdopt, policy)
                 : QueueTopics.Create(edit, declared, queue.Name, queue.Id, new(TopicKind.Queue, queue.Name), settings, firstEpoch);
         if (!edit.Image.IsServing(queue.Home))
-            return new(ErrorCode.BrokerNotAvailable, $"Broker {queue.Home} is fenced, so it can't have a temporary queue.");
+            return new(ErrorCode.BrokerNotAvailable, $"Broker {queue.Home} is fenced and can't host a temporary queue.");
         edit.Add(declared);
         return Verdict.Ok;
     }

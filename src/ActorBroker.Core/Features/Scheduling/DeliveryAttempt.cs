@@ -47,7 +47,7 @@ internal sealed record DeliveryAttempt(
     public static DeliveryAttempt Read(ReadOnlySpan<byte> bytes)
     {
         var wire = new WireReader(bytes);
-        if (wire.Int16() is not Version and var version) throw new WireException($"Unknown version {version} of a delivery.");
+        if (wire.Int16() is not Version and var version) throw new WireException($"Unknown delivery format version {version}.");
         return new(wire.Int64(), wire.Int16(), wire.Int32(), wire.Int64(), Offsets(ref wire), Offsets(ref wire));
     }
 

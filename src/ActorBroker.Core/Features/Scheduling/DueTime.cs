@@ -29,19 +29,20 @@ internal readonly record struct DueTime(long DueMs, bool Cancels = false, ErrorC
             var isAfter = header.Key.SequenceEqual("ab-deliver-after"u8);
             if (!isAfter && !header.Key.SequenceEqual("ab-deliver-at"u8)) continue;
             if (given is not null)
-                return Invalid($"A record has one of the headers {DeliveryHeaders.At} and {DeliveryHeaders.After}, once.");
+                return Invalid($"A record can have only one {DeliveryHeaders.At} or {DeliveryHeaders.After} header.");
             if (!long.TryParse(header.Value, NumberStyles.None, CultureInfo.InvariantCulture, out var ms))
                 return Invalid(
-                    $"The header {(isAfter ? DeliveryHeaders.After : DeliveryHeaders.At)} must be a number of milliseconds as text.");
+                    $"Header '{(isAfter ? DeliveryHeaders.After : DeliveryHeaders.At)}' must contain a number of milliseconds, encoded as "
+                    + "text.");
             given = isAfter ? Math.Min(ms, long.MaxValue - nowMs) + nowMs : ms;
         }
         if (cancels)
-            return given is not null ? Invalid($"{DeliveryHeaders.Cancel} can't be combined with a time.")
+            return given is not null ? Invalid($"{DeliveryHeaders.Cancel} can't be combined with a delivery time.")
                 : record.HasKey ? new(0, Cancels: true)
-                : Invalid($"A record with {DeliveryHeaders.Cancel} needs the key of the records to cancel.");
+                : Invalid($"A record with {DeliveryHeaders.Cancel} must have the key of the records to cancel.");
         var due = given ?? defaultMs;
         return due - nowMs > ScheduledTopic.LongestDelayMs
-            ? new(0, Error: ErrorCode.InvalidTimestamp, Problem: "A record can wait for 366 days, not longer.")
+            ? new(0, Error: ErrorCode.InvalidTimestamp, Problem: "A record can't be delayed by more than 366 days.")
             : new(due > nowMs ? due : 0);
     }
 

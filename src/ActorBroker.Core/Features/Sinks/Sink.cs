@@ -62,20 +62,24 @@ internal sealed record Sink(string Name, Uri? Url, string? Format)
     {
         sink = null;
         if (!IsName(name))
-            return $"The name of a sink has 1 to {MaxNameLength} of the characters a-z, 0-9, - and _, and begins with a letter or digit.";
+            return $"Sink names must be 1 to {MaxNameLength} characters long, contain only a-z, 0-9, '-' and '_', and start with a letter "
+                + "or digit.";
         var options = new Dictionary<string, string>(given, StringComparer.Ordinal);
         options.Remove(UrlKey, out var address);
         options.Remove(FormatKey, out var format);
-        if (address is null == format is null) return $"The sink {name} needs either {UrlKey} or {FormatKey}.";
-        if (format is not (null or JsonLines or Parquet)) return $"The {FormatKey} of a sink is {JsonLines} or {Parquet}.";
+        if (address is null == format is null) return $"Sink '{name}' requires either '{UrlKey}' or '{FormatKey}'.";
+        if (format is not (null or JsonLines or Parquet)) return $"Sink option '{FormatKey}' must be {JsonLines} or {Parquet}.";
         var url = address is null ? null : HttpTargets.UrlOf(address);
         if (address is not null && url is null)
-            return $"The {UrlKey} of a sink begins with http:// or https://, and has only ASCII characters and no user or password.";
+            return $"Sink option '{UrlKey}' must start with http:// or https://, contain only ASCII characters, and not include "
+                + "credentials.";
         string? deadLetters = null;
         if (url is not null) options.Remove(DeadLettersKey, out deadLetters);
         if (TakeNumbers(options, isHttp: url is not null, out var numbers) is { } problem) return problem;
-        if (options.Count > 0) return $"A sink with {(url is null ? FormatKey : UrlKey)} has no option {options.Keys.First()}.";
-        if (numbers[AttemptsKey] > 0 && deadLetters is null) return $"{AttemptsKey} needs {DeadLettersKey}, or records would be lost.";
+        if (options.Count > 0) return $"A sink with '{(url is null ? FormatKey : UrlKey)}' does not support option "
+            + $"'{options.Keys.First()}'.";
+        if (numbers[AttemptsKey] > 0 && deadLetters is null) return $"'{AttemptsKey}' requires '{DeadLettersKey}'; otherwise records would "
+            + "be lost.";
         sink = new(name, url, format)
         {
             DeadLetterTopic = deadLetters,
@@ -100,7 +104,7 @@ internal sealed record Sink(string Name, Uri? Url, string? Format)
             var number = isHttp ? forHttp : forFiles ?? 0;
             if ((isHttp || forFiles is not null) && options.Remove(key, out var text)
                 && (!int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out number) || number < min || number > max))
-                return $"The {key} of a sink is a number from {min} to {max}.";
+                return $"Sink option '{key}' must be a number from {min} to {max}.";
             numbers[key] = number;
         }
         return null;

@@ -84,7 +84,7 @@ internal sealed class SinkDelivery(Sink sink, OrderedPosition position, string? 
         else Scanned(_pass, read.IsAtEnd);
     }
 
-    public void PullFailed(ErrorCode error) => Fail(new($"its log answers {error}"));
+    public void PullFailed(ErrorCode error) => Fail(new($"reading the log failed with {error}"));
 
     /// <returns>The number of offsets before the start of the log that the sink has not delivered.</returns>
     public long SkipDeleted(Offset logStart)
@@ -99,7 +99,7 @@ internal sealed class SinkDelivery(Sink sink, OrderedPosition position, string? 
     {
         if (State is States.Lingering) Plan(_pass!.Position);
         else if (State is States.BackingOff) State = States.Storing;
-        else if (State is States.Delivering) Report($"the disk has not stored a batch within {SlowWrite.TotalSeconds} seconds");
+        else if (State is States.Delivering) Report($"writing a batch to disk is taking more than {SlowWrite.TotalSeconds} seconds");
     }
 
     /// <param name="failure">Null if the target has stored all records.</param>
@@ -122,7 +122,7 @@ internal sealed class SinkDelivery(Sink sink, OrderedPosition position, string? 
                 Effects.Enqueue(new WriteDeadLetter(records[0], _retries.Failures + 1, failure.Problem));
                 break;
             case var _ when failure.IsRefusal:
-                Fail(failure with { Problem = $"{failure.Problem} to offset {records[0].Offset}, and the sink has no dead-letter topic" });
+                Fail(failure with { Problem = $"{failure.Problem} for offset {records[0].Offset}, and the sink has no dead-letter topic" });
                 break;
             default: Fail(failure); break;
         }
@@ -135,7 +135,7 @@ internal sealed class SinkDelivery(Sink sink, OrderedPosition position, string? 
         var offset = _pass!.Records[0].Offset;
         if (problem is not null)
         {
-            Fail(new($"{_rejection} to offset {offset}, and {sink.DeadLetterTopic} can't get the dead letter: {problem}"));
+            Fail(new($"{_rejection} for offset {offset}, and writing to dead-letter topic '{sink.DeadLetterTopic}' failed: {problem}"));
             return;
         }
         Effects.Enqueue(new ReportDeadLetter(offset, _rejection));
@@ -169,7 +169,7 @@ internal sealed class SinkDelivery(Sink sink, OrderedPosition position, string? 
 
     private void Loaded(SinkPass pass, bool hasStalled)
     {
-        if (!pass.IsComplete && hasStalled) Fail(new($"its log ends before offset {_end}, to which the sink has read it before"));
+        if (!pass.IsComplete && hasStalled) Fail(new($"the log ends before offset {_end}, which the sink had already reached"));
         else if (!pass.IsComplete) Effects.Enqueue(new Pull(pass.Position, Waits: false));
         else if (pass.Position < _end) Plan(pass.Position); // The limits of a batch were lowered since its end was stored.
         else if (pass.Records.Count == 0) Advance(isAccepted: false);

@@ -11,10 +11,10 @@ internal static class SinkPolicy
         if (sink.Url is not { } url)
             return BrokerConfigs.SinksFilesDir.Of(settings) is { Length: > 0 }
                 ? null
-                : $"the broker's configuration has no {BrokerConfigs.SinksFilesDir}";
+                : $"{BrokerConfigs.SinksFilesDir} is not set in the broker configuration";
         return Array.Exists(BrokerConfigs.SinksHttpAllowedOrigins.Of(settings), origin => HttpTargets.HasOrigin(url, origin))
             ? null
-            : $"{HttpTargets.OriginOf(url)} is not in {BrokerConfigs.SinksHttpAllowedOrigins} of the broker's configuration";
+            : $"{HttpTargets.OriginOf(url)} is not listed in the broker setting {BrokerConfigs.SinksHttpAllowedOrigins}";
     }
 
     /// <summary>Returns the value of the header Authorization, or null if the operator has set none. The secret belongs to the origin and

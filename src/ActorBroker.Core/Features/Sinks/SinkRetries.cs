@@ -11,8 +11,8 @@ internal sealed record SinkFailure(string Problem, bool IsRefusal = false, TimeS
     public static SinkFailure? OfStatus(string origin, int status, TimeSpan retryAfter) => status switch
     {
         >= 200 and < 300 => null,
-        >= 300 and < 400 => new($"{origin} answers {status}, and a sink follows no redirect"),
-        _ => new($"{origin} answers {status}", IsRefusal: status is 400 or 413 or 422, retryAfter),
+        >= 300 and < 400 => new($"{origin} returned {status}, and sinks do not follow redirects"),
+        _ => new($"{origin} returned {status}", IsRefusal: status is 400 or 413 or 422, retryAfter),
     };
 }
 

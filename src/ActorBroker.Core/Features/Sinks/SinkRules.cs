@@ -60,25 +60,25 @@ internal sealed class SinkRules : IControllerRules
     private static Verdict CheckNew(MetadataImage image, TopicImage topic, string name) =>
         // The message does not name the other sink's topic, because the client may lack the permission to describe it.
         image.Sink(name) is not null ? new(ErrorCode.DuplicateResource, $"Sink '{name}' already exists.")
-        : image.SinksOf(topic.Id).Length >= MaxPerTopic ? new(ErrorCode.PolicyViolation, $"A topic has at most {MaxPerTopic} sinks.")
-        : image.Sinks.ByName.Count >= MaxInCluster ? new(ErrorCode.PolicyViolation, $"A cluster has at most {MaxInCluster} sinks.")
+        : image.SinksOf(topic.Id).Length >= MaxPerTopic ? new(ErrorCode.PolicyViolation, $"A topic can have at most {MaxPerTopic} sinks.")
+        : image.Sinks.ByName.Count >= MaxInCluster ? new(ErrorCode.PolicyViolation, $"A cluster can have at most {MaxInCluster} sinks.")
         : TopicKindRules.Check(image, topic.Name, TopicOperation.AddSink, ErrorCode.PolicyViolation);
 
     private static Verdict CheckOptions(MetadataImage image, ControllerCommand.ChangeSink command, BrokerSettings settings)
     {
         if (command.Options.Sum(option => option.Key.Length + option.Value.Length) > MaxOptionsLength)
-            return new(ErrorCode.InvalidConfig, $"The options of a sink have at most {MaxOptionsLength} characters.");
+            return new(ErrorCode.InvalidConfig, $"Sink options must not exceed {MaxOptionsLength} characters in total.");
         var problem = Sink.Read(command.Name, command.Options, out var sink) ?? ProblemWithTargets(image, command.Topic, sink!, settings);
         return problem is null ? Verdict.Ok : new(ErrorCode.InvalidConfig, problem);
     }
 
     private static string? ProblemWithTargets(MetadataImage image, string topic, Sink sink, BrokerSettings settings)
     {
-        if (SinkPolicy.ProblemWith(sink, settings) is { } forbidden) return $"The sink {sink.Name} is not allowed: {forbidden}.";
+        if (SinkPolicy.ProblemWith(sink, settings) is { } forbidden) return $"Sink '{sink.Name}' is not allowed: {forbidden}.";
         if (sink.DeadLetterTopic is not { } letters) return null;
-        if (letters == topic) return $"The sink {sink.Name} reads {topic}, so its dead letters need another topic.";
+        if (letters == topic) return $"Sink '{sink.Name}' can't use its source topic '{topic}' as its dead-letter topic.";
         return DeadLetterTopic.ProblemWith(letters, image) is { } problem
-            ? $"'{letters}' can't get dead letters: {problem}. First create a topic with {TopicConfigs.AcceptsDeadLetters}=true."
+            ? $"Can't use '{letters}' as a dead-letter topic: {problem}. Create a topic with {TopicConfigs.AcceptsDeadLetters}=true first."
             : null;
     }
 }

@@ -219,9 +219,9 @@ internal static class BrokerConfigs
     // Sinks.
     public static readonly BrokerKey<string?> SinksFilesDir = new(OptionalText("sinks.files.dir"));
     public static readonly BrokerKey<string[]> SinksHttpAllowedOrigins =
-        new(Items("sinks.http.allowed.origins", Each(HttpTargets.IsOrigin, "of http://HOST[:PORT] or https://HOST[:PORT]")));
+        new(Items("sinks.http.allowed.origins", Each(HttpTargets.IsOrigin, "each in the form http://HOST[:PORT] or https://HOST[:PORT]")));
     public static readonly BrokerKey<string?> SinksHttpAuthorization =
-        new(Secret("sinks.http.authorization") with { Rule = Each(HttpTargets.IsAuthorization, "ORIGIN=VALUE, separated by commas") });
+        new(Secret("sinks.http.authorization") with { Rule = Each(HttpTargets.IsAuthorization, "as comma-separated ORIGIN=VALUE pairs") });
 
     // The dashboard and alarms.
     public static readonly BrokerKey<bool> HttpReadOnly = new(Flag("http.read.only"));
@@ -232,10 +232,11 @@ internal static class BrokerConfigs
     public static readonly DynamicKey<string[]> AlarmsLagExcludedConsumers = new(Items("alarms.lag.excluded.consumers"));
     public static readonly BrokerKey<string?> AlarmsWebhookUrl = new(Secret("alarms.webhook.url") with
     {
-        Rule = Each(url => HttpTargets.UrlOf(url.Trim()) is not null, "http:// or https:// URLs without credentials, separated by commas"),
+        Rule = Each(url => HttpTargets.UrlOf(url.Trim()) is not null, "as comma-separated http:// or https:// URLs without credentials"),
     });
     public static readonly BrokerKey<string?> AlarmsWebhookAuthorization =
-        new(Secret("alarms.webhook.authorization") with { Rule = Each(HttpTargets.IsAuthorization, "ORIGIN=VALUE, separated by commas") });
+        new(Secret("alarms.webhook.authorization") with { Rule = Each(HttpTargets.IsAuthorization,
+            "as comma-separated ORIGIN=VALUE pairs") });
 
     // Groups.
     public static readonly GroupKey<string> GroupAssignment =

@@ -7,16 +7,16 @@ namespace ActorBroker.Core.Configs;
 /// <param name="IsDynamic">True if clients can change this config of a broker while the broker runs.</param>
 internal record ConfigKey(string Name, ConfigType Type, ConfigRule Rule, bool IsDynamic = false)
 {
-    /// <summary>The allowed values as text, for example "a whole number of 64 bits, at least -1".</summary>
+    /// <summary>The allowed values as text, for example "a 64-bit integer, at least -1".</summary>
     public string Allowed => (Type switch
     {
         ConfigType.Boolean => "true or false",
-        ConfigType.Int => "a whole number of 32 bits",
-        ConfigType.Short => "a whole number of 16 bits",
-        ConfigType.Long => "a whole number of 64 bits",
+        ConfigType.Int => "a 32-bit integer",
+        ConfigType.Short => "a 16-bit integer",
+        ConfigType.Long => "a 64-bit integer",
         ConfigType.Double => "a number",
-        ConfigType.List => "a list separated by commas",
-        _ => "text",
+        ConfigType.List => "a comma-separated list",
+        _ => "a string",
     }) + (Rule.Describe.Length == 0 ? "" : ", " + Rule.Describe);
 
     private string Shown(string value) => Type == ConfigType.Password ? "" : $" '{value}'";
@@ -34,7 +34,7 @@ internal record ConfigKey(string Name, ConfigType Type, ConfigRule Rule, bool Is
             ConfigType.Double => double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out _),
             _ => true,
         };
-        return typed && Rule.Allows(text) ? null : $"Invalid value{Shown(value)} for {Name}: allowed is {Allowed}.";
+        return typed && Rule.Allows(text) ? null : $"Invalid value{Shown(value)} for '{Name}'. Expected {Allowed}.";
     }
 }
 

@@ -47,7 +47,7 @@ internal abstract record ConfigRule
 
     private sealed record Automatic(ConfigRule Otherwise) : ConfigRule
     {
-        public override string Describe => $"-1, or {Otherwise.Describe}";
+        public override string Describe => $"either -1 or {Otherwise.Describe}";
 
         public override bool Allows(string value) => value.Trim() == "-1" || Otherwise.Allows(value);
     }
@@ -61,7 +61,7 @@ internal abstract record ConfigRule
 
     private sealed record ReplicaPairs : ConfigRule
     {
-        public override string Describe => "of PARTITION:BROKER, or *";
+        public override string Describe => "with PARTITION:BROKER entries or *";
 
         public override bool Allows(string value) =>
             value.Trim() == ThrottledReplicas.All || Array.TrueForAll(Elements(value), ThrottledReplicas.IsPair);

@@ -28,7 +28,7 @@ internal static class ConfigTypes
             "ms" => text => TimeSpan.FromMilliseconds(Math.Min(WholeOf(name, text), LongestTimerMs)),
             "seconds" => text => TimeSpan.FromSeconds(WholeOf(name, text)),
             "minutes" => text => TimeSpan.FromMinutes(WholeOf(name, text)),
-            _ => throw new ArgumentException($"{name} does not end with a unit of time.", nameof(name)),
+            _ => throw new ArgumentException($"{name} does not end with a time unit.", nameof(name)),
         });
 
     /// <summary>A <see cref="Time"/> of 64 bits.</summary>
@@ -56,5 +56,5 @@ internal static class ConfigTypes
     private static long WholeOf(string name, string? text) => long.Parse(Required(name, text), CultureInfo.InvariantCulture);
 
     private static string Required(string name, string? text) =>
-        text ?? throw new KeyNotFoundException($"The config {name} has no value and no default.");
+        text ?? throw new KeyNotFoundException($"Setting '{name}' has no value and no default.");
 }

@@ -43,94 +43,100 @@ internal static class TopicConfigs
         Ignored(Long("local.retention.bytes", AtLeast(-2)), "-2", NoRemoteStorage),
         Ignored(Long("local.retention.ms", AtLeast(-2)), "-2", NoRemoteStorage),
         Ignored(Flag("message.downconversion.enable"), "true", "Has no effect: as in Kafka 4, batches are never converted."),
-        Ignored(Text("message.format.version"), "3.0-IV1", "Has no effect: as in Kafka 3, all batches have format 2."),
+        Ignored(Text("message.format.version"), "3.0-IV1", "Has no effect: as in Kafka 3, all batches use message format 2."),
         Ignored(Long("remote.copy.lag.bytes", AtLeast(-1)), "-1", NoRemoteStorage),
         Ignored(Long("remote.copy.lag.ms", AtLeast(-1)), "0", NoRemoteStorage),
         Ignored(Flag("remote.log.copy.disable"), "false", NoRemoteStorage),
         Ignored(Flag("remote.log.delete.on.disable"), "false", NoRemoteStorage),
-        Ignored(Flag("remote.storage.enable", OneOf("false")), "false", "There is no tiered storage, so it can't be enabled."),
+        Ignored(Flag("remote.storage.enable", OneOf("false")), "false", "Can't be enabled, because tiered storage is not supported."),
     ];
 
     /// <summary>The names of the keys above. This field must precede those that add their keys.</summary>
     public static readonly ImmutableArray<string> WithoutEffect = [.. Declared.Select(key => key.Name)];
 
     public static readonly TopicKey<string[]> CleanupPolicy = new(Items("cleanup.policy", ListOf("delete", "compact")),
-        "Old segments are deleted, compacted to the last record of each key, or both.", "log.cleanup.policy");
+        "Whether old segments are deleted, compacted to the latest record for each key, or both.", "log.cleanup.policy");
     public static readonly OwnTopicKey<string?> CompactionStrategy = new(OptionalText("compaction.strategy", OneOf("offset", "sequence")),
-        "What compaction keeps. offset or not set: the last record of each key. sequence: each record until a marker deletes it.");
+        "Which records compaction retains. 'offset' (the default) keeps the latest record for each key; 'sequence' keeps every record "
+        + "until a marker deletes it.");
     public static readonly TopicKey<int> CompressionGzipLevel = new(Int("compression.gzip.level", Between(-1, 9)),
-        "Level for compression.type=gzip; -1 is gzip's own default.", "compression.gzip.level");
+        "The compression level for compression.type=gzip; -1 uses the gzip default.", "compression.gzip.level");
     public static readonly TopicKey<int> CompressionLz4Level =
-        new(Int("compression.lz4.level", Between(1, 17)), "Level for compression.type=lz4.", "compression.lz4.level");
+        new(Int("compression.lz4.level", Between(1, 17)), "The compression level for compression.type=lz4.", "compression.lz4.level");
     public static readonly TopicKey<string> CompressionType = new(
         Text("compression.type", OneOf("uncompressed", "zstd", "lz4", "snappy", "gzip", "producer")),
-        "Codec of stored batches; 'producer' keeps the producer's codec.", "compression.type");
+        "The compression codec for stored batches; 'producer' retains the codec set by the producer.", "compression.type");
     public static readonly TopicKey<int> CompressionZstdLevel =
-        new(Int("compression.zstd.level", Between(-131072, 22)), "Level for compression.type=zstd.", "compression.zstd.level");
+        new(Int("compression.zstd.level", Between(-131072, 22)),
+            "The compression level for compression.type=zstd.", "compression.zstd.level");
     public static readonly TopicKey<long> DeleteRetentionMs = new(Long("delete.retention.ms", AtLeast(0)),
-        "How long a tombstone of a compacted topic stays readable.", "log.cleaner.delete.retention.ms");
+        "How long tombstones are retained in a compacted topic.", "log.cleaner.delete.retention.ms");
     public static readonly OwnTopicKey<long?> DeliveryDelay = new(
         Optional(Long(DeliveryHeaders.DelayConfig, Between(-1, ScheduledTopic.LongestDelayMs))),
-        "How long records wait before consumers get them; 0: only those with the header ab-deliver-at or ab-deliver-after; "
-        + "-1 or not set: none, and the headers have no effect.");
+        "How long records are delayed before consumers can read them. 0 delays only records with an ab-deliver-at or ab-deliver-after "
+        + "header. If -1 or unset, delayed delivery is disabled and the headers are ignored.");
     // Without this config, a client could write to any topic by a group's config (KIP-1191).
     public static readonly OwnTopicKey<bool> AcceptsDeadLetters =
-        new(Flag("errors.deadletterqueue.group.enable"), "Share groups may use this topic for the records that they have given up.");
+        new(Flag("errors.deadletterqueue.group.enable"), "Whether share groups can use this topic as a dead-letter topic.");
     public static readonly TopicKey<long> FileDeleteDelayMs =
         new(Long("file.delete.delay.ms", AtLeast(0)), "How long a deleted segment's files stay on disk.", "log.segment.delete.delay.ms");
     public static readonly TopicKey<long> FlushMessages = new(Long("flush.messages", AtLeast(1)),
-        "Flush to the disk after so many records; 1 flushes before each acknowledgement.", "log.flush.interval.messages");
+        "The number of records after which the log is flushed to disk; 1 flushes before every "
+        + "acknowledgement.", "log.flush.interval.messages");
     public static readonly TopicKey<long> FlushMs = new(Long("flush.ms", AtLeast(0)),
-        "Flush to the disk when a record has waited so long.", "log.flush.interval.ms", "log.flush.scheduler.interval.ms");
+        "The maximum time before a record is flushed to disk.", "log.flush.interval.ms", "log.flush.scheduler.interval.ms");
     public static readonly OwnTopicKey<string[]> FollowerReplicationThrottledReplicas = new(
         Items(ThrottledReplicas.OfFollowers, ReplicaList),
-        "Replicas that fetch at most with follower.replication.throttled.rate, as PARTITION:BROKER; *: all.");
+        "The replicas throttled by follower.replication.throttled.rate, as PARTITION:BROKER entries, or * for all replicas.");
     public static readonly TopicKey<int> IndexIntervalBytes =
-        new(Int("index.interval.bytes", AtLeast(0)), "Bytes of log between two entries of the offset index.", "log.index.interval.bytes");
+        new(Int("index.interval.bytes", AtLeast(0)), "The number of log bytes between offset index entries.", "log.index.interval.bytes");
     public static readonly OwnTopicKey<bool> KeyIndex = new(Flag("key.index.enable"),
-        "The records of one key can be read without the others, and the leader checks the headers of conditional appends.");
+        "Enables reading records by key, and makes the leader enforce conditional append headers.");
     public static readonly OwnTopicKey<string[]> LeaderReplicationThrottledReplicas = new(Items(ThrottledReplicas.OfLeaders, ReplicaList),
-        "Replicas from which others fetch at most with leader.replication.throttled.rate, as PARTITION:BROKER; *: all.");
+        "The replicas throttled by leader.replication.throttled.rate, as PARTITION:BROKER entries, or * for all replicas.");
     public static readonly TopicKey<long> MaxCompactionLagMs = new(Long("max.compaction.lag.ms", AtLeast(1)),
-        "A record is compacted at the latest after this time.", "log.cleaner.max.compaction.lag.ms");
+        "The maximum time a record remains uncompacted.", "log.cleaner.max.compaction.lag.ms");
     public static readonly TopicKey<int> MaxMessageBytes =
-        new(Int("max.message.bytes", AtLeast(0)), "Largest size of a record batch, after compression.", "message.max.bytes");
+        new(Int("max.message.bytes", AtLeast(0)), "The maximum size of a record batch, after compression.", "message.max.bytes");
     public static readonly TopicKey<long> MessageTimestampAfterMaxMs = new(Long("message.timestamp.after.max.ms", AtLeast(0)),
-        "How far a record's time may lie after the broker's clock.", "log.message.timestamp.after.max.ms");
+        "How far a record's timestamp can be ahead of the broker's clock.", "log.message.timestamp.after.max.ms");
     public static readonly TopicKey<long> MessageTimestampBeforeMaxMs = new(Long("message.timestamp.before.max.ms", AtLeast(0)),
-        "How far a record's time may lie before the broker's clock.", "log.message.timestamp.before.max.ms");
+        "How far a record's timestamp can be behind the broker's clock.", "log.message.timestamp.before.max.ms");
     // Kafka 3 has this one limit in the place of message.timestamp.before.max.ms and after.max.ms (KIP-937).
     public static readonly OwnTopicKey<long?> TimestampDifference = new(Optional(Long("message.timestamp.difference.max.ms", AtLeast(0))),
-        "The value of message.timestamp.before.max.ms and message.timestamp.after.max.ms, if the topic does not set these.",
+        "The fallback for message.timestamp.before.max.ms and message.timestamp.after.max.ms when the topic does not set them.",
         shownDefault: "9223372036854775807");
     public static readonly TopicKey<string> MessageTimestampType = new(Text("message.timestamp.type", OneOf("CreateTime", "LogAppendTime")),
-        "The source of timestamps: the producer, or the broker on append.", "log.message.timestamp.type");
+        "Whether timestamps are set by the producer or by the broker on append.", "log.message.timestamp.type");
     public static readonly TopicKey<double> MinCleanableDirtyRatio = new(Number("min.cleanable.dirty.ratio", Between(0, 1)),
-        "Share of the log that must be uncompacted before it is compacted.", "log.cleaner.min.cleanable.ratio");
+        "The fraction of the log that must be uncompacted before compaction runs.", "log.cleaner.min.cleanable.ratio");
     public static readonly TopicKey<long> MinCompactionLagMs = new(Long("min.compaction.lag.ms", AtLeast(0)),
-        "A record stays uncompacted at least this long.", "log.cleaner.min.compaction.lag.ms");
+        "The minimum time a record remains uncompacted.", "log.cleaner.min.compaction.lag.ms");
     public static readonly TopicKey<int> MinInSyncReplicas =
-        new(Int("min.insync.replicas", AtLeast(1)), "Replicas that must be in sync for a write with acks=all.", "min.insync.replicas");
+        new(Int("min.insync.replicas", AtLeast(1)),
+            "The minimum number of in-sync replicas required for a write with acks=all.", "min.insync.replicas");
     public static readonly TopicKey<bool> Preallocate =
-        new(Flag("preallocate"), "Reserve the disk space of a new segment (not implemented yet).", "log.preallocate");
+        new(Flag("preallocate"), "Whether to preallocate disk space for new segments (not implemented yet).", "log.preallocate");
     public static readonly TopicKey<long> RetentionBytes = new(Long("retention.bytes", AtLeast(-1)),
-        "Size of a partition above which its oldest segments are deleted; -1: no limit.", "log.retention.bytes");
+        "The size a partition can reach before its oldest segments are deleted, or -1 for no limit.", "log.retention.bytes");
     public static readonly OwnTopicKey<bool> RetentionConsumed = new(Flag("retention.consumed"),
-        "Records are deleted when all groups that have offsets in this topic have consumed them. Without such a group, none is.");
+        "Deletes records once every group with offsets in this topic has consumed them. Has no effect if there are no such groups.");
     public static readonly TopicKey<long> RetentionMs = new(Long("retention.ms", AtLeast(-1)),
-        "Age after which segments are deleted; -1: no limit.", "log.retention.ms", new Synonym("log.retention.minutes", Minute),
+        "How long segments are retained before they are deleted, or -1 for no "
+        + "limit.", "log.retention.ms", new Synonym("log.retention.minutes", Minute),
         new Synonym("log.retention.hours", Hour));
     public static readonly TopicKey<int> SegmentBytes =
-        new(Int("segment.bytes", AtLeast(14)), "Size at which a segment is closed.", "log.segment.bytes");
+        new(Int("segment.bytes", AtLeast(14)), "The segment size at which the log rolls to a new segment.", "log.segment.bytes");
     public static readonly TopicKey<int> SegmentIndexBytes =
-        new(Int("segment.index.bytes", AtLeast(4)), "Largest size of a segment's offset index.", "log.index.size.max.bytes");
+        new(Int("segment.index.bytes", AtLeast(4)), "The maximum size of a segment's offset index.", "log.index.size.max.bytes");
     public static readonly TopicKey<long> SegmentJitterMs = new(Long("segment.jitter.ms", AtLeast(0)),
-        "Segments are closed up to this time before segment.ms, so that not all are closed at once.", "log.roll.jitter.ms",
+        "The maximum jitter subtracted from segment.ms, so that segments don't all roll at the same time.", "log.roll.jitter.ms",
         new Synonym("log.roll.jitter.hours", Hour));
     public static readonly TopicKey<long> SegmentMs =
-        new(Long("segment.ms", AtLeast(1)), "Age at which a segment is closed.", "log.roll.ms", new Synonym("log.roll.hours", Hour));
+        new(Long("segment.ms", AtLeast(1)),
+            "The segment age at which the log rolls to a new segment.", "log.roll.ms", new Synonym("log.roll.hours", Hour));
     public static readonly TopicKey<bool> UncleanLeaderElectionEnable = new(Flag("unclean.leader.election.enable"),
-        "A replica that is not in sync can become leader, which can lose records.", "unclean.leader.election.enable");
+        "Whether an out-of-sync replica can be elected leader, at the risk of data loss.", "unclean.leader.election.enable");
 
     public static readonly ImmutableArray<TopicConfigKey> All = [.. Declared.OrderBy(key => key.Name, StringComparer.Ordinal)];
 

@@ -16,7 +16,7 @@ internal static class AclRules
     private const int MaxDeletions = 10_000;
 
     private static readonly Verdict TooManyDeletions =
-        new(ErrorCode.PolicyViolation, "The filters select too many ACLs. Send fewer at once.");
+        new(ErrorCode.PolicyViolation, "The filters match too many ACLs. Send fewer filters per request.");
 
     /// <summary>Creates ACLs. An ACL that already exists is not an error.</summary>
     internal static Decision Create(MetadataImage image, ControllerCommand.CreateAcls command)
@@ -56,13 +56,14 @@ internal static class AclRules
         {
             { ResourceType: AclResourceType.Any } or { Operation: AclOperation.Any } or { PermissionType: AclPermission.Any }
                 or { PatternType: AclPatternType.Any or AclPatternType.Match } =>
-                "Any and Match are only for filters; an ACL needs a resource type, LITERAL or PREFIXED, an operation and a permission.",
-            { ResourceName: "" } => "The resource's name must not be empty.",
+                "Any and Match are valid only in filters. An ACL requires a resource type, LITERAL or PREFIXED, an operation and a "
+                + "permission.",
+            { ResourceName: "" } => "The resource name must not be empty.",
             { ResourceType: AclResourceType.Cluster, ResourceName: not AclMatching.ClusterName } =>
-                $"The only resource of the type cluster is {AclMatching.ClusterName}.",
-            { Host: "" } => $"The host must be an address, or {AclMatching.Any}.",
+                $"The cluster resource must be named '{AclMatching.ClusterName}'.",
+            { Host: "" } => $"The host must be an address or '{AclMatching.Any}'.",
             _ when acl.Principal.IndexOf(':', StringComparison.Ordinal) is var colon && (colon <= 0 || colon == acl.Principal.Length - 1) =>
-                $"'{acl.Principal}' is not a principal, such as User:alice.",
+                $"Invalid principal '{acl.Principal}'. Expected a value such as User:alice.",
             { PermissionType: AclPermission.Deny } when WhyNeverMatches(acl) is { } why => $"This ACL would never deny anything: {why}.",
             _ => null,
         };
@@ -72,16 +73,16 @@ internal static class AclRules
     private static string? WhyNeverMatches(Acl acl) => acl switch
     {
         _ when acl.Host != AclMatching.Any && !IsAddress(acl.Host) =>
-            $"the host is one IP address or {AclMatching.Any}, not a name or a range",
+            $"the host must be a single IP address or {AclMatching.Any}, not a name or a range",
         _ when IPAddress.TryParse(acl.Host, out var host) && (host.Equals(IPAddress.Any) || host.Equals(IPAddress.IPv6Any)) =>
             $"no client has the address {acl.Host}. Use {AclMatching.Any} for all hosts",
         _ when acl.Principal.Split(':', 2) is var parts && (parts[0] != KafkaPrincipal.User || parts[1] != parts[1].Trim()) =>
-            $"a principal is {KafkaPrincipal.User}:NAME, without blanks around the name",
+            $"the principal must be {KafkaPrincipal.User}:NAME, with no spaces around the name",
         { PatternType: AclPatternType.Prefixed, ResourceName: AclMatching.Any } =>
-            $"{AclMatching.Any} stands for all names only if it is LITERAL",
+            $"{AclMatching.Any} is a wildcard only in a LITERAL pattern",
         { ResourceType: AclResourceType.Topic } when !acl.IsForAll() && !IsOfTopics(acl) =>
-            "no topic can have this name. Use PREFIXED for the topics whose names have the same start",
-        _ when !Applies(acl.Operation, acl.ResourceType) => $"a resource of the type {acl.ResourceType} has no operation {acl.Operation}",
+            "this is not a valid topic name. Use PREFIXED to match topics by prefix",
+        _ when !Applies(acl.Operation, acl.ResourceType) => $"operation {acl.Operation} does not apply to {acl.ResourceType} resources",
         _ => null,
     };
 
@@ -106,5 +107,5 @@ internal static class AclRules
         };
 
     private static string? ProblemWith<T>(T value)
-        where T : struct, Enum => Enum.IsDefined(value) && !value.Equals(default(T)) ? null : $"{typeof(T).Name} has no value {value:D}.";
+        where T : struct, Enum => Enum.IsDefined(value) && !value.Equals(default(T)) ? null : $"Invalid {typeof(T).Name} value {value:D}.";
 }

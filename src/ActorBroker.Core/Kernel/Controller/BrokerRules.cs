@@ -33,7 +33,8 @@ internal static class BrokerRules
             return new Decision(
                 [],
                 new ControllerCommand.RegisterBroker.Answer(clusterId, -1, new Verdict(
-                    ErrorCode.DuplicateBrokerRegistration, $"Another process is broker {id}. Set a different broker.id for one of them.")));
+                    ErrorCode.DuplicateBrokerRegistration,
+                    $"Another process is already registered as broker {id}. Give each broker a unique broker.id.")));
 
         var sweep = new PartitionSweep(image, policy);
         if (image.ClusterId.Length == 0) sweep.Add(new MetadataEvent.ClusterCreated(clusterId));
@@ -64,8 +65,8 @@ internal static class BrokerRules
         : !image.HasReplicas(id) ? VersionGate.Needs(image, MetadataVersion.V2, "process.roles=controller")
         : new(
             ErrorCode.InvalidRequest,
-            $"Broker {id} has replicas, so it needs the role broker. Start it with that role, and move them away: actorbroker cluster "
-            + $"remove-voter {id}, if it is a voter, and actorbroker cluster decommission {id}");
+            $"Broker {id} still hosts replicas, so it requires the broker role. Start it with that role, then move the replicas by running "
+            + $"'actorbroker cluster remove-voter {id}' (if it is a voter) and 'actorbroker cluster decommission {id}'.");
 
     /// <summary>Gives a new leader epoch to a partition whose leader registers again. The broker may have lost records that it had not
     /// flushed, and readers must be able to distinguish these records from the new ones at the same offsets.</summary>
@@ -96,7 +97,7 @@ internal static class BrokerRules
         var verdict = Find(image, command.Broker, out var broker);
         if (verdict.IsOk && broker!.Epoch != command.Epoch)
             verdict = new Verdict(
-                ErrorCode.StaleBrokerEpoch, $"Broker {broker.Id} has registered again since, with epoch {broker.Epoch}.");
+                ErrorCode.StaleBrokerEpoch, $"Broker {broker.Id} has since re-registered with epoch {broker.Epoch}.");
         if (!verdict.IsOk) return new Decision([], new ControllerCommand.ChangeBroker.Answer(verdict, 0));
 
         var sweep = new PartitionSweep(image, policy);
@@ -140,12 +141,12 @@ internal static class BrokerRules
         if (verdict.IsOk && policy.Voters.Contains(command.Broker))
             verdict = new Verdict(
                 ErrorCode.InvalidRequest,
-                $"Broker {command.Broker} is a voter. Remove it from the voters first: actorbroker cluster remove-voter {command.Broker}");
+                $"Broker {command.Broker} is a voter. Remove it from the quorum first: actorbroker cluster remove-voter {command.Broker}");
         if (verdict.IsOk && image.HasReplicas(command.Broker))
             verdict = new Verdict(
                 ErrorCode.InvalidRequest,
-                $"Broker {command.Broker} has replicas, which would be lost. Move them first: "
-                + $"actorbroker cluster decommission {command.Broker}");
+                $"Broker {command.Broker} still hosts replicas, which would be lost. Move them first: actorbroker cluster decommission "
+                + $"{command.Broker}");
         return new Decision(
             verdict.IsOk ? [new MetadataEvent.BrokerUnregistered(command.Broker)] : [],
             new ControllerCommand.UnregisterBroker.Answer(verdict));
@@ -155,5 +156,5 @@ internal static class BrokerRules
         image.Brokers.TryGetValue(id, out broker)
             ? Verdict.Ok
             : new Verdict(
-                ErrorCode.BrokerIdNotRegistered, $"There is no broker {id}; there are {string.Join(", ", image.Brokers.Keys)}.");
+                ErrorCode.BrokerIdNotRegistered, $"Broker {id} does not exist. Known brokers: {string.Join(", ", image.Brokers.Keys)}.");
 }

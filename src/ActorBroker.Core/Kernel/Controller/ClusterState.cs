@@ -108,7 +108,7 @@ internal sealed record ClusterState(MetadataImage Image, long NextProducerId, Ep
         ControllerCommand.ReportSizes => new([], new ControllerCommand.ReportSizes.Answer(Verdict.Ok)), // The shell keeps the sizes.
         ControllerCommand.AllocateProducerIds c => Allocate(c),
         _ => policy.Features.Select(feature => feature.Decide(this, command, policy)).FirstOrDefault(decision => decision is not null)
-            ?? throw new ArgumentOutOfRangeException(nameof(command), command, "A command that this version does not know."),
+            ?? throw new ArgumentOutOfRangeException(nameof(command), command, "Unknown controller command."),
     };
 
     private Epoch FirstEpochAfter(TopicImage deleted)

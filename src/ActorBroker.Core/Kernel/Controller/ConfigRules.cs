@@ -23,7 +23,7 @@ internal static class ConfigRules
         {
             var changes = ImmutableSortedDictionary<string, string?>.Empty;
             var verdict = counts[resource.Resource] > 1
-                ? new Verdict(ErrorCode.InvalidRequest, "The request names this resource more than once.")
+                ? new Verdict(ErrorCode.InvalidRequest, "Duplicate resource in the request.")
                 : ChangeOne(image, resource, policy, out changes);
             results.Add(new ConfigResult(resource.Resource, verdict));
             if (!verdict.IsOk || changes.Count == 0) continue;
@@ -48,7 +48,7 @@ internal static class ConfigRules
             if (!TopicConfigs.ByName.TryGetValue(name, out var key)) return UnknownTopicKey(name);
             if (value is null)
                 return new Verdict(
-                    ErrorCode.InvalidConfig, $"The config {name} was given without a value: allowed is {key.Key.Allowed}.");
+                    ErrorCode.InvalidConfig, $"Missing value for '{name}'. Expected {key.Key.Allowed}.");
             if (key.Key.Problem(value) is { } problem) return new Verdict(ErrorCode.InvalidConfig, problem);
             configs = configs.SetItem(name, value.Trim());
         }
@@ -88,7 +88,7 @@ internal static class ConfigRules
         foreach (var edit in change.Edits)
         {
             if (!seen.Add(edit.Key))
-                return new Verdict(ErrorCode.InvalidRequest, $"The request names the config {edit.Key} more than once.");
+                return new Verdict(ErrorCode.InvalidRequest, $"Config '{edit.Key}' is specified more than once.");
             verdict = FindKey(change.Resource, edit.Key, out var key);
             // As in Kafka, any name can be deleted. MirrorMaker 2 deletes all keys that have their default in a cluster of any version.
             if (key is null && edit.Operation is ConfigOperation.Delete && change.Resource.Type is not ConfigResourceType.ClientQuota)
@@ -124,9 +124,9 @@ internal static class ConfigRules
         if (edit.Operation == ConfigOperation.Delete) return Verdict.Ok;
         if (edit.Value is null)
             return new Verdict(
-                ErrorCode.InvalidRequest, $"The config {key.Name} was given without a value: allowed is {key.Allowed}.");
+                ErrorCode.InvalidRequest, $"Missing value for '{key.Name}'. Expected {key.Allowed}.");
         if (edit.Operation is ConfigOperation.Append or ConfigOperation.Subtract && key.Type != ConfigType.List)
-            return new Verdict(ErrorCode.InvalidConfig, $"{key.Name} is no list; it can be set and deleted only.");
+            return new Verdict(ErrorCode.InvalidConfig, $"Config '{key.Name}' is not a list; it can only be set or deleted.");
 
         var elements = ConfigRule.Elements(current ?? "");
         var given = ConfigRule.Elements(edit.Value);
@@ -143,7 +143,7 @@ internal static class ConfigRules
                 break;
             default:
                 return new Verdict(
-                    ErrorCode.InvalidRequest, $"Unknown operation {(sbyte)edit.Operation} for the config {key.Name}.");
+                    ErrorCode.InvalidRequest, $"Unknown operation {(sbyte)edit.Operation} for config '{key.Name}'.");
         }
         return key.Problem(value) is { } problem ? new Verdict(ErrorCode.InvalidConfig, problem) : Verdict.Ok;
     }
@@ -183,10 +183,10 @@ internal static class ConfigRules
         key = BrokerConfigs.Find(name);
         if (key is null)
         {
-            if (string.IsNullOrWhiteSpace(name)) return new Verdict(ErrorCode.InvalidRequest, "A config must have a name.");
+            if (string.IsNullOrWhiteSpace(name)) return new Verdict(ErrorCode.InvalidRequest, "The config name must not be empty.");
             key = BrokerConfigs.Unused(name);
             return ForeignKeys.WhyRefused(name) is { } what
-                ? new Verdict(ErrorCode.InvalidConfig, $"{name} asks for {what}, which ActorBroker does not have yet.")
+                ? new Verdict(ErrorCode.InvalidConfig, $"'{name}' configures {what}, which ActorBroker does not support yet.")
                 : Verdict.Ok;
         }
         return key.IsDynamic
@@ -201,7 +201,7 @@ internal static class ConfigRules
         : UnknownKey("topic", name, TopicConfigs.All.Select(k => k.Name));
 
     private static Verdict UnknownKey(string resource, string name, IEnumerable<string> known) =>
-        new(ErrorCode.InvalidConfig, $"Unknown {resource} config '{name}'; known are {string.Join(", ", known)}.");
+        new(ErrorCode.InvalidConfig, $"Unknown {resource} config '{name}'. Valid configs: {string.Join(", ", known)}.");
 
     /// <summary>Checks that the topic or broker exists. Each group id can have configs.</summary>
     public static Verdict CheckResource(MetadataImage image, ConfigResource resource) => resource.Type switch
@@ -209,21 +209,22 @@ internal static class ConfigRules
         ConfigResourceType.Topic when TopicNames.Problem(resource.Name) is { } problem =>
             new Verdict(ErrorCode.InvalidTopicException, problem),
         ConfigResourceType.Topic when image.Topic(resource.Name) is null =>
-            new Verdict(ErrorCode.UnknownTopicOrPartition, $"There is no topic '{resource.Name}'."),
+            new Verdict(ErrorCode.UnknownTopicOrPartition, $"Topic '{resource.Name}' does not exist."),
         ConfigResourceType.Topic => Verdict.Ok,
         ConfigResourceType.Broker when resource == ConfigResource.AllBrokers => Verdict.Ok,
         ConfigResourceType.Broker when !int.TryParse(resource.Name, NumberStyles.None, CultureInfo.InvariantCulture, out var id)
             || !image.Brokers.ContainsKey(new BrokerId(id)) =>
             new Verdict(
                 ErrorCode.InvalidRequest,
-                $"There is no broker '{resource.Name}'; there are {string.Join(", ", image.Brokers.Keys)}."),
+                $"Broker '{resource.Name}' does not exist. Known brokers: {string.Join(", ", image.Brokers.Keys)}."),
         ConfigResourceType.Broker => Verdict.Ok,
         ConfigResourceType.Group when resource.Name.Length == 0 =>
-            new Verdict(ErrorCode.InvalidRequest, "A group's id must not be empty. The defaults of all groups are configs of the brokers."),
+            new Verdict(ErrorCode.InvalidRequest,
+                "The group ID must not be empty. To change the defaults for all groups, use broker configs."),
         ConfigResourceType.Group => Verdict.Ok,
         _ =>
             new Verdict(
                 ErrorCode.InvalidRequest,
-                $"Configs belong to topics (2), brokers (4) and groups (32), not to resources of type {(sbyte)resource.Type}."),
+                $"Resource type {(sbyte)resource.Type} does not support configs. Expected topic (2), broker (4) or group (32)."),
     };
 }

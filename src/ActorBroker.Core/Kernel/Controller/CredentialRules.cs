@@ -27,7 +27,7 @@ internal static class CredentialRules
         {
             var verdict = changes.Select(change => Check(image, change)).FirstOrDefault(verdict => !verdict.IsOk, Verdict.Ok);
             if (changes.Select(change => change.Mechanism).Distinct().Count() < changes.Count())
-                verdict = new(ErrorCode.DuplicateResource, "The request changes a credential twice.");
+                verdict = new(ErrorCode.DuplicateResource, "A credential can't be changed twice in the same request.");
             results.Add(new(changes.Key, verdict));
             if (verdict.IsOk) events.AddRange(changes);
         }
@@ -41,18 +41,20 @@ internal static class CredentialRules
         return change switch
         {
             { User.Length: 0 or > MaxNameLength } =>
-                new(ErrorCode.UnacceptableCredential, $"The name of a user has 1 to {MaxNameLength} characters."),
+                new(ErrorCode.UnacceptableCredential, $"User names must be 1 to {MaxNameLength} characters long."),
             { Mechanism: not (ScramMechanism.Sha256 or ScramMechanism.Sha512) } =>
-                new(ErrorCode.UnsupportedSaslMechanism, "The mechanisms are SCRAM-SHA-256 and SCRAM-SHA-512."),
-            { Credential: null } when !exists => new(ErrorCode.ResourceNotFound, $"{change.User} has no credential for this mechanism."),
+                new(ErrorCode.UnsupportedSaslMechanism, "Unsupported mechanism. Expected SCRAM-SHA-256 or SCRAM-SHA-512."),
+            { Credential: null } when !exists => new(ErrorCode.ResourceNotFound,
+                $"User '{change.User}' has no credential for this mechanism."),
             { Credential: null } => Verdict.Ok,
             { Credential.Iterations: < ScramHash.MinIterations or > ScramHash.MaxIterations } => new(
                 ErrorCode.UnacceptableCredential,
                 $"The number of iterations must be between {ScramHash.MinIterations} and {ScramHash.MaxIterations}."),
             { Credential.Salt.Length: 0 or > MaxSaltBytes } =>
-                new(ErrorCode.UnacceptableCredential, $"A salt has 1 to {MaxSaltBytes} bytes."),
+                new(ErrorCode.UnacceptableCredential, $"The salt must be 1 to {MaxSaltBytes} bytes long."),
             _ when !exists && image.Credentials.Count >= MaxCredentials =>
-                new(ErrorCode.PolicyViolation, $"There are {MaxCredentials} credentials. Delete some that are no longer needed."),
+                new(ErrorCode.PolicyViolation,
+                    $"The limit of {MaxCredentials} credentials has been reached. Delete any that are no longer needed."),
             _ => Verdict.Ok,
         };
     }

@@ -15,8 +15,8 @@ internal static class DecommissionRules
             return new Decision([], new ControllerCommand.DecommissionBroker.Answer(
                 new Verdict(
                     ErrorCode.InvalidRequest,
-                    $"Broker {command.Broker} is a voter, which keeps the controller's journal. Remove it from the voters first: "
-                    + $"actorbroker cluster remove-voter {command.Broker}"),
+                    $"Broker {command.Broker} is a voter and stores the controller journal. Remove it from the quorum first: actorbroker "
+                    + $"cluster remove-voter {command.Broker}"),
                 0));
         var load = BalanceRules.LoadOf(image, [command.Broker]);
         var moves = ReplicaBalance.Repair(load, BalanceRules.MaxSteps(load));
@@ -25,7 +25,8 @@ internal static class DecommissionRules
             return new Decision([], new ControllerCommand.DecommissionBroker.Answer(
                 new Verdict(
                     ErrorCode.InvalidReplicationFactor,
-                    $"{stuck} partitions have as many replicas as there would be brokers. Add a broker, or lower their factor."),
+                    $"Too few brokers would remain for the replicas of {stuck} partition(s). Add a broker or lower the replication "
+                    + "factor."),
                 0));
         var draining = new MetadataEvent.BrokerChanged(
             broker!.Id, broker.Epoch, broker.IsFenced, broker.IsStopping, IsDraining: true);

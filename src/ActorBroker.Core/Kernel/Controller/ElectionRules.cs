@@ -45,7 +45,7 @@ internal static class ElectionRules
             foreach (var partition in topic)
             {
                 var verdict = (uint)partition.Partition >= (uint)before.Length
-                    ? new Verdict(ErrorCode.UnknownTopicOrPartition, $"There is no partition {partition}.")
+                    ? new Verdict(ErrorCode.UnknownTopicOrPartition, $"Partition '{partition}' does not exist.")
                     : Result(partition, before[partition.Partition], after[partition.Partition].Leader, command.Type);
                 if (all && verdict.Error is ErrorCode.ElectionNotNeeded) continue;
                 results.Add(new PartitionResult(partition, verdict));
@@ -59,17 +59,18 @@ internal static class ElectionRules
 
     private static Verdict Result(TopicPartition partition, PartitionImage before, BrokerId leader, ElectionType type)
     {
-        if (!IsNeeded(before, type)) return new Verdict(ErrorCode.ElectionNotNeeded, $"Broker {before.Leader} leads {partition} already.");
+        if (!IsNeeded(before, type)) return new Verdict(ErrorCode.ElectionNotNeeded,
+            $"Broker {before.Leader} is already the leader for {partition}.");
         if (type == ElectionType.Preferred)
             return leader == before.Replicas[0]
                 ? Verdict.Ok
                 : new Verdict(
                     ErrorCode.PreferredLeaderNotAvailable,
-                    $"Broker {before.Replicas[0]} is not in sync, not active, or has a storage fault for {partition}.");
+                    $"Broker {before.Replicas[0]} is out of sync, is inactive, or has a storage fault for {partition}.");
         return !leader.IsNone
             ? Verdict.Ok
             : new Verdict(
-                ErrorCode.EligibleLeadersNotAvailable, $"None of the brokers {string.Join(", ", before.Replicas)} is active.");
+                ErrorCode.EligibleLeadersNotAvailable, $"None of the replicas (brokers {string.Join(", ", before.Replicas)}) is active.");
     }
 
     /// <summary>

@@ -23,13 +23,14 @@ internal static class GroupConfigRules
         var configs = image.ConfigsOf(group);
         if (configs.IsEmpty && group.Name.Length > MaxIdLength)
             return new Verdict(
-                ErrorCode.InvalidRequest, $"Only groups with an id of at most {MaxIdLength} characters can have configs of their own.");
+                ErrorCode.InvalidRequest, $"Group configs require a group ID of at most {MaxIdLength} characters.");
         if (CheckCount(image, group) is { IsOk: false } tooMany) return tooMany;
         if (changes.GetValueOrDefault(BrokerConfigs.GroupErrorsDeadLetterQueueTopicName.Name) is { Length: > 0 } topic
             && DeadLetterTopic.ProblemWith(topic, image) is { } problem)
             return new Verdict(
                 ErrorCode.InvalidConfig,
-                $"'{topic}' can't get dead letters: {problem}. First create a topic with {TopicConfigs.AcceptsDeadLetters}=true.");
+                $"Can't use '{topic}' as a dead-letter topic: {problem}. Create a topic with {TopicConfigs.AcceptsDeadLetters}=true "
+                + "first.");
         var after = changes.Aggregate(
             configs, (c, change) => change.Value is { } value ? c.SetItem(change.Key, value) : c.Remove(change.Key));
         var outside = GroupConfigValues.From(after, settings).ProblemWith(settings) ?? ShareConfigValues.ProblemWith(after, settings);
@@ -41,6 +42,7 @@ internal static class GroupConfigRules
         image.ConfigsOf(resource).IsEmpty && image.ConfiguredGroups >= MaxGroups
             ? new Verdict(
                 ErrorCode.PolicyViolation,
-                $"{MaxGroups} groups and clients have configs of their own. Delete some that are no longer needed.")
+                $"The limit of {MaxGroups} groups and clients with config overrides has been reached. Delete any overrides that are no "
+                + "longer needed.")
             : Verdict.Ok;
 }

@@ -19,6 +19,7 @@ internal static class KeyIndexRules
         TopicConfigs.KeyIndex.Of(image, topic)
             ? new(
                 ErrorCode.InvalidPartitions,
-                $"'{topic}' has {TopicConfigs.KeyIndex}=true: with more partitions, its keys would lose their sequence numbers.")
+                $"Can't add partitions to topic '{topic}' because it has {TopicConfigs.KeyIndex}=true; its keys would lose their sequence "
+                + "numbers.")
             : Verdict.Ok;
 }

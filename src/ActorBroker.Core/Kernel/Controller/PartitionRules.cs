@@ -19,7 +19,7 @@ internal static class PartitionRules
         {
             MetadataEvent? change = null;
             var verdict = twice.Contains(more.Topic)
-                ? new Verdict(ErrorCode.InvalidRequest, $"The request names the topic '{more.Topic}' more than once.")
+                ? new Verdict(ErrorCode.InvalidRequest, $"Topic '{more.Topic}' appears more than once in the request.")
                 : left < 0 ? TopicRules.TooManyPartitions
                 : CreateOne(image, more, command.AsOwner, firstEpoch, out change);
             if (verdict.IsOk && (left -= more.Count - image.Topic(more.Topic)!.Partitions.Length) < 0)
@@ -41,20 +41,20 @@ internal static class PartitionRules
     {
         change = null;
         if (image.Topic(more.Topic) is not { } topic)
-            return new Verdict(ErrorCode.UnknownTopicOrPartition, $"There is no topic '{more.Topic}'.");
+            return new Verdict(ErrorCode.UnknownTopicOrPartition, $"Topic '{more.Topic}' does not exist.");
         var allowed = TopicKindRules.Check(image, topic.Name, TopicOperation.AddPartitions, ErrorCode.InvalidPartitions, asOwner);
         if (!allowed.IsOk) return allowed;
         var added = more.Count - topic.Partitions.Length;
         if (added < 0)
             return new Verdict(
                 ErrorCode.InvalidPartitions,
-                $"'{topic.Name}' has {topic.Partitions.Length} partitions and can't shrink to {more.Count}.");
-        if (added == 0) return new Verdict(ErrorCode.InvalidPartitions, $"'{topic.Name}' already has {more.Count} partitions.");
+                $"Topic '{topic.Name}' has {topic.Partitions.Length} partition(s) and can't shrink to {more.Count}.");
+        if (added == 0) return new Verdict(ErrorCode.InvalidPartitions, $"Topic '{topic.Name}' already has {more.Count} partition(s).");
         if (KeyIndexRules.CheckMorePartitions(image, topic.Name) is { IsOk: false } indexed) return indexed;
         if (added > TopicRules.MaxPartitionsPerRequest)
             return new Verdict(
                 ErrorCode.InvalidPartitions,
-                $"One request makes at most {TopicRules.MaxPartitionsPerRequest} partitions of a topic, not {added}.");
+                $"A request can create at most {TopicRules.MaxPartitionsPerRequest} partitions per topic, but {added} were requested.");
 
         var assignment = more.Assignment;
         if (assignment.IsDefaultOrEmpty)
@@ -62,14 +62,15 @@ internal static class PartitionRules
             if (Placement.UsableBrokers(image) is var usable && topic.ReplicationFactor > usable)
                 return new Verdict(
                     ErrorCode.InvalidReplicationFactor,
-                    $"The replication factor {topic.ReplicationFactor} is larger than the number of available brokers, {usable}.");
+                    $"Replication factor {topic.ReplicationFactor} exceeds the number of available brokers ({usable}).");
             assignment = Placement.Place(image, topic.Partitions, added, topic.ReplicationFactor);
         }
         else
         {
             if (assignment.Length != added)
                 return new Verdict(
-                    ErrorCode.InvalidReplicaAssignment, $"{added} partitions are added, but {assignment.Length} are assigned.");
+                    ErrorCode.InvalidReplicaAssignment,
+                    $"The request adds {added} partition(s), but the replica assignment covers {assignment.Length}.");
             var verdict = CheckAssignment(image, assignment, topic.ReplicationFactor);
             if (!verdict.IsOk) return verdict;
         }
@@ -91,11 +92,12 @@ internal static class PartitionRules
             if (replicas.Length != replicationFactor)
                 return new Verdict(
                     ErrorCode.InvalidReplicaAssignment,
-                    $"All partitions of a topic have the same number of replicas: {replicationFactor}, not {replicas.Length}.");
+                    $"All partitions of a topic must have the same number of replicas: expected {replicationFactor}, but got "
+                    + $"{replicas.Length}.");
             if (!replicas.Any(image.IsActive))
                 return new Verdict(
                     ErrorCode.InvalidReplicaAssignment,
-                    $"None of the brokers {string.Join(", ", replicas)} is running: none could lead the partition.");
+                    $"The partition would have no leader because none of its brokers ({string.Join(", ", replicas)}) is running.");
         }
         return Verdict.Ok;
     }
@@ -107,12 +109,12 @@ internal static class PartitionRules
             return new Verdict(ErrorCode.InvalidReplicaAssignment, "A partition needs at least one replica.");
         if (replicas.Distinct().Count() != replicas.Length)
             return new Verdict(
-                ErrorCode.InvalidReplicaAssignment, $"A broker is named twice in the replicas {string.Join(", ", replicas)}.");
+                ErrorCode.InvalidReplicaAssignment, $"Duplicate broker in replica list {string.Join(", ", replicas)}.");
         foreach (var replica in replicas)
             if (image.Brokers.GetValueOrDefault(replica) is not { IsOnlyController: false })
                 return new Verdict(
                     ErrorCode.InvalidReplicaAssignment,
-                    $"There is no broker {replica}; there are {string.Join(", ", image.DataBrokers.Select(b => b.Id))}.");
+                    $"Broker {replica} does not exist. Known brokers: {string.Join(", ", image.DataBrokers.Select(b => b.Id))}.");
         return Verdict.Ok;
     }
 }

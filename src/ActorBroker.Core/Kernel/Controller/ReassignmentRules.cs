@@ -22,7 +22,7 @@ internal static class ReassignmentRules
             {
                 PartitionEdit? edit = null;
                 var verdict = twice.Contains(move.Partition)
-                    ? new Verdict(ErrorCode.InvalidRequest, $"The request names {move.Partition} more than once.")
+                    ? new Verdict(ErrorCode.InvalidRequest, $"Partition '{move.Partition}' appears more than once in the request.")
                     : Alter(sweep.Image, move, command.AllowReplicationFactorChange, out edit);
                 if (edit is not null) edits.Add(move.Partition.Partition, edit);
                 results.Add(new PartitionResult(move.Partition, verdict));
@@ -37,14 +37,14 @@ internal static class ReassignmentRules
     {
         edit = null;
         if (image.Partition(move.Partition) is not { } now)
-            return new Verdict(ErrorCode.UnknownTopicOrPartition, $"There is no partition {move.Partition}.");
+            return new Verdict(ErrorCode.UnknownTopicOrPartition, $"Partition '{move.Partition}' does not exist.");
         return move.Replicas.IsDefault ? Cancel(now, out edit) : Move(image, now, move.Replicas, allowOtherFactor, out edit);
     }
 
     public static Verdict Cancel(PartitionImage now, out PartitionEdit? edit)
     {
         edit = null;
-        if (!now.IsMoving) return new Verdict(ErrorCode.NoReassignmentInProgress, "The partition is not being moved.");
+        if (!now.IsMoving) return new Verdict(ErrorCode.NoReassignmentInProgress, "No reassignment is in progress for the partition.");
         return Without(now, now.Adding, now.Replicas.RemoveRange(now.Adding), [], [], out edit);
     }
 
@@ -59,7 +59,8 @@ internal static class ReassignmentRules
         var origin = now.Replicas.RemoveRange(now.Adding);
         if (!allowOtherFactor && target.Length != origin.Length)
             return new Verdict(
-                ErrorCode.InvalidReplicationFactor, $"The partition has {origin.Length} replicas, the target {target.Length}.");
+                ErrorCode.InvalidReplicationFactor,
+                $"The partition has {origin.Length} replica(s), but the target assignment has {target.Length}.");
         var adding = target.RemoveRange(origin);
         var removing = origin.RemoveRange(target);
         return Without(now, now.Adding.RemoveRange(target), [.. target, .. removing], adding, removing, out edit);
@@ -77,7 +78,7 @@ internal static class ReassignmentRules
         if (complete.IsEmpty && !dropped.IsEmpty)
             return new Verdict(
                 ErrorCode.InvalidReplicaAssignment,
-                "Only the replicas to be removed have all records. Wait until others are in sync.");
+                "Only the replicas being removed hold all records. Wait until the other replicas are in sync.");
         edit = new PartitionEdit(replicas, isr, adding, removing) { Offline = now.Offline };
         return Verdict.Ok;
     }

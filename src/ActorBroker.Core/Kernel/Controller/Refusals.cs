@@ -11,7 +11,7 @@ internal static class Refusals
     public static IEnumerable<(string What, Verdict Verdict)> All(ControllerAnswer answer) => answer switch
     {
         ControllerCommand.RegisterBroker.Answer a => [("registration", a.Verdict)],
-        ControllerCommand.ChangeBroker.Answer a => [("change of a broker", a.Verdict)],
+        ControllerCommand.ChangeBroker.Answer a => [("broker update", a.Verdict)],
         ControllerCommand.DecommissionBroker.Answer a => [("decommission", a.Verdict)],
         ControllerCommand.UnregisterBroker.Answer a => [("removal of a broker", a.Verdict)],
         ControllerCommand.RaiseMetadataVersion.Answer a => [("metadata.version", a.Verdict)],
@@ -19,12 +19,12 @@ internal static class Refusals
         ControllerCommand.RemoveVoter.Answer { Outcome.IsPending: false } a => [("removal of a voter", a.Outcome.Verdict)],
         ControllerCommand.CreateTopics.Answer a => a.Topics.Select(t => ($"creation of topic {Named(t)}", t.Verdict)),
         ControllerCommand.DeleteTopics.Answer a => a.Topics.Select(t => ($"deletion of topic {Named(t)}", t.Verdict)),
-        ControllerCommand.CreatePartitions.Answer a => a.Topics.Select(t => ($"more partitions of {Named(t)}", t.Verdict)),
-        ControllerCommand.ChangeConfigs.Answer a => a.Resources.Select(r => ($"configs of {r.Resource}", r.Verdict)),
-        RoutesAnswer a => [("change of a queue or an exchange", a.Verdict)],
-        ControllerCommand.ChangeTopicKind.Answer a => [("change of a topic's kind", a.Verdict)],
-        ControllerCommand.ChangeSink.Answer a => [("change of a sink", a.Verdict)],
-        ControllerCommand.AlterCredentials.Answer a => a.Users.Select(u => ($"credentials of {u.User}", u.Verdict)),
+        ControllerCommand.CreatePartitions.Answer a => a.Topics.Select(t => ($"addition of partitions to {Named(t)}", t.Verdict)),
+        ControllerCommand.ChangeConfigs.Answer a => a.Resources.Select(r => ($"config change for {r.Resource}", r.Verdict)),
+        RoutesAnswer a => [("queue or exchange update", a.Verdict)],
+        ControllerCommand.ChangeTopicKind.Answer a => [("topic kind change", a.Verdict)],
+        ControllerCommand.ChangeSink.Answer a => [("sink update", a.Verdict)],
+        ControllerCommand.AlterCredentials.Answer a => a.Users.Select(u => ($"credential change for {u.User}", u.Verdict)),
         ControllerCommand.CreateAcls.Answer a => a.Verdicts.Select(v => ("creation of an ACL", v)),
         ControllerCommand.DeleteAcls.Answer a => a.Results.Select(r => ("deletion of ACLs", r.Verdict)),
         ControllerCommand.AlterReassignments.Answer a => a.Partitions.Select(p => ($"reassignment of {p.Partition}", p.Verdict)),
@@ -33,8 +33,8 @@ internal static class Refusals
         ControllerCommand.ElectLeaders.Answer a => a.Partitions.Where(p => p.Verdict.Error != ErrorCode.ElectionNotNeeded)
             .Select(p => ($"election for {p.Partition}", p.Verdict)),
         ControllerCommand.AlterPartition.Answer a => a.Partitions.Select(p => (
-                $"replicas in sync of partition {p.Partition} of topic {p.Topic}", new Verdict(p.Error, null)))
-            .Prepend(("replicas in sync", new Verdict(a.Error, null))),
+                $"ISR change for partition {p.Partition} of topic {p.Topic}", new Verdict(p.Error, null)))
+            .Prepend(("ISR change", new Verdict(a.Error, null))),
         _ => [],
     };
 

@@ -29,7 +29,7 @@ internal static class TopicKindRules
         if (locked.Count == 0) return Verdict.Ok;
         // AlterConfigs resets each config that the request omits, which its sender may not expect.
         var advice = locked.TrueForAll(key => changes[key] is null)
-            ? "To change other configs, use IncrementalAlterConfigs, which keeps those that it does not name."
+            ? "To change other configs, use IncrementalAlterConfigs, which leaves unspecified configs unchanged."
             : rules.ConfigAdvice;
         return new(ErrorCode.InvalidConfig, rules.Rejection(topic, role, $"you can't change its {string.Join(", ", locked)}", advice));
     }
@@ -44,7 +44,7 @@ internal static class TopicKindRules
             (all, change) => change.Value is { } value ? all.SetItem(change.Key, value) : all.Remove(change.Key));
         var missing = rules.FixedConfigs.Where(config => configs.GetValueOrDefault(config.Key) != config.Value).ToList();
         var forbidden = configs.Where(config => !rules.AllowsInitially(config.Key, config.Value)).ToList();
-        var problem = missing.Count > 0 ? $"needs {TextOf(missing)}"
+        var problem = missing.Count > 0 ? $"requires {TextOf(missing)}"
             : forbidden.Count > 0 ? $"can't have {TextOf(forbidden)}"
             : !rules.Allows(TopicOperation.RouteTo) && image.Routes.To(new(TargetKind.Topic, topic)).Any() ? "can't be bound to an exchange"
             : null;
@@ -56,11 +56,11 @@ internal static class TopicKindRules
     /// <summary>Checks a role that a client asks for.</summary>
     public static Verdict CheckDeclared(string topic, TopicRole role) =>
         !Enum.IsDefined(role.Kind) || !TopicKinds.Of(role.Kind).IsDeclaredByClients
-            ? new(ErrorCode.InvalidRequest, $"Only the broker gives a topic the kind {role.Kind.Name()}.")
+            ? new(ErrorCode.InvalidRequest, $"Topic kind '{role.Kind.Name()}' can only be assigned by the broker.")
         : role.Kind != TopicKind.Plain && TopicImage.IsInternalName(topic)
-            ? new(ErrorCode.InvalidTopicException, $"Topic '{topic}' is internal, so its name implies its kind.")
+            ? new(ErrorCode.InvalidTopicException, $"Topic '{topic}' is internal, so its kind is determined by its name.")
         : role.Owner.Length > MaxOwnerLength || role.Owner.Any(char.IsControl)
-            ? new(ErrorCode.InvalidRequest, $"The name of an owner has at most {MaxOwnerLength} printable characters.")
+            ? new(ErrorCode.InvalidRequest, $"The owner name must consist of at most {MaxOwnerLength} printable characters.")
         : Verdict.Ok;
 
     public static bool ImpliesJournal(ImmutableSortedDictionary<string, string?> changes) =>
@@ -77,10 +77,10 @@ internal static class TopicKindRules
     {
         var role = image.RoleOf(topic);
         var cleanup = image.ConfigsOf(ConfigResource.Topic(topic)).GetValueOrDefault(TopicConfigs.CleanupPolicy, "delete");
-        var problem = role.Kind != TopicKind.Plain ? $"and has the kind {role.Kind.Name()}. Use another name."
+        var problem = role.Kind != TopicKind.Plain ? $"and its kind is {role.Kind.Name()}. Use another name."
             : !role.IsAutoCreated ? "and was not auto-created. Use another name, or delete the topic."
             : cleanup != "delete" ? $"and has cleanup.policy={cleanup}. Use another name, or remove that config."
-            : !mayAdopt ? "and adopting it requires the permissions Alter and Delete on it."
+            : !mayAdopt ? "and adopting it requires the Alter and Delete permissions."
             : !policy.DeleteTopicEnabled ? "and adopting it requires delete.topic.enable=true, because its records would be deleted."
             : null;
         return problem is null ? Verdict.Ok : new(ErrorCode.TopicAlreadyExists, $"Topic '{topic}' already exists, {problem}");
@@ -112,7 +112,7 @@ internal static class TopicKindRules
         if (current.Kind != TopicKind.Plain && current.Kind != role.Kind)
             return new(
                 ErrorCode.PolicyViolation,
-                TopicKinds.Of(current.Kind).Rejection(topic.Name, current, "you can't give it another kind", "Check the topic's name."));
+                TopicKinds.Of(current.Kind).Rejection(topic.Name, current, "you can't change its kind", "Check the topic name."));
         var verdict = CheckFits(edit.Image, topic.Name, role.Kind, ImmutableSortedDictionary<string, string?>.Empty);
         if (verdict.IsOk) edit.Add(new MetadataEvent.TopicRoleChanged(topic.Id, role));
         return verdict;

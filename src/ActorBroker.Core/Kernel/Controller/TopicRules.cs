@@ -14,10 +14,10 @@ internal static class TopicRules
     public const int MaxPartitionsPerRequest = 10_000;
 
     public static readonly Verdict TooManyPartitions = new(
-        ErrorCode.PolicyViolation, $"One request makes at most {MaxPartitionsPerRequest} partitions. Request fewer at once.");
+        ErrorCode.PolicyViolation, $"A request can create at most {MaxPartitionsPerRequest} partitions. Split it into smaller requests.");
 
     public static readonly Verdict DeletionDisabled = new(
-        ErrorCode.TopicDeletionDisabled, "Topics can't be deleted here; set delete.topic.enable=true to allow it.");
+        ErrorCode.TopicDeletionDisabled, "Topic deletion is disabled. Set delete.topic.enable=true to enable it.");
 
     /// <param name="firstEpoch">The leader epoch of the new partitions; see <see cref="ClusterState.FirstEpoch"/>.</param>
     public static Decision Create(
@@ -34,7 +34,7 @@ internal static class TopicRules
             ImmutableArray<MetadataEvent> created = [];
             var role = roles[topic.Name].FirstOrDefault(TopicRole.Plain);
             var verdict = twice.Contains(topic.Name)
-                ? new Verdict(ErrorCode.InvalidRequest, $"The request names the topic '{topic.Name}' more than once.")
+                ? new Verdict(ErrorCode.InvalidRequest, $"Topic '{topic.Name}' appears more than once in the request.")
                 // The controller serves all brokers, so it does not check or place the topics beyond the limit.
                 : left < 0 || results.Count >= MaxPartitionsPerRequest ? TooManyPartitions
                 : TopicKindRules.CheckDeclared(topic.Name, role) is { IsOk: false } invalid ? invalid
@@ -78,9 +78,9 @@ internal static class TopicRules
     {
         if (!policy.DeleteTopicEnabled) return DeletionDisabled;
         if (found is null && topic.Name is null)
-            return new Verdict(ErrorCode.UnknownTopicId, $"No topic has the id {topic.Id}.");
+            return new Verdict(ErrorCode.UnknownTopicId, $"Unknown topic ID {topic.Id}.");
         if (found is null)
-            return new Verdict(ErrorCode.UnknownTopicOrPartition, $"There is no topic '{topic.Name}'.");
+            return new Verdict(ErrorCode.UnknownTopicOrPartition, $"Topic '{topic.Name}' does not exist.");
         // Until an upgrade is finalized, the kind that a config implies can't be removed, so nothing could delete a journal.
         if (!image.Allows(MetadataVersion.V6) && image.RoleOf(found.Name).Kind == TopicKind.Journal) return Verdict.Ok;
         return TopicKindRules.Check(image, found.Name, TopicOperation.DeleteTopic, ErrorCode.PolicyViolation);
@@ -99,17 +99,17 @@ internal static class TopicRules
         if (ScheduledTopic.Is(topic.Name))
             return new Verdict(
                 ErrorCode.InvalidTopicException,
-                $"'{topic.Name}' is a name of an internal topic, which the controller creates for {TopicConfigs.DeliveryDelay}.");
+                $"The name '{topic.Name}' is reserved for an internal topic that the controller creates for {TopicConfigs.DeliveryDelay}.");
         if (image.Topic(topic.Name) is { } existing)
         {
             // The last controller created the topic, but failed before it answered, so the sender has repeated the command.
             if (existing.Id == topic.Id) return Verdict.Ok;
-            return new Verdict(ErrorCode.TopicAlreadyExists, $"The topic '{topic.Name}' already exists.");
+            return new Verdict(ErrorCode.TopicAlreadyExists, $"Topic '{topic.Name}' already exists.");
         }
         if (image.CollidingName(topic.Name) is { } other)
             return new Verdict(
                 ErrorCode.InvalidTopicException,
-                $"The topic name '{topic.Name}' collides with '{other}': '.' and '_' count as the same.");
+                $"Topic '{topic.Name}' collides with '{other}' because '.' and '_' are treated as the same character.");
 
         var verdict = ConfigRules.ForNewTopic(topic.Configs, out var configs);
         var kind = TopicRole.OfName(topic.Name)?.Kind
@@ -145,25 +145,25 @@ internal static class TopicRules
             if (!topic.Assignment.Keys.SequenceEqual(Enumerable.Range(0, topic.Assignment.Count)))
                 return new Verdict(
                     ErrorCode.InvalidReplicaAssignment,
-                    "A replica assignment must name the partitions 0, 1, 2 and so on without a gap.");
+                    "Partitions in a replica assignment must be numbered consecutively from 0.");
             assignment = [.. topic.Assignment.Values];
             return PartitionRules.CheckAssignment(image, assignment, assignment[0].Length);
         }
 
         var partitions = topic.Partitions == -1 ? policy.NumPartitions : topic.Partitions;
         if (partitions < 1)
-            return new Verdict(ErrorCode.InvalidPartitions, $"A topic needs at least 1 partition, not {partitions}.");
+            return new Verdict(ErrorCode.InvalidPartitions, $"The number of partitions must be at least 1, not {partitions}.");
         if (partitions > MaxPartitionsPerRequest)
             return new Verdict(
                 ErrorCode.InvalidPartitions,
-                $"One request makes at most {MaxPartitionsPerRequest} partitions of a topic, not {partitions}.");
+                $"A request can create at most {MaxPartitionsPerRequest} partitions per topic, but {partitions} were requested.");
         var replicas = topic.ReplicationFactor == -1 ? policy.DefaultReplicationFactor : topic.ReplicationFactor;
         if (replicas < 1)
             return new Verdict(ErrorCode.InvalidReplicationFactor, $"The replication factor must be at least 1, not {replicas}.");
         if (Placement.UsableBrokers(image) is var usable && replicas > usable)
             return new Verdict(
                 ErrorCode.InvalidReplicationFactor,
-                $"The replication factor {replicas} is larger than the number of available brokers, {usable}.");
+                $"Replication factor {replicas} exceeds the number of available brokers ({usable}).");
         assignment = Placement.Place(image, [], partitions, replicas);
         return Verdict.Ok;
     }

@@ -23,7 +23,7 @@ internal static class VersionGate
         QueueDeclared { Queue.Settings: { } settings } when ExtendedQueueSettings.Of(settings) is not null => MetadataVersion.V7,
         PolicyChanged or PolicyApplied => MetadataVersion.V7,
         RoutesChanged => MetadataVersion.V4,
-        _ => throw new ArgumentOutOfRangeException(nameof(change), change, "An event without a metadata.version."),
+        _ => throw new ArgumentOutOfRangeException(nameof(change), change, "No metadata.version is defined for this event."),
     };
 
     /// <summary>Refuses a command that needs a higher level than the cluster has. The sender also calls this method, because an older
@@ -40,7 +40,7 @@ internal static class VersionGate
             : null,
         EndLogComparisons => null, // Only the controller itself issues this command.
         Balance => null, // Only the controller itself issues this command.
-        ReportSizes => Needs(image, MetadataVersion.V2, "Balancing by bytes") is { IsOk: false } no ? new ReportSizes.Answer(no) : null,
+        ReportSizes => Needs(image, MetadataVersion.V2, "Balancing by size") is { IsOk: false } no ? new ReportSizes.Answer(no) : null,
         RaiseMetadataVersion c => VersionRules.Check(image, c.Level) is { IsOk: false } no ? new RaiseMetadataVersion.Answer(no) : null,
         RecordVoters => null, // Only the controller itself issues this command.
         DescribeQuorum =>
@@ -59,12 +59,12 @@ internal static class VersionGate
             Needs(image, MetadataVersion.V6, "At-least-once dead-lettering") is { IsOk: false } no ? new RoutesAnswer(no) : null,
         ChangePolicy => Needs(image, MetadataVersion.V7, "A policy") is { IsOk: false } no ? new RoutesAnswer(no) : null,
         ChangeRoutes =>
-            Needs(image, MetadataVersion.V4, "A change of queues or their exchanges") is { IsOk: false } no ? new RoutesAnswer(no) : null,
-        AddVoter => Needs(image, MetadataVersion.V2, "A new voter") is { IsOk: false } no ? new AddVoter.Answer(new(no, false)) : null,
+            Needs(image, MetadataVersion.V4, "Changing queues or their exchanges") is { IsOk: false } no ? new RoutesAnswer(no) : null,
+        AddVoter => Needs(image, MetadataVersion.V2, "Adding a voter") is { IsOk: false } no ? new AddVoter.Answer(new(no, false)) : null,
         RemoveVoter =>
-            Needs(image, MetadataVersion.V2, "The removal of a voter") is { IsOk: false } no ? new RemoveVoter.Answer(new(no, false))
+            Needs(image, MetadataVersion.V2, "Removing a voter") is { IsOk: false } no ? new RemoveVoter.Answer(new(no, false))
                 : null,
-        _ => throw new ArgumentOutOfRangeException(nameof(command), command, "A command without a metadata.version."),
+        _ => throw new ArgumentOutOfRangeException(nameof(command), command, "No metadata.version is defined for this command."),
     };
 
     /// <summary>Refuses a feature until the cluster has its level. A line of <see cref="Refusal"/> puts the verdict into its command's
@@ -74,6 +74,6 @@ internal static class VersionGate
         ? Verdict.Ok
         : new Verdict(
             ErrorCode.UnsupportedVersion,
-            $"{what} needs metadata.version {(short)level}, and the cluster has {(short)image.MetadataVersion}. "
-            + "Upgrade all brokers, then run: actorbroker cluster upgrade");
+            $"{what} requires metadata.version {(short)level}, but the cluster is at {(short)image.MetadataVersion}. Upgrade all brokers, "
+            + "then run: actorbroker cluster upgrade");
 }

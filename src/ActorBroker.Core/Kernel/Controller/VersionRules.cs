@@ -12,16 +12,16 @@ internal static class VersionRules
         ? Verdict.Ok
         : new Verdict(
             ErrorCode.UnsupportedVersion,
-            $"The cluster has metadata.version {(short)image.MetadataVersion}, and this broker's release supports only {versions}. "
-            + "Start the broker with the release that the other brokers run.");
+            $"The cluster is at metadata.version {(short)image.MetadataVersion}, but this broker's release supports only {versions}. Run "
+            + "the same release as the other brokers.");
 
     internal static Verdict Check(MetadataImage image, MetadataVersion level)
     {
         if (level < image.MetadataVersion)
             return new Verdict(
                 ErrorCode.InvalidUpdateVersion,
-                $"metadata.version is {(short)image.MetadataVersion} and can't be lowered to {(short)level}, because the controller's "
-                + "journal may have events that older releases can't read.");
+                $"metadata.version is {(short)image.MetadataVersion} and can't be lowered to {(short)level}, because the controller "
+                + "journal may contain events that older releases can't read.");
         if (level == image.MetadataVersion) return Verdict.Ok;
         if (!MetadataVersions.Supported.Contains(level))
             return new Verdict(

@@ -17,18 +17,18 @@ internal static class VoterRules
         if (!verdict.IsOk) return verdict;
         if (!broker!.IsActive || !node.IsKnown)
             return new(
-                ErrorCode.BrokerNotAvailable, $"Broker {broker.Id} does not serve in a cluster. Start it, and wait until it is ready.");
+                ErrorCode.BrokerNotAvailable, $"Broker {broker.Id} is not an active cluster member. Start it and wait until it is ready.");
         if (broker.IsDraining) return new(ErrorCode.InvalidRequest, $"Broker {broker.Id} is being decommissioned.");
         if (!hasFixedPort)
             return new(
                 ErrorCode.InvalidRequest,
-                $"Broker {broker.Id} takes another port for other brokers at each start. Add CONTROLLER://:9093 to its listeners and "
+                $"Broker {broker.Id} uses a different controller port each time it starts. Add CONTROLLER://:9093 to its listeners and "
                 + "controller.listener.names=CONTROLLER, or set akka.remote.dot-netty.tcp.port, and restart it.");
         // The host is not compared, because Kafka's tool sends the host on which a listener is bound if the file advertises none.
         return command.Listeners.IsEmpty || command.Listeners.Any(listener => listener.Port == node.Port)
             ? Verdict.Ok
             : new(ErrorCode.InvalidRequest,
-                $"Other brokers reach broker {broker.Id} at {node.Host}:{node.Port}, and no given listener has that port.");
+                $"Other brokers reach broker {broker.Id} at {node.Host}:{node.Port}, but none of the specified listeners uses that port.");
     }
 
     /// <summary>Ends the wait for a broker that the controller would add; see <see cref="RecordedVoters.Awaited"/>.</summary>

@@ -12,7 +12,7 @@ internal static class DeadLetterTopic
             : image.RoleOf(topic).Kind is var kind && !TopicKinds.Of(kind).Allows(TopicOperation.RouteTo)
                 ? $"the topic is {TopicKinds.Of(kind).Description}"
             : !TopicConfigs.AcceptsDeadLetters.Of(image, topic)
-                ? $"the topic does not have the config {TopicConfigs.AcceptsDeadLetters}=true"
+                ? $"the topic is not configured with {TopicConfigs.AcceptsDeadLetters}=true"
             : null;
 
     /// <summary>Keeps the letters of a source partition together in one partition, unless that partition accepts no records now.</summary>

@@ -22,7 +22,7 @@ internal abstract partial record MetadataEvent
     {
         internal MetadataVersionRaised AfterRead(short _) => MetadataVersions.Supported.Contains(Level)
             ? this
-            : throw new WireException($"It has metadata.version {(short)Level}, and this release supports {MetadataVersions.Supported}.");
+            : throw new WireException($"Found metadata.version {(short)Level}, but this release supports {MetadataVersions.Supported}.");
     }
 
     /// <summary>A process of the broker has started.</summary>

@@ -207,7 +207,7 @@ internal sealed record MetadataImage
         MetadataEvent.AclDeleted e => this with { Acls = Acls.Remove(e.Acl) },
         MetadataEvent.UncleanElection or MetadataEvent.RecordsLost => this, // These events only record what has happened.
         MetadataEvent.ProducerIdsAllocated => this, // Only the controller counts producer ids.
-        _ => throw new ArgumentOutOfRangeException(nameof(change), change, "An event that this version does not know."),
+        _ => throw new ArgumentOutOfRangeException(nameof(change), change, "Unknown metadata event."),
     };
 
     /// <summary>The same content at another version, for an image that is restored from a snapshot.</summary>

@@ -25,10 +25,10 @@ internal static class ObsoleteState
         var found = ObjectsIn(image).Order(StringComparer.Ordinal).ToList();
         if (found.Count == 0) return null;
         var more = found.Count > MaxListed ? $" and {found.Count - MaxListed} more" : "";
-        return $"The cluster has objects of an earlier release that this release can't migrate: {string.Join(", ", found.Take(MaxListed))}"
-            + $"{more}. Start the earlier release, let them deliver their records, and delete them (actorbroker sinks delete, actorbroker "
-            + "exchanges delete, or actorbroker topics delete for a queue). Then upgrade, run 'actorbroker cluster upgrade', and create "
-            + "them again. Other topics and groups are not affected.";
+        return "The cluster contains objects from an earlier release that this release can't migrate: "
+            + $"{string.Join(", ", found.Take(MaxListed))}{more}. Start the earlier release, let them deliver their records, and delete "
+            + "them (actorbroker sinks delete, actorbroker exchanges delete, or actorbroker topics delete for a queue). Then upgrade, run "
+            + "'actorbroker cluster upgrade', and create them again. Other topics and groups are not affected.";
     }
 
     /// <summary>An earlier release moved the topic bindings of a declared exchange into the configs of its new inbox, and removed them

@@ -90,7 +90,7 @@ internal sealed record PolicyDefinition
         "dead-letter-strategy" => definition with { DeadLetterStrategy = TextOf(key, "at-most-once", "at-least-once") },
         "alternate-exchange" => definition with
         {
-            Alternate = TextOf(key) is [_, ..] label ? label : throw new FormatException("The alternate exchange needs a name."),
+            Alternate = TextOf(key) is [_, ..] label ? label : throw new FormatException("The alternate exchange name must not be empty."),
         },
         // These keys concern storage and placement, and don't change which messages a client receives.
         "queue-mode" or "queue-version" or "queue-leader-locator" or "queue-master-locator" or "target-group-size"

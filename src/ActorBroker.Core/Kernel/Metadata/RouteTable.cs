@@ -78,7 +78,7 @@ internal sealed partial record RouteTable
         MetadataEvent.PolicyApplied(var target, var policy) => WithPolicy(target, policy),
         // The journal of an earlier release can have bindings of exchanges that existed only as topic configs: see ObsoleteState.
         MetadataEvent.BindingChanged e => Exchanges.ContainsKey(e.Exchange) ? WithBinding(e.Exchange, e.Binding, e.IsBound) : this,
-        _ => throw new ArgumentOutOfRangeException(nameof(change), change, "An event that this version does not know."),
+        _ => throw new ArgumentOutOfRangeException(nameof(change), change, "Unknown metadata event."),
     };
 
     /// <summary>Removes the queue or the inbox that a topic was. One event does this and deletes or releases the topic, so that no image

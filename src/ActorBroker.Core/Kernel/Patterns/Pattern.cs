@@ -162,7 +162,7 @@ internal sealed class Pattern
             if (state.Other is { } other) _pending.Push(other);
         }
         if (_steps > Math.Min(MaxSteps, FreeSteps + ((long)_position * stepsPerPosition)))
-            throw new PatternException("The regular expression needs too much time. Simplify it.");
+            throw new PatternException("The regular expression takes too long to evaluate. Simplify it.");
     }
 
     /// <summary>Returns the first state of a node, whose last states lead to <paramref name="next"/>.</summary>

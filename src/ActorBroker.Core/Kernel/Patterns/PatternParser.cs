@@ -36,7 +36,7 @@ internal sealed class PatternParser(string text, string flags)
     public PatternNode Parse()
     {
         var all = Choice(depth: 0);
-        return Rest.IsEmpty ? all : throw Invalid("a parenthesis is not opened");
+        return Rest.IsEmpty ? all : throw Invalid("unmatched closing parenthesis");
     }
 
     private PatternNode.Choice Choice(int depth)
@@ -54,7 +54,7 @@ internal sealed class PatternParser(string text, string flags)
         {
             if (Repeats() is var (min, max))
             {
-                if (items is [] or [.., PatternNode.Repetition]) throw Invalid("a repetition follows nothing, or another repetition");
+                if (items is [] or [.., PatternNode.Repetition]) throw Invalid("misplaced repetition operator");
                 Take("?");
                 items[^1] = new PatternNode.Repetition(items[^1], min, max);
             }
@@ -74,7 +74,8 @@ internal sealed class PatternParser(string text, string flags)
         if (Take("?")) return (0, 1);
         var start = _at;
         if (Take("{") && Number() is { } min && (Take(",") ? Number() : min) is var max && Take("}"))
-            return min > MaxRepeats || max > MaxRepeats || max < min ? throw Invalid($"repetitions are 0 to {MaxRepeats}") : (min, max);
+            return min > MaxRepeats || max > MaxRepeats || max < min ? throw Invalid(
+                $"the repeat count must be between 0 and {MaxRepeats}") : (min, max);
         _at = start;
         return null;
     }
@@ -94,17 +95,17 @@ internal sealed class PatternParser(string text, string flags)
         if (Take("?P<") || Take("?<"))
         {
             if (Until(">") is var name && (name.Length == 0 || !name.All(c => CharClass.IsWord(c))))
-                throw Invalid("a group has an invalid name");
+                throw Invalid("invalid group name");
         }
         else if (Take("?"))
         {
             ReadFlags();
             if (Take(")")) return null;
-            if (!Take(":")) throw Invalid("RE2 has no such group or flag");
+            if (!Take(":")) throw Invalid("group syntax or flag not supported by RE2");
         }
         var group = Choice(depth + 1);
         _flags = outer;
-        return Take(")") ? group : throw Invalid("a parenthesis is not closed");
+        return Take(")") ? group : throw Invalid("missing closing parenthesis");
     }
 
     private void ReadFlags()
@@ -143,7 +144,7 @@ internal sealed class PatternParser(string text, string flags)
     {
         var first = CodePoint();
         var last = Rest is ['-', not ']', ..] && Take("-") ? CodePoint() : first;
-        return last >= first ? CharClass.Part.Range(first, last) : throw Invalid("a range ends before its start");
+        return last >= first ? CharClass.Part.Range(first, last) : throw Invalid("character range is out of order");
     }
 
     private CharClass.Part? PosixSet()
@@ -151,7 +152,7 @@ internal sealed class PatternParser(string text, string flags)
         if (Rest is not ['[', ':', .. var after] || !after.Contains(":]", StringComparison.Ordinal)) return null;
         _at += "[:".Length;
         var isNegated = Take("^");
-        return new(CharClass.Posix(Until(":]")) ?? throw Invalid("there is no such POSIX class"), isNegated);
+        return new(CharClass.Posix(Until(":]")) ?? throw Invalid("unknown POSIX class"), isNegated);
     }
 
     private CharClass.Part? EscapedSet()
@@ -162,7 +163,7 @@ internal sealed class PatternParser(string text, string flags)
         _at += 2;
         if (perl is not null) return perl;
         var (isNegated, name) = Take("{") ? (Take("^"), Until("}")) : (false, $"{(char)Next()}");
-        return new(CharClass.Unicode(name) ?? throw Invalid("there is no such Unicode category"), isNegated != (letter == 'P'));
+        return new(CharClass.Unicode(name) ?? throw Invalid("unknown Unicode category"), isNegated != (letter == 'P'));
     }
 
     private int CodePoint()
@@ -179,7 +180,7 @@ internal sealed class PatternParser(string text, string flags)
             'v' => '\v',
             'x' => Hexadecimal(Take("{") ? Until("}") : $"{(char)Next()}{(char)Next()}"),
             var c when c == '_' || !CharClass.IsWord(c) => c,
-            _ => throw Invalid("RE2 has no such escape sequence"),
+            _ => throw Invalid("escape sequence not supported by RE2"),
         };
     }
 
@@ -193,7 +194,7 @@ internal sealed class PatternParser(string text, string flags)
     private int Hexadecimal(string digits) =>
         int.TryParse(digits, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var value) && value is >= 0 and <= 0x10FFFF
             ? value
-            : throw Invalid("a hexadecimal number is no code point");
+            : throw Invalid("invalid hexadecimal code point");
 
     private PatternNode.Character Literal(int c) => Character([CharClass.Part.Range(c, c)], isNegated: false);
 
@@ -217,7 +218,7 @@ internal sealed class PatternParser(string text, string flags)
 
     private int Next()
     {
-        if (Rest.IsEmpty) throw Invalid("the expression ends too early");
+        if (Rest.IsEmpty) throw Invalid("unexpected end of expression");
         System.Text.Rune.DecodeFromUtf16(Rest, out var rune, out var length);
         _at += length;
         return rune.Value;

@@ -47,14 +47,14 @@ internal sealed class KeySequences
     {
         var headers = condition.Headers;
         if (headers.ExpectedOffset >= 0 && headers.ExpectedOffset != offset.Value)
-            return $"The record would get offset {offset}, not the expected {headers.ExpectedOffset}.";
+            return $"The record would be written at offset {offset}, not the expected {headers.ExpectedOffset}.";
         if (!headers.NeedKey) return null;
         Invariant.Holds(!IsUnknown(condition));
         ref var last = ref CollectionsMarshal.GetValueRefOrNullRef(_last, condition.Key);
         if (headers.ExpectedSequence >= 0 && headers.ExpectedSequence != last)
             return $"The key's last sequence number is {last}, not the expected {headers.ExpectedSequence}.";
         if (headers.Sequence > 0 && headers.Sequence <= last)
-            return $"The key's last sequence number is {last}, so a record can't have {headers.Sequence}.";
+            return $"The key's last sequence number is {last}, so the next one can't be {headers.Sequence}.";
         _undo.Push((condition.Key, last));
         last = Math.Max(last, Math.Max(headers.Sequence, headers.DeleteTo));
         return null;

@@ -31,7 +31,8 @@ internal sealed class PrincipalMappingRules
         {
             var match = Syntax.Match(text, at);
             if (!match.Success)
-                throw new FormatException($"expected is DEFAULT or RULE:PATTERN/NAME/ with L, U or nothing after it, not '{text[at..]}'");
+                throw new FormatException(
+                    $"expected DEFAULT or RULE:PATTERN/NAME/ optionally followed by L or U, but found '{text[at..]}'");
             var pattern = match.Groups["default"].Success ? ".*" : match.Groups["pattern"].Value;
             try
             {

@@ -62,7 +62,7 @@ internal sealed record DeadLetter(RecordCopy Original, DeadLetterInfo Info, Comp
         DeadLetterReason.Rejected => "A consumer rejected the record.",
         DeadLetterReason.Expired => "The record has expired.",
         DeadLetterReason.MaxLength => "The queue exceeded its maximum length.",
-        DeadLetterReason.DeliveryLimit => "The record was delivered too often.",
+        DeadLetterReason.DeliveryLimit => "The record reached its delivery limit.",
         _ => null,
     };
 }

@@ -15,9 +15,9 @@ internal static class Redrive
     public static string? ObstacleOf(DeadLetterInfo? info, byte[]? key, byte[]? value) => info switch
     {
         null => NotALetter,
-        { Reason: DeadLetterReason.TimerFailed } => "comes from a failed timer, so it has no input record to go back to,",
-        { Topic: null } => "names no origin",
-        _ when !HasCopy(info, key, value) => "has no copy of the record",
+        { Reason: DeadLetterReason.TimerFailed } => "came from a failed timer, has no input record to restore,",
+        { Topic: null } => "does not specify an origin",
+        _ when !HasCopy(info, key, value) => "does not include a copy of the record",
         _ when TopicNames.Problem(info.Topic) is not null => "has an origin that is not a valid topic name",
         _ => null,
     };

@@ -100,7 +100,7 @@ internal static class PositionRecordCodec
         var wire = new WireReader(bytes);
         var version = wire.Int16();
         if (version is not (PlainVersion or SequencedVersion or LaggingVersion))
-            throw new WireException($"Unknown version {version} of a position.");
+            throw new WireException($"Unknown position format version {version}.");
         var stored = StoredPosition.Read(ref wire);
         var last = version is PlainVersion ? LastUpdate.None : LastUpdate.Read(ref wire);
         if (version is LaggingVersion) last = last with { Lagging = LaggingTargets.Read(ref wire).All };
@@ -112,7 +112,7 @@ internal static class PositionRecordCodec
         var wire = new WireReader(bytes);
         var version = wire.Int16();
         if (version is not (SequencedVersion or LaggingVersion))
-            throw new WireException($"Unknown version {version} of a position's delta.");
+            throw new WireException($"Unknown position delta format version {version}.");
         var update = PositionUpdate.Read(ref wire);
         if (version is LaggingVersion) update = update with { Delta = update.Delta with { Lagging = LaggingTargets.Read(ref wire).All } };
         return wire.SkipTagsAfter(update);

@@ -73,9 +73,10 @@ internal sealed record PositionState(Offset Start, ImmutableArray<StoredRange> R
     internal PositionState AfterRead(short _)
     {
         var next = Start;
-        foreach (var range in Ranges.IsDefault ? throw new WireException("The ranges of a position are missing.") : Ranges)
+        foreach (var range in Ranges.IsDefault ? throw new WireException("The position has no offset ranges.") : Ranges)
         {
-            if (range.First != next || range.Last < range.First) throw new WireException($"The ranges of a position have a gap at {next}.");
+            if (range.First != next || range.Last < range.First) throw new WireException(
+                $"The position's offset ranges have a gap at {next}.");
             next = range.Last + 1;
         }
         return this;
@@ -98,7 +99,7 @@ internal sealed record PositionDelta(Offset Start, ImmutableArray<StoredRange> R
 
     /// <exception cref="WireException">A range is empty.</exception>
     internal PositionDelta AfterRead(short _) => Ranges.IsDefault || Ranges.Any(static range => range.Last < range.First)
-        ? throw new WireException("A change of a position has an invalid range.")
+        ? throw new WireException("A position update contains an invalid range.")
         : this;
 }
 

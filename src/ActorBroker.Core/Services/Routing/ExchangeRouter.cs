@@ -10,7 +10,7 @@ namespace ActorBroker.Core.Routing;
 /// enters another such topic only by a binding to that topic, among which the controller refuses circles.</remarks>
 internal sealed class ExchangeRouter
 {
-    public const string TooCostly = "the routing keys and the wildcards of the bindings need too many steps";
+    public const string TooCostly = "matching the routing keys against the wildcard bindings takes too many steps";
 
     /// <summary>Many wildcards and many keys multiply the work, so a small message could hold a thread for minutes.</summary>
     private const int MaxSteps = 500_000;

@@ -25,7 +25,7 @@ internal sealed class PolicyMatcher(IEnumerable<PolicyImage> policies)
         }
         catch (PatternException e)
         {
-            return new(ErrorCode.PolicyViolation, $"A policy of virtual host '{host}' can't be matched. {e.Message}");
+            return new(ErrorCode.PolicyViolation, $"Failed to evaluate a policy in virtual host '{host}'. {e.Message}");
         }
     }
 

@@ -26,7 +26,7 @@ internal static class QueueTopics
         if (TopicNames.Problem(name) is { } problem) return new(ErrorCode.InvalidTopicException, problem);
         if (image.Topic(name) is not null || TopicImage.IsInternalName(name))
             return new(ErrorCode.TopicAlreadyExists, $"Topic '{name}' already exists. Use another name, or delete the topic.");
-        if (id.IsNone || image.Topic(id) is not null) return new(ErrorCode.InvalidRequest, $"The topic '{name}' needs a new id.");
+        if (id.IsNone || image.Topic(id) is not null) return new(ErrorCode.InvalidRequest, $"Topic '{name}' requires a new topic ID.");
         var wanted = BrokerConfigs.QueueReplicationFactor.Of(settings);
         var usable = Math.Min(wanted, Placement.UsableBrokers(image));
         if (usable == 0) return new(ErrorCode.BrokerNotAvailable, $"No broker is available for '{name}'.");
@@ -51,7 +51,7 @@ internal static class QueueTopics
         if (topic.Partitions.Length > 1)
             return new(
                 ErrorCode.TopicAlreadyExists,
-                $"Topic '{topic.Name}' was auto-created with {topic.Partitions.Length} partitions, but a queue has one. "
+                $"Topic '{topic.Name}' was auto-created with {topic.Partitions.Length} partitions, but a queue requires exactly one. "
                 + "Delete the topic and declare the queue first, or set num.partitions=1.");
         var configs = ConfigsOf(TopicKind.Queue, topic.Partitions[0].Target.Length, policy.Settings);
         if (TopicKindRules.CheckFits(edit.Image, topic.Name, TopicKind.Queue, configs) is { IsOk: false } unfit) return unfit;

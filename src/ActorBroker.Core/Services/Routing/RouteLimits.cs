@@ -11,10 +11,10 @@ internal static class RouteLimits
     /// <param name="length">The characters in the arguments of the declaration.</param>
     public static Verdict Check(string what, int count, BrokerKey<int> limit, int length, BrokerSettings settings) =>
         limit.Of(settings) is var most && count > most
-            ? new(ErrorCode.PolicyViolation, $"A user has at most {most} {what}. Delete some, or raise {limit.Name}.")
+            ? new(ErrorCode.PolicyViolation, $"A user can have at most {most} {what}. Delete some, or raise {limit.Name}.")
         : BrokerConfigs.MaxDeclarationLength.Of(settings) is var longest && length > longest
             ? new(
                 ErrorCode.PolicyViolation,
-                $"The arguments need {length} characters, and {BrokerConfigs.MaxDeclarationLength.Name} is {longest}.")
+                $"The arguments are {length} characters long, which exceeds {BrokerConfigs.MaxDeclarationLength.Name} ({longest}).")
         : Verdict.Ok;
 }

@@ -106,7 +106,7 @@ internal sealed class TransactionalProducer(TransactionSettings settings)
             case TransactionInput.Init init: Init(init); break;
             case TransactionInput.Add add: Add(add); break;
             case TransactionInput.End end: End(end); break;
-            default: throw new InvalidOperationException($"{request.GetType().Name} is no request.");
+            default: throw new InvalidOperationException($"Unexpected request type {request.GetType().Name}.");
         }
     }
 
@@ -115,7 +115,7 @@ internal sealed class TransactionalProducer(TransactionSettings settings)
         TransactionInput.Init init => init.ReplyTo,
         TransactionInput.Add add => add.ReplyTo,
         TransactionInput.End end => end.ReplyTo,
-        _ => throw new InvalidOperationException($"{request.GetType().Name} is no request."),
+        _ => throw new InvalidOperationException($"Unexpected request type {request.GetType().Name}."),
     };
 
     private void Init(TransactionInput.Init init)

@@ -17,7 +17,7 @@ internal static class Compressors
         CompressionCodec.Lz4 => Lz4,
         CompressionCodec.Zstd => Zstd,
         _ => throw new RecordFormatException(
-            ErrorCode.UnsupportedCompressionType, $"Compression codec {(int)codec} does not exist"),
+            ErrorCode.UnsupportedCompressionType, $"Unknown compression codec {(int)codec}"),
     };
 
     /// <summary>Parses Kafka's names: none, gzip, snappy, lz4, zstd.</summary>

@@ -22,7 +22,7 @@ internal sealed class GzipCompressor : ICompressor
 
     private static GZipStream WithLevel(Stream output, int level)
     {
-        var type = LevelOptions ?? throw new PlatformNotSupportedException("The levels of gzip need .NET 9 or later.");
+        var type = LevelOptions ?? throw new PlatformNotSupportedException("gzip compression levels require .NET 9 or later.");
         var options = Activator.CreateInstance(type);
         type.GetProperty(nameof(CompressionLevel))!.SetValue(options, level);
         return (GZipStream)Activator.CreateInstance(typeof(GZipStream), output, options, false)!;

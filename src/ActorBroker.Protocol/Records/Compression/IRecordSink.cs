@@ -26,5 +26,5 @@ internal interface IRecordSink
 internal static class RecordSinks
 {
     public static RecordFormatException TooLarge(this IRecordSink sink) =>
-        new(ErrorCode.MessageTooLarge, $"Without compression, the records have more than {sink.MaxBytes} bytes");
+        new(ErrorCode.MessageTooLarge, $"The uncompressed records exceed {sink.MaxBytes} bytes");
 }

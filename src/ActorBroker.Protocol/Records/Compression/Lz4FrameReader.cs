@@ -70,7 +70,7 @@ internal static class Lz4FrameReader
         }
         if (descriptor.HasContentChecksum) TakeUInt32(ref compressed);
         if (!descriptor.HasIndependentBlocks || !compressed.IsEmpty)
-            throw new RecordFormatException(ErrorCode.CorruptMessage, "The records are not one lz4 frame with independent blocks");
+            throw new RecordFormatException(ErrorCode.CorruptMessage, "The records are not a single lz4 frame with independent blocks");
     }
 
     private static ReadOnlySpan<byte> Decode(ReadOnlySpan<byte> block, Span<byte> target, ReadOnlySpan<byte> before)

@@ -85,5 +85,5 @@ internal sealed class SnappyCompressor : ICompressor
     }
 
     private static RecordFormatException Corrupt(Exception? inner = null) =>
-        new(ErrorCode.CorruptMessage, "The records are not Snappy", inner);
+        new(ErrorCode.CorruptMessage, "The records are not valid Snappy data", inner);
 }

@@ -259,7 +259,7 @@ internal sealed class ExchangeForwarder : UntypedActor, IWithTimers, IPositionOw
     {
         foreach (var partition in _writer.Partitions)
             if (Image.Partition(partition) is { IsUnwritable: true } image)
-                return image.Leader.IsNone ? $"{partition} has no leader" : $"{partition} has too few replicas in sync";
+                return image.Leader.IsNone ? $"{partition} has no leader" : $"{partition} has too few in-sync replicas";
         return null;
     }
 

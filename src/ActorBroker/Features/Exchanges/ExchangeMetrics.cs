@@ -9,10 +9,10 @@ internal static class ExchangeMetrics
 {
     public static void AddTo(Meter meter, MetadataCache metadata, ExchangeCounts exchanges)
     {
-        Of("actorbroker_exchange_routed_total", "Records that the exchange has sent to topics and queues, counted for each", counts =>
+        Of("actorbroker_exchange_routed_total", "Records routed by the exchange, counted once per destination topic or queue", counts =>
             counts.Routed);
-        Of("actorbroker_exchange_unrouted_total", "Records that match no binding of the exchange", counts => counts.Unrouted);
-        Of("actorbroker_exchange_refused_total", "Records that a bound topic or actor does not accept", counts => counts.Refused);
+        Of("actorbroker_exchange_unrouted_total", "Records that did not match any of the exchange's bindings", counts => counts.Unrouted);
+        Of("actorbroker_exchange_refused_total", "Records rejected by a bound destination", counts => counts.Refused);
 
         void Of(string name, string description, Func<ExchangeCounts.OfExchange, long> value) => meter.CreateObservableCounter(
             name, () => exchanges.All.Select(

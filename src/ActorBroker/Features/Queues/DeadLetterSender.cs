@@ -44,7 +44,7 @@ internal sealed class DeadLetterSender : IDisposable
             if (record is null)
             {
                 _backlog.DeadLettered(dead.Entry.Offset);
-                _writer.Lost(1, $"the log no longer has offset {dead.Entry.Offset}");
+                _writer.Lost(1, $"the log no longer contains offset {dead.Entry.Offset}");
             }
             else _writer.Write(Death.LetterOf(dead.Entry, record, _queue, dead.Reason));
         }

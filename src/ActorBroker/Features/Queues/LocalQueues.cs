@@ -79,7 +79,7 @@ internal sealed class LocalQueues(
             {
                 await internalTopics.EnsureAsync(TopicImage.ShareGroupState).ConfigureAwait(false);
                 if (Image.Topic(TopicImage.ShareGroupState) is null)
-                    return new(ErrorCode.RequestTimedOut, $"The topic {TopicImage.ShareGroupState} can't be created now.");
+                    return new(ErrorCode.RequestTimedOut, $"Topic '{TopicImage.ShareGroupState}' can't be created at this time.");
             }
 
             source ??= DefaultSourceOf(command);

@@ -6,26 +6,26 @@ namespace ActorBroker.Queues;
 internal static partial class Log
 {
     [LoggerMessage(19001, LogLevel.Warning,
-        "Queue '{Queue}' reached its memory limit (queue.memory.bytes); blocking publishers ({Count} times since the last such line)")]
+        "Queue '{Queue}' reached its memory limit (queue.memory.bytes); blocking publishers ({Count} times since last logged)")]
     public static partial void NoMemory(ILogger log, string queue, int count);
 
-    [LoggerMessage(19003, LogLevel.Warning, "The queue {Queue} can't be deleted now: {Why}")]
+    [LoggerMessage(19003, LogLevel.Warning, "Failed to delete queue '{Queue}': {Why}")]
     public static partial void NotDeleted(ILogger log, string queue, string? why);
 
-    [LoggerMessage(19005, LogLevel.Warning, "A message of broker {Broker} for a queue can't be read: {Why}")]
+    [LoggerMessage(19005, LogLevel.Warning, "Failed to deserialize a queue message from broker {Broker}: {Why}")]
     public static partial void UnreadableLetter(ILogger log, BrokerId broker, string why);
 
-    [LoggerMessage(19006, LogLevel.Warning, "Published messages wait, because {Problem}")]
+    [LoggerMessage(19006, LogLevel.Warning, "Publishing is stalled because {Problem}")]
     public static partial void PublishWaits(ILogger log, string problem);
 
     [LoggerMessage(19007, LogLevel.Warning,
-        "Queue '{Queue}' has reached its limit of {Limit} unacknowledged messages, including {DeadLetters} that wait to be dead-lettered, "
-        + "and delivers no new ones. The limit is max.message.bytes of __share_group_state divided by 32, and at most 2,000,000")]
+        "Queue '{Queue}' has reached its limit of {Limit} unacknowledged messages, including {DeadLetters} waiting to be dead-lettered, "
+        + "and has paused delivery. The limit is max.message.bytes of __share_group_state divided by 32, up to 2,000,000")]
     public static partial void TooManyUnfinished(ILogger log, string queue, long limit, long deadLetters);
 
     [LoggerMessage(19008, LogLevel.Warning,
-        "Queue '{Queue}' ignores x-max-priority and delivers in the order of arrival, because it was declared below metadata.version 7. "
-        + "Finalize the upgrade with 'actorbroker cluster upgrade', then declare a new queue and run 'actorbroker queues move' "
-        + "({Count} such queues since the last such line)")]
+        "Queue '{Queue}' ignores x-max-priority and delivers in arrival order, because it was declared below metadata.version 7. Finalize "
+        + "the upgrade with 'actorbroker cluster upgrade', then declare a new queue and run 'actorbroker queues move' ({Count} such queues "
+        + "since last logged)")]
     public static partial void NoPriorities(ILogger log, string queue, int count);
 }

@@ -120,7 +120,7 @@ internal sealed class LogOutlet(QueuePublisher publisher, TopicId topic, TopicPa
 
         if (Queues.Image.Partition(partition) is { IsUnwritable: true })
         {
-            Failed($"{(queue is null ? $"{partition}" : $"queue '{queue.DisplayName()}'")} has no leader, or too few replicas in sync");
+            Failed($"{(queue is null ? $"{partition}" : $"queue '{queue.DisplayName()}'")} has no leader, or too few in-sync replicas");
             Release();
             End(0, pauses: true);
             return;
@@ -145,6 +145,6 @@ internal sealed class LogOutlet(QueuePublisher publisher, TopicId topic, TopicPa
     {
         foreach (var publication in Batch)
             if (publication.Record == record)
-                publication.Verdict = new(ErrorCode.InvalidRecord, $"{Queues.Image.DisplayNameOf(name)} refuses the message: {why}");
+                publication.Verdict = new(ErrorCode.InvalidRecord, $"{Queues.Image.DisplayNameOf(name)} rejected the message: {why}");
     }
 }

@@ -118,7 +118,7 @@ internal abstract class Outlet(QueuePublisher publisher, (TopicId, int) key)
     }
 
     private static Verdict RejectionBy(QueueImage queue, QueueAnswer answer) => answer.IsTooLarge
-        ? new(ErrorCode.MessageTooLarge, $"The message exceeds the memory that queue '{queue.Label}' may use. Use a durable queue.")
+        ? new(ErrorCode.MessageTooLarge, $"The message exceeds the memory limit of queue '{queue.Label}'. Use a durable queue.")
         : new(ErrorCode.PolicyViolation, $"Queue '{queue.Label}' is full.");
 }
 

@@ -52,28 +52,29 @@ internal sealed class QueueGauges(BrokerParts parts)
     {
         meter.CreateObservableGauge(
             "actorbroker_queue_messages_ready", Each<long>(queue => queue.Ready),
-            description: "Messages of a queue that wait for a consumer");
+            description: "Messages in the queue that are ready for delivery");
         meter.CreateObservableGauge(
             "actorbroker_queue_messages_unacked", Each<long>(queue => queue.Unacknowledged),
-            description: "Messages that a queue has delivered and that are not acknowledged yet");
+            description: "Messages delivered from the queue but not yet acknowledged");
         meter.CreateObservableGauge(
-            "actorbroker_queue_consumers", Each<long>(queue => queue.Consumers), description: "Consumers of a queue");
+            "actorbroker_queue_consumers", Each<long>(queue => queue.Consumers), description: "Number of consumers on the queue");
         meter.CreateObservableGauge(
             "actorbroker_queue_head_message_age_seconds", Each<double>(queue => queue.HeadAgeMs < 0 ? null : queue.HeadAgeMs / 1000.0),
             description: "Age of the next message that a queue will deliver, or 0 if it is empty");
         meter.CreateObservableCounter(
             "actorbroker_queue_messages_published_total", Each<long>(queue => queue.Published.Total),
-            description: "Messages that a queue has received");
+            description: "Messages published to the queue");
         meter.CreateObservableCounter(
             "actorbroker_queue_messages_delivered_total", Each<long>(queue => queue.Delivered.Total),
-            description: "Deliveries of a queue, including redeliveries");
+            description: "Messages delivered from the queue, including redeliveries");
         meter.CreateObservableCounter(
             "actorbroker_queue_messages_acked_total", Each<long>(queue => queue.Acknowledged.Total),
-            description: "Deliveries of a queue that were acknowledged");
+            description: "Messages acknowledged by the queue's consumers");
         meter.CreateObservableCounter(
             "actorbroker_queue_dropped_letters_total", () => _queues.Select(each => each.Value.Measure(each.Value.DroppedLetters)),
-            description: "Dead letters that a queue with the at-most-once strategy has dropped");
-        meter.CreateObservableGauge("actorbroker_queue_memory_bytes", () => memory.UsedBytes, description: "Memory of temporary queues");
+            description: "Dead letters dropped under the at-most-once strategy");
+        meter.CreateObservableGauge("actorbroker_queue_memory_bytes", () => memory.UsedBytes, description: "Memory used by temporary "
+            + "queues");
     }
 
     private Func<IEnumerable<Measurement<T>>> Each<T>(Func<Statistics, T?> valueOf)

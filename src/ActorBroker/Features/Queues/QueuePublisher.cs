@@ -101,7 +101,7 @@ internal sealed class QueuePublisher(LocalQueues queues, IActorRef owner, Action
         if (route.Targets.Count > 0) Publish(CollectionsMarshal.AsSpan(route.Targets), record, ticket);
         if (route.Problem is not { } problem) return route.Targets.Count > 0;
         var refused = Begin(record, ticket, targets: 1);
-        refused.Verdict = new(ErrorCode.InvalidRecord, $"The message is refused: {problem}.");
+        refused.Verdict = new(ErrorCode.InvalidRecord, $"The message was rejected: {problem}.");
         Complete(refused);
         return true;
     }

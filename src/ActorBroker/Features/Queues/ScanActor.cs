@@ -121,7 +121,7 @@ internal sealed class ScanActor : UntypedActor, IQueueEvents, IDisposable
         Continue();
     }
 
-    private static InvalidOperationException NoConsumer() => new("A scan has no consumer and no reply address.");
+    private static InvalidOperationException NoConsumer() => new("Scans do not support consumers or reply addresses.");
 
     private void Continue()
     {
@@ -181,7 +181,7 @@ internal sealed class ScanActor : UntypedActor, IQueueEvents, IDisposable
     private void TimedOut()
     {
         foreach (var ticket in _moving.Keys.ToList())
-            Published(ticket, new(ErrorCode.RequestTimedOut, "no response, so it may have the message as well"));
+            Published(ticket, new(ErrorCode.RequestTimedOut, "no response; the message may have been stored there too"));
         Close();
     }
 

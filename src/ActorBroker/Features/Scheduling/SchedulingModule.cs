@@ -16,5 +16,5 @@ internal sealed class SchedulingModule(BrokerParts parts, WaitingRecords waiting
     }
 
     public void AddMetrics(Meter meter) => meter.CreateObservableGauge(
-        "actorbroker_delayed_records", () => waiting.Count, description: "Records that wait on this broker until they are due");
+        "actorbroker_delayed_records", () => waiting.Count, description: "Delayed records pending on this broker");
 }

@@ -47,17 +47,17 @@ internal sealed class WaitingAppend(AppendRequest producer) : AppendRequest(Appe
     {
         if (request.Header.Attributes.IsTransactional)
             return new(ErrorCode.InvalidRecord,
-                "A topic with delivery.delay.ms accepts no transactions: a record that waits can't belong to one.");
+                "Topics with delivery.delay.ms do not support transactions.");
         if (request.Batch.Length > MaxBytes || request.Header.RecordCount > MaxRecords)
             return new(ErrorCode.MessageTooLarge,
-                $"A batch for a topic with delivery.delay.ms has at most {MaxBytes} bytes and {MaxRecords} records.");
+                $"A batch for a topic with delivery.delay.ms can contain at most {MaxBytes} bytes and {MaxRecords} records.");
         using var records = RecordBatchReader.Open(request.Batch.Span, maxDecompressedBytes: int.MaxValue);
         foreach (var record in records)
         {
             var due = DueTime.Of(record, nowMs, dueMs);
             if (due.Problem is not null) return new(due.Error, due.Problem);
             if (record.Length > MaxBytes)
-                return new(ErrorCode.MessageTooLarge, $"A record that can wait has at most {MaxBytes} bytes without compression.");
+                return new(ErrorCode.MessageTooLarge, $"A delayed record must not exceed {MaxBytes} bytes uncompressed.");
         }
         return default;
     }

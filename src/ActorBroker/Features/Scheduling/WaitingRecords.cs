@@ -45,6 +45,6 @@ internal sealed class WaitingRecords(int max)
         var (own, topics) = (_topics.GetValueOrDefault(topic).Records, _topics.Count);
         return own * topics < max && all < 2L * max ? default : new(
             ErrorCode.PolicyViolation,
-            $"{all} records wait on this broker, {own} of them for this topic, and scheduled.records.max is {max}.");
+            $"Too many delayed records: {all} are pending on this broker ({own} for this topic), and scheduled.records.max is {max}.");
     }
 }

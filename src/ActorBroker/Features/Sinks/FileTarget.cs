@@ -92,7 +92,7 @@ internal sealed class FileTarget(Sink sink, TopicId topic, TopicPartition source
     private string Folder(string parent, string name)
     {
         var path = Path.Combine(parent, name);
-        if (new DirectoryInfo(path).LinkTarget is not null) throw new IOException($"{path} is a link, and a sink follows no link");
+        if (new DirectoryInfo(path).LinkTarget is not null) throw new IOException($"{path} is a symbolic link, which sinks do not follow");
         _files.CreateDirectory(path);
         // Another partition may have created the folder without having flushed its name yet.
         _files.FlushDirectory(parent);

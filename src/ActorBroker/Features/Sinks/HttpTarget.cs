@@ -31,13 +31,14 @@ internal sealed class HttpTarget(Sink sink, TopicPartition source, HttpConnectio
         }
         catch (OperationCanceledException) when (!stopped.IsCancellationRequested)
         {
-            return new($"{_origin} does not answer within {(long)sink.Timeout.TotalMilliseconds} ms");
+            return new($"{_origin} did not respond within {(long)sink.Timeout.TotalMilliseconds} ms");
         }
         catch (HttpRequestException e)
         {
             // The message about an invalid response quotes its bytes.
-            var why = e.HttpRequestError is HttpRequestError.InvalidResponse ? "its answer is not HTTP" : e.GetBaseException().Message;
-            return new($"the request to {_origin} fails: {why}");
+            var why = e.HttpRequestError is HttpRequestError.InvalidResponse ? "the response is not valid "
+                + "HTTP" : e.GetBaseException().Message;
+            return new($"the request to {_origin} failed: {why}");
         }
     }
 

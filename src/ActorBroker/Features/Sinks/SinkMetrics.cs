@@ -29,12 +29,12 @@ internal sealed class SinkMetrics
 
     public void AddTo(Meter meter, MetadataCache metadata)
     {
-        Counter("actorbroker_sink_records_total", "Records that the sink's target has accepted", Count.Delivered);
-        Counter("actorbroker_sink_dead_letters_total", "Records that the sink has written to its dead-letter topic", Count.DeadLetters);
-        Counter("actorbroker_sink_failures_total", "Failed attempts of the sink", Count.Failures);
+        Counter("actorbroker_sink_records_total", "Records accepted by the sink's destination", Count.Delivered);
+        Counter("actorbroker_sink_dead_letters_total", "Records written to the sink's dead-letter topic", Count.DeadLetters);
+        Counter("actorbroker_sink_failures_total", "Failed sink delivery attempts", Count.Failures);
         meter.CreateObservableGauge(
             "actorbroker_sink_failing_partitions", () => Measure(metadata.Current, Count.FailingPartitions),
-            description: "Partitions in which the sink's last attempt has failed");
+            description: "Partitions for which the sink's latest delivery attempt failed");
 
         void Counter(string name, string description, Count count) =>
             meter.CreateObservableCounter(name, () => Measure(metadata.Current, count), description: description);

@@ -89,10 +89,10 @@ internal sealed class PeerActor : ReceiveActor, IWithTimers
         // These peers may lack the package with GatewayException.
         if (notice.Is(Encoded.Foreign))
             sender.Tell(new Status.Failure(new InvalidOperationException(
-                "The gateway reads only the requests of the package ActorBroker.Messages. The sender's system needs their serializer: "
-                + "config.WithFallback(GatewaySerializer.Config).")));
+                "The gateway accepts only requests from the ActorBroker.Messages package. Register their serializer in the sender's actor "
+                + "system: config.WithFallback(GatewaySerializer.Config).")));
         else if (notice.Is(Encoded.Misdirected))
-            sender.Tell(new Status.Failure(new InvalidOperationException("A broker has only the actor /user/gateway.")));
+            sender.Tell(new Status.Failure(new InvalidOperationException("The broker exposes only the /user/gateway actor.")));
         else if (notice.Is(Encoded.Closed)) Context.Stop(Self);
         else _work?.Subscriptions.Identified(BinaryPrimitives.ReadInt64LittleEndian(notice.Bytes), notice.Is(Encoded.Alive));
     }
@@ -164,7 +164,7 @@ internal sealed class PeerActor : ReceiveActor, IWithTimers
     {
         if (Failures.From(cause) is { } known) return known;
         _parts.ReportFailure(_peer.Address, cause);
-        return Failures.Of(GatewayError.UnknownServerError, "The gateway has failed. The broker's log has the cause.");
+        return Failures.Of(GatewayError.UnknownServerError, "Internal gateway error. See the broker log for details.");
     }
 
     /// <summary>The actor waits briefly for confirmations that are in flight, and then closes its connection.</summary>

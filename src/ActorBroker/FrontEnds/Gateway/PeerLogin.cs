@@ -20,7 +20,7 @@ internal sealed class PeerLogin(GatewayParts parts, Peer peer)
     public bool IsValid => parts.Logins is null || _session?.Allows(ApiKey.Produce) == true;
 
     public static GatewayException Required() => Failures.Of(
-        GatewayError.LoginRequired, "This connection has no login, or it has expired. Send Login, and repeat the request.",
+        GatewayError.LoginRequired, "This connection is not authenticated, or its session has expired. Send Login and retry the request.",
         isRetriable: true);
 
     /// <summary>Logs the peer in. Calls must not overlap. A failure leaves an earlier login valid.</summary>
@@ -28,8 +28,8 @@ internal sealed class PeerLogin(GatewayParts parts, Peer peer)
     /// <exception cref="GatewayException">The login is refused.</exception>
     public async Task<LoggedIn> LogInAsync(Guid id, string? user, string secret)
     {
-        Failures.Require(parts.Logins is not null, $"The listener {parts.Listener.Name} has no login by SASL.");
-        if (_failures == MaxFailures) peer.Link.Close(new LoginException($"{MaxFailures} wrong logins"));
+        Failures.Require(parts.Logins is not null, $"Listener '{parts.Listener.Name}' does not use SASL authentication.");
+        if (_failures == MaxFailures) peer.Link.Close(new LoginException($"{MaxFailures} failed authentication attempts"));
         if (_failures == MaxFailures) throw Required();
         string? refusal = null;
         foreach (var mechanism in MechanismsFor(isToken: user is null))
@@ -41,7 +41,8 @@ internal sealed class PeerLogin(GatewayParts parts, Peer peer)
                     request => Task.FromResult(login.Begin(request.Mechanism, sendsTokens: false)),
                     request => login.ContinueAsync(request.AuthBytes).AsTask()).ConfigureAwait(false);
                 // The user must not change, because the connection's subscriptions continue with the rights of their user.
-                Failures.Require(_session is null || _session.Principal == login.Principal, $"This connection belongs to {User}.");
+                Failures.Require(_session is null || _session.Principal == login.Principal,
+                    $"This connection is already authenticated as {User}.");
                 _session = login;
                 peer.Status.User = User;
                 peer.Link.ConfirmLogin(User!);
@@ -50,12 +51,13 @@ internal sealed class PeerLogin(GatewayParts parts, Peer peer)
             catch (SaslException e)
             {
                 refusal = e.Message;
-                parts.ReportRefusal(peer.Address, login.Refusal ?? "a wrong login");
+                parts.ReportRefusal(peer.Address, login.Refusal ?? "invalid credentials");
             }
         }
         if (refusal is null)
             throw Failures.Of(
-                GatewayError.UnsupportedSaslMechanism, $"The listener has no login by {(user is null ? "token" : "password")}.");
+                GatewayError.UnsupportedSaslMechanism,
+                $"The listener does not support {(user is null ? "token" : "password")} authentication.");
         _failures++;
         throw Failures.Of(GatewayError.SaslAuthenticationFailed, refusal);
     }

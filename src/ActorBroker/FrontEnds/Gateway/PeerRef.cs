@@ -21,7 +21,7 @@ internal readonly record struct PeerRef(IPeerLink Link, IActorRef Actor, int Fra
     public void Send(IGatewayMessage message)
     {
         var bytes = MessageCodec.WriteEvent(message);
-        if (bytes.Length > MaxMessageBytes) throw TooLarge("The answer", bytes.Length);
+        if (bytes.Length > MaxMessageBytes) throw TooLarge("The response", bytes.Length);
         Tell(new Encoded(MessageCodec.ManifestOf(message), bytes));
     }
 
@@ -38,11 +38,11 @@ internal readonly record struct PeerRef(IPeerLink Link, IActorRef Actor, int Fra
 
     /// <returns>Why no message for the peer can contain the record, or null if the record fits.</returns>
     public GatewayException? CheckRoomFor(StoredRecord record, long sizeBytes) => sizeBytes + EventFormats.HeadBytes > MaxMessageBytes
-        ? TooLarge($"The record of {record.Topic}-{record.Partition} at offset {record.Offset}", sizeBytes + EventFormats.HeadBytes)
+        ? TooLarge($"The record in {record.Topic}-{record.Partition} at offset {record.Offset}", sizeBytes + EventFormats.HeadBytes)
         : null;
 
     private GatewayException TooLarge(string what, long bytes) => Failures.Of(
         GatewayError.MessageTooLarge,
-        $"{what} needs a frame of {bytes + Frames.EnvelopeBytes} bytes, and the receiver's akka.remote.dot-netty.tcp.maximum-frame-size "
-        + $"allows {FrameBytes}. It can be raised to 4 MiB.");
+        $"{what} requires a frame of {bytes + Frames.EnvelopeBytes} bytes, but the receiver's akka.remote.dot-netty.tcp.maximum-frame-size "
+        + $"is {FrameBytes}. It can be increased to 4 MiB.");
 }

@@ -28,7 +28,7 @@ internal sealed class ReaderSlots(int limit)
 
     private GatewayException Full() => Failures.Of(
         GatewayError.TooManyRequests,
-        $"The broker has {limit} subscriptions and fetches ({Key}), and this user or host has its share of them.", isRetriable: true);
+        $"This user or host has reached its share of the broker's limit of {limit} subscriptions and fetches ({Key}).", isRetriable: true);
 
     /// <summary>The room for one subscription or fetch. Disposal returns it.</summary>
     internal sealed class Slot(ReaderSlots all, string tenant) : IDisposable

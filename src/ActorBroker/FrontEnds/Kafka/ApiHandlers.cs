@@ -25,7 +25,7 @@ internal sealed class ApiHandlers
         foreach (var handler in handlers)
         {
             if (_byKey[(int)handler.Key] is not null)
-                throw new ArgumentException($"Two handlers for {handler.Key}.", nameof(handlers));
+                throw new ArgumentException($"Duplicate handler for {handler.Key}.", nameof(handlers));
             _byKey[(int)handler.Key] = handler;
         }
     }

@@ -119,7 +119,7 @@ internal sealed class ClientConnections : IAsyncDisposable
         foreach (var (_, served) in open) await served.ConfigureAwait(false);
     }
 
-    private static OperationCanceledException Stopping() => new("the broker stops");
+    private static OperationCanceledException Stopping() => new("the broker is shutting down");
 
     private static OperationCanceledException ByAdministrator() => new("by an administrator");
 

@@ -307,16 +307,16 @@ internal sealed class KafkaConnection : IDisposable
             return null;
         }
         CheckServed(header.Key, header.Version);
-        return _handlers.Find(header.Key) ?? throw new FrameException($"API {header.Key} is not served");
+        return _handlers.Find(header.Key) ?? throw new FrameException($"API {header.Key} is not supported");
     }
 
     private void CheckServed(ApiKey key, short version)
     {
-        if (!ApiVersionTable.Serves(key, version)) throw new FrameException($"API {key} version {version} is not served");
+        if (!ApiVersionTable.Serves(key, version)) throw new FrameException($"API {key} version {version} is not supported");
         if (_login is not null && !_login.Allows(key))
             throw new FrameException(
-                $"{key} needs a login at the listener {Client.Listener}: the client must use SASL"
-                + (_login.Principal is null ? "" : ", and repeat the login in time"));
+                $"{key} requires authentication on listener {Client.Listener}: the client must use SASL"
+                + (_login.Principal is null ? "" : " and reauthenticate before its session expires"));
     }
 
     /// <summary>Before its login, a client gets little memory and time.</summary>
@@ -325,7 +325,8 @@ internal sealed class KafkaConnection : IDisposable
         _reader.LoginFrameBytes = login.MaxReceiveBytes;
         var limit = _options.AuthenticationTimeout;
         _loginLimit = _time.CreateTimer(
-            _ => Close(new LoginException($"no login within {limit.TotalSeconds:0.#} s")), null, limit, Timeout.InfiniteTimeSpan);
+            _ => Close(new LoginException(
+                $"authentication timed out after {limit.TotalSeconds:0.#} s")), null, limit, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>Answers a SASL token without a header, also without a header. A refusal has no answer.</summary>

@@ -22,10 +22,11 @@ internal sealed class MessageCounts(string listener)
             () => listeners.SelectMany(
                 _ => Enum.GetValues<Counted>().Where(what => what <= Counted.Dropped),
                 (each, what) => new Measurement<long>(each[what], each._tag, new("event", what.ToString().ToLowerInvariant()))),
-            description: "Messages of AMQP clients, by what has happened to them");
-        Gauge("actorbroker_listener_channels", Counted.Channels, "Open channels of AMQP clients");
-        Gauge("actorbroker_listener_consumers", Counted.Consumers, "Consumers of AMQP clients");
-        Gauge("actorbroker_listener_blocked_connections", Counted.Blocked, "AMQP connections that wait until their messages are stored");
+            description: "AMQP messages, by outcome");
+        Gauge("actorbroker_listener_channels", Counted.Channels, "Open AMQP channels");
+        Gauge("actorbroker_listener_consumers", Counted.Consumers, "Active AMQP consumers");
+        Gauge("actorbroker_listener_blocked_connections", Counted.Blocked,
+            "AMQP connections that are blocked until their messages are stored");
 
         void Gauge(string name, Counted what, string description) => meter.CreateObservableGauge(
             name, () => listeners.Select(each => new Measurement<long>(each[what], each._tag)), description: description);

@@ -13,29 +13,30 @@ internal static class TrafficMetrics
     public static void AddTo(Meter meter, MetadataCache metadata, LocalReplicas replicas, IKafkaListeners listeners, RequestCounts requests)
     {
         OfPartition(
-            "kafka_server_brokertopicmetrics_messagesin_total", "Records that producers have written", traffic => traffic.RecordsIn);
-        OfPartition("kafka_server_brokertopicmetrics_bytesin_total", "Bytes that producers have written", traffic => traffic.BytesIn);
-        OfPartition("kafka_server_brokertopicmetrics_bytesout_total", "Bytes that consumers have read", traffic => traffic.BytesOut);
-        OfPartition("actorbroker_records_out_total", "Records that consumers have read, by their offsets", traffic => traffic.RecordsOut);
+            "kafka_server_brokertopicmetrics_messagesin_total", "Records written by producers", traffic => traffic.RecordsIn);
+        OfPartition("kafka_server_brokertopicmetrics_bytesin_total", "Bytes written by producers", traffic => traffic.BytesIn);
+        OfPartition("kafka_server_brokertopicmetrics_bytesout_total", "Bytes read by consumers", traffic => traffic.BytesOut);
+        OfPartition("actorbroker_records_out_total", "Records read by consumers, calculated from offsets", traffic => traffic.RecordsOut);
         OfPartition(
-            "actorbroker_append_seconds_count", "Writes to the log. One write has all batches that wait for it", traffic => traffic.Writes);
-        OfPartition("actorbroker_append_seconds_sum", "Seconds that all writes to the log took", traffic => traffic.WriteTime.TotalSeconds);
+            "actorbroker_append_seconds_count", "Log writes. Each write includes all pending batches", traffic => traffic.Writes);
+        OfPartition("actorbroker_append_seconds_sum",
+            "Total time spent writing to the log, in seconds", traffic => traffic.WriteTime.TotalSeconds);
         meter.CreateObservableCounter(
             "kafka_network_requestmetrics_requests_total",
             () => requests.All.Select(api => new Measurement<long>(api.Durations.Count, Request(api))),
-            description: "Answered requests of each API");
+            description: "Completed requests, by API");
         meter.CreateObservableCounter(
             "kafka_network_requestmetrics_errors_total",
             () => requests.All.SelectMany(api => api.Errors, (api, error) => new Measurement<long>(
                 error.Value, Request(api), new("error", JsonNamingPolicy.SnakeCaseUpper.ConvertName(error.Key.ToString())))),
-            description: "Responses with an error, by the first one");
+            description: "Error responses, by the first error code in each response");
         DurationCounts.AddTo(
             meter, "actorbroker_request_seconds", "Requests", () => requests.All.Select(api => (Request(api), api.Durations)));
         meter.CreateObservableGauge(
             "kafka_server_socketservermetrics_connection_count",
             () => listeners.Connections.Select(
                 each => new Measurement<int>(each.Count, new KeyValuePair<string, object?>("listener", each.Listener))),
-            description: "Open connections of each listener");
+            description: "Open connections, by listener");
         MessageCounts.AddTo(meter, listeners.Messages);
 
         void OfPartition<T>(string name, string description, Func<PartitionTraffic, T> value)

@@ -93,8 +93,8 @@ internal sealed record ConfigDocument(IReadOnlyList<GivenValue> Values, Config A
         }
 
         string OutsideOfRoot(string key) =>
-            $"{Where(file, lines, key)}: the key {key} is outside of {Root}. "
-            + $"Write {Root}.{key}, or akka for settings of the actor system.";
+            $"{Where(file, lines, key)}: key '{key}' is outside the {Root} section. Use {Root}.{key}, or the akka section for actor system "
+            + "settings.";
     }
 
     private static bool IsProperties(string file, string text) => Path.GetExtension(file).ToLowerInvariant() switch

@@ -41,7 +41,7 @@ internal sealed partial class KafkaVariables(IReadOnlyDictionary<string, string>
             if (IsKnown(key)) _values.Add(new(key, value, name));
             else unknown.Add(name);
         }
-        if (unknown.Count > 0) warnings.Add($"These variables are no keys of a broker, and have no effect: {string.Join(", ", unknown)}.");
+        if (unknown.Count > 0) warnings.Add($"Ignoring environment variables that are not broker settings: {string.Join(", ", unknown)}.");
         // Other programs use this name too, so it counts only beside Kafka's variables.
         if (_values.Count > 0 && variables.GetValueOrDefault("CLUSTER_ID") is { Length: > 0 } id)
             _values.Insert(0, new("cluster.id", id, "CLUSTER_ID"));
@@ -98,7 +98,7 @@ internal sealed partial class KafkaVariables(IReadOnlyDictionary<string, string>
         if (!_left.Remove(usersName, out var users)) return;
         _left.Remove(passwordsName, out var passwords);
         var (names, secrets) = (ConfigRule.Elements(users), ConfigRule.Elements(passwords ?? ""));
-        if (names.Length != secrets.Length) problems.Add($"{passwordsName}: needs one password for each user of {usersName}.");
+        if (names.Length != secrets.Length) problems.Add($"{passwordsName}: expected one password for each user in {usersName}.");
         foreach (var (name, secret) in names.Zip(secrets)) _values.Add(new(BrokerConfigs.UserPrefix + name, secret, passwordsName));
     }
 

@@ -60,7 +60,8 @@ internal sealed class OptionsLoader
     {
         var (node, broker) = (source.LastOrDefault(v => v.Key == "node.id"), source.LastOrDefault(v => v.Key == "broker.id"));
         if (node.Value is not null && broker.Value is not null && node.Value.Trim() != broker.Value.Trim())
-            _problems.Add($"{node.Where}: node.id = {node.Value} and broker.id = {broker.Value} mean the same. Remove one of them.");
+            _problems.Add($"{node.Where}: node.id = {node.Value} and broker.id = {broker.Value} are conflicting values for the same "
+                + "setting. Remove one of them.");
         foreach (var given in source)
         {
             if (ConfigDocument.IsOfAkka(given.Key)) _akka = ConfigDocument.WithAkka(_akka, given, _problems);
@@ -83,11 +84,11 @@ internal sealed class OptionsLoader
             }
             else if (ForeignKeys.WhyRefused(name) is { } what)
                 _problems.Add(
-                    $"{given.Where}: {name} asks for {what}, which ActorBroker does not have yet. "
-                    + "Remove it only if you don't need this.");
+                    $"{given.Where}: {name} configures {what}, which ActorBroker does not support yet. Remove the setting only if you "
+                    + "don't need this feature.");
             else
             {
-                var advice = SimilarNames.Suggest(name, BrokerConfigs.All.Select(k => k.Name)) ?? "Allowed are the keys of reference.conf.";
+                var advice = SimilarNames.Suggest(name, BrokerConfigs.All.Select(k => k.Name)) ?? "See reference.conf for the valid keys.";
                 _problems.Add(
                     $"{given.Where}: unknown key {name}{(BrokerConfigs.IsSecret(name) ? "" : $" (value '{given.Value}')")}. {advice}");
             }

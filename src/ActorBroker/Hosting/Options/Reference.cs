@@ -25,7 +25,7 @@ internal static class Reference
     private static string Resource(string name)
     {
         using var stream = typeof(Reference).Assembly.GetManifestResourceStream(name)
-            ?? throw new InvalidOperationException($"The assembly lacks its {name}.");
+            ?? throw new InvalidOperationException($"Embedded resource '{name}' is missing from the assembly.");
         using var reader = new StreamReader(stream);
         return reader.ReadToEnd();
     }

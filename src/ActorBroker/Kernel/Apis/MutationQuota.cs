@@ -7,7 +7,7 @@ namespace ActorBroker.Apis;
 internal static class MutationQuota
 {
     private static readonly Verdict Exceeded = new(
-        ErrorCode.ThrottlingQuotaExceeded, "The quota controller_mutation_rate is exceeded. Try again after the throttle time.");
+        ErrorCode.ThrottlingQuotaExceeded, "The controller_mutation_rate quota was exceeded. Retry after the throttle time.");
 
     /// <param name="strictFrom">The first version of the API in which the client understands the refusal. Older clients are only
     /// throttled.</param>

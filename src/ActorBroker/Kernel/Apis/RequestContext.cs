@@ -158,7 +158,7 @@ internal sealed class RequestContext(ClientConnection client, ResponseStream str
         _clientIdUtf8 = header.ClientIdUtf8.ToArray();
         var clientId = Encoding.UTF8.GetString(_clientIdUtf8);
         // An invalid byte becomes a character of three bytes.
-        if (Encoding.UTF8.GetByteCount(clientId) > short.MaxValue) throw new WireException("The client id is too long.");
+        if (Encoding.UTF8.GetByteCount(clientId) > short.MaxValue) throw new WireException("The client ID is too long.");
         ClientId = clientId;
         _hasMonitorId = MonitorClientId.Matches(clientId);
         Status?.ClientId = clientId;

@@ -5,6 +5,6 @@ namespace ActorBroker.Appending;
 
 internal static partial class Log
 {
-    [LoggerMessage(7008, LogLevel.Error, "A batch for {Partition} is refused, because the broker failed to check it")]
+    [LoggerMessage(7008, LogLevel.Error, "Rejected a batch for {Partition} because of an internal error during validation")]
     public static partial void BatchFailed(ILogger log, Exception cause, TopicPartition partition);
 }

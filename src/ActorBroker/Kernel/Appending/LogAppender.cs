@@ -40,7 +40,7 @@ internal sealed class LogAppender(BrokerId self, LocalReplicas replicas, IDelaye
         var leader = replicas.Metadata.Current.Partition(partition)?.Leader ?? BrokerId.None;
         if (leader == self) Append(request, partition);
         else if (leader.IsNone || Others.IsNobody())
-            request.Refused(ErrorCode.NotEnoughReplicas, $"{partition} has no leader at the moment.");
+            request.Refused(ErrorCode.NotEnoughReplicas, $"{partition} currently has no leader.");
         else Others.Tell(new RemoteAppends.Forward(request, partition, leader), ActorRefs.NoSender);
     }
 
@@ -63,7 +63,7 @@ internal sealed class LogAppender(BrokerId self, LocalReplicas replicas, IDelaye
         Invariant.Holds(request.Origin is not AppendOrigin.Coordinator || !request.KnownEpoch.IsNone);
         // Another coordinator may serve the clients already. If this broker led again, records that no client has seen would take effect.
         if (request.Origin is AppendOrigin.Coordinator && !replicas.Lease.IsHeld)
-            return new(ErrorCode.NotEnoughReplicas, "The broker is cut off from the controller.");
+            return new(ErrorCode.NotEnoughReplicas, "The broker can't reach the controller.");
         request.Conditions?.Clear(); // The broker reuses a request when it retries after an error.
         try
         {
@@ -84,7 +84,7 @@ internal sealed class LogAppender(BrokerId self, LocalReplicas replicas, IDelaye
         catch (Exception e) // A bug in a codec or a check fails only this batch. The log gets the cause, and the writer gets an error.
         {
             Log.BatchFailed(log, e, replica.Partition);
-            return new(ErrorCode.UnknownServerError, $"The broker failed to check the batch: {e.Message}");
+            return new(ErrorCode.UnknownServerError, $"The broker failed to validate the batch: {e.Message}");
         }
     }
 
@@ -92,13 +92,14 @@ internal sealed class LogAppender(BrokerId self, LocalReplicas replicas, IDelaye
     {
         var error = CheckRight(rights, replica.Partition.Topic);
         if (!error.IsNone) return error;
-        if (replica.IsInternal) return new(ErrorCode.InvalidTopicException, "Only the broker itself writes to an internal topic.");
+        if (replica.IsInternal) return new(ErrorCode.InvalidTopicException, "Clients can't write to internal topics.");
         error = RecordBatchValidator.CheckProduce(request.Batch.Span, out var header);
         if (!error.IsNone) return error;
         (request.Header, request.Traffic) = (header, replica.Traffic);
         if (!header.Attributes.IsTransactional) request.TransactionalId = null;
         else if (string.IsNullOrEmpty(request.TransactionalId))
-            return new(ErrorCode.TransactionalIdAuthorizationFailed, "A transactional batch needs a transactional id in its request.");
+            return new(ErrorCode.TransactionalIdAuthorizationFailed,
+                "A request with a transactional batch must include a transactional ID.");
         else if (rights?.Check(WriteTransaction.Right, request.TransactionalId) is false)
             return new(WriteTransaction.Error, WriteTransaction.Message);
         if (request.Refusal != ErrorCode.None) return default; // The replica only remembers the refusal, so the records stay unread.
@@ -121,7 +122,7 @@ internal sealed class LogAppender(BrokerId self, LocalReplicas replicas, IDelaye
     private static BatchError ReadHeader(AppendRequest request)
     {
         if (!RecordBatchHeader.TryRead(request.Batch.Span, out var header) || header.TotalBytes != request.Batch.Length)
-            return new(ErrorCode.CorruptMessage, "The bytes are not one record batch.");
+            return new(ErrorCode.CorruptMessage, "Expected exactly one record batch.");
         request.Header = header;
         return default;
     }

@@ -215,7 +215,7 @@ internal sealed class RecordWriter(
         public PooledBuffer Bytes => bytes;
 
         /// <summary>Describes the error for the broker's log.</summary>
-        public string Problem => $"{outgoing.Partition} answers {Error}{(Message is null ? "" : ": ")}{Message}";
+        public string Problem => $"{outgoing.Partition} returned {Error}{(Message is null ? "" : ": ")}{Message}";
 
         protected override void Answered() => owner.Tell(this, ActorRefs.NoSender);
     }

@@ -49,7 +49,7 @@ internal sealed record BrokerOptions(
     private static int MaxGatewayReadersOf(Config config, Action<string, string> problem)
     {
         if (!int.TryParse(config.GetString(MaxGatewayReadersKey), CultureInfo.InvariantCulture, out var limit) || limit < 1)
-            problem(MaxGatewayReadersKey, "must be a whole number from 1 on.");
+            problem(MaxGatewayReadersKey, "must be a positive integer.");
         return limit;
     }
 

@@ -45,16 +45,17 @@ internal sealed record ClusterOptions(
         var bootstrap = isClustered ? BootstrapOf(ControllerQuorumBootstrapServers.Of(settings), problem) : [];
         if (isClustered && ControllerQuorumVoters.Of(settings).Length + ControllerQuorumBootstrapServers.Of(settings).Length == 0)
             problem(ControllerQuorumVoters,
-                $"a cluster (akka.actor.provider = cluster) needs at least one voter, or {ControllerQuorumBootstrapServers} to find it.");
+                $"a cluster (akka.actor.provider = cluster) requires at least one voter, or {ControllerQuorumBootstrapServers} to discover "
+                + "the voters.");
         if (isClustered && config.GetInt(MinMembersKey, 1) > 1)
-            problem(MinMembersKey, "must be 1, because brokers join one after the other. The voters decide when a cluster can start.");
+            problem(MinMembersKey, "must be 1, because brokers join one at a time. The voters decide when a cluster can start.");
         var limits = new QuorumLimits(ControllerQuorumFetchMaxBytes.Of(settings), ControllerQuorumFetchSnapshotMaxBytes.Of(settings));
         if (isClustered && config.GetByteSize("akka.remote.dot-netty.tcp.maximum-frame-size") is { } frame)
         {
             limits = limits with { LargestEntryBytes = (int)Math.Clamp(frame - FrameOverheadBytes, 0, int.MaxValue) };
             foreach (var key in new[] { ControllerQuorumFetchMaxBytes, ControllerQuorumFetchSnapshotMaxBytes })
                 if (key.Of(settings) > limits.LargestEntryBytes)
-                    problem(key, $"does not fit into akka.remote.dot-netty.tcp.maximum-frame-size, {frame} bytes.");
+                    problem(key, $"does not fit in akka.remote.dot-netty.tcp.maximum-frame-size ({frame} bytes).");
         }
         return new ClusterOptions(
             isClustered,
@@ -79,7 +80,7 @@ internal sealed record ClusterOptions(
         foreach (var text in config.GetStringList(SeedsKey, []))
         {
             if (ActorPath.TryParseAddress(text, out var seed) && seed.HasGlobalScope) seeds.Add(seed);
-            else problem(SeedsKey, $"'{text}' is not akka.tcp://actorbroker@HOST:PORT.");
+            else problem(SeedsKey, $"'{text}' is not in the form akka.tcp://actorbroker@HOST:PORT.");
         }
         return seeds.DrainToImmutable();
     }
@@ -94,7 +95,7 @@ internal sealed record ClusterOptions(
         {
             if (!element.Contains('@', StringComparison.Ordinal) && VoterAddress.TryParse(BrokerId.None, element, out var server))
                 servers.Add(server);
-            else problem(ControllerQuorumBootstrapServers, $"'{element}' is not HOST:PORT.");
+            else problem(ControllerQuorumBootstrapServers, $"'{element}' is not in the form HOST:PORT.");
         }
         return servers.DrainToImmutable();
     }
@@ -105,9 +106,10 @@ internal sealed record ClusterOptions(
         foreach (var element in text)
         {
             if (VoterAddress.TryParse(element, out var voter)) voters.Add(voter);
-            else problem(ControllerQuorumVoters, $"'{element}' is not ID@HOST:PORT.");
+            else problem(ControllerQuorumVoters, $"'{element}' is not in the form ID@HOST:PORT.");
         }
-        if (voters.Select(v => v.Id).Distinct().Count() < voters.Count) problem(ControllerQuorumVoters, "names a broker twice.");
+        if (voters.Select(v => v.Id).Distinct().Count() < voters.Count) problem(ControllerQuorumVoters,
+            "lists the same broker more than once.");
         return voters.DrainToImmutable();
     }
 }

@@ -19,17 +19,17 @@ internal sealed record InterBrokerOptions(string Listener, TlsSettings? Tls, boo
     {
         var (name, protocol) = (InterBrokerListenerName.Of(settings), SecurityInterBrokerProtocol.Of(settings));
         if (name is not null && protocol is not null)
-            problem(SecurityInterBrokerProtocol, "set either this or inter.broker.listener.name.");
+            problem(SecurityInterBrokerProtocol, "set either this or inter.broker.listener.name, but not both.");
         var listener = ListenerOf(listeners, settings);
         if (listener is null && protocol is not null && !listeners.IsEmpty)
-            problem(SecurityInterBrokerProtocol, "there is no listener with this protocol.");
-        if (listener is { IsAmqp: true }) problem(InterBrokerListenerName, "brokers need a listener for Kafka clients.");
+            problem(SecurityInterBrokerProtocol, "no listener uses this protocol.");
+        if (listener is { IsAmqp: true }) problem(InterBrokerListenerName, "inter-broker traffic requires a Kafka listener.");
         if (listener is null) return new(name ?? "", null, false, null);
         var own = settings.OfListener(listener.Name);
         var user = listener.Sasl is { } sasl ? UserOf(own, sasl) : null;
         if (isClustered && listener.Sasl is not null && user is null)
             problem(SaslInterBrokerUsername,
-                $"brokers must log in at the listener {listener.Name}: name a user of sasl.users, which all brokers have.");
+                $"brokers must authenticate on listener {listener.Name}. Specify a user that is defined in sasl.users on every broker.");
         return new(listener.Name, listener.Tls?.Settings, SslEndpointIdentificationAlgorithm.Of(own).Length > 0, user);
     }
 

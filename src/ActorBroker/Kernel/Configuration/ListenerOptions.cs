@@ -50,14 +50,14 @@ internal sealed record ListenerOptions(string Name, string Host, int Port, (stri
             if (!Allowed.Contains(protocol))
                 problem(
                     "listeners",
-                    $"'{name}' speaks {protocol}: allowed are {string.Join(", ", Allowed)}, or what listener.security.protocol.map maps "
-                    + "to them.");
+                    $"'{name}' uses unsupported protocol {protocol}. Expected one of {string.Join(", ", Allowed)}, or a name mapped to one "
+                    + "in listener.security.protocol.map.");
             var own = settings.OfListener(name);
             if (listeners.Any(l => l.Name.Equals(name, StringComparison.OrdinalIgnoreCase)))
-                problem("listeners", $"'{name}' is there twice. Each listener needs its own name.");
+                problem("listeners", $"'{name}' appears more than once. Listener names must be unique.");
             (string, int)? address = advertised.Remove(name, out var a) ? (a.Host, a.Port) : null;
             if (address is ("0.0.0.0" or "::", _))
-                problem("advertised.listeners", $"'{name}' needs a host to which clients can connect.");
+                problem("advertised.listeners", $"'{name}' must specify a host that clients can connect to.");
             var isAmqp = protocol is "AMQP" or "AMQPS";
             var sasl = isAmqp || protocol.StartsWith("SASL_", StringComparison.Ordinal) ? SaslOptions.From(own, problem) : null;
             // Each AMQP client sends a password, but that is a login only if the listener refuses guests.
@@ -73,14 +73,15 @@ internal sealed record ListenerOptions(string Name, string Host, int Port, (stri
         }
         foreach (var name in advertised.Keys)
             if (!ofController.Contains(name, StringComparer.OrdinalIgnoreCase))
-                problem("advertised.listeners", $"listeners has no listener '{name}'.");
+                problem("advertised.listeners", $"'{name}' is not defined in listeners.");
         if (BrokerConfigs.ProcessRoles.Of(settings) is ["controller"])
         {
             if (listeners.Count > 0)
-                problem("listeners", "with process.roles=controller it has only controller.listener.names, such as CONTROLLER://:9093.");
+                problem("listeners",
+                    "with process.roles=controller, only listeners in controller.listener.names are allowed, such as CONTROLLER://:9093.");
         }
         else if (!listeners.Any(l => l.IsKafka))
-            problem("listeners", "at least one listener for Kafka clients is needed, such as PLAINTEXT://127.0.0.1:9092.");
+            problem("listeners", "at least one Kafka listener is required, such as PLAINTEXT://127.0.0.1:9092.");
         return [.. listeners.OrderBy(l => !l.IsKafka)]; // Brokers use the first listener.
     }
 
@@ -101,14 +102,14 @@ internal sealed record ListenerOptions(string Name, string Host, int Port, (stri
     {
         var protocol = Protocols(settings, static (_, _) => { }).GetValueOrDefault(HttpName, "PLAINTEXT").ToUpperInvariant();
         if (protocol is not ("PLAINTEXT" or "SSL" or "SASL_PLAINTEXT" or "SASL_SSL"))
-            problem("listener.security.protocol.map", $"HTTP can't speak {protocol}.");
+            problem("listener.security.protocol.map", $"The HTTP listener does not support {protocol}.");
         var own = settings.OfListener(HttpName);
         var sasl = protocol.StartsWith("SASL_", StringComparison.Ordinal) ? SaslOptions.From(own, problem) : null;
         if (sasl?.Mechanisms is [OAuthBearerClient.Mechanism])
             problem(
                 "sasl.enabled.mechanisms",
-                "HTTP has no logins by token. If users may log in by a password there, "
-                + "set listener.name.http.sasl.enabled.mechanisms=PLAIN.");
+                "The HTTP listener does not support token authentication. To allow passwords instead, set "
+                + "listener.name.http.sasl.enabled.mechanisms=PLAIN.");
         return new(HttpName, "", 0, null)
         {
             Sasl = sasl,
@@ -122,7 +123,7 @@ internal sealed record ListenerOptions(string Name, string Host, int Port, (stri
         foreach (var pair in BrokerConfigs.ListenerSecurityProtocolMap.Of(settings))
         {
             if (pair.Split(':') is [var name, var protocol]) protocols[name.Trim()] = protocol.Trim();
-            else problem("listener.security.protocol.map", $"'{pair}' is not NAME:PROTOCOL.");
+            else problem("listener.security.protocol.map", $"'{pair}' is not in the form NAME:PROTOCOL.");
         }
         return protocols;
     }
@@ -139,7 +140,7 @@ internal sealed record ListenerOptions(string Name, string Host, int Port, (stri
                 && port <= ushort.MaxValue)
                 found.Add((text[..name], text[(name + 3)..colon].Trim('[', ']'), port));
             else
-                problem(key, $"'{text}' is not NAME://HOST:PORT with a port of {minPort} to {ushort.MaxValue}.");
+                problem(key, $"'{text}' is not in the form NAME://HOST:PORT with a port from {minPort} to {ushort.MaxValue}.");
         }
         return found;
     }

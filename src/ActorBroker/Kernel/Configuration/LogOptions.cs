@@ -39,8 +39,9 @@ internal sealed record LogOptions(ImmutableArray<string> Directories, BrokerSett
     {
         var key = settings[BrokerConfigs.LogDirs] is null ? BrokerConfigs.LogDir.Name : BrokerConfigs.LogDirs.Name;
         var directories = ConfigRule.Elements(settings[key] ?? "");
-        if (directories.Length == 0) problem(key, "names no directory.");
-        if (directories.Select(Path.GetFullPath).Distinct().Count() < directories.Length) problem(key, "names a directory twice.");
+        if (directories.Length == 0) problem(key, "must list at least one directory.");
+        if (directories.Select(Path.GetFullPath).Distinct().Count() < directories.Length) problem(key,
+            "lists the same directory more than once.");
         return new LogOptions([.. directories], settings);
     }
 

@@ -20,13 +20,15 @@ internal static class OpenPorts
         var guarded = options.Listeners.Append(options.Http).FirstOrDefault(listener => listener.NeedsLogin);
         foreach (var (name, host, remedy) in Of(options).Where(port => !IsMeant(options.Settings, port.Name)))
         {
-            var advice = $"{remedy}, or add {name} to {Key} if this is meant and the network protects the port.";
+            var advice = $"{remedy}, or add {name} to {Key} if this is intentional and the port is on a trusted network.";
             if (guarded is not null && IsLoopback(host))
-                warnings.Add($"{guarded.Name} needs a login, but each program on this machine can use {name} without one. {advice}");
+                warnings.Add($"{guarded.Name} requires authentication, but any process on this machine can use {name} without "
+                    + $"authenticating. {advice}");
             else if (guarded is not null)
-                problem("listeners", $"{guarded.Name} needs a login, but other machines can use {name} without one. {advice}");
+                problem("listeners",
+                    $"{guarded.Name} requires authentication, but other machines can use {name} without authenticating. {advice}");
             else if (name == ClusterOptions.ListenerName && AclConfigs.PolicyOf(options.Settings) is not null && !IsLoopback(host))
-                warnings.Add($"ACLs do not apply to the programs that reach {name}. {advice}");
+                warnings.Add($"ACLs are not enforced for clients that connect to {name}. {advice}");
         }
         return warnings;
     }
@@ -40,13 +42,15 @@ internal static class OpenPorts
     private static IEnumerable<(string Name, string Host, string Remedy)> Of(BrokerOptions options)
     {
         foreach (var listener in options.Listeners.Where(listener => !listener.NeedsLogin && !listener.IsAmqp))
-            yield return (listener.Name, listener.Host, "Give it a login by listener.security.protocol.map, remove it from listeners");
+            yield return (listener.Name, listener.Host,
+                "Enable authentication for it in listener.security.protocol.map, remove it from listeners");
         var config = options.Config;
         if (!options.Cluster.IsClustered || ChecksPeers(config)) yield break;
         yield return (
             ClusterOptions.ListenerName,
             config.GetString($"{Tcp}.bind-hostname", "") is { Length: > 0 } bound ? bound : config.GetString($"{Tcp}.hostname", ""),
-            $"This is the brokers' port {config.GetString($"{Tcp}.port")}, where a program can control the cluster. Set {Tcp}.enable-ssl");
+            $"This is the inter-broker port {config.GetString($"{Tcp}.port")}, which gives control of the cluster to anyone who connects. "
+            + $"Set {Tcp}.enable-ssl");
     }
 
     /// <summary>With the broker's certificates, <see cref="Hosting.ClusterTls"/> always checks the peer. Akka's own settings can switch

@@ -67,7 +67,7 @@ internal sealed record TokenOptions(
     {
         if (!Uri.TryCreate(settings[KeysKey], UriKind.Absolute, out var keys) || keys.Scheme is not ("file" or "http" or "https"))
         {
-            problem(KeysKey, $"{OAuthBearerClient.Mechanism} needs the URL of the identity provider's keys, or file:///PATH.");
+            problem(KeysKey, $"{OAuthBearerClient.Mechanism} requires the identity provider's JWKS URL, or file:///PATH.");
             return null;
         }
         return new TokenOptions(

@@ -19,7 +19,7 @@ internal sealed record TlsOptions(TlsSettings Settings, bool AsksClient, bool Ne
         {
             var tls = TlsSettings.From(key => settings[key]);
             if (tls.Own is null)
-                throw new FormatException($"the listener {listener} speaks TLS, so it needs a certificate: set ssl.keystore.location");
+                throw new FormatException($"listener {listener} uses TLS and requires a certificate: set ssl.keystore.location");
             // With SASL, Kafka asks for certificates only by the listener's own key (KIP-684), and they never name the user.
             var hasSasl = protocol.StartsWith("SASL_", StringComparison.Ordinal);
             var hasOwnKey =

@@ -15,7 +15,7 @@ internal static class ClusterMetrics
         meter.CreateObservableGauge(
             "kafka_brokers",
             () => OfController(() => [new Measurement<int>(metadata.Current.ServingBrokers.Count())]),
-            description: "Number of brokers that serve clients");
+            description: "Number of brokers serving clients");
         meter.CreateObservableGauge(
             "kafka_broker_info",
             () => OfController(() => metadata.Current.ServingBrokers.Select(broker => new Measurement<int>(
@@ -25,7 +25,7 @@ internal static class ClusterMetrics
             "kafka_topic_partitions",
             () => OfController(() => metadata.Current.Topics.Values.Select(topic => new Measurement<int>(
                 topic.Partitions.Length, new KeyValuePair<string, object?>("topic", metadata.Current.DisplayNameOf(topic.Name))))),
-            description: "Number of partitions of each topic");
+            description: "Number of partitions in each topic");
         meter.CreateObservableGauge(
             "kafka_controller_kafkacontroller_offlinepartitionscount",
             () => OfController(
@@ -38,7 +38,7 @@ internal static class ClusterMetrics
         meter.CreateObservableGauge(
             "actorbroker_controller_id",
             () => metadata.Controller.Value,
-            description: "Id of the broker that runs the controller; -1: none answers this broker");
+            description: "ID of the broker running the controller, or -1 if this broker can't reach a controller");
         meter.CreateObservableGauge(
             "actorbroker_clock_skew_seconds",
             () => metadata.Clock.Skew?.TotalSeconds ?? 0,
@@ -46,7 +46,7 @@ internal static class ClusterMetrics
         meter.CreateObservableCounter(
             "kafka_controller_kafkacontroller_newactivecontrollerscount",
             () => metadata.ControllerChanges,
-            description: "How often the controller has moved to another broker, as this broker knows it");
+            description: "Number of controller changes observed by this broker");
 
         IEnumerable<Measurement<int>> OfController(Func<IEnumerable<Measurement<int>>> values) =>
             metadata.Controller == self ? values() : [];

@@ -32,7 +32,7 @@ internal sealed partial class ControllerActor
 
     protected override void PostStop()
     {
-        const string reason = "The controller has stopped; another one starts.";
+        const string reason = "The controller stopped; a new controller is starting.";
         foreach (var decided in _committing?.Decisions ?? []) Fail(decided.Work, reason);
         while (_requests.TryTake(out var request, out var sender)) Fail(new Work(request.Command, request, sender), reason);
     }
@@ -95,7 +95,7 @@ internal sealed partial class ControllerActor
                     Log.JournalReplaced(_log, voter);
                     if (_isElected) Context.Stop(Self);
                     break;
-                default: throw new ArgumentOutOfRangeException(nameof(effect), effect, "An effect that this shell does not run.");
+                default: throw new ArgumentOutOfRangeException(nameof(effect), effect, "Unsupported effect.");
             }
         }
     }

@@ -240,7 +240,7 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
         if (entries.Max(entry => entry.Length) is var bytes && bytes > _parts.Limits.LargestEntryBytes)
         {
             Log.TooLarge(_log, bytes, _parts.Limits.LargestEntryBytes);
-            Fail(work, "The changes don't fit into a message to the voters. Request fewer at once, or raise "
+            Fail(work, "The changes are too large to replicate to the voters in one message. Split the request, or increase "
                 + "akka.remote.dot-netty.tcp.maximum-frame-size on all brokers.");
             return;
         }

@@ -62,7 +62,7 @@ internal sealed class ControllerClient(
         {
             var left = timeout - time.GetElapsedTime(started);
             if (left <= TimeSpan.Zero)
-                throw new TimeoutException($"The controller did not answer within {timeout.TotalSeconds:F1} s.{reason}");
+                throw new TimeoutException($"The controller did not respond within {timeout.TotalSeconds:F1} s.{reason}");
             if (stopped is { IsCompleted: true }) throw new OperationCanceledException("The broker has stopped.");
             var pause = retry < left ? retry : left;
             switch (await TryAskAsync(request, pause).ConfigureAwait(false))

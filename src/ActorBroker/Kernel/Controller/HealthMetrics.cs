@@ -34,11 +34,11 @@ internal static class HealthMetrics
             "Corrupt offsets that replicas still have to copy from other replicas");
         Add(
             "actorbroker_data_loss_partitions", image => [new(PartitionsOf(image).Count(p => !p.Health.Losses.IsEmpty))],
-            "Partitions with data loss that no operator has acknowledged");
+            "Partitions with unacknowledged data loss");
         Add(
             "actorbroker_log_comparison_partitions",
             image => [new(PartitionsOf(image).Count(p => !LogComparison.AwaitedBy(image, p).IsEmpty))],
-            "Partitions without a leader that wait for a broker to report its log");
+            "Leaderless partitions waiting for a broker to report its log position");
 
         // The newest image does not wait for replicas, which may be on the stalled disk that these metrics are to report.
         void Add(string name, Func<MetadataImage, IEnumerable<Measurement<long>>> values, string description) =>

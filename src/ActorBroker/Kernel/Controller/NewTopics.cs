@@ -24,7 +24,7 @@ internal static class NewTopics
                 return new Verdict(ErrorCode.InvalidReplicaAssignment, $"Partition {partition} is assigned more than once.");
         }
         foreach (var repeated in topic.Configs.GroupBy(c => c.Name, StringComparer.Ordinal).Where(g => g.Count() > 1))
-            return new Verdict(ErrorCode.InvalidConfig, $"The config {repeated.Key} is given more than once.");
+            return new Verdict(ErrorCode.InvalidConfig, $"Config '{repeated.Key}' is specified more than once.");
         created = new NewTopic(
             topic.Name, id, topic.NumPartitions, topic.ReplicationFactor, assignment.ToImmutable(),
             [.. topic.Configs.Select(c => KeyValuePair.Create(c.Name, c.Value))]);

@@ -37,12 +37,12 @@ internal sealed class DurationCounts
             name + "_bucket",
             () => all().SelectMany(
                 each => each.Durations.Buckets(), (each, bucket) => new Measurement<long>(bucket.Count, each.Label, bucket.Label)),
-            description: $"{what} that took at most le seconds, for histogram_quantile");
+            description: $"{what} by duration in seconds (histogram buckets for histogram_quantile)");
         meter.CreateObservableCounter(
             name + "_sum",
             () => all().Select(
                 each => new Measurement<double>(TimeSpan.FromTicks(Volatile.Read(ref each.Durations._ticks)).TotalSeconds, each.Label)),
-            description: $"Seconds that all {what.ToLowerInvariant()} took");
+            description: $"Total duration of {what.ToLowerInvariant()}, in seconds");
     }
 
     /// <summary>Returns for each bound how many durations were at most that long.</summary>

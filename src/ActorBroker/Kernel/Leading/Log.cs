@@ -6,6 +6,6 @@ namespace ActorBroker.Leading;
 internal static partial class Log
 {
     [LoggerMessage(
-        3401, LogLevel.Error, "An actor of {Runner} for {Partition} has failed. The broker starts another one, which reads the log again")]
+        3401, LogLevel.Error, "The {Runner} actor for {Partition} has failed; restarting it from the log")]
     public static partial void Failed(ILogger log, Exception cause, string runner, TopicPartition? partition);
 }

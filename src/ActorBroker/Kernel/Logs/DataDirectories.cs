@@ -60,7 +60,7 @@ internal sealed partial class DataDirectories : IDataDirectories
     {
         if (one.HasNewerCopy(found.Partition) == other.HasNewerCopy(found.Partition))
             throw new LogStorageException(LogStorageFailure.Directory, found.Directory,
-                $"{found.Partition} is in two data directories, {one.Path} and {other.Path}. Move one of its folders away.");
+                $"{found.Partition} exists in two data directories, {one.Path} and {other.Path}. Move one of the copies elsewhere.");
         var (newer, old) = one.HasNewerCopy(found.Partition) ? (one, other) : (other, one);
         old.RenameStray(found.Partition, found.TopicId.ToString());
         Log.OldCopy(_logger, old.Path, found.Partition, newer.Path);
@@ -356,8 +356,8 @@ internal sealed partial class DataDirectories : IDataDirectories
             if (_unopened.Contains(partition))
                 throw Unusable(
                     _failures.Keys.First(),
-                    $"{partition} must be in data directory {string.Join(" or ", _failures.Keys)}, which could not be opened. "
-                    + "Repair it, or remove it from log.dirs, so that the partition is replicated again.");
+                    $"{partition} is presumed to be in data directory {string.Join(" or ", _failures.Keys)}, which could not be opened. "
+                    + "Repair it, or remove it from log.dirs so that the partition is replicated again.");
             _targets.Remove(partition, out var target);
             home = _directories.Where(d => !_failures.ContainsKey(d.Path))
                 .MinBy(d => (!d.Vanished.Contains(partition), d.Reserve.IsFull, d != target, _homes.CountIn(d)))

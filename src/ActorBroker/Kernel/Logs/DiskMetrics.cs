@@ -13,17 +13,17 @@ internal static class DiskMetrics
 {
     public static void AddTo(Meter meter, MetadataCache metadata, DataDirectories directories, DiskQueues disks, LocalReplicas replicas)
     {
-        AddOfLogs("kafka_log_log_size", "Bytes of each replica on this broker, without indexes", log => log.SizeBytes);
-        AddOfLogs("kafka_log_log_numlogsegments", "Segments of each replica on this broker", log => log.SegmentCount);
-        AddSpace("actorbroker_disk_size_bytes", "Size of the disk with this data directory", space => space.TotalBytes);
-        AddSpace("actorbroker_disk_free_bytes", "Free space on the disk with this data directory", space => space.UsableBytes);
+        AddOfLogs("kafka_log_log_size", "Size in bytes of each replica on this broker, excluding indexes", log => log.SizeBytes);
+        AddOfLogs("kafka_log_log_numlogsegments", "Number of segments in each replica on this broker", log => log.SegmentCount);
+        AddSpace("actorbroker_disk_size_bytes", "Size of the disk that holds this data directory", space => space.TotalBytes);
+        AddSpace("actorbroker_disk_free_bytes", "Free space on the disk that holds this data directory", space => space.UsableBytes);
         DurationCounts.AddTo(
             meter, "actorbroker_flush_seconds", "Flushes",
             () => disks.All.Select(each => (Directory(each.Directory), each.Queue.FlushDurations)));
         meter.CreateObservableGauge(
             "actorbroker_disk_queue_size",
             () => disks.All.Select(each => new Measurement<int>(each.Queue.WaitingCount, Directory(each.Directory))),
-            description: "Work that waits for a thread of this data directory, such as flushes and reads from the disk");
+            description: "Operations, such as flushes and disk reads, waiting for one of this data directory's I/O threads");
         meter.CreateObservableGauge(
             "actorbroker_disk_stalled",
             () => disks.All.Select(each => new Measurement<int>(each.Queue.State == DiskState.Stalled ? 1 : 0, Directory(each.Directory))),
@@ -38,7 +38,7 @@ internal static class DiskMetrics
         meter.CreateObservableCounter(
             "actorbroker_lost_records_total",
             () => replicas.LostRecords,
-            description: "Records that replicas on this broker lost by truncation after unclean elections");
+            description: "Records that replicas on this broker lost to truncation after unclean elections");
 
         void AddOfLogs(string name, string description, Func<PartitionLog, long> value) => meter.CreateObservableGauge(
             name,

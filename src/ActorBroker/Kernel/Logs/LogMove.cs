@@ -25,7 +25,7 @@ internal sealed class LogMove(DataDirectories directories, PartitionLog log, Log
         lock (_gate)
         {
             if (target.Reserve.IsFull || directories.HasFailed(target.Path))
-                throw new LogStorageException(LogStorageFailure.Offline, target.Path, $"{target.Path} is full, or has failed.");
+                throw new LogStorageException(LogStorageFailure.Offline, target.Path, $"{target.Path} is full or has failed.");
             return target.ContinueCopy(_copy ??= target.StartCopy(log));
         }
     }

@@ -85,7 +85,8 @@ internal sealed class ClusterMember : ReceiveActor, IWithTimers
         // Two nodes that have removed each other get no event, and can never elect a controller together.
         Receive<LacksController>(_ =>
         {
-            if (_quarantined.Count > 0) parts.Rejoin($"it has no controller, and ignores {string.Join(", ", _quarantined.Keys)}");
+            if (_quarantined.Count > 0) parts.Rejoin(
+                $"it can't reach a controller and has quarantined {string.Join(", ", _quarantined.Keys)}");
         });
     }
 
@@ -121,7 +122,7 @@ internal sealed class ClusterMember : ReceiveActor, IWithTimers
         else _members[member.UniqueAddress] = member;
         if (isSelf) Timers.Cancel(new Tick());
         // Akka may end a downed node's membership before it has published that status. Then only the node's removal arrives.
-        if (isSelf && (member.Status == MemberStatus.Down || _cluster.IsTerminated)) _parts.Rejoin("the cluster has downed it");
+        if (isSelf && (member.Status == MemberStatus.Down || _cluster.IsTerminated)) _parts.Rejoin("the cluster marked it as down");
         if (member.Status == MemberStatus.Up && BrokerRole.Of(member) is { } broker) Remember(broker, member.Address);
         Report();
     }
@@ -158,7 +159,8 @@ internal sealed class ClusterMember : ReceiveActor, IWithTimers
                 _cluster.Join(_cluster.SelfAddress);
                 break;
             case NodeStep.Rejoin:
-                _parts.Rejoin("it is not in the Akka cluster of the others, or its metadata are newer than the controller's journal");
+                _parts.Rejoin(
+                    "it is not in the same Akka cluster as the other brokers, or its metadata is newer than the controller journal");
                 break;
         }
     }

@@ -7,14 +7,14 @@ namespace ActorBroker.Repair;
 internal static partial class Log
 {
     [LoggerMessage(6101, LogLevel.Warning,
-        "{Partition}: repaired the segment with offsets {Offsets}, using {Bytes} bytes from elsewhere; {Remaining} corrupt ranges remain "
-        + "in it. Check the health of the disk")]
+        "{Partition}: repaired the segment with offsets {Offsets}, using {Bytes} replacement bytes; {Remaining} corrupt ranges remain in "
+        + "it. Check the health of the disk")]
     public static partial void Repaired(ILogger log, TopicPartition partition, OffsetRange offsets, long bytes, int remaining);
 
     [LoggerMessage(6102, LogLevel.Information, "{Partition}: can't repair from {Source} now: {Cause}")]
     public static partial void SourceFailed(ILogger log, TopicPartition partition, ILogSource source, string cause);
 
-    [LoggerMessage(6103, LogLevel.Warning, "{Partition}: the repair failed, and will be retried")]
+    [LoggerMessage(6103, LogLevel.Warning, "{Partition}: the repair failed and will be retried")]
     public static partial void RepairFailed(ILogger log, Exception cause, TopicPartition partition);
 
     [LoggerMessage(6104, LogLevel.Warning, "The scrubber can't verify {Directory}")]

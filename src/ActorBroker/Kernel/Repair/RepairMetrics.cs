@@ -31,14 +31,14 @@ internal sealed class RepairMetrics
     {
         meter.CreateObservableCounter(
             "actorbroker_scrubbed_bytes_total", () => Volatile.Read(ref _scrubbedBytes),
-            description: "Bytes that the scrubber has verified");
+            description: "Bytes verified by the scrubber");
         meter.CreateObservableGauge(
             "actorbroker_scrub_due_logs",
             () => _dueLogs.Select(each => new Measurement<int>(each.Value, DiskMetrics.Directory(each.Key))),
             description: "Logs in this data directory that were not verified within log.scrub.interval.ms");
         meter.CreateObservableCounter(
-            "actorbroker_repaired_segments_total", () => RepairedSegments, description: "Corrupt segments that this broker has rewritten");
+            "actorbroker_repaired_segments_total", () => RepairedSegments, description: "Corrupt segments rewritten by this broker");
         meter.CreateObservableCounter(
-            "actorbroker_repair_copied_bytes_total", () => CopiedBytes, description: "Bytes that repairs have copied from other replicas");
+            "actorbroker_repair_copied_bytes_total", () => CopiedBytes, description: "Bytes copied from other replicas during repairs");
     }
 }

@@ -33,7 +33,8 @@ internal sealed class KeyLookup(ReplicaEnvironment environment, LocalReplica rep
         {
             asker.Tell(
                 refusal != ErrorCode.None ? new ReadKeyResponse(refusal)
-                : new(ErrorCode.InvalidConfig, $"{replica.Partition.Topic} has no key index. Set key.index.enable=true."), replica.Actor);
+                : new(ErrorCode.InvalidConfig,
+                    $"Topic '{replica.Partition.Topic}' has no key index. Set key.index.enable=true."), replica.Actor);
             return;
         }
         var end = request.IsolationLevel == IsolationLevel.ReadCommitted ? log.LastStableOffset(state.HighWatermark) : state.HighWatermark;

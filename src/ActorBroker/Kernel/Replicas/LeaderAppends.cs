@@ -117,7 +117,7 @@ internal sealed class LeaderAppends
                 continue;
             }
             if (verified.Error == ErrorCode.NotEnoughReplicas) _refused.Add(request.Header, verified.Error, _environment.Now);
-            request.Refused(verified.Error, "The coordinator does not confirm that the partition belongs to the producer's transaction.");
+            request.Refused(verified.Error, "The coordinator did not confirm that the partition belongs to the producer's transaction.");
         }
     }
 

@@ -12,26 +12,28 @@ internal static class PartitionMetrics
 {
     public static void AddTo(Meter meter, MetadataCache metadata, LocalReplicas replicas, BrokerId self)
     {
-        OfLog("kafka_topic_partition_current_offset", "High watermark: where the next committed record will be", log => log.HighWatermark);
+        OfLog("kafka_topic_partition_current_offset",
+            "High watermark: the offset of the next record to be committed", log => log.HighWatermark);
         OfLog("kafka_topic_partition_oldest_offset", "Offset of the first record", log => log.LogStart);
         Add(
-            "kafka_cluster_partition_underminisr", "1 if fewer replicas than min.insync.replicas are in sync, so that acks=all is refused",
+            "kafka_cluster_partition_underminisr",
+            "1 if the in-sync replica count is below min.insync.replicas, so writes with acks=all are rejected",
             (topic, partition) => replicas.TryFind(topic.Id, partition.Index, out var log) ? partition.Isr.Length < log.MinInSync
                 ? 1
                 : 0 : null);
-        Of("kafka_topic_partition_leader", "Id of the leader", p => p.Leader.IsNone ? null : p.Leader.Value);
-        Of("kafka_topic_partition_leader_is_preferred", "1 if the preferred replica leads", p => p.Leader == p.Replicas[0] ? 1 : 0);
+        Of("kafka_topic_partition_leader", "Broker ID of the partition leader", p => p.Leader.IsNone ? null : p.Leader.Value);
+        Of("kafka_topic_partition_leader_is_preferred", "1 if the preferred replica is the leader", p => p.Leader == p.Replicas[0] ? 1 : 0);
         Of("kafka_topic_partition_replicas", "Number of replicas", p => p.Replicas.Length);
-        Of("kafka_topic_partition_in_sync_replica", "Number of replicas in sync", p => p.Isr.Length);
-        Of("kafka_topic_partition_under_replicated_partition", "1 if a replica is not in sync", p => p.Isr.Length < p.Replicas.Length
+        Of("kafka_topic_partition_in_sync_replica", "Number of in-sync replicas", p => p.Isr.Length);
+        Of("kafka_topic_partition_under_replicated_partition", "1 if any replica is out of sync", p => p.Isr.Length < p.Replicas.Length
             ? 1
             : 0);
         meter.CreateObservableCounter(
             "kafka_server_replicamanager_isrshrinks_total", () => replicas.IsrChanges.Shrinks,
-            description: "How often replicas have left an ISR");
+            description: "Number of ISR shrinks");
         meter.CreateObservableCounter(
             "kafka_server_replicamanager_isrexpands_total", () => replicas.IsrChanges.Expands,
-            description: "How often replicas have entered an ISR");
+            description: "Number of ISR expansions");
 
         void Of(string name, string description, Func<PartitionImage, long?> value) =>
             Add(name, description, (_, partition) => value(partition));

@@ -10,7 +10,7 @@ internal static class QueueMetrics
         meter.CreateObservableGauge(
             "kafka_network_requestchannel_requestqueuesize",
             () => replicas.All.Sum(static replica => (long)replica.MailboxSize + replica.Waiting.Deferred),
-            description: "Requests that wait because their replica is busy");
+            description: "Requests queued because their replica is busy");
         meter.CreateObservableGauge(
             "kafka_server_delayedoperationpurgatory_purgatorysize",
             () => new Measurement<long>[]
@@ -18,7 +18,7 @@ internal static class QueueMetrics
                 new(replicas.All.Sum(static replica => (long)replica.Waiting.Produces), Operation("Produce")),
                 new(replicas.All.Sum(static replica => (long)replica.Waiting.Fetches), Operation("Fetch")),
             },
-            description: "Requests that wait for followers (Produce), and connections that wait for records (Fetch), at each partition");
+            description: "Requests waiting for followers (Produce) and connections waiting for records (Fetch), counted per partition");
     }
 
     private static KeyValuePair<string, object?> Operation(string name) => new("delayedOperation", name);

@@ -20,7 +20,7 @@ namespace ActorBroker.Replicas;
 /// </remarks>
 internal sealed partial class ReplicaActor : UntypedActor, IWithTimers
 {
-    private const string DiskIsFull = "No space left on the disk of the leader. Free space or lower retention.";
+    private const string DiskIsFull = "No space left on the leader's disk. Free up disk space or reduce retention.";
 
     private static readonly TimeSpan OpenRetryDelay = TimeSpan.FromSeconds(5);
 
@@ -330,7 +330,7 @@ internal sealed partial class ReplicaActor : UntypedActor, IWithTimers
                 case ReplicaEffectKind.AnswerProduce: _leaderAppends!.Answer(effect.Request, effect.Error); break;
                 case ReplicaEffectKind.FetchProgress: _reads!.Progress(state, effect.Request, effect.Bytes); break;
                 case ReplicaEffectKind.FetchAgain: _reads!.ReadAgain(state, effect.Request); break;
-                default: throw new InvalidOperationException($"Effect {effect.Kind} is unknown.");
+                default: throw new InvalidOperationException($"Unknown effect {effect.Kind}.");
             }
         }
         if (state is LeaderState leader) _reads!.MarkFollowers(leader);

@@ -97,7 +97,7 @@ internal sealed class ReplicaDisk(ReplicaEnvironment environment, LocalReplica r
             PartitionLog = environment.Logs.Open(replica.Partition, replica.Topic, old.Config);
             // The replica's state has the former end. The actor starts again, and reports the loss.
             if (PartitionLog.LogEndOffset != old.LogEndOffset)
-                throw new InvalidOperationException($"The log ended at offset {old.LogEndOffset}, and now at {PartitionLog.LogEndOffset}.");
+                throw new InvalidOperationException($"The log end offset changed from {old.LogEndOffset} to {PartitionLog.LogEndOffset}.");
             PartitionLog.InheritDamage(old);
             // Opening drops a leader epoch without records, and the leader needs it to compare its followers' logs.
             if (PartitionLog.Epochs.Latest < old.Epochs.Latest) PartitionLog.BeginEpoch(old.Epochs.Latest);

@@ -57,7 +57,7 @@ internal static partial class AuditLog
         return true;
     }
 
-    [LoggerMessage(9705, LogLevel.Warning, "{Principal} has had {Count} further refusals, too many for a line each")]
+    [LoggerMessage(9705, LogLevel.Warning, "{Principal} was denied {Count} more time(s); individual entries were suppressed")]
     private static partial void Omitted(ILogger log, string principal, int count);
 
     [LoggerMessage(9701, LogLevel.Information, "{Principal} at {Address} is denied {Operation} on {Type} {Name}")]
@@ -67,14 +67,15 @@ internal static partial class AuditLog
     [LoggerMessage(9702, LogLevel.Information, "{Principal} at {Address}: {What}: {Outcome}")]
     private static partial void Changed(ILogger log, string principal, string address, string what, string outcome);
 
-    [LoggerMessage(9703, LogLevel.Information, "{Principal} at {Address} sends a command by the dashboard")]
+    [LoggerMessage(9703, LogLevel.Information, "{Principal} at {Address} sent a command from the dashboard")]
     private static partial void UsesDashboard(ILogger log, KafkaPrincipal principal, string address);
 
-    [LoggerMessage(19301, LogLevel.Information, "{Principal} at {Address} sends {Request} to the management API")]
+    [LoggerMessage(19301, LogLevel.Information, "{Principal} at {Address} sent {Request} to the management API")]
     private static partial void UsesManagementApi(ILogger log, KafkaPrincipal principal, string address, string request);
 
     [LoggerMessage(
-        9704, LogLevel.Information, "{Principal} at {Address} fails to log in over HTTP. Wrong logins since the last such line: {Count}")]
+        9704, LogLevel.Information,
+        "{Principal} at {Address} failed to authenticate over HTTP. Failed attempts since last logged: {Count}")]
     private static partial void LoginFailed(ILogger log, KafkaPrincipal principal, string address, int count);
 
     private static IEnumerable<(string What, Verdict Verdict)> ChangesOf(ControllerCommand command, ControllerAnswer answer) =>
@@ -85,15 +86,15 @@ internal static partial class AuditLog
                 _) => [],
             (ControllerCommand.ChangeConfigs c, ControllerCommand.ChangeConfigs.Answer a) =>
                 c.Resources.Zip(a.Resources, (change, result) => (
-                $"change of {string.Join(", ", change.Edits.Select(edit => edit.Key))} of {change.Resource.Type} {change.Resource.Name}",
+                $"change of {string.Join(", ", change.Edits.Select(edit => edit.Key))} on {change.Resource.Type} {change.Resource.Name}",
                 result.Verdict)),
             (ControllerCommand.CreateAcls c, ControllerCommand.CreateAcls.Answer a) =>
-                c.Acls.Zip(a.Verdicts, (acl, verdict) => ($"creation of the ACL {TextOf(acl)}", verdict)),
+                c.Acls.Zip(a.Verdicts, (acl, verdict) => ($"creation of ACL {TextOf(acl)}", verdict)),
             (_, ControllerCommand.DeleteAcls.Answer a) =>
-                a.Results.SelectMany(result => result.Acls.Select(acl => ($"deletion of the ACL {TextOf(acl)}", result.Verdict))),
+                a.Results.SelectMany(result => result.Acls.Select(acl => ($"deletion of ACL {TextOf(acl)}", result.Verdict))),
             (ControllerCommand.ChangeRoutes c, RoutesAnswer a) => [(c.Describe(), a.Verdict)],
             (ControllerCommand.ChangeSink c, ControllerCommand.ChangeSink.Answer a) =>
-                [($"{c.Operation} of sink {c.Name} of topic {c.Topic}", a.Verdict)],
+                [($"{c.Operation} of sink {c.Name} on topic {c.Topic}", a.Verdict)],
             (ControllerCommand.ChangeTopicKind c, ControllerCommand.ChangeTopicKind.Answer a) =>
                 [($"change of the kind of topic {c.Topic} to {c.Kind.Name()}", a.Verdict)],
             _ => Refusals.All(answer),

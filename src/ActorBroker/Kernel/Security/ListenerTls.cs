@@ -48,13 +48,13 @@ internal sealed class ListenerTls
             catch (Exception e) when (e is AuthenticationException or OperationCanceledException)
             {
                 throw new LoginException(
-                    limit.IsCancellationRequested ? "no TLS handshake in time" : $"TLS: {(e.InnerException ?? e).Message}");
+                    limit.IsCancellationRequested ? "the TLS handshake timed out" : $"TLS: {(e.InnerException ?? e).Message}");
             }
             if (client is not X509Certificate2 certificate) return null;
             var name = DistinguishedName.Of(certificate.SubjectName);
             return tls._options.Names.Map(name) is { } user
                 ? new KafkaPrincipal(KafkaPrincipal.User, user)
-                : throw new LoginException($"no rule of ssl.principal.mapping.rules matches {name} within the time limit");
+                : throw new LoginException($"no rule in ssl.principal.mapping.rules matched {name} within the time limit");
         }
     }
 }

@@ -13,7 +13,7 @@ namespace ActorBroker.Security;
 /// <see cref="SaslOptions.MaxSession"/> the client must repeat it on the same connection (KIP-368).</summary>
 internal sealed class Login(SaslOptions options, UserDirectory users, TokenCheck? tokens, TimeProvider time, WorkPool pool)
 {
-    private const string WrongPassword = "Authentication failed: there is no such user, or the password or token is wrong.";
+    private const string WrongPassword = "Authentication failed: invalid user name, password or token.";
 
     private ISaslServer? _server;
     private string _mechanism = "";
@@ -76,7 +76,7 @@ internal sealed class Login(SaslOptions options, UserDirectory users, TokenCheck
         var principal = new KafkaPrincipal(KafkaPrincipal.User, accepted.User);
         if (Principal is not null && Principal != principal)
         {
-            Refusal = $"{Principal} has authenticated again as {principal}";
+            Refusal = $"{Principal} tried to reauthenticate as {principal}";
             return null;
         }
         var lifetime = options.LifetimeOf(accepted.Expires - time.GetUtcNow());

@@ -37,7 +37,7 @@ internal sealed class TokenCheck(TokenOptions options, TimeProvider time, ILogge
                 : await Http.GetStringAsync(options.Keys).ConfigureAwait(false);
             // Some providers answer with an error in JSON and the status 200.
             var keys = new JsonWebKeySet(text).GetSigningKeys();
-            _keys = keys.Count > 0 ? keys : throw new IOException("There is no key for signatures.");
+            _keys = keys.Count > 0 ? keys : throw new IOException("No signing keys were found.");
             _missed = false;
         }
         catch (Exception e) when (e is HttpRequestException or IOException or OperationCanceledException or UnauthorizedAccessException
@@ -80,6 +80,6 @@ internal sealed class TokenCheck(TokenOptions options, TimeProvider time, ILogge
         var end = result.SecurityToken.ValidTo; // Some providers write the last second of the year 9999.
         return result.Claims.TryGetValue(options.NameClaim, out var name) && name is string { Length: > 0 } user
             ? new SaslStep.Accepted(user, [], DateTime.MaxValue - end > options.ClockSkew ? end + options.ClockSkew : null)
-            : new SaslStep.Refused($"the token has no claim {options.NameClaim}");
+            : new SaslStep.Refused($"the token has no '{options.NameClaim}' claim");
     }
 }

@@ -101,7 +101,7 @@ internal sealed class FrameReader(
         if (size <= MaxFrameBytes) return size;
         throw size >> 8 == TlsHandshake
             ? new FrameException("the client uses TLS, and this listener does not (listener.security.protocol.map)")
-            : new FrameException($"request size {size} is above the limit of {MaxFrameBytes} (socket.request.max.bytes)");
+            : new FrameException($"request size {size} exceeds the limit of {MaxFrameBytes} (socket.request.max.bytes)");
     }
 
     private bool IsLargeFrameNext() => _end - _start >= SizeBytes && Size() >= LargeFrameBytes;

@@ -5,9 +5,9 @@ namespace ActorBroker.Sockets;
 
 internal static partial class Log
 {
-    [LoggerMessage(7001, LogLevel.Information, "Listener {Name} accepts clients on {Address}")]
+    [LoggerMessage(7001, LogLevel.Information, "Listener {Name} is accepting connections on {Address}")]
     public static partial void Listening(ILogger log, string name, EndPoint address);
 
-    [LoggerMessage(7007, LogLevel.Error, "Listener {Name} can't accept a connection. It tries again")]
+    [LoggerMessage(7007, LogLevel.Error, "Listener {Name} failed to accept a connection; retrying")]
     public static partial void AcceptFailed(ILogger log, Exception cause, string name);
 }

@@ -95,7 +95,7 @@ internal sealed class CoordinatorJournal : ReceiveActor
 }
 
 /// <summary>The partition's replica has answered a write or a read with an error.</summary>
-internal sealed class JournalException(ErrorCode error) : Exception($"The replica answered {error}.")
+internal sealed class JournalException(ErrorCode error) : Exception($"The replica returned {error}.")
 {
     public ErrorCode Error => error;
 }

@@ -30,13 +30,13 @@ internal sealed class DeadLetterMetrics
     public void AddTo(Meter meter)
     {
         meter.CreateObservableGauge(
-            "actorbroker_dead_letters_waiting", MeasureWaiting, description: "Records that are kept until their dead letters are stored");
+            "actorbroker_dead_letters_waiting", MeasureWaiting, description: "Records waiting to be dead-lettered");
         meter.CreateObservableCounter(
             "actorbroker_dead_letter_failures_total", () => Measure(_failures),
             description: "Attempts to store a dead letter that failed and will be retried");
         meter.CreateObservableCounter(
             "actorbroker_dead_letters_lost_total", () => Measure(_lost),
-            description: "Records that were deleted or discarded while they waited for their dead letters to be stored");
+            description: "Records deleted or discarded while waiting to be dead-lettered");
     }
 
     private static void Increase(ConcurrentDictionary<string, long> counters, DeadLetterSource source, long count) =>

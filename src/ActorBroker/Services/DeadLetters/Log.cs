@@ -5,13 +5,13 @@ namespace ActorBroker.DeadLetters;
 internal static partial class Log
 {
     [LoggerMessage(3301, LogLevel.Warning,
-        "Dead letters of {Source} can't be stored in {Target}: {Cause}. The broker keeps the records ({Count}) and retries")]
+        "Failed to store dead letters from {Source} in {Target}: {Cause}. Keeping {Count} record(s) and retrying")]
     public static partial void Waiting(ILogger log, DeadLetterSource source, string target, string cause, long count);
 
     [LoggerMessage(3302, LogLevel.Warning,
-        "Dropped {Count} dead letters of {Source} for {Target}: {Cause}. Set x-dead-letter-strategy=at-least-once to keep them")]
+        "Dropped {Count} dead letter(s) from {Source} for {Target}: {Cause}. Set x-dead-letter-strategy=at-least-once to keep them")]
     public static partial void Dropped(ILogger log, long count, DeadLetterSource source, string target, string cause);
 
-    [LoggerMessage(3303, LogLevel.Warning, "Lost {Count} records of {Source} before their dead letters were stored: {Cause}")]
+    [LoggerMessage(3303, LogLevel.Warning, "Lost {Count} record(s) from {Source} before they could be dead-lettered: {Cause}")]
     public static partial void Lost(ILogger log, long count, DeadLetterSource source, string cause);
 }

@@ -79,7 +79,7 @@ internal sealed class TopicTarget(
         {
             if (letter.ClosesLoop(target.Topic) && AcceptsLetters(letter.Info.Topic!))
             {
-                Answer(letter.Offset, new("dead-letter loop detected: the record has been in that topic too often"));
+                Answer(letter.Offset, new("dead-letter loop detected: the record has passed through that topic too many times"));
                 continue;
             }
 

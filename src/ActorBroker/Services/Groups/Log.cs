@@ -9,6 +9,6 @@ internal static partial class Log
     public static partial void StateChanged(ILogger log, string group, GroupState state, int generation);
 
     [LoggerMessage(3005, LogLevel.Information,
-        "A client assigns the partitions of group {Group}, because the broker can't use the subscription of client {ClientId}")]
+        "Using client-side assignment for group {Group} because the broker can't use the subscription from client {ClientId}")]
     public static partial void UnusableSubscription(ILogger log, string group, string clientId);
 }

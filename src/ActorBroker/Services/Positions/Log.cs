@@ -6,7 +6,7 @@ namespace ActorBroker.Positions;
 internal static partial class Log
 {
     [LoggerMessage(3701, LogLevel.Warning,
-        "The position of {Owner} in {Partition} can't be loaded or stored: {Error}. The broker keeps retrying")]
+        "Failed to load or store the position of {Owner} in {Partition}: {Error}; retrying")]
     public static partial void Unavailable(ILogger log, string owner, TopicPartition partition, ErrorCode error);
 
     [LoggerMessage(3702, LogLevel.Warning,

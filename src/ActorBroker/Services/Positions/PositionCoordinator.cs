@@ -200,7 +200,7 @@ internal sealed class PositionCoordinator(Leadership leadership, PositionsEnviro
                 new PositionWritten(default, update.Update.Sequence)),
             WriteGroupPosition write => (_table.Write(key, write.Position, write.IsNew), new PositionWritten(default, write.Sequence)),
             ResetPosition reset => (_table.Reset(key, reset.Start, reset.LeaderEpoch), new PositionWritten(default)),
-            _ => throw new InvalidOperationException($"{request.GetType().Name} is not a request about a position."),
+            _ => throw new InvalidOperationException($"Unexpected request type {request.GetType().Name}."),
         };
         if (decision.Error is not ErrorCode.None) request.Refuse(decision.Error, sender);
         else Store(decision.Record is null ? [] : [decision.Record], request, sender, response);

@@ -19,7 +19,7 @@ namespace ActorBroker.Shares;
 /// result and the writer has room again. A pass consists of the rounds until only deferred records wait.</remarks>
 internal sealed class ShareDeadLetters : IRecordVisitor, IDisposable
 {
-    private const string Removed = "the log no longer has them";
+    private const string Removed = "the log no longer contains them";
 
     private readonly string _group;
     private readonly LocalReplica _log;

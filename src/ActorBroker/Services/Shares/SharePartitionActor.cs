@@ -163,7 +163,7 @@ internal sealed class SharePartitionActor : UntypedActor, IWithTimers, IGroupPos
                 leader.Partition.Release(request.Member, Now);
                 _outlivesMembers = _members.Count == 0 && leader.Partition.WaitingDeadLetters > 0;
                 break;
-            default: throw new InvalidOperationException($"{request.GetType().Name} is no request of a member.");
+            default: throw new InvalidOperationException($"Unexpected request type {request.GetType().Name}.");
         }
     }
 

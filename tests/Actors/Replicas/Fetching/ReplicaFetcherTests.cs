@@ -59,7 +59,7 @@ public sealed class ReplicaFetcherTests() : TestKit(
         Follow(Started(), 0);
         ScriptedLeader.Refuse(await _leader.NextAsync(), ErrorCode.ClusterAuthorizationFailed);
         await _leader.NextAsync();
-        Assert.True(_log.Has("must be one of super.users"));
+        Assert.True(_log.Has("Add it to super.users"));
     }
 
     [Fact]

@@ -110,8 +110,8 @@ public sealed class HostingTests
     }
 
     [Theory]
-    [InlineData("linger.mss", "0", "There is no config linger.mss. Did you mean linger.ms?")]
-    [InlineData("linger.ms", "soon", "linger.ms = 'soon' is not allowed. Allowed: a number from 0 to 2147483647.")]
+    [InlineData("linger.mss", "0", "Unknown setting 'linger.mss'. Did you mean linger.ms?")]
+    [InlineData("linger.ms", "soon", "Invalid value 'soon' for 'linger.ms'. Expected a number from 0 to 2147483647.")]
     public async Task A_wrong_config_stops_the_program(string key, string value, string message)
     {
         using var configured = Build(services => services.AddAkka(

@@ -209,7 +209,7 @@ public sealed class JournalTests(PersistenceBroker broker) : PersistenceTest(bro
 
         var error = await Assert.ThrowsAsync<KafkaException>(() => node.EntityAsync("a"));
         Assert.Equal(ErrorCode.TopicAuthorizationFailed, error.Code);
-        Assert.Contains($"Read, Write, DescribeConfigs and, at first, Create for {Topic}.", error.Message);
+        Assert.Contains($"Read, Write and DescribeConfigs on topic '{Topic}', plus Create on first use.", error.Message);
 
         await client.Admin.DeleteAclsAsync(AclFilter.All with { PermissionType = AclPermission.Deny });
         Assert.Empty(await (await node.EntityAsync("a")).PersistAsync("1"));
@@ -221,8 +221,8 @@ public sealed class JournalTests(PersistenceBroker broker) : PersistenceTest(bro
     }
 
     [Theory]
-    [InlineData("partitons = 3", "has no key partitons")]
-    [InlineData("serializer = nosuch", "has no serializer nosuch")]
+    [InlineData("partitons = 3", "Unknown setting 'partitons'")]
+    [InlineData("serializer = nosuch", "serializer 'nosuch' is not registered")]
     [InlineData("topic-configs = [\"retention.ms=1000\"]", "retention.ms has no effect")]
     [InlineData("topic-configs = [\"flush.ms=1\", \"flush.ms=2\"]", "distinct names")]
     [InlineData("topic-configs = \"flush.ms=1\"", "must be a list")]

@@ -108,7 +108,7 @@ public sealed class MigrationTests(PersistenceBroker broker) : PersistenceTest(b
     [InlineData("new event", "its highest sequence number is 6 in the target, but 5")]
     [InlineData("new entity", "its highest sequence number is 1 in the target, but 0")]
     [InlineData("different event", "event 6 has a different payload")]
-    [InlineData("deletion", "event 1 is missing in the target")]
+    [InlineData("deletion", "event 1 is missing from the target")]
     [InlineData("snapshot", "newer than any in the source")]
     public async Task A_target_that_has_diverged_is_rejected_before_anything_is_written(string change, string reason)
     {

@@ -103,7 +103,7 @@ public sealed class PreparedSendsTests(ConsumerBroker broker) : IClassFixture<Co
         Assert.Equal(
             [new Paid(500), new Shipped("ship")], await consumer.ReadAsync(_limit).Take(2).Select(r => r.Value).ToListAsync(_limit));
         var error = await Assert.ThrowsAsync<DeserializationException>(async () => await consumer.ReadAsync(_limit).FirstAsync(_limit));
-        Assert.Contains("is none of the message types", error.Message);
+        Assert.Contains("is not a registered message type", error.Message);
         Assert.Equal(
             new Paid(0), await Types.WithOthers(Serializers.Default<Paid>()).DeserializeAsync(error.Value, _name, [named], _limit));
         Assert.Throws<ArgumentException>(() => Types.With<Unlisted>("paid"));

@@ -335,7 +335,7 @@ public sealed class TopicWorkersTests()
         await DeliveryAsync("a1");
         await LaterAsync(() => warnings.HasMessages);
         Assert.Contains(
-            "orders-0 at offset 0 is not confirmed after 30", $"{(await warnings.ExpectMsgAsync<Akka.Event.Warning>()).Message}");
+            "orders-0 at offset 0 is still unconfirmed after 30", $"{(await warnings.ExpectMsgAsync<Akka.Event.Warning>()).Message}");
     }
 
     private IActorRef Start(WorkerOptions? options = null, ISerializer<string>? serializer = null)

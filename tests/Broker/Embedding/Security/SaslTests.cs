@@ -45,7 +45,7 @@ public sealed class SaslTests
                 if (error.Code == ErrorCode.Local_Authentication) refused.TrySetResult(error);
             }).Build();
         var error = await refused.Task.WaitAsync(Clients.Patience);
-        Assert.Contains("there is no such user, or the password or token is wrong", error.Reason, StringComparison.Ordinal);
+        Assert.Contains("invalid user name, password or token", error.Reason, StringComparison.Ordinal);
     }
 
     [Fact]

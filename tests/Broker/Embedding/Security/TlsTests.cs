@@ -68,7 +68,7 @@ public sealed class TlsTests : IDisposable
     public async Task A_keystore_without_its_key_is_named()
     {
         var error = await Assert.ThrowsAsync<IOException>(() => StartAsync("SSL", ("ssl.keystore.location", _certificates.Issuer)));
-        Assert.Contains("issuer.pem has no private key", error.Message, StringComparison.Ordinal);
+        Assert.Contains("issuer.pem does not contain a private key", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]

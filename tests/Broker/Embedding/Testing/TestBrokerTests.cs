@@ -47,12 +47,12 @@ public sealed class TestBrokerTests(TestBrokerTests.Shared shared) : IClassFixtu
     public async Task A_failed_expectation_says_what_the_topic_has()
     {
         var probe = Probe<byte[]>();
-        Assert.Contains("none has come", Assert.Throws<RecordExpectationException>(() => probe.ExpectRecord(Moment)).Message);
+        Assert.Contains("none arrived", Assert.Throws<RecordExpectationException>(() => probe.ExpectRecord(Moment)).Message);
         await probe.SendAsync("k", [1, 2]);
         await probe.SendAsync("k", [3]);
         probe.ExpectRecord([1, 2]);
         Assert.Equal(
-            $"Expected the value 0x04 in {_topic}, but offset 1 of partition 0 has the key k and the value 0x03.",
+            $"Expected the value 0x04 in '{_topic}', but the record at offset 1 of partition 0 has key k and value 0x03.",
             Assert.Throws<RecordExpectationException>(() => probe.ExpectRecord([4])).Message);
     }
 

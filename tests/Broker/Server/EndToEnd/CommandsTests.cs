@@ -194,7 +194,7 @@ public sealed class CommandsTests(RunningBroker broker) : IClassFixture<RunningB
         Assert.Equal(3, directory.GetProperty("topics")[0].GetProperty("partitions").GetArrayLength());
         Assert.Contains("LOG-DIR", (await broker.RunAsync("log-dirs describe --brokers 0")).Out, StringComparison.Ordinal);
         Assert.Contains(
-            "Broker 9 does not run. The running brokers are 0.", await broker.FailAsync("log-dirs describe --brokers 0,9"),
+            "Broker 9 is not running. Running brokers: 0.", await broker.FailAsync("log-dirs describe --brokers 0,9"),
             StringComparison.Ordinal);
     }
 

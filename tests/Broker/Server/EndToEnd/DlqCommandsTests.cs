@@ -40,8 +40,8 @@ public sealed class DlqCommandsTests(RunningBroker broker) : IClassFixture<Runni
             "produce empty --property parse.headers=true --property parse.key=true",
             "__dlq.errors.topic:jobs,__dlq.errors.partition:0,__dlq.errors.offset:7\tjobs-0@7\tjobs-0@7\n");
         var redriven = (await broker.RunAsync("dlq redrive empty")).Error;
-        Assert.Contains("empty-0@1 has no copy of the record and is skipped", redriven, StringComparison.Ordinal);
-        Assert.Contains("empty-0@0 has no copy of the record and is skipped", redriven, StringComparison.Ordinal);
+        Assert.Contains("empty-0@1 does not include a copy of the record and is skipped", redriven, StringComparison.Ordinal);
+        Assert.Contains("empty-0@0 does not include a copy of the record and is skipped", redriven, StringComparison.Ordinal);
         Assert.Contains("0 records of empty were sent back", redriven, StringComparison.Ordinal);
     }
 

@@ -42,13 +42,13 @@ public sealed class ExchangesCommandsTests(RunningBroker broker) : IClassFixture
     }
 
     [Theory]
-    [InlineData("exchanges bind missing t", "There is no exchange missing")]
+    [InlineData("exchanges bind missing t", "Exchange 'missing' does not exist")]
     [InlineData("exchanges bind direct missing --key 1", "the topic does not exist")]
     [InlineData("exchanges bind direct t", "has the type direct: give --key")]
     [InlineData("exchanges bind direct t --header a=b", "has the type direct: give --key")]
     [InlineData("exchanges unbind direct t --key 1", "has no such binding")]
     [InlineData("exchanges bind direct /user/mailer --key 2", "bind a topic and consume it with workers")]
-    [InlineData("exchanges delete t", "There is no exchange t")]
+    [InlineData("exchanges delete t", "Exchange 't' does not exist")]
     public async Task Mistakes_are_explained(string command, string error)
     {
         await broker.RunAsync("topics create t --partitions 1 --if-not-exists");

@@ -228,7 +228,7 @@ public sealed class GroupCommandsTests(RunningBroker broker) : IClassFixture<Run
         Assert.Equal(["2", "0", "actorbroker-m1", "left"], Cells(history.Lines[2])[1..]);
         Assert.Equal(
             "actorbroker-m1 left", (await broker.RunAsync("groups history upgraded --json")).Json[1].GetProperty("reasons")[0].GetString());
-        Assert.Contains("There is no such group", await broker.FailAsync("groups history nobody"), StringComparison.Ordinal);
+        Assert.Contains("The group does not exist", await broker.FailAsync("groups history nobody"), StringComparison.Ordinal);
 
         Task<GroupHeartbeatResponse> BeatAsync(ConsumerGroupHeartbeatRequest request) =>
             coordinator.SendAsync(request, response => response.ErrorCode, CancellationToken.None);

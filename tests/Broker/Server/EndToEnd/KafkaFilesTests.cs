@@ -155,7 +155,7 @@ public sealed class KafkaFilesTests : IDisposable
         Directory.Delete(Path.Combine(_folder, "0"), recursive: true);
         await using var empty = await StartAsync(0);
         var refusal = await Assert.ThrowsAsync<LogStorageException>(() => StartAsync(1));
-        Assert.Contains("knows neither this broker", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("has no record of this broker", refusal.Message, StringComparison.Ordinal);
 
         Task<EmbeddedBroker> StartAsync(int id) => EmbeddedBroker.StartAsync(OptionsLoader.Load(null, new Dictionary<string, string?>
         {

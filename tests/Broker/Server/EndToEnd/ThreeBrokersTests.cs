@@ -231,7 +231,7 @@ public sealed class ThreeBrokersTests : IAsyncLifetime
         var (exit, io) = await TestIo.RunAsync("", "serve", "--no-http", "--config", await WriteAsync(2, place: 3), "--log-level", "None",
             "--set", "broker.session.timeout.ms=1500"); // It waits twice as long for the end of the other one.
         Assert.Equal(2, exit);
-        Assert.Contains("broker.id = 2: Another process is broker 2", io.Error, StringComparison.Ordinal);
+        Assert.Contains("broker.id = 2: Another process is already registered as broker 2", io.Error, StringComparison.Ordinal);
         await RunAsync(
             $"topics --create --bootstrap-server {_brokers[2].BootstrapServers} --replication-factor 3 --topic goes-on");
     }

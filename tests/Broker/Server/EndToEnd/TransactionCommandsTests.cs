@@ -34,7 +34,7 @@ public sealed class TransactionCommandsTests : IDisposable
             "not hanging", await FailAsync(broker, "transactions abort --topic orders --partition 0 --start-offset 0"),
             StringComparison.Ordinal);
         Assert.Contains(
-            "There is no such transactional id", await FailAsync(broker, "transactions abort biling"), StringComparison.Ordinal);
+            "The transactional ID does not exist", await FailAsync(broker, "transactions abort biling"), StringComparison.Ordinal);
 
         await RunAsync(broker, "transactions abort billing");
         await Assert.ThrowsAsync<KafkaException>(() => transaction.CommitAsync());

@@ -86,7 +86,8 @@ public sealed class UserCommandsTests : IAsyncLifetime
     {
         var (exit, io) = await TestIo.RunAsync("", [.. command, "--bootstrap-server", _broker.BootstrapServers]);
         Assert.Equal(
-            (1, true), (exit, io.Error.Contains("Does it use TLS, or need a login (security.protocol)?", StringComparison.Ordinal)));
+            (1, true), (exit, io.Error.Contains(
+                "Check whether the listener requires TLS, SASL authentication (security.protocol)", StringComparison.Ordinal)));
     }
 
     private async Task<TestIo> OkAsync(string user, string password, string line, string input = "", string mechanism = "SCRAM-SHA-256")

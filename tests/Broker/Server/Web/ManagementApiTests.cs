@@ -198,7 +198,7 @@ public sealed class ManagementApiTests : IAsyncLifetime
         await SendAsync("GET queues", 401);
         LogIn("admin");
         await SendAsync("PUT queues/bank/q", 201, "{}");
-        await _log.UntilAsync("User:admin at 127.0.0.1 sends PUT /api/queues/bank/q to the management API");
+        await _log.UntilAsync("User:admin at 127.0.0.1 sent PUT /api/queues/bank/q to the management API");
 
         LogIn("alice");
         await SendAsync("PUT queues/shop/q", 201, "{}");

@@ -66,8 +66,8 @@ public sealed class WebLoginTests : IDisposable
         Assert.Equal(HttpStatusCode.OK, (await SendAsync(http, "admin", "/api/topics/t/records", new StringContent("hello"))).Status);
         Assert.Equal(HttpStatusCode.OK, (await SendAsync(http, "admin", "/api/dashboard/commands", Command("topics delete t"))).Status);
         Assert.Equal(
-            ["User:alice at 127.0.0.1 fails to log in over HTTP. Wrong logins since the last such line: "
-                + "1", "User:admin at 127.0.0.1 sends a command by the dashboard"], audit.Lines);
+            ["User:alice at 127.0.0.1 failed to authenticate over HTTP. Failed attempts since last logged: "
+                + "1", "User:admin at 127.0.0.1 sent a command from the dashboard"], audit.Lines);
     }
 
     [Fact]

@@ -19,15 +19,15 @@ public sealed class ExchangeRulesTests
 
     public static TheoryData<ExchangeType, Binding, string> WrongBindings => new()
     {
-        { ExchangeType.Fanout, new("missing"), "'missing', because the topic does not exist" },
+        { ExchangeType.Fanout, new("missing"), "'missing': the topic does not exist" },
         { ExchangeType.Fanout, new("/user/mailer"), "bind a topic and consume it with workers" },
         { ExchangeType.Fanout, new("akka.tcp://other@host:1/user/a"), "is not a topic" },
-        { ExchangeType.Fanout, new("a", "key"), "has no routing keys" },
-        { ExchangeType.Headers, new("a", "key"), "does not fit an exchange of the type headers" },
-        { ExchangeType.Headers, new("a", "", [], MatchesAny: true), "no record has any of no headers" },
-        { ExchangeType.Headers, new("a", "", [new("", "1")], MatchesAny: false), "a header has no name" },
-        { ExchangeType.Fanout, new("x"), "would come back to it: x to x" },
-        { ExchangeType.Topic, new("a", "eu.p*"), "stand for whole words" },
+        { ExchangeType.Fanout, new("a", "key"), "do not use routing keys" },
+        { ExchangeType.Headers, new("a", "key"), "is not valid for a headers exchange" },
+        { ExchangeType.Headers, new("a", "", [], MatchesAny: true), "'any' requires at least one header" },
+        { ExchangeType.Headers, new("a", "", [new("", "1")], MatchesAny: false), "a header name is empty" },
+        { ExchangeType.Fanout, new("x"), "would be routed in a loop: x to x" },
+        { ExchangeType.Topic, new("a", "eu.p*"), "whole dot-separated words" },
         { ExchangeType.Direct, new("a", new string('k', 256)), "255 bytes" },
     };
 

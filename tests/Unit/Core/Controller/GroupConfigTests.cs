@@ -86,7 +86,7 @@ public sealed class GroupConfigTests
         const string key = "errors.deadletterqueue.topic.name";
         var missing = _cluster.Configure(Group, false, Set(key, "dlq"));
         Assert.Equal(ErrorCode.InvalidConfig, missing.Error);
-        Assert.Contains("does not exist. First create a topic with errors.deadletterqueue.group.enable=true", missing.Message,
+        Assert.Contains("does not exist. Create a topic with errors.deadletterqueue.group.enable=true", missing.Message,
             StringComparison.Ordinal);
         _cluster.CreateOn("dlq", 0);
         Assert.Equal(ErrorCode.InvalidConfig, _cluster.Configure(Group, false, Set(key, "dlq")).Error);

@@ -36,21 +36,21 @@ public sealed class SinkRulesTests
 
     [Theory]
     [InlineData("s?url=http://api.example.com", "is not in sinks.http.allowed.origins")]
-    [InlineData("s?url=https://api.example.com:444", "is not in")]
-    [InlineData("s?url=https://api.example.com.evil.org", "is not in")]
-    [InlineData("s?url=https://evil.org#@api.example.com", "is not in")]
-    [InlineData("s?url=https://api.example.com@evil.org", "no user or password")]
-    [InlineData("s?url=file:///etc/passwd", "begins with http")]
-    [InlineData("..?format=jsonl", "The name of a sink")]
-    [InlineData("a/b?format=jsonl", "The name of a sink")]
-    [InlineData("_s?format=jsonl", "The name of a sink")]
+    [InlineData("s?url=https://api.example.com:444", "is not listed in")]
+    [InlineData("s?url=https://api.example.com.evil.org", "is not listed in")]
+    [InlineData("s?url=https://evil.org#@api.example.com", "is not listed in")]
+    [InlineData("s?url=https://api.example.com@evil.org", "not include credentials")]
+    [InlineData("s?url=file:///etc/passwd", "must start with http")]
+    [InlineData("..?format=jsonl", "Sink names must")]
+    [InlineData("a/b?format=jsonl", "Sink names must")]
+    [InlineData("_s?format=jsonl", "Sink names must")]
     [InlineData("s", "either url or format")]
     [InlineData("s?format=../x", "jsonl or parquet")]
-    [InlineData("s?format=jsonl&timeout.ms=1", "has no option timeout.ms")]
+    [InlineData("s?format=jsonl&timeout.ms=1", "does not support option 'timeout.ms'")]
     [InlineData("s?format=jsonl&batch.bytes=2000000000", "a number from 1 to 33554432")]
     [InlineData("s?url=https://api.example.com&max.attempts=3", "needs dead.letters")]
-    [InlineData("s?url=https://api.example.com&dead.letters=a", "need another topic")]
-    [InlineData("s?url=https://api.example.com&dead.letters=b", "'b' can't get dead letters")]
+    [InlineData("s?url=https://api.example.com&dead.letters=a", "can't use its source topic")]
+    [InlineData("s?url=https://api.example.com&dead.letters=b", "Can't use 'b' as a dead-letter topic")]
     public void A_wrong_sink_is_refused(string sink, string message) =>
         Assert.Contains(message, Add("a", sink).Message, StringComparison.Ordinal);
 
@@ -129,8 +129,8 @@ public sealed class SinkRulesTests
             if (i % SinkRules.MaxPerTopic == 0) _cluster.Create($"t{i / SinkRules.MaxPerTopic}");
             Assert.True(Add($"t{i / SinkRules.MaxPerTopic}", $"s{i}?format=jsonl").IsOk);
         }
-        Assert.StartsWith("A topic has at most", Add("t0", "s?format=jsonl").Message, StringComparison.Ordinal);
-        Assert.StartsWith("A cluster has at most", Add("a", "s?format=jsonl").Message, StringComparison.Ordinal);
+        Assert.StartsWith("A topic can have at most", Add("t0", "s?format=jsonl").Message, StringComparison.Ordinal);
+        Assert.StartsWith("A cluster can have at most", Add("a", "s?format=jsonl").Message, StringComparison.Ordinal);
     }
 
     private static Verdict Change(Clusters cluster, SinkOperation operation, string topic, string text)

@@ -87,9 +87,9 @@ public sealed class TopicKindRulesTests
     {
         _cluster.Route(Queue("jobs"));
         Assert.Equal(
-            "Topic 'jobs' is a message log owned by queue 'jobs', so you can't change its retention.ms. Limit a queue with the arguments "
-            + "x-message-ttl and x-max-length. The only override is 'actorbroker topics remove-kind jobs --force', which deletes the "
-            + "queue with its bindings and acknowledgements.",
+            "Topic 'jobs' is a message log owned by queue 'jobs', so you can't change its retention.ms. Use the x-message-ttl and "
+            + "x-max-length arguments to limit a queue. The only override is 'actorbroker topics remove-kind jobs --force', which deletes "
+            + "the queue with its bindings and acknowledgements.",
             Set("jobs", "retention.ms", "5").Message);
     }
 
@@ -125,7 +125,7 @@ public sealed class TopicKindRulesTests
     {
         _cluster.Do(AutoCreate("q"));
         var topic = Image.Topic("q")!;
-        Assert.Contains("requires the permissions Alter and Delete", _cluster.Route(Queue("q")).Message);
+        Assert.Contains("requires the Alter and Delete permissions", _cluster.Route(Queue("q")).Message);
         Assert.Equal(Verdict.Ok, _cluster.Route(Queue("q") with { MayAdopt = true }));
         Assert.Equal((topic.Id, new TopicRole(TopicKind.Queue, "q")), (Image.Queue("q")!.Id, Image.RoleOf("q")));
         Assert.Equal((1, 3), (topic.ReplicationFactor, _cluster.Partition("q").Target.Length));
@@ -180,7 +180,7 @@ public sealed class TopicKindRulesTests
         Assert.Contains("was not auto-created", Adopt("explicit"));
         Assert.Contains("was not auto-created", _cluster.Route(Inbox("explicit")).Message);
         Assert.Contains("Alter and Delete", _cluster.Route(Inbox("wide") with { MayAdopt = false }).Message);
-        Assert.Contains("a queue has one", Adopt("wide"));
+        Assert.Contains("a queue requires exactly one", Adopt("wide"));
         Assert.Contains("can't have key.index.enable=true", Adopt("indexed"));
         Assert.Same(before, Image);
 

@@ -176,7 +176,7 @@ public class TopicRulesTests
         var refused = cluster.Create("a", configs: new KeyValuePair<string, string?>("retention.ms", "soon")).Verdict;
         Assert.Equal(ErrorCode.InvalidConfig, refused.Error);
         Assert.Equal(
-            "Invalid value 'soon' for retention.ms: allowed is a whole number of 64 bits, at least -1.", refused.Message);
+            "Invalid value 'soon' for 'retention.ms'. Expected a 64-bit integer, at least -1.", refused.Message);
         Assert.Empty(cluster.Image.Topics);
 
         cluster.Create("a", configs: new KeyValuePair<string, string?>("retention.ms", "1000"));

@@ -174,7 +174,7 @@ public class ConsumerGroupTests
         Assert.Equal("0 1 2 3", Partitions(Beat("b", 2)));
         _bench.PassSeconds(46);
         Assert.Equal(GroupState.Empty, _bench.Group.State);
-        Assert.Equal("client-b was silent for 45 s", Assert.Single(_bench.Group.History[^1].Reasons));
+        Assert.Equal("client-b sent no heartbeat for 45 s", Assert.Single(_bench.Group.History[^1].Reasons));
     }
 
     [Fact]
@@ -210,7 +210,7 @@ public class ConsumerGroupTests
         bench.PassSeconds(2);
         bench.Send(new GroupInput.AclsChanged());
         Assert.Equal([], Beat("alice", 1));
-        Assert.Equal("the assignment no longer matched the members' rights", Assert.Single(bench.Group.History[^1].Reasons));
+        Assert.Equal("the assignment no longer matched the members' permissions", Assert.Single(bench.Group.History[^1].Reasons));
         bench.PassSeconds(2);
         Assert.Equal(["orders", "salaries"], Beat("admin", 0));
 

@@ -73,7 +73,7 @@ public class GroupHistoryTests
         _bench.AddPartitions("t", 3);
         _bench.Send(new GroupInput.TopicsChanged(["t", "other"]));
         _bench.PassSeconds(1);
-        Assert.Equal("2: 2 members: client-b joined, client-a has changed its subscription, topic t now has 3 partitions", History()[^1]);
+        Assert.Equal("2: 2 members: client-b joined, client-a changed its subscription, topic t now has 3 partitions", History()[^1]);
     }
 
     [Fact]
@@ -126,13 +126,13 @@ public class GroupHistoryTests
 
         Rejoin("a", Cooperative("t", new TopicPartition("t", 0)), "need to revoke partitions");
         Rejoin("b", Cooperative("t", new TopicPartition("t", 1)), "group is already rebalancing");
-        Assert.Equal("2: 2 members: a asked for a new assignment: need to revoke partitions", History()[^1]);
+        Assert.Equal("2: 2 members: a requested a new assignment: need to revoke partitions", History()[^1]);
 
         SyncAndBeat();
         Rejoin("a", Cooperative("u"), "cached metadata has changed");
         Rejoin("b", Cooperative("u"));
         Assert.Equal(
-            "3: 2 members: a has changed its subscription: cached metadata has changed, b has changed its subscription", History()[^1]);
+            "3: 2 members: a changed its subscription: cached metadata has changed, b changed its subscription", History()[^1]);
     }
 
     [Fact]
@@ -147,7 +147,7 @@ public class GroupHistoryTests
         bench.Heartbeat(bench.Group.Describe().Members[0].MemberId, 1);
         bench.PassSeconds(3);
         bench.Join(bench.Group.Describe().Members[0].MemberId);
-        Assert.Equal("2: 1 members: late joined, late waited 20 s for the others", Text(bench.Group.History[^1]));
+        Assert.Equal("2: 1 members: late joined, late waited 20 s for the other members", Text(bench.Group.History[^1]));
     }
 
     [Fact]

@@ -31,7 +31,7 @@ public sealed class VoterChangeTests
         cluster.Reach(leader, 0, 1);
         var refused = cluster.Remove(leader, 1);
         Assert.Equal((ErrorCode.InvalidRequest, false), (refused.Verdict.Error, refused.IsPending));
-        Assert.Contains("broker 2 does not answer", refused.Verdict.Message, StringComparison.Ordinal);
+        Assert.Contains("broker 2 is not responding", refused.Verdict.Message, StringComparison.Ordinal);
         Assert.Equal(default, cluster.Remove(leader, 2));
         Assert.True(cluster.Append(leader, "b"));
     }
@@ -41,7 +41,7 @@ public sealed class VoterChangeTests
     {
         var (cluster, leader) = Started(voters: 1, brokers: 3);
         cluster.Reach(leader, 0, 2);
-        Assert.Contains("does not answer", cluster.Add(leader, 1).Verdict.Message, StringComparison.Ordinal);
+        Assert.Contains("is not responding", cluster.Add(leader, 1).Verdict.Message, StringComparison.Ordinal);
         cluster.InsertForeignDisk(2, new Epoch(9));
         Assert.Equal(ErrorCode.InconsistentClusterId, cluster.Add(leader, 2).Verdict.Error);
         Assert.Single(leader.Voters);
@@ -53,7 +53,7 @@ public sealed class VoterChangeTests
     {
         var (cluster, leader) = Started(voters: 3, brokers: 5);
         Assert.True(cluster.Add(leader, 3, attempts: 1).IsPending);
-        Assert.Contains("one at a time", cluster.Add(leader, 4).Verdict.Message, StringComparison.Ordinal);
+        Assert.Contains("one voter can be changed at a time", cluster.Add(leader, 4).Verdict.Message, StringComparison.Ordinal);
         cluster.Tick(leader);
         Assert.Equal(default, cluster.Add(leader, 4));
         Assert.Equal([0, 1, 2, 4], leader.Voters.Select(voter => voter.Id.Value));

@@ -74,16 +74,17 @@ public sealed class LogDirectoryTests
     {
         Open().Close(clean: true);
         _files.WriteAll("/data/meta.properties", "version=1\nnode.id=x"u8);
-        Assert.Contains("damaged", Assert.Throws<LogStorageException>(() => Open()).Message, StringComparison.Ordinal);
+        Assert.Contains("corrupt", Assert.Throws<LogStorageException>(() => Open()).Message, StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData("meta.properties", "#\n#Fri Jan 01 00:00:00 UTC 2021\nbroker.id=3\nversion=0\ncluster.id=cluster-1\n", "Kafka's files")]
-    [InlineData("meta.properties", "#\n#Fri Jan 01 00:00:00 UTC 2021\nversion=0\nbroker.id=3\n", "Kafka's files")]
-    [InlineData("meta.properties", "#\n#Fri Jan 01 00:00:00 UTC 2025\nversion=1\nnode.id=3\ncluster.id=cluster-1\n", "Kafka's files")]
-    [InlineData("meta.properties", "#\ncluster.id=cluster-1\nnode.id=3\nversion=1\n", "Kafka's files")]
-    [InlineData("bootstrap.checkpoint", "", "Kafka's files")]
-    [InlineData("__cluster_metadata-0/partition.metadata", "version: 0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAQ", "Kafka's files")]
+    [InlineData("meta.properties", "#\n#Fri Jan 01 00:00:00 UTC 2021\nbroker.id=3\nversion=0\ncluster.id=cluster-1\n",
+        "Apache Kafka files")]
+    [InlineData("meta.properties", "#\n#Fri Jan 01 00:00:00 UTC 2021\nversion=0\nbroker.id=3\n", "Apache Kafka files")]
+    [InlineData("meta.properties", "#\n#Fri Jan 01 00:00:00 UTC 2025\nversion=1\nnode.id=3\ncluster.id=cluster-1\n", "Apache Kafka files")]
+    [InlineData("meta.properties", "#\ncluster.id=cluster-1\nnode.id=3\nversion=1\n", "Apache Kafka files")]
+    [InlineData("bootstrap.checkpoint", "", "Apache Kafka files")]
+    [InlineData("__cluster_metadata-0/partition.metadata", "version: 0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAQ", "Apache Kafka files")]
     [InlineData("orders-0/00000000000000000000.log", "", "no meta.properties")]
     public void The_directory_of_another_program_is_refused_and_gets_no_file(string file, string text, string reason)
     {

@@ -23,7 +23,7 @@ public sealed class StorageFailureTests
 
         var refused = Assert.Throws<LogStorageException>(() => log.Append(TestBatch.Of(1)));
         Assert.Equal(LogStorageFailure.DiskFull, refused.Failure);
-        Assert.Contains("Free space", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("Free up disk space", refused.Message, StringComparison.Ordinal);
         Assert.Equal(3, log.LogEndOffset.Value);
         Assert.Equal(3, log.ReadAll().Count);
         Assert.False(log.IsOffline);

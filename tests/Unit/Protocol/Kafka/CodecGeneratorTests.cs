@@ -14,8 +14,8 @@ public class CodecGeneratorTests
         Assert.Empty(ErrorsOf("\"0-2\", Flexible = \"1+\"", "[Versions(\"2+\")] int A, [Tag(0)] string? B"));
 
     [Theory]
-    [InlineData("\"0..1\"", "int A", "NewRequest: \"0..1\" is no range of versions")]
-    [InlineData("\"1-0\"", "int A", "NewRequest: \"1-0\" is no range of versions")]
+    [InlineData("\"0..1\"", "int A", "NewRequest: \"0..1\" is not a version range")]
+    [InlineData("\"1-0\"", "int A", "NewRequest: \"1-0\" is not a version range")]
     [InlineData("\"0+\"", "int A", "NewRequest: an API needs a last version")]
     [InlineData("\"0-1\"", "[Tag(0)] int A", "A: [Tag] needs flexible versions")]
     [InlineData("\"0-1\"", "[Versions(\"2+\")] int A", "A: the API ends with version 1")]

@@ -80,13 +80,13 @@ internal sealed partial class QuorumCandidate
             ?? _voters.Values.GroupBy(v => v.Journal).Where(g => g.Key != UInt128.Zero).MaxBy(g => g.Count())?.Key
             ?? UInt128.Zero;
         return string.Join("; ", _voters.Values.Select(v => $"{v.Id} " + (
-            v.Disk is null ? v.Address.IsKnown ? "does not answer" : "has no address in controller.quorum.voters"
-            : v.Vote is { HasLostJournal: true } ? "has set its corrupt journal aside"
+            v.Disk is null ? v.Address.IsKnown ? "is not responding" : "has no address in controller.quorum.voters"
+            : v.Vote is { HasLostJournal: true } ? "has quarantined its corrupt journal"
             : v.Journal == UInt128.Zero ? "has an empty disk"
-            : _journals.Any(other => JournalId.Replaces(other, v.Journal)) ? "has the journal from before a recovery"
+            : _journals.Any(other => JournalId.Replaces(other, v.Journal)) ? "has a journal that predates a recovery"
             : v.Journal != journal ? "has another cluster's disk"
             : v.Vote is { Voters: { } voters } vote && !voters.Counts(v.Id, vote.Voter.Disk, vote.Voter.IsConfirmed)
-                ? "lost its disk, and has not got the journal from the others yet"
+                ? "lost its disk and has not yet replicated the journal"
             : "answers")));
     }
 

@@ -45,12 +45,13 @@ internal sealed partial class QuorumCandidate
         var voters = _log.Voters!;
         if (VoterChange.Check(voters, voter.Id, adds, disk) is { IsOk: false } refused) return new(refused, IsPending: false);
         if (_change is not null && _change.Voter != voter.Id)
-            return new(new Verdict(ErrorCode.RequestTimedOut, $"{_change}. Voters change one at a time: try again afterwards."), false);
+            return new(new Verdict(ErrorCode.RequestTimedOut,
+                $"{_change}. Only one voter can be changed at a time; try again later."), false);
         var change = _change ??= BeginChange(voter, adds, now);
         change.RepeatedAt = now;
         var outcome = change.Decide(voters, _voters, Committed, Patience, now);
         if (outcome.Verdict.IsOk && !VotersAreCommitted())
-            outcome = new(new Verdict(ErrorCode.RequestTimedOut, "The last change of the voters is not committed yet."), IsPending: true);
+            outcome = new(new Verdict(ErrorCode.RequestTimedOut, "The previous voter change has not been committed yet."), IsPending: true);
         if (outcome.IsPending) return outcome;
         if (outcome.Verdict.IsOk)
         {

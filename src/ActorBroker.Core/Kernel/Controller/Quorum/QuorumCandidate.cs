@@ -158,7 +158,7 @@ internal sealed partial class QuorumCandidate
             case QuorumAnswer.Diverged diverged:
                 voter.Next = Offset.Max(voter.Match, Offset.Min(diverged.TryFrom, voter.Next));
                 break;
-            default: throw new ArgumentOutOfRangeException(nameof(answer), answer, "An answer that this version does not know.");
+            default: throw new ArgumentOutOfRangeException(nameof(answer), answer, "Unknown response type.");
         }
         if (Stage == CandidateStage.Leading) Advance(voter, now);
     }

@@ -109,7 +109,7 @@ internal sealed class QuorumVoter
             case QuorumRequest.Fetch fetch: Fetch(fetch); break;
             case QuorumRequest.Append append: Append(append); break;
             case QuorumRequest.Install install: Install(install); break;
-            default: throw new ArgumentOutOfRangeException(nameof(request), request, "A request without a rule.");
+            default: throw new ArgumentOutOfRangeException(nameof(request), request, "Unknown request type.");
         }
     }
 

@@ -23,7 +23,7 @@ internal sealed record SnapshotPart(
 
     internal SnapshotPart AfterRead(short _) => Position >= 0 && Bytes.Length <= Length - Position
         ? this
-        : throw new WireException($"A snapshot of {Length} bytes has no part from {Position} to {Position + Bytes.Length}.");
+        : throw new WireException($"Invalid range {Position} to {Position + Bytes.Length} for a snapshot of {Length} bytes.");
 }
 
 /// <summary>Assembles a snapshot from its parts, which arrive in order.</summary>

@@ -24,11 +24,11 @@ internal sealed class VoterChange(BrokerId voter, bool adds, long firstRequest, 
     public static Verdict Check(VoterSet voters, BrokerId voter, bool adds, UInt128 disk)
     {
         var isVoter = voters.Disks.TryGetValue(voter, out var known);
-        if (adds) return isVoter ? new(ErrorCode.DuplicateVoter, $"Broker {voter} is a voter already.") : Verdict.Ok;
+        if (adds) return isVoter ? new(ErrorCode.DuplicateVoter, $"Broker {voter} is already a voter.") : Verdict.Ok;
         if (!isVoter)
-            return new(ErrorCode.VoterNotFound, $"Broker {voter} is no voter; the voters are {string.Join(", ", voters.Disks.Keys)}.");
+            return new(ErrorCode.VoterNotFound, $"Broker {voter} is not a voter. Current voters: {string.Join(", ", voters.Disks.Keys)}.");
         if (disk != UInt128.Zero && disk != known.Disk)
-            return new(ErrorCode.VoterNotFound, $"Voter {voter} has the directory id {new TopicId(known.Disk)}, not {new TopicId(disk)}.");
+            return new(ErrorCode.VoterNotFound, $"Voter {voter} has directory ID {new TopicId(known.Disk)}, not {new TopicId(disk)}.");
         return voters.Disks.Count == 1 ? new(ErrorCode.InvalidRequest, $"Broker {voter} is the last voter. Add another one first.")
             : Verdict.Ok;
     }
@@ -47,24 +47,24 @@ internal sealed class VoterChange(BrokerId voter, bool adds, long firstRequest, 
             return new(
                 new(
                     ErrorCode.InvalidRequest,
-                    $"After this change, a majority of the {count} voters would be missing: broker {string.Join(", ", missing)} does not "
-                    + "answer, or its vote does not count yet. Start that broker, or remove it from the voters first."),
+                    $"This change would leave the {count} voters without a majority: broker {string.Join(", ", missing)} is not responding "
+                    + "or is not yet eligible to vote. Start that broker or remove it from the quorum first."),
                 mayWait);
         if (!Adds) return default;
         var added = progress[Voter];
         if (added.IsForeign(voters.Journal))
-            return new(new(ErrorCode.InconsistentClusterId, $"Broker {Voter} has the journal of another cluster's controller."), false);
+            return new(new(ErrorCode.InconsistentClusterId, $"Broker {Voter} has a controller journal from another cluster."), false);
         if (!Answers(added))
-            return new(new(ErrorCode.RequestTimedOut, $"Broker {added.Address} does not answer; its log may say why."), mayWait);
+            return new(new(ErrorCode.RequestTimedOut, $"Broker {added.Address} is not responding; check its log."), mayWait);
         return added.Match >= committed && !added.HasForgotten ? default : new(
             new(ErrorCode.RequestTimedOut,
-                $"Broker {Voter} has not caught up: it has {added.Match} of {committed} entries of the journal."),
+                $"Broker {Voter} has not caught up: it has {added.Match} of {committed} journal entries."),
             IsPending: true);
 
         bool Answers(VoterProgress voter) => voter.LastAnswered >= firstRequest && now - voter.LastAnswerAt <= patience;
     }
 
-    public override string ToString() => Adds ? $"Broker {Voter} is being added to the voters" : $"Voter {Voter} is being removed";
+    public override string ToString() => Adds ? $"Broker {Voter} is being added as a voter" : $"Voter {Voter} is being removed";
 }
 
 /// <summary>The result of one attempt to change the voters.</summary>

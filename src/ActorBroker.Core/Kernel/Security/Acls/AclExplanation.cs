@@ -84,7 +84,7 @@ internal static class AclExplanation
     {
         AclResourceType.Topic => "topic",
         AclResourceType.Group => "group",
-        AclResourceType.TransactionalId => "transactional id",
+        AclResourceType.TransactionalId => "transactional ID",
         _ => $"{type}",
     };
 }

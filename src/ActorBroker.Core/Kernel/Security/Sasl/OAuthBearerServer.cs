@@ -19,7 +19,7 @@ internal sealed class OAuthBearerServer(Func<string, SaslStep> check) : ISaslSer
         var step = Encoding.UTF8.GetString(token).Split(Separator) is [['n' or 'y', ',', .. var actingAs], .. var values]
             && Array.Find(values, value => value.StartsWith("auth=Bearer ", StringComparison.OrdinalIgnoreCase)) is { } found
             ? Check(found["auth=Bearer ".Length..].Trim(), actingAs.TrimEnd(','))
-            : new SaslStep.Refused("the token is not of OAUTHBEARER");
+            : new SaslStep.Refused("malformed OAUTHBEARER message");
         if (step is not SaslStep.Refused refused) return step;
         _refused = refused;
         return new SaslStep.Continue(InvalidToken);
@@ -27,6 +27,6 @@ internal sealed class OAuthBearerServer(Func<string, SaslStep> check) : ISaslSer
 
     private SaslStep Check(string token, string actingAs) =>
         check(token) is var step && step is SaslStep.Accepted accepted && actingAs.Length > 0 && actingAs != $"a={accepted.User}"
-            ? new SaslStep.Refused($"{accepted.User} may not act as another user")
+            ? new SaslStep.Refused($"'{accepted.User}' is not allowed to act as another user")
             : step;
 }

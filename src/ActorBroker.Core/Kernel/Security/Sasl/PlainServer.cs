@@ -9,10 +9,10 @@ internal sealed class PlainServer(Func<string, string, bool> matches) : ISaslSer
     public SaslStep Next(ReadOnlySpan<byte> token)
     {
         if (Encoding.UTF8.GetString(token).Split('\0') is not [var actingAs, var user, var password] || user.Length == 0)
-            return new SaslStep.Refused("the token is not of PLAIN");
-        if (actingAs.Length > 0 && actingAs != user) return new SaslStep.Refused($"{user} may not act as another user");
+            return new SaslStep.Refused("malformed PLAIN message");
+        if (actingAs.Length > 0 && actingAs != user) return new SaslStep.Refused($"'{user}' is not allowed to act as another user");
         return matches(user, password)
             ? new SaslStep.Accepted(user, [])
-            : new SaslStep.Refused($"there is no user {user} with this password");
+            : new SaslStep.Refused($"unknown user '{user}' or incorrect password");
     }
 }

@@ -29,11 +29,11 @@ internal sealed class ScramServer(ScramMechanism mechanism, Func<string, ScramCr
         var text = Encoding.UTF8.GetString(token);
         if (message[2, 'n'] is not { Length: > 0 } user || message[3, 'r'] is not { Length: > 0 } clientNonce
             || !(text.StartsWith("n,", StringComparison.Ordinal) || text.StartsWith("y,", StringComparison.Ordinal)))
-            return new SaslStep.Refused("the first token is not of SCRAM, or asks for channel binding");
+            return new SaslStep.Refused("the first SCRAM message is malformed or requests channel binding");
         _user = ScramMessage.Unescape(user);
         _binding = text[..(text.IndexOf(',', 2) + 1)];
         if (_binding[2..] is not "," and var actingAs && actingAs != $"a={user},")
-            return new SaslStep.Refused($"{_user} may not act as another user");
+            return new SaslStep.Refused($"'{_user}' is not allowed to act as another user");
         _credential = find(_user);
         _nonce = clientNonce + nonce;
         var reply = $"r={_nonce},s={Convert.ToBase64String(_credential.Salt.AsSpan())},i={_credential.Iterations}";
@@ -52,12 +52,12 @@ internal sealed class ScramServer(ScramMechanism mechanism, Func<string, ScramCr
             || message[1, 'r']?.EndsWith(_nonce, StringComparison.Ordinal) != true
             || text.LastIndexOf(",p=", StringComparison.Ordinal) is not (> 0 and var end)
             || ScramMessage.Bytes(text[(end + 3)..]) is not { } proof || proof.Length != ScramHash.LengthOf(mechanism))
-            return new SaslStep.Refused("the last token is not of this authentication");
+            return new SaslStep.Refused("the final SCRAM message does not match this authentication exchange");
         var signed = $"{_signed},{text[..end]}";
         // The proof is the client key, xor a signature made with the key's hash. The broker stores only that hash.
         ScramHash.Xor(proof, ScramHash.Hmac(mechanism, credential.StoredKey.AsSpan(), signed));
         if (!CryptographicOperations.FixedTimeEquals(ScramHash.Hash(mechanism, proof), credential.StoredKey.AsSpan()))
-            return new SaslStep.Refused($"there is no user {_user} with this password");
+            return new SaslStep.Refused($"unknown user '{_user}' or incorrect password");
         var signature = Convert.ToBase64String(ScramHash.Hmac(mechanism, credential.ServerKey.AsSpan(), signed));
         return new SaslStep.Accepted(_user, Encoding.UTF8.GetBytes($"v={signature}"));
     }

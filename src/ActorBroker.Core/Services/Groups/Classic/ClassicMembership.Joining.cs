@@ -29,7 +29,7 @@ internal sealed partial class ClassicMembership
             // After a restart with a lower group.max.size, a group loses members when they join again.
             if (_members.TryGet(join.MemberId, out var surplus) && Check(join.MemberId, join.InstanceId) is ErrorCode.None)
             {
-                Remove(surplus, ErrorCode.GroupMaxSizeReached, "was one member too many");
+                Remove(surplus, ErrorCode.GroupMaxSizeReached, "exceeded the maximum group size");
                 RebalanceWithoutMember();
             }
             return ErrorCode.GroupMaxSizeReached;
@@ -104,10 +104,10 @@ internal sealed partial class ClassicMembership
                 Context.Reply(join.ReplyTo, JoinedAs(member));
                 break;
             default:
-                if (ChangesTopics(member, join)) Context.History.Because(member.Name, "has changed its subscription", join.Reason);
+                if (ChangesTopics(member, join)) Context.History.Because(member.Name, "changed its subscription", join.Reason);
                 // In a rebalance, all members join again.
                 else if (State is not GroupState.PreparingRebalance)
-                    Context.History.Because(member.Name, "asked for a new assignment", join.Reason);
+                    Context.History.Because(member.Name, "requested a new assignment", join.Reason);
                 member.Update(join, Context);
                 WaitForRebalance(member, join.ReplyTo);
                 RebalanceWithMember();

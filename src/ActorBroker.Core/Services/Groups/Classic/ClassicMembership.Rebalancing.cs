@@ -102,7 +102,7 @@ internal sealed partial class ClassicMembership
         Context.Cancel(new GroupTimer.JoinPhase());
         // A static member keeps its place until its session ends.
         foreach (var absent in _members.Where(member => member.Joining.IsNone && !member.IsStatic).ToList())
-            Remove(absent, ErrorCode.UnknownMemberId, "did not join again in time");
+            Remove(absent, ErrorCode.UnknownMemberId, "did not rejoin in time");
 
         if (_members.IsEmpty) BecomeEmpty();
         else if (_members.ElectJoinedLeader()) StartGeneration();
@@ -175,13 +175,13 @@ internal sealed partial class ClassicMembership
         _isStoringAssignment = false;
         if (error is not ErrorCode.None)
         {
-            Context.History.Because("the log", $"refused the assignment: {error}");
+            Context.History.Because("the log", $"rejected the assignment: {error}");
             if (error is GroupContext.TooLarge)
             {
                 // The group has one record for all members. Without the largest member, the others can go on.
                 var largest = _members.MaxBy(
                     member => member.MetadataFor(_protocol).Length + byMember.GetValueOrDefault(member.Id).Length)!;
-                Remove(largest, error, "needed too much space in the log");
+                Remove(largest, error, "had metadata too large for the log");
                 error = ErrorCode.RebalanceInProgress;
             }
             foreach (var member in _members.Where(member => !member.Syncing.IsNone))
@@ -214,7 +214,7 @@ internal sealed partial class ClassicMembership
         if (State is not (GroupState.CompletingRebalance or GroupState.Stable)) return;
         var silent = _members.Where(member => member.MustSync).ToList();
         if (silent.Count == 0) return;
-        foreach (var member in silent) Remove(member, ErrorCode.UnknownMemberId, "did not ask for its assignment");
+        foreach (var member in silent) Remove(member, ErrorCode.UnknownMemberId, "did not request its assignment");
         PrepareRebalance();
     }
 

@@ -73,7 +73,7 @@ internal sealed partial class ClassicMembership(GroupContext Context) : Membersh
         if (protocol is not null) SetAssignor(FindAssignor(protocol));
         Enter(GroupState.Stable);
         Store(static _ => { });
-        Context.History.Because("the group", "has changed to the classic protocol");
+        Context.History.Because("the group", "switched to the classic protocol");
         PrepareRebalance();
     }
 
@@ -114,7 +114,7 @@ internal sealed partial class ClassicMembership(GroupContext Context) : Membersh
             case GroupInput.TimerFired(GroupTimer.SyncPhase): SyncPhaseEnded(); break;
             case GroupInput.TimerFired(GroupTimer.Member(var memberId)): MemberTimedOut(memberId); break;
             case GroupInput.TimerFired: break; // This timer is from the consumer protocol, which the group had before.
-            default: throw new ArgumentException($"No rule for {input}.", nameof(input));
+            default: throw new ArgumentException($"Unexpected input {input}.", nameof(input));
         }
     }
 
@@ -190,8 +190,8 @@ internal sealed partial class ClassicMembership(GroupContext Context) : Membersh
         {
             Invariant.Holds(!member.IsWaiting || member.IsNew);
             Remove(member, ErrorCode.UnknownMemberId, member.IsWaiting
-                ? $"waited {Context.Settings.NewMemberJoinTimeout.TotalSeconds:0.#} s for the others"
-                : $"was silent for {member.SessionTimeout.TotalSeconds:0.#} s");
+                ? $"waited {Context.Settings.NewMemberJoinTimeout.TotalSeconds:0.#} s for the other members"
+                : $"sent no heartbeat for {member.SessionTimeout.TotalSeconds:0.#} s");
             RebalanceWithoutMember();
         }
     }

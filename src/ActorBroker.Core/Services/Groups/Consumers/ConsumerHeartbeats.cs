@@ -24,10 +24,10 @@ internal sealed class ConsumerHeartbeats(GroupContext context, ConsumerMembers m
     {
         const int max = ConsumerJournal.MaxSubscriptionBytes;
         if (request.Topics?.Sum(topic => (long)Encoding.UTF8.GetByteCount(topic)) > max)
-            return GroupReply.Heartbeat.Failed(ErrorCode.InvalidRequest, $"The names of the topics have more than {max} bytes.");
+            return GroupReply.Heartbeat.Failed(ErrorCode.InvalidRequest, $"The subscribed topic names exceed {max} bytes.");
         var assignors = context.Settings.Consumers.Assignors;
         if (request.Assignor is { } name && !assignors.Contains(name))
-            return GroupReply.Heartbeat.Failed(ErrorCode.UnsupportedAssignor, $"The assignors are {string.Join(", ", assignors)}.");
+            return GroupReply.Heartbeat.Failed(ErrorCode.UnsupportedAssignor, $"Supported assignors: {string.Join(", ", assignors)}.");
         return request.TopicRegex is { Length: > 0 } regex && !patterns.TryAdd(regex, context.Metadata, out var error)
             ? GroupReply.Heartbeat.Failed(ErrorCode.InvalidRegularExpression, error)
             : null;
@@ -38,13 +38,13 @@ internal sealed class ConsumerHeartbeats(GroupContext context, ConsumerMembers m
     {
         var isMember = members.TryGet(request.MemberId, out member);
         if (isMember && member!.InstanceId != request.InstanceId)
-            return GroupReply.Heartbeat.Failed(ErrorCode.InvalidRequest, "A member can't change its instance id.");
+            return GroupReply.Heartbeat.Failed(ErrorCode.InvalidRequest, "A member can't change its instance ID.");
         if (!isMember && request.InstanceId is { } instance && members.TryGetInstance(instance, out member) && !member.IsAway
             && !member.IsClassic)
-            return GroupReply.Heartbeat.Failed(ErrorCode.UnreleasedInstanceId, "Another member has this instance id.");
+            return GroupReply.Heartbeat.Failed(ErrorCode.UnreleasedInstanceId, "The instance ID is in use by another member.");
         if (member is null && members.Count >= context.Settings.Consumers.MaxSize)
             return GroupReply.Heartbeat.Failed(
-                ErrorCode.GroupMaxSizeReached, $"The group has {members.Count} members, as many as it may have.");
+                ErrorCode.GroupMaxSizeReached, $"The group has reached its maximum size of {members.Count} members.");
         if (CheckSubscription(request, context, assigner.Patterns) is { } refusal) return refusal;
         if (member is null) member = members.AddNew(request.MemberId, request.InstanceId);
         else if (isMember) members.Restart(member);
@@ -62,7 +62,7 @@ internal sealed class ConsumerHeartbeats(GroupContext context, ConsumerMembers m
             || (request.MemberEpoch == member.PreviousEpoch && request.Owned is { } owned
                 && owned.ToSet().All(member.Assigned.ContainsKey));
         return isKnown ? CheckSubscription(request, context, assigner.Patterns) : GroupReply.Heartbeat.Failed(ErrorCode.FencedMemberEpoch,
-            $"The member is in epoch {member.Epoch}, not {request.MemberEpoch}. It must join again without partitions.");
+            $"The member epoch is {member.Epoch}, not {request.MemberEpoch}. The member must release its partitions and rejoin.");
     }
 
     private void Beat(ConsumerMember member, GroupInput.ConsumerHeartbeat request)

@@ -67,7 +67,7 @@ internal sealed class ConsumerMembers : IReadOnlyCollection<ConsumerMember>
         Journal.Changed(ConsumerRecordKind.Member, member.Id);
         if (metadata.Topics == last.Topics && metadata.TopicRegex == last.TopicRegex && metadata.Principal == last.Principal
             && metadata.RackId == last.RackId && metadata.Assignor == last.Assignor) return;
-        if (!isNew) _context.History.Because(member.Name, "has changed its subscription", reason);
+        if (!isNew) _context.History.Because(member.Name, "changed its subscription", reason);
         IsAssignmentDue = true;
     }
 

@@ -85,7 +85,7 @@ internal sealed class ConsumerMembership : Membership
             case GroupInput.AclsChanged: _assigner.CheckAssignment(GroupHistory.OtherRights); break;
             case GroupInput.CheckAssignment: _assigner.CheckAssignment(GroupHistory.OldAssignment); break;
             case GroupInput.TimerFired(var timer): TimerFired(timer); break;
-            default: throw new ArgumentException($"No rule for {input}.", nameof(input));
+            default: throw new ArgumentException($"Unexpected input {input}.", nameof(input));
         }
         _assigner.AssignIfDue();
         UpdateState();
@@ -140,10 +140,10 @@ internal sealed class ConsumerMembership : Membership
         switch (timer)
         {
             case GroupTimer.Member(var id) when Members.TryGet(id, out var member):
-                Members.Remove(member, $"was silent for {Members.SessionTimeoutOf(member).TotalSeconds:0.#} s");
+                Members.Remove(member, $"sent no heartbeat for {Members.SessionTimeoutOf(member).TotalSeconds:0.#} s");
                 break;
             case GroupTimer.Rebalance(var id) when Members.TryGet(id, out var member):
-                Members.Remove(member, (member.MustRejoin ? "did not join again" : "did not give up its partitions")
+                Members.Remove(member, (member.MustRejoin ? "did not rejoin" : "did not release its partitions")
                     + $" within {member.Metadata.RebalanceTimeout.TotalSeconds:0.#} s");
                 break;
         }

@@ -20,7 +20,7 @@ internal sealed class Migration(GroupContext context)
         {
             return GroupReply.Heartbeat.Failed(
                 ErrorCode.GroupIdNotFound,
-                "The group uses the classic protocol, and its members can't be in a group with the consumer protocol.");
+                "The group uses the classic protocol, and its members can't be migrated to the consumer protocol.");
         }
         // While a group rebalances, the coordinator does not know which partitions its members still have.
         if (classic.State is not GroupState.Stable) return GroupReply.Heartbeat.Failed(ErrorCode.CoordinatorLoadInProgress);

@@ -56,7 +56,7 @@ internal static class ConsumerGroupCodec
 
     public static void Write(WireWriter wire, KafkaPrincipal user) => wire.String(user.Name, flexible: true);
 
-    private static short ReadVersion(ref WireReader wire) => wire.FormatVersion(newest: 0, "a record of a consumer group");
+    private static short ReadVersion(ref WireReader wire) => wire.FormatVersion(newest: 0, "a consumer group record");
 
     private static TopicPartitions WithoutEpochs(TopicPartitions topic) => topic with { AssignmentEpochs = default };
 }

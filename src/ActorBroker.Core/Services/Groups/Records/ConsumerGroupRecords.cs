@@ -73,7 +73,7 @@ internal sealed partial record CurrentAssignment(int MemberEpoch, int PreviousMe
     ImmutableArray<TopicPartitions> Assigned, ImmutableArray<TopicPartitions> Revoking)
 {
     internal CurrentAssignment AfterRead(short _) =>
-        Enum.IsDefined(State) ? this : throw new WireException($"Unknown state {State} of a member.");
+        Enum.IsDefined(State) ? this : throw new WireException($"Unknown member state {State}.");
 }
 
 /// <summary>How far a member is on the way to its target assignment, with Kafka's numbers.</summary>

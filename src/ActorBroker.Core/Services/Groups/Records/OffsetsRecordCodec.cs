@@ -53,7 +53,7 @@ internal static class OffsetsRecordCodec
             KeyOf(group, ConsumerRecordKind.CurrentAssignment, member),
             Value(assignment, version: 0)),
         OffsetsRecord.ConsumerRecordDeleted(var group, var kind, var member) => (KeyOf(group, kind, member), null),
-        _ => throw new ArgumentException($"{record} has no format.", nameof(record)),
+        _ => throw new ArgumentException($"No format is defined for {record}.", nameof(record)),
     };
 
     /// <param name="hasValue">False if the record is a tombstone.</param>

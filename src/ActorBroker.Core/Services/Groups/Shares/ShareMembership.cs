@@ -79,10 +79,10 @@ internal sealed class ShareMembership(GroupContext context) : Groups.Membership(
                 Assign();
                 break;
             case GroupInput.TimerFired(GroupTimer.Member(var id)) when _members.ContainsKey(id):
-                Remove(id, $"was silent for {Configs.SessionTimeout.TotalSeconds:0.#} s");
+                Remove(id, $"sent no heartbeat for {Configs.SessionTimeout.TotalSeconds:0.#} s");
                 break;
             case GroupInput.TimerFired or GroupInput.CheckAssignment: break;
-            default: throw new ArgumentException($"No rule for {input}.", nameof(input));
+            default: throw new ArgumentException($"Unexpected input {input}.", nameof(input));
         }
         Store();
     }
@@ -124,7 +124,7 @@ internal sealed class ShareMembership(GroupContext context) : Groups.Membership(
         if (known is null || !topics.SequenceEqual(known.Topics))
         {
             _members[id] = new(heartbeat.RackId ?? known?.RackId, heartbeat.ClientId, heartbeat.ClientHost, topics, heartbeat.Principal);
-            Context.History.Because(NameOf(id), known is null ? "joined" : "has changed its subscription");
+            Context.History.Because(NameOf(id), known is null ? "joined" : "changed its subscription");
             Assign();
         }
         Context.Arm(new GroupTimer.Member(id), Configs.SessionTimeout);
@@ -153,7 +153,8 @@ internal sealed class ShareMembership(GroupContext context) : Groups.Membership(
         // An unknown member that sends its subscription and an epoch was a member at the last coordinator, and may continue.
         if (heartbeat.Topics is null || heartbeat.MemberEpoch > Context.Generation) return (ErrorCode.UnknownMemberId, null);
         return _members.Count >= Context.Settings.ShareMaxSize
-            ? (ErrorCode.GroupMaxSizeReached, $"The group has reached group.share.max.size, {Context.Settings.ShareMaxSize} members.")
+            ? (ErrorCode.GroupMaxSizeReached,
+                $"The group has reached its maximum size of {Context.Settings.ShareMaxSize} members (group.share.max.size).")
             : default;
     }
 

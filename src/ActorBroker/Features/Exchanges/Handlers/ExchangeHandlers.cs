@@ -57,7 +57,7 @@ internal sealed class CreateExchangeHandler(IController controller, TopicIds ids
     {
         var bindings = Array.ConvertAll(request.Bindings, BindingImage.Of);
         if (bindings.Length > MaxBindings || bindings.Sum(binding => binding.Length) > short.MaxValue)
-            return new(ErrorCode.InvalidRequest, "The request has too many or too long bindings. Add them with AlterBinding.");
+            return new(ErrorCode.InvalidRequest, "The bindings in the request exceed the count or size limit. Add them with AlterBinding.");
         var verdict = NewTopics.Read(request.Inbox, ids.Next(), out var topic);
         if (verdict.IsOk) verdict = context.CountMutations(NewTopics.PartitionsOf(request.Inbox, settings), strictFrom: 0);
         if (!verdict.IsOk) return new(verdict.Error, verdict.Message);
@@ -87,7 +87,8 @@ internal sealed class AlterBindingHandler(MetadataCache metadata, IController co
         var (image, binding) = (metadata.Current, BindingImage.Of(request.Binding));
         if (binding.Length > short.MaxValue) return new(ErrorCode.InvalidRequest, "The binding is too long.");
         if (request.IsBound && binding.Target.Kind == TargetKind.Queue && image.Queue(binding.Target.Name) is { Owner.Length: > 0 })
-            return new(ErrorCode.InvalidRequest, $"The queue {binding.Target.Name} is exclusive, so only its connection can bind it.");
+            return new(ErrorCode.InvalidRequest,
+                $"Queue '{binding.Target.Name}' is exclusive and can only be bound by the connection that owns it.");
         // A binding of another protocol may have a declaration, which this API does not show.
         if (image.Exchange(request.Exchange) is { } exchange && binding.ToText(exchange.Type) is var text)
             binding = exchange.Bindings.FirstOrDefault(b => b.Target == binding.Target && b.ToText(exchange.Type) == text) ?? binding;

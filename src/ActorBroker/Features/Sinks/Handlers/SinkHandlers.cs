@@ -40,7 +40,7 @@ internal sealed class AlterSinkHandler(IController controller, TopicIds ids) : A
         var options = ImmutableSortedDictionary.CreateBuilder<string, string>(StringComparer.Ordinal);
         foreach (var (key, value) in request.Options)
         {
-            if (options.ContainsKey(key)) return new(ErrorCode.InvalidRequest, $"The option '{key}' is given more than once.");
+            if (options.ContainsKey(key)) return new(ErrorCode.InvalidRequest, $"Option '{key}' is specified more than once.");
             options.Add(key, value);
         }
         var command = new ControllerCommand.ChangeSink(request.Operation, request.Name, request.Topic, ids.Next(), options.ToImmutable());

@@ -72,7 +72,7 @@ internal sealed partial class AkkaAllowList(PeerPaths paths, ulong uid)
     {
         var type = command.Number(1);
         if (type == Associate) return AdmitHandshake(command.Message(2));
-        Require(_protocol is not null, "a command precedes the handshake");
+        Require(_protocol is not null, "received a command before the handshake");
         return new(Ends: type != Heartbeat);
     }
 
@@ -83,14 +83,14 @@ internal sealed partial class AkkaAllowList(PeerPaths paths, ulong uid)
         _ = origin.Bytes(2); // The gateway never dials the peer's host and port, so they need not be reachable.
         _ = origin.Number(3);
         var protocol = origin.Text(4);
-        Require(_protocol is null && protocol is "tcp" or "ssl.tcp" && SystemName().IsMatch(system), "the handshake is repeated or wrong");
+        Require(_protocol is null && protocol is "tcp" or "ssl.tcp" && SystemName().IsMatch(system), "duplicate or invalid handshake");
         (PeerSystem, _protocol) = (system, protocol);
         return new(Handshake(PeerPaths.PeerSystem, paths.PeerHost, PeerPaths.Port, "tcp", uid));
     }
 
     private Admission AdmitContainer(ProtobufFields container)
     {
-        Require(_protocol is not null, "a message precedes the handshake");
+        Require(_protocol is not null, "received a message before the handshake");
         _ = container.Bytes(1); // Akka acknowledges after it has connected again, although the gateway sends no system messages.
         var admission = container.Has(2) ? AdmitEnvelope(new(container.Message(2))) : default;
         container.End();
@@ -102,8 +102,8 @@ internal sealed partial class AkkaAllowList(PeerPaths paths, ulong uid)
         // Watch needs nothing more, because the gateway ends only with its process. Other system messages must have no effect.
         if (envelope.Sequence != Envelope.NoSequence) return new(ToPeer: Acknowledgement(envelope.Sequence));
         var length = PeerPaths.AddressLength(envelope.Recipient);
-        Require(length is > 0 and <= MaxAddressBytes, "the address of a recipient is wrong");
-        Require(envelope.Sender.Length <= MaxPathBytes && envelope.Recipient.Length <= MaxPathBytes, "the path of an actor is too long");
+        Require(length is > 0 and <= MaxAddressBytes, "invalid recipient address");
+        Require(envelope.Sender.Length <= MaxPathBytes && envelope.Recipient.Length <= MaxPathBytes, "actor path is too long");
         if (_gateway.Length == 0) _gateway = [.. envelope.Recipient[..length], .. Encoding.UTF8.GetBytes(GatewayPath)];
         var path = Encoding.UTF8.GetString(envelope.Recipient[length..]).TrimEnd('/');
         if (envelope.Payload.Serializer != SelectionSerializer) return AdmitMessage(path, envelope.Payload, envelope.Sender);

@@ -23,7 +23,7 @@ internal sealed class GatewayTransport : Transport
     public override bool IsResponsibleFor(Address remote) => true;
 
     public override Task<AssociationHandle> Associate(Address remoteAddress) =>
-        Task.FromException<AssociationHandle>(new InvalidAssociationException("The peer's connection has ended."));
+        Task.FromException<AssociationHandle>(new InvalidAssociationException("The connection to the peer is closed."));
 
     public override Task<bool> Shutdown() => Task.FromResult(true);
 }

@@ -67,7 +67,8 @@ internal sealed class PeerConnection : AssociationHandle, IPeerLink, IDisposable
         _memory = memory;
         _status = status;
         _loginLimit = time.CreateTimer(
-            _ => Close(new LoginException($"no handshake of Akka.Remote, or no Login, within {loginTimeout.TotalSeconds:0.#} s")), null,
+            _ => Close(new LoginException(
+                $"the Akka.Remote handshake or Login was not received within {loginTimeout.TotalSeconds:0.#} s")), null,
             loginTimeout, Timeout.InfiniteTimeSpan);
     }
 
@@ -149,7 +150,7 @@ internal sealed class PeerConnection : AssociationHandle, IPeerLink, IDisposable
     }
 
     /// <summary>Akka calls this method, for example when the peer's heartbeats have stopped.</summary>
-    [Obsolete("Akka.Remote has marked this method so, but each transport must still have it.")]
+    [Obsolete("Akka.Remote marks this method as obsolete, but every transport must still implement it.")]
     public override void Disassociate() => Close(null);
 
     public void Dispose()
@@ -185,9 +186,10 @@ internal sealed class PeerConnection : AssociationHandle, IPeerLink, IDisposable
         var length = BinaryPrimitives.ReadInt32LittleEndian(size);
         if (length is <= 0 or > Frames.MaxBytes || (_akka is null && length > Frames.MinBytes))
         {
-            if (_akka is not null) throw new WireException($"a frame has {length} bytes, and the limit is {Frames.MaxBytes}");
+            if (_akka is not null) throw new WireException($"frame size {length} exceeds the limit of {Frames.MaxBytes} bytes");
             await StrayKafkaClient.AnswerAsync(input, _stream, size, _closed.Token).ConfigureAwait(false);
-            throw new WireException("it is no Akka.Remote with the listener's setting for TLS. Kafka clients need another listener");
+            throw new WireException("the client is not using Akka.Remote, or its TLS setting does not match the listener's. Kafka clients "
+                + "must use a Kafka listener");
         }
         if (length > Frames.DefaultBytes) await RequireLoginAsync(length).ConfigureAwait(false);
         var account = length > ReadBytes ? await ReserveFrameAsync(length).ConfigureAwait(false) : null;
@@ -228,7 +230,8 @@ internal sealed class PeerConnection : AssociationHandle, IPeerLink, IDisposable
     private async ValueTask RequireLoginAsync(int length)
     {
         while (!_isLoggedIn && Volatile.Read(ref _cost) > 0) await _changed.WaitAsync(_closed.Token).ConfigureAwait(false);
-        if (!_isLoggedIn) throw new LoginException($"a frame has {length} bytes, and the limit before a Login is {Frames.DefaultBytes}");
+        if (!_isLoggedIn) throw new LoginException(
+            $"frame size {length} exceeds the limit of {Frames.DefaultBytes} bytes that applies before Login");
     }
 
     private void Pass(Admission admission)
@@ -264,7 +267,7 @@ internal sealed class PeerConnection : AssociationHandle, IPeerLink, IDisposable
     private void Send(byte[] frame)
     {
         _status?.CountSent(frame.Length);
-        if (!_output.Add(frame)) Close(new IOException("it does not read its messages"));
+        if (!_output.Add(frame)) Close(new IOException("the client is not reading its messages"));
     }
 
     private async Task SendAsync()

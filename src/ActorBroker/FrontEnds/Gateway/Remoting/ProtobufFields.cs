@@ -29,7 +29,7 @@ internal ref struct ProtobufFields(ReadOnlySpan<byte> message)
     /// <exception cref="WireException">The message has a field that the caller has not read.</exception>
     public readonly void End()
     {
-        if (!_rest.IsEmpty) throw new WireException("a frame has an unexpected field");
+        if (!_rest.IsEmpty) throw new WireException("a frame contains an unexpected field");
     }
 
     private readonly bool IsNext(int field, int type) => !_rest.IsEmpty && _rest[0] == ((field << 3) | type);
@@ -49,12 +49,12 @@ internal ref struct ProtobufFields(ReadOnlySpan<byte> message)
             if (shift < 32) value |= (next & 0x7F) << shift; // A negative number has 64 bits.
             if (next < 0x80) return value;
         }
-        throw new WireException("a frame has a number that is too large");
+        throw new WireException("a frame contains a number that is too large");
     }
 
     private ReadOnlySpan<byte> Take(int count)
     {
-        if ((uint)count > _rest.Length) throw new WireException("a frame ends within a field");
+        if ((uint)count > _rest.Length) throw new WireException("a frame ends in the middle of a field");
         var taken = _rest[..count];
         _rest = _rest[count..];
         return taken;

@@ -16,7 +16,8 @@ internal static class Leaders
             .ConfigureAwait(false);
         metadata.RequireTopic(partition.Topic);
         if (metadata.Partition(partition) is null)
-            throw new KafkaException(ErrorCode.UnknownTopicOrPartition, $"{partition.Topic} has no partition {partition.Partition}");
+            throw new KafkaException(ErrorCode.UnknownTopicOrPartition,
+                $"Topic '{partition.Topic}' has no partition {partition.Partition}");
     }
 
     /// <summary>Retries a request with new metadata until it succeeds, fails permanently, or times out.</summary>
@@ -32,7 +33,8 @@ internal static class Leaders
             var metadata = attempts++ == 0 ? client.Metadata : await client.RefreshAsync([partition.Topic], token).ConfigureAwait(false);
             if (metadata.Topic(partition.Topic)
                 is { ErrorCode: ErrorCode.UnknownTopicOrPartition or ErrorCode.TopicAuthorizationFailed } gone)
-                throw Failures.Of((Messages.GatewayError)gone.ErrorCode, $"{partition.Topic} was deleted, or may no longer be used.");
+                throw Failures.Of((Messages.GatewayError)gone.ErrorCode,
+                    $"Topic '{partition.Topic}' was deleted or is no longer accessible.");
             if (metadata.LeaderOf(partition) is not { IsNone: false } leader) throw new KafkaException(ErrorCode.LeaderNotAvailable);
             return await send(await client.BrokerAsync(leader, purpose, token).ConfigureAwait(false), token).ConfigureAwait(false);
         }, cancellation).ConfigureAwait(false);

@@ -32,9 +32,10 @@ internal sealed class PeerFetcher(Func<KafkaClient> clients, Func<ReaderSlots.Sl
     {
         Failures.Require(
             request is { Offset: >= Fetch.Earliest, MaxRecords: > 0, MaxWait.Ticks: >= 0 } && request.MaxWait <= MaxWait,
-            "A Fetch needs an offset, MaxRecords from 1 on, and a MaxWait of at most a minute.");
+            "Fetch requires an offset, a positive MaxRecords, and a MaxWait of at most one minute.");
         if (_idle.IsEmpty && _all.Count == MaxFetches)
-            throw Failures.Of(GatewayError.TooManyRequests, $"A connection has at most {MaxFetches} fetches at a time.", isRetriable: true);
+            throw Failures.Of(GatewayError.TooManyRequests,
+                $"A connection can have at most {MaxFetches} concurrent fetches.", isRetriable: true);
         using var slot = takeSlot();
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation, slot.Revoked);
         if (!_idle.TryPop(out var client)) _all[client = clients()] = true;

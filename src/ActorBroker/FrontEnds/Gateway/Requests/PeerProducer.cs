@@ -37,17 +37,19 @@ internal sealed class PeerProducer(KafkaClient client, ProduceOutcomes outcomes,
 
     public Task<Produced> ProduceAsync(Produce request)
     {
-        Failures.Require(request.Records.Count is > 0 and <= Produce.MaxRecords, $"A request has 1 to {Produce.MaxRecords} records.");
+        Failures.Require(request.Records.Count is > 0 and <= Produce.MaxRecords,
+            $"A request must contain 1 to {Produce.MaxRecords} records.");
         if (request.Records.Sum(record => record.Headers.Count) > MaxHeaders)
-            throw Failures.Of(GatewayError.InvalidRequest, $"A request has at most {MaxHeaders} headers.");
-        Failures.Require(request.Partition is null or >= 0, "A partition is not negative.");
-        Failures.Require(request.Id != Guid.Empty, "Each request needs an id of its own.");
-        Failures.Require(request.Records.All(record => !(record.Timestamp < DateTimeOffset.UnixEpoch)), "A timestamp is before 1970.");
+            throw Failures.Of(GatewayError.InvalidRequest, $"A request can contain at most {MaxHeaders} headers.");
+        Failures.Require(request.Partition is null or >= 0, "The partition must not be negative.");
+        Failures.Require(request.Id != Guid.Empty, "Each request must have a unique ID.");
+        Failures.Require(request.Records.All(record => !(record.Timestamp < DateTimeOffset.UnixEpoch)),
+            "Timestamps must not be earlier than 1970.");
         if (request.Sequence is { } sequence)
         {
             Failures.Require(
                 request.Partition is not null && sequence is { ProducerId: >= 0, First: >= 0 },
-                "A request with a Sequence needs a Partition, the id of InitProducer, and a number from 0 on.");
+                "A request with a Sequence requires a Partition, the producer ID from InitProducer, and a non-negative sequence number.");
             var lane = (uint)(request.Topic.GetHashCode(StringComparison.Ordinal) + request.Partition!.Value) % Lanes;
             var appended = AppendAsync(lane, request, sequence);
             _sequenced[lane] = appended;
@@ -100,7 +102,8 @@ internal sealed class PeerProducer(KafkaClient client, ProduceOutcomes outcomes,
     }
 
     private static Exception Lasting(Exception failure) => Failures.From(failure) is { IsRetriable: true } known
-        ? Failures.Of(known.Error, $"{known.Message} The records may be stored, so a repetition of this request gets this answer again.")
+        ? Failures.Of(known.Error,
+            $"{known.Message} The records may have been stored, so retrying this request will return the same response.")
         : failure;
 
     private ValueTask<Client.Delivery> Send(Produce request, NewRecord record)
@@ -121,12 +124,13 @@ internal sealed class PeerProducer(KafkaClient client, ProduceOutcomes outcomes,
         var waiting = client.Options.Time.GetTimestamp();
         await _sequenced[lane].ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // The earlier request has received its own failure.
         if (client.Options.Time.GetElapsedTime(waiting) > client.Options.RetryTimeout)
-            throw new TimeoutException("Earlier requests of this connection have taken too long.");
+            throw new TimeoutException("Timed out waiting for earlier requests on this connection.");
         var (partition, hash, last) = (new TopicPartition(request.Topic, request.Partition!.Value), HashOf(request), _stored[lane]);
         // The partition compares only the numbers, so it would acknowledge these records without storing them.
         if (last.Sequence == sequence && last.Partition == partition && last.Hash != hash)
             throw Failures.Of(
-                GatewayError.OutOfOrderSequenceNumber, "Other records were stored with this Sequence. Add their number to its First.");
+                GatewayError.OutOfOrderSequenceNumber,
+                "Different records were already stored with this Sequence. Advance First by the number of those records.");
         var produce = new ProduceRequest
         {
             Acks = -1,

@@ -38,7 +38,8 @@ internal sealed class PeerRequests : IAsyncDisposable
     {
         // Kafka's protocol allows no longer text, and a broker would close the connection.
         Failures.Require(
-            request.Configs.All(config => Math.Max(SizeOf(config.Key), SizeOf(config.Value)) <= short.MaxValue), "A config is too long.");
+            request.Configs.All(config => Math.Max(SizeOf(config.Key), SizeOf(config.Value)) <= short.MaxValue),
+            "A config entry is too long.");
         var topic = new CreateTopicsRequest.Topic
         {
             Name = request.Topic,

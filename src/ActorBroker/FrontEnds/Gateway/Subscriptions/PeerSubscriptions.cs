@@ -39,7 +39,8 @@ internal sealed class PeerSubscriptions(
     {
         var known = _open.Values.FirstOrDefault(each => each.Subscriber.Actor.Equals(subscriber.Actor)
             && each.Request.Topic == request.Topic && each.Request.Group == request.Group);
-        Failures.Require(known is null || known.Request.GetType() == request.GetType(), "The group is of the other kind.");
+        Failures.Require(known is null || known.Request.GetType() == request.GetType(),
+            "The group already exists with a different group type.");
         var subscription = known ?? Open(request, subscriber);
         if (_starting.TryGetValue(subscription.Id, out var starting)) await starting.Task.ConfigureAwait(false);
         return known is null ? null : new(request.Id, subscription.Id);
@@ -101,18 +102,20 @@ internal sealed class PeerSubscriptions(
 
     private Subscription Open(SubscribeRequest request, PeerRef subscriber)
     {
-        Failures.Require(PeerPaths.IsLasting(subscriber.Actor), "Send this request by Tell, with the subscribing actor as its sender.");
-        Failures.Require(request.Group.Length is > 0 and <= MaxGroupLength, $"The name of a group has 1 to {MaxGroupLength} characters.");
-        Failures.Require(request.Credit is > 0 and <= SubscribeRequest.MaxCredit, $"Credit is 1 to {SubscribeRequest.MaxCredit}.");
+        Failures.Require(PeerPaths.IsLasting(subscriber.Actor), "Send this request using Tell, with the subscribing actor as its sender.");
+        Failures.Require(request.Group.Length is > 0 and <= MaxGroupLength,
+            $"The group name must be 1 to {MaxGroupLength} characters long.");
+        Failures.Require(request.Credit is > 0 and <= SubscribeRequest.MaxCredit,
+            $"Credit must be between 1 and {SubscribeRequest.MaxCredit}.");
         Failures.Require(
             request.ConfirmTimeout >= MinConfirmTimeout && request.ConfirmTimeout <= MaxConfirmTimeout,
-            "ConfirmTimeout is 100 ms to an hour.");
+            "ConfirmTimeout must be between 100 ms and one hour.");
         Failures.Require(
             request is not Subscribe plain || (Enum.IsDefined(plain.Assignor) && Enum.IsDefined(plain.StartAt)),
-            "This release knows no such Assignor or StartAt.");
+            "This release does not support the specified Assignor or StartAt value.");
         if (_open.Count + _closing.Count >= MaxSubscriptions)
             throw Failures.Of(
-                GatewayError.TooManyRequests, $"A connection has at most {MaxSubscriptions} subscriptions.", isRetriable: true);
+                GatewayError.TooManyRequests, $"A connection can have at most {MaxSubscriptions} subscriptions.", isRetriable: true);
         if (_drained is not null) throw Failures.Of(GatewayError.NetworkException, "The broker is stopping.", isRetriable: true);
         var slot = takeSlot();
         var subscription = new Subscription(NewId(), _numbers++, request, subscriber, SourceFor(request, slot), slot, time, After);
@@ -151,7 +154,7 @@ internal sealed class PeerSubscriptions(
     private Subscription Find(Guid id) => _open.GetValueOrDefault(id) ?? throw Unknown();
 
     private static GatewayException Unknown() =>
-        Failures.Of(GatewayError.UnknownSubscription, "The subscription has ended. Its unconfirmed records are delivered again.");
+        Failures.Of(GatewayError.UnknownSubscription, "The subscription has ended. Its unconfirmed records will be redelivered.");
 
     private void After(Subscription subscription, Task task, Action next) => task.ContinueWith(
         done => inActor(() => Run(subscription, () =>

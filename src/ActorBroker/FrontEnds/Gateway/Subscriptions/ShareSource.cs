@@ -72,7 +72,7 @@ internal sealed class ShareSource(KafkaClient client, SubscribeRequest request) 
         if (Interlocked.Exchange(ref _refusal, null) is not { } refusal) return;
         // The failure is not retriable, because a retry of the commit would succeed without storing these answers.
         throw Failures.From(refusal) is { } known
-            ? Failures.Of(known.Error, $"{known.Message} The group delivers records again.")
+            ? Failures.Of(known.Error, $"{known.Message} The group will redeliver the records.")
             : refusal;
     }
 

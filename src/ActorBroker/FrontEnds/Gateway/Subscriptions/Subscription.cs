@@ -65,7 +65,7 @@ internal sealed class Subscription(
     /// <exception cref="GatewayException">The subscriber has received no such delivery, or its group has no such outcome.</exception>
     public void Confirm(Confirm confirm)
     {
-        Failures.Require(confirm.Number >= 0 && confirm.Number < _window.Next, "The subscription has had no delivery with this number.");
+        Failures.Require(confirm.Number >= 0 && confirm.Number < _window.Next, "Unknown delivery number for this subscription.");
         Failures.Require(
             confirm.Outcome == Outcome.Accept || (request is SubscribeShared && Enum.IsDefined(confirm.Outcome)),
             "Only a share group can release or reject a record.");
@@ -101,8 +101,8 @@ internal sealed class Subscription(
         if (!IsStarted) return;
         source.Tick();
         if (_window.Oldest < _window.Next && time.GetElapsedTime(_oldestSince) > request.ConfirmTimeout)
-            throw Silent($"confirmed the delivery {_window.Oldest}");
-        if (_silentSince is { } since && time.GetElapsedTime(since) > request.ConfirmTimeout) throw Silent("handled any message");
+            throw Silent($"confirmed delivery {_window.Oldest}");
+        if (_silentSince is { } since && time.GetElapsedTime(since) > request.ConfirmTimeout) throw Silent("handled any messages");
         if (_silentSince is not null) return;
         _silentSince = time.GetTimestamp();
         subscriber.Tell(new Identify(number));

@@ -106,11 +106,11 @@ internal sealed partial class VoterStore : IDisposable
             if (_log.LogStartOffset > (snapshot?.End ?? Offset.Zero)) throw Damaged(SnapshotFile);
             if (_log.LogEndOffset < _mark.End)
                 throw new InvalidDataException(
-                    $"The log in {_folder} ends at offset {_log.LogEndOffset}, and was flushed up to {_mark.End}: entries are lost.");
+                    $"The log in {_folder} ends at offset {_log.LogEndOffset}, but was flushed up to {_mark.End}: entries have been lost.");
             var entries = ReadEntries();
             // A voter stores its vote before it accepts entries or a snapshot of that epoch.
             if (snapshot?.LastEpoch > meta.VotedEpoch || entries.Any(entry => entry.Epoch > meta.VotedEpoch))
-                throw new InvalidDataException($"{Path.Combine(_folder, StateFile)} is older than the log, so votes are lost.");
+                throw new InvalidDataException($"{Path.Combine(_folder, StateFile)} is older than the log, so votes have been lost.");
             return new StoredVoter(meta, snapshot, _log.LogStartOffset, entries);
         }
         catch (WireException e)
@@ -217,7 +217,7 @@ internal sealed partial class VoterStore : IDisposable
     private void Write(VoterEffect.Write write)
     {
         if (_log.LogEndOffset != write.Start)
-            throw new InvalidOperationException($"Entries from offset {write.Start} on after those up to {_log.LogEndOffset}.");
+            throw new InvalidOperationException($"Can't append entries at offset {write.Start}; the log ends at {_log.LogEndOffset}.");
         foreach (var entry in write.Entries)
         {
             var batch = Batch(entry.Write, _nowMs());
@@ -281,5 +281,5 @@ internal sealed partial class VoterStore : IDisposable
 
     private byte[] Content(ReadOnlySpan<byte> batch, string what) => Content(batch) ?? throw Damaged(what);
 
-    private InvalidDataException Damaged(string what) => new($"{Path.Combine(_folder, what)} is damaged or missing.");
+    private InvalidDataException Damaged(string what) => new($"{Path.Combine(_folder, what)} is corrupt or missing.");
 }

@@ -41,7 +41,7 @@ internal sealed class VotersFile : ReceiveActor
         try
         {
             if (!files.FileExists(path)) return RecordedVoters.None;
-            var bytes = VoterStore.Content(WholeFile.Read(files, path)) ?? throw new WireException($"{path} is damaged.");
+            var bytes = VoterStore.Content(WholeFile.Read(files, path)) ?? throw new WireException($"{path} is corrupt.");
             var wire = new WireReader(bytes.AsSpan());
             return RecordedVoters.Read(ref wire);
         }

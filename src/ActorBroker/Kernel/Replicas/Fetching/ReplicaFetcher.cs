@@ -212,9 +212,9 @@ internal sealed class ReplicaFetcher : UntypedActor, IWithTimers
                 return;
             }
             On(new IOException(response.ErrorCode is ErrorCode.ClusterAuthorizationFailed
-                ? "By the ACLs this broker's user may not replicate. It must be one of super.users there, "
-                    + "or have ClusterAction for the cluster"
-                : $"Broker {_leader} refused the request: {response.ErrorCode}"));
+                ? "This broker's user is not authorized to replicate. Add it to super.users on the leader, or grant it ClusterAction on "
+                    + "the cluster"
+                : $"Broker {_leader} rejected the request: {response.ErrorCode}"));
             return;
         }
         _environment.Leaders.Fetches(_leader);

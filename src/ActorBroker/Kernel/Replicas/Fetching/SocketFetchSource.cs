@@ -99,7 +99,7 @@ internal sealed class SocketFetchSource(BrokerEndpoint broker, FetchOptions opti
         {
             _socket?.Dispose(); // The response may still arrive, and must not be mistaken for the next response.
             _socket = null;
-            var why = either.IsCancellationRequested ? "no response in time" : e.Message;
+            var why = either.IsCancellationRequested ? "the request timed out" : e.Message;
             throw new IOException($"Broker at {broker.Host}:{broker.Port}: {why}", e);
         }
     }
@@ -127,7 +127,7 @@ internal sealed class SocketFetchSource(BrokerEndpoint broker, FetchOptions opti
         var size = new byte[sizeof(int)];
         await ReceiveExactlyAsync(socket, size).ConfigureAwait(false);
         var frame = new byte[BinaryPrimitives.ReadInt32BigEndian(size) is > 0 and <= MaxLoginBytes and var length
-            ? length : throw new IOException("the response to a login is not valid")];
+            ? length : throw new IOException("invalid authentication response")];
         await ReceiveExactlyAsync(socket, frame).ConfigureAwait(false);
         var wire = new WireReader((ReadOnlyMemory<byte>)frame);
         ResponseHeader.Read(ref wire, TRequest.Key, version);
@@ -152,7 +152,7 @@ internal sealed class SocketFetchSource(BrokerEndpoint broker, FetchOptions opti
         await ReceiveExactlyAsync(socket, size).ConfigureAwait(false);
         var length = BinaryPrimitives.ReadInt32BigEndian(size);
         if (length < sizeof(int) || length > options.MaxFrameBytes)
-            throw new IOException($"a response of {length} bytes is not valid");
+            throw new IOException($"invalid response size of {length} bytes");
         var bytes = _buffers.Rent(length);
         var isKept = false;
         try
@@ -173,7 +173,8 @@ internal sealed class SocketFetchSource(BrokerEndpoint broker, FetchOptions opti
     {
         var wire = new WireReader(frame);
         var correlationId = ResponseHeader.Read(ref wire, ApiKey.Fetch, Version);
-        if (correlationId != _correlationId) throw new WireException($"Response {correlationId} to request {_correlationId}.");
+        if (correlationId != _correlationId) throw new WireException(
+            $"Response correlation ID {correlationId} does not match request {_correlationId}.");
         return FetchResponse.Read(ref wire, Version);
     }
 

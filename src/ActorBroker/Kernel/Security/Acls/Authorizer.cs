@@ -13,7 +13,7 @@ internal sealed class Authorizer
 {
     /// <summary>The answer to requests about ACLs if the broker has no authorizer.</summary>
     public static readonly Verdict None = new(
-        ErrorCode.SecurityDisabled, "This broker has no ACLs. They need authorizer.class.name in its configuration.");
+        ErrorCode.SecurityDisabled, "ACLs are not enabled on this broker. Set authorizer.class.name to enable them.");
 
     private readonly AclPolicy _policy;
     private readonly MetadataCache _metadata;

@@ -30,7 +30,7 @@ internal sealed record Need(Right Right, Refused Refused)
     public ErrorCode Error => ErrorOf(Type);
 
     /// <summary>The text for responses that have a message. It does not reveal whether the resource exists.</summary>
-    public string Message => $"The client lacks the permission {Operation} for this {Type}.";
+    public string Message => $"The client does not have {Operation} permission on this {Type}.";
 
     public static ErrorCode ErrorOf(AclResourceType type) => type switch
     {

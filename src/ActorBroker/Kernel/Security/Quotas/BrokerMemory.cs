@@ -27,10 +27,10 @@ internal static class BrokerMemory
             "actorbroker_memory_used_bytes", Each(pool => pool.UsedBytes), description: "Reserved bytes of the memory budget, by pool");
         meter.CreateObservableGauge(
             "actorbroker_memory_limit_bytes", Each(pool => pool.MaxBytes),
-            description: "Size of each pool of the memory budget. One user gets at most half");
+            description: "Size of each pool in the memory budget. A single user can use at most half");
         meter.CreateObservableCounter(
             "actorbroker_memory_limit_reached_total", Each(pool => pool.LimitsReached),
-            description: "Times that a client was delayed or rejected because its user's share of a pool was full");
+            description: "Number of times a client was delayed or rejected because its user's share of a pool was full");
 
         Func<IEnumerable<Measurement<long>>> Each(Func<MemoryPool, long> value) => () =>
             budget.Pools.Select(pool => new Measurement<long>(value(pool), new KeyValuePair<string, object?>("pool", NameOf(pool))));

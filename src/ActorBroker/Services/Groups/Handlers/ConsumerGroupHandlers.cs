@@ -60,12 +60,12 @@ internal sealed class ConsumerGroupHeartbeatHandler(GroupGateway groups, Func<Gu
             return "MemberId must not be empty.";
         return request.MemberEpoch switch
         {
-            < -2 => $"{request.MemberEpoch} is not a member epoch.",
-            -2 when request.InstanceId is null => "Only a member with an InstanceId can leave for a while.",
-            0 when request.RebalanceTimeoutMs < 0 => "A member that joins must send RebalanceTimeoutMs.",
-            0 when request.TopicPartitions is not { Length: 0 } => "A member that joins must have no TopicPartitions.",
+            < -2 => $"Invalid member epoch {request.MemberEpoch}.",
+            -2 when request.InstanceId is null => "Only a member with an InstanceId can leave temporarily.",
+            0 when request.RebalanceTimeoutMs < 0 => "RebalanceTimeoutMs is required when joining a group.",
+            0 when request.TopicPartitions is not { Length: 0 } => "TopicPartitions must be empty when joining a group.",
             0 when request is { SubscribedTopicNames: null, SubscribedTopicRegex: null } =>
-                "A member that joins must subscribe to topics.",
+                "A topic subscription is required when joining a group.",
             _ => null,
         };
     }
@@ -90,7 +90,7 @@ internal sealed class ConsumerGroupDescribeHandler(GroupGateway groups)
     protected override async ValueTask<ConsumerGroupDescribeResponse> HandleAsync(
         ConsumerGroupDescribeRequest request, RequestContext context) =>
         new(await groups.DescribeAsync(
-            request.GroupIds, request.IncludeAuthorizedOperations, "group with the consumer protocol",
+            request.GroupIds, request.IncludeAuthorizedOperations, "consumer-protocol group",
             static group => group.DescribeConsumers(), MemberOf, context.Closed).ConfigureAwait(false));
 
     private ConsumerGroupDescribeResponse.Member MemberOf(ConsumerDescription member) => new()

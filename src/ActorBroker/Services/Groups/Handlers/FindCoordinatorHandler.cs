@@ -40,7 +40,7 @@ internal sealed class FindCoordinatorHandler(MetadataCache metadata, InternalTop
         if (topic is null)
             return All(request, key => FindCoordinatorResponse.Coordinator.None(
                 key, ErrorCode.InvalidRequest,
-                "Only brokers use the coordinators of share partitions. A share group has a coordinator as any group."));
+                "Share partition coordinators are internal to the brokers. Use the group coordinator for a share group."));
         await internalTopics.EnsureAsync(topic).ConfigureAwait(false);
         var image = metadata.Shown;
         return All(request, key => Find(topic, key, image, metadata.Lease, context.Client));

@@ -23,7 +23,7 @@ internal static class GroupDescriptions
             var (error, group) = await groups.ReadAsync(ids[i], found => found is null ? null : describe(found), closed)
                 .ConfigureAwait(false);
             answers[i] = group is null && error is not ErrorCode.None ? Failed<TMember>(ids[i], error, null)
-                : group is null ? Failed<TMember>(ids[i], ErrorCode.GroupIdNotFound, $"There is no {kind} {ids[i]}.")
+                : group is null ? Failed<TMember>(ids[i], ErrorCode.GroupIdNotFound, $"No {kind} named '{ids[i]}' exists.")
                 : new()
                 {
                     GroupId = group.Group,
@@ -48,7 +48,8 @@ internal static class GroupDescriptions
         Array.ConvertAll(groups, group => group.Members.SelectMany(topics).All(topic => access.May(Right.DescribeTopic, topic))
             ? group with { AuthorizedOperations = access.Among(group.AuthorizedOperations, AclResourceType.Group, group.GroupId) }
             : Failed<TMember>(
-                group.GroupId, ErrorCode.TopicAuthorizationFailed, "The client lacks the permission Describe for a topic of this group."));
+                group.GroupId, ErrorCode.TopicAuthorizationFailed,
+                "The client does not have Describe permission on one of this group's topics."));
 
     private static DescribedGroup<TMember> Failed<TMember>(string group, ErrorCode error, string? message) =>
         new() { GroupId = group, ErrorCode = error, ErrorMessage = message };

@@ -56,7 +56,7 @@ internal sealed class OffsetCommitHandler(GroupGateway groups) : ApiHandler<Offs
     {
         if (context.ChangedGroup == group) return;
         context.ChangedGroup = group;
-        AuditLog.Changed(context, $"change of offsets of group {group}", error);
+        AuditLog.Changed(context, $"change of offsets for group {group}", error);
     }
 
     private static TimeSpan? RetentionOf(OffsetCommitRequest request) => request.RetentionTimeMs switch
@@ -218,7 +218,7 @@ internal sealed class OffsetDeleteHandler(GroupGateway groups) : ApiHandler<Offs
             request.GroupId,
             ticket => new GroupInput.DeleteOffsets(ticket, [.. partitions]),
             context.Closed).ConfigureAwait(false);
-        AuditLog.Changed(context, $"deletion of offsets of group {request.GroupId}", reply.Error);
+        AuditLog.Changed(context, $"deletion of offsets for group {request.GroupId}", reply.Error);
         if (reply is not GroupReply.OffsetsDeleted { Error: ErrorCode.None } deleted) return new(reply.Error, []);
 
         var results = deleted.Results.GetEnumerator();

@@ -22,7 +22,7 @@ internal sealed class DescribePositionsHandler(PositionStore store) : ApiHandler
             Positions = Array.ConvertAll(response.Positions, position =>
                 position.Problem is null || access.May(Right.DescribeTopicConfigs, position.Topic)
                     ? position
-                    : position with { Problem = "the cause is hidden without the DescribeConfigs permission" }),
+                    : position with { Problem = "viewing the cause requires the DescribeConfigs permission" }),
         });
 
     protected override async ValueTask<DescribePositionsResponse> HandleAsync(DescribePositionsRequest request, RequestContext context)
@@ -49,7 +49,7 @@ internal sealed class ResetPositionHandler(BrokerId self, PositionStore store, L
             return new(
                 ErrorCode.InvalidRequest, "Only an exchange or a sink can be reset. Purge a queue, or alter a share group's offsets.");
         if (image.Topic(request.Topic) is not { } topic || image.Partition(name) is not { } partition)
-            return new(ErrorCode.UnknownTopicOrPartition, $"Partition {name} does not exist.");
+            return new(ErrorCode.UnknownTopicOrPartition, $"Partition '{name}' does not exist.");
         var wanted = request.Kind is OwnerKind.Exchange ? image.Exchange(request.Owner)?.DisplayName() : request.Owner;
         var owner = PositionOwners.Of(image, topic).FirstOrDefault(each => each.Key.Kind == request.Kind && each.Name == wanted);
         if (owner is null)
@@ -57,7 +57,7 @@ internal sealed class ResetPositionHandler(BrokerId self, PositionStore store, L
         if (partition.Leader != self || !replicas.Lease.IsHeld || !replicas.TryFind(topic.Id, request.Partition, out var log))
             return new(ErrorCode.NotLeaderOrFollower, null);
         if (request.Offset < log.LogStart || request.Offset > log.HighWatermark || request.Offset.IsNone)
-            return new(ErrorCode.OffsetOutOfRange, $"The offset must be from {log.LogStart} to {log.HighWatermark} in {name}.");
+            return new(ErrorCode.OffsetOutOfRange, $"The offset must be between {log.LogStart} and {log.HighWatermark} for {name}.");
         var key = owner.Key with { Partition = request.Partition };
         var error = await store.ResetAsync(key, request.Offset, partition.LeaderEpoch).ConfigureAwait(false);
         AuditLog.Changed(context, $"position of {PositionOwners.Describe(image, key)} in {name} to {request.Offset}", error);

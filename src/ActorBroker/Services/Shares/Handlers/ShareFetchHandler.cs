@@ -39,7 +39,7 @@ internal sealed class ShareFetchHandler(
     {
         if (request.ShareSessionEpoch == 0
             && request.Topics.Any(topic => topic.Partitions.Any(each => each.AcknowledgementBatches.Length > 0)))
-            return new() { ErrorCode = ErrorCode.InvalidRequest, ErrorMessage = "The first fetch of a session can't acknowledge records." };
+            return new() { ErrorCode = ErrorCode.InvalidRequest, ErrorMessage = "The first fetch in a session can't acknowledge records." };
         if (request is { IsRenewAck: true } and not { MaxWaitMs: 0, MinBytes: 0, MaxBytes: 0, MaxRecords: 0 })
             return new() { ErrorCode = ErrorCode.InvalidRequest, ErrorMessage = "A request that renews locks can't fetch records." };
         var error = sessions.Begin(request.GroupId, request.MemberId, request.ShareSessionEpoch, context, out var session);

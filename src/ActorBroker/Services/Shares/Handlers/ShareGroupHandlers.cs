@@ -63,8 +63,8 @@ internal sealed class ShareGroupHeartbeatHandler(
         request.GroupId.Length == 0 ? "GroupId must not be empty."
         : request.MemberId.Length == 0 ? "MemberId must not be empty."
         : request.RackId is "" ? "RackId must not be empty."
-        : request.MemberEpoch < -1 ? $"{request.MemberEpoch} is not a member epoch."
-        : request is { MemberEpoch: 0, SubscribedTopicNames: null or [] } ? "A member that joins must subscribe to topics."
+        : request.MemberEpoch < -1 ? $"Invalid member epoch {request.MemberEpoch}."
+        : request is { MemberEpoch: 0, SubscribedTopicNames: null or [] } ? "A topic subscription is required when joining a group."
         : null;
 }
 

@@ -173,7 +173,7 @@ internal sealed class AlterShareGroupOffsetsHandler(ShareOffsets offsets, Intern
                         each => new NewStart(image.Topic(each.TopicName)!.Id, each.partition.PartitionIndex, each.partition.StartOffset)),
             ]).ConfigureAwait(false);
         }
-        AuditLog.Changed(context, $"offsets of share group {request.GroupId}", error);
+        AuditLog.Changed(context, $"change of offsets for share group {request.GroupId}", error);
         return new(error, null, error is not ErrorCode.None
             ? []
             : Array.ConvertAll(request.Topics, topic => new AlterShareGroupOffsetsResponse.Topic(
@@ -216,7 +216,7 @@ internal sealed class DeleteShareGroupOffsetsHandler(ShareOffsets offsets)
                 .. listed.Positions.Where(state => topics.Contains(state.Topic))
                     .Select(state => new NewStart(state.Topic, state.Partition, Offset.None)),
             ]).ConfigureAwait(false);
-        AuditLog.Changed(context, $"deletion of offsets of share group {request.GroupId}", error);
+        AuditLog.Changed(context, $"deletion of offsets for share group {request.GroupId}", error);
         return new(error, null, error is not ErrorCode.None ? [] : Array.ConvertAll(request.Topics, topic =>
             image.Topic(topic.TopicName) is { } found
                 ? new DeleteShareGroupOffsetsResponse.Topic(topic.TopicName, found.Id, ErrorCode.None, null)

@@ -82,9 +82,9 @@ internal sealed class ProduceHandler(LocalReplicas replicas, LogAppender appende
         (part.TransactionalId, part.AddsPartition) = (produce.TransactionalId, request.Version >= FirstVersionThatAddsPartition);
         if (request.Version < FirstVersionWithZstd && LogAppender.CheckRight(rights, replica.Partition.Topic).IsNone
             && RecordBatchHeader.TryRead(batch.Span, out var header) && header.Attributes.Codec == CompressionCodec.Zstd)
-            part.Refused(ErrorCode.UnsupportedCompressionType, "zstd needs Produce version 7 or later");
+            part.Refused(ErrorCode.UnsupportedCompressionType, "zstd requires Produce version 7 or later");
         else if (TransactionalIds.IsForBroker(produce.TransactionalId))
-            part.Refused(ErrorCode.InvalidRequest, "The transactional id is reserved for the broker.");
+            part.Refused(ErrorCode.InvalidRequest, "The transactional ID is reserved for the broker.");
         else if (!TopicKinds.Of(replica.Rules.Kind).Allows(TopicOperation.Produce, asOwner)) part.Refused(WhyManaged(replica, rights));
         else appender.Append(part, replica, rights);
     }

@@ -74,7 +74,7 @@ internal sealed class IncrementalAlterConfigsHandler(IController controller, Bro
         // The audit entry is written before the change, because the change can switch off the audit log.
         AuditLog.Changed(
             context,
-            $"change of {string.Join(", ", resource.Configs.Select(c => c.Name))} of {resource.ResourceType} {resource.ResourceName}",
+            $"change of {string.Join(", ", resource.Configs.Select(c => c.Name))} on {resource.ResourceType} {resource.ResourceName}",
             verdict.Error);
         if (verdict.IsOk) loggers.Change(resource);
         return verdict;

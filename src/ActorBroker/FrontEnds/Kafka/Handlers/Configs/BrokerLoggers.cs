@@ -38,7 +38,8 @@ internal sealed class BrokerLoggers(BrokerId self, LoggerLevels levels)
 
     public Verdict Check(string broker) => broker == self.ToString()
         ? Verdict.Ok
-        : new Verdict(ErrorCode.InvalidRequest, $"This is broker {self}; it does not have the loggers of broker '{broker}'.");
+        : new Verdict(ErrorCode.InvalidRequest,
+            $"Broker {self} can't access the loggers of broker '{broker}'. Send the request to that broker.");
 
     public IEnumerable<DescribeConfigsResponse.Config> Describe() => levels.All.Select(logger => new DescribeConfigsResponse.Config
     {
@@ -73,12 +74,12 @@ internal sealed class BrokerLoggers(BrokerId self, LoggerLevels levels)
         {
             ConfigOperation.Set when LevelOf(edit.Value) is null => new Verdict(
                 ErrorCode.InvalidConfig,
-                $"Invalid level '{edit.Value}' for the logger {edit.Name}: allowed is one of {string.Join(", ", Names[..^1])}."),
+                $"Invalid level '{edit.Value}' for logger '{edit.Name}'. Expected one of {string.Join(", ", Names[..^1])}."),
             ConfigOperation.Delete when edit.Name == LoggerLevels.RootName =>
                 new Verdict(ErrorCode.InvalidRequest, "The root logger must have a level."),
             ConfigOperation.Set or ConfigOperation.Delete => Verdict.Ok,
             _ => new Verdict(
-                ErrorCode.InvalidRequest, $"The level of the logger {edit.Name} is not a list: it can only be set and deleted."),
+                ErrorCode.InvalidRequest, $"The level of logger '{edit.Name}' is not a list; it can only be set or deleted."),
         };
     }
 

@@ -15,7 +15,7 @@ internal sealed class DescribeConfigsHandler(MetadataCache metadata, BrokerOptio
     /// <summary>Every name is a valid group with the default configs, so the number of existing groups does not limit a response.</summary>
     private const int MaxGroups = 1000;
 
-    private static readonly Verdict TooManyGroups = new(ErrorCode.PolicyViolation, $"One request describes at most {MaxGroups} groups.");
+    private static readonly Verdict TooManyGroups = new(ErrorCode.PolicyViolation, $"A request can describe at most {MaxGroups} groups.");
 
     protected override Rule Rights => new Rule(none: new([])).Configs(
         AclOperation.DescribeConfigs, request => request.Resources, resource => new(resource.ResourceType, resource.ResourceName),
@@ -66,7 +66,8 @@ internal sealed class DescribeConfigsHandler(MetadataCache metadata, BrokerOptio
         return verdict.IsOk && resource.Type == ConfigResourceType.Broker && resource != ConfigResource.AllBrokers
             && resource != ConfigResource.Broker(options.Id)
             ? new Verdict(
-                ErrorCode.InvalidRequest, $"This is broker {options.Id}; ask broker {resource.Name} for its own configs.")
+                ErrorCode.InvalidRequest,
+                $"Broker {options.Id} can't describe the configs of broker {resource.Name}. Send the request to that broker.")
             : verdict;
     }
 

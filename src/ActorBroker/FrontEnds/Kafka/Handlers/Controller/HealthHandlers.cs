@@ -71,7 +71,7 @@ internal sealed class AcceptDataLossHandler(IController controller) : ApiHandler
     protected override async ValueTask<AcceptDataLossResponse> HandleAsync(AcceptDataLossRequest request, RequestContext context)
     {
         if (request.Partitions.Length > AcceptDataLossRequest.MaxPartitions)
-            return new(ErrorCode.InvalidRequest, $"A request may name at most {AcceptDataLossRequest.MaxPartitions} partitions.", []);
+            return new(ErrorCode.InvalidRequest, $"A request can specify at most {AcceptDataLossRequest.MaxPartitions} partitions.", []);
         if (request.Partitions.Select(p => TopicNames.Problem(p.Topic)).FirstOrDefault(problem => problem is not null) is { } invalid)
             return new(ErrorCode.InvalidTopicException, invalid, []);
         var command = new ControllerCommand.AcceptDataLoss([.. request.Partitions.Select(p => new TopicPartition(p.Topic, p.Index))]);

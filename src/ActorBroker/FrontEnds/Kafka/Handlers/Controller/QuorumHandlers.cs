@@ -112,7 +112,7 @@ internal sealed class VoterRequests(MetadataCache metadata, IController controll
     {
         var cluster = metadata.Current.ClusterId;
         var verdict = clusterId is not null && clusterId != cluster
-            ? new Verdict(ErrorCode.InconsistentClusterId, $"This is cluster {cluster}.")
+            ? new Verdict(ErrorCode.InconsistentClusterId, $"Cluster ID mismatch: this is cluster {cluster}.")
             : await RepeatAsync(command, ControllerRequests.TimeoutOf(timeoutMs), outcomeOf).ConfigureAwait(false);
         AuditLog.Changed(context, what, verdict.Error);
         return new RaftVoterResponse(verdict.Error, verdict.Message);

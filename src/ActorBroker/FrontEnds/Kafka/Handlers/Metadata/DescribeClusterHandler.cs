@@ -22,7 +22,7 @@ internal sealed class DescribeClusterHandler(MetadataCache metadata, BrokerOptio
                 ErrorCode = request.EndpointType == DescribeClusterRequest.Controllers
                     ? ErrorCode.MismatchedEndpointType
                     : ErrorCode.UnsupportedEndpointType,
-                ErrorMessage = "This is a broker; ask for endpoints of type 1.",
+                ErrorMessage = "This endpoint is a broker. Request endpoint type 1.",
                 EndpointType = request.EndpointType,
             });
         }

@@ -66,11 +66,10 @@ internal sealed class UpdateFeaturesHandler(IController controller) : ApiHandler
             if (!Array.Exists(others, f => f.Name == update.Feature && f.MaxVersionLevel == update.Level))
                 return new Verdict(
                     ErrorCode.InvalidUpdateVersion,
-                    $"Only {ApiVersionsResponse.MetadataVersion} can be changed, "
-                    + "and its levels are not those of Kafka's releases. The other "
-                    + $"features are always {string.Join(" and ", others.Select(f => $"{f.Name}={f.MaxVersionLevel}"))}.");
+                    $"Only {ApiVersionsResponse.MetadataVersion} can be changed, and its levels do not correspond to Kafka releases. The "
+                    + $"other features are always {string.Join(" and ", others.Select(f => $"{f.Name}={f.MaxVersionLevel}"))}.");
         return updates.DistinctBy(u => u.Feature).Count() == updates.Length
             ? Verdict.Ok
-            : new Verdict(ErrorCode.InvalidRequest, "The request names a feature twice.");
+            : new Verdict(ErrorCode.InvalidRequest, "Duplicate feature in the request.");
     }
 }

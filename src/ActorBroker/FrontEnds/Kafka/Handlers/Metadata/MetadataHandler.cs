@@ -56,7 +56,7 @@ internal sealed class MetadataHandler(MetadataCache metadata, IController contro
     protected override async ValueTask<MetadataResponse> HandleAsync(MetadataRequest request, RequestContext context)
     {
         if (!metadata.Lease.IsHeld)
-            throw new OperationCanceledException("the broker is cut off from the others, which have newer metadata");
+            throw new OperationCanceledException("the broker is isolated from the cluster and its metadata is stale");
         var image = metadata.Shown;
         var failed = ImmutableDictionary<string, ErrorCode>.Empty;
         if (request is { Topics: not null, AllowAutoTopicCreation: true } && BrokerConfigs.AutoCreateTopicsEnable.Of(options.Settings))

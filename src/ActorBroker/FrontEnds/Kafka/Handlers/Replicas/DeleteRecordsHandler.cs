@@ -42,7 +42,7 @@ internal sealed class DeleteRecordsHandler(LocalReplicas replicas) : ApiHandler<
             : await replicas.AskAsync(topic, requested.Index, new Replica.DeleteRecords(requested.Offset),
                 static error => new Replica.RecordsDeleted(error, Offset.None), request.TimeoutMs).ConfigureAwait(false);
         AuditLog.Changed(
-            context, $"deletion of records of {new TopicPartition(topic, requested.Index)} below {requested.Offset}", deleted.Error);
+            context, $"deletion of records in {new TopicPartition(topic, requested.Index)} below {requested.Offset}", deleted.Error);
         return new(requested.Index, deleted.LogStart, deleted.Error);
     }
 }

@@ -48,7 +48,8 @@ internal sealed class DescribeClientQuotasHandler(MetadataCache metadata)
 internal sealed class AlterClientQuotasHandler(IController controller) : ApiHandler<AlterClientQuotasRequest, AlterClientQuotasResponse>
 {
     private static readonly Verdict Unknown = new(
-        ErrorCode.InvalidRequest, "Quotas belong to a user, a client-id, both, or an ip such as 10.0.0.5. Their names are not empty.");
+        ErrorCode.InvalidRequest,
+        "A quota entity must be a user, a client-id, both, or an ip such as 10.0.0.5. Entity names must not be empty.");
 
     protected override Rule Rights => new Rule().Cluster(AclOperation.AlterConfigs, (request, need) => new(
         Array.ConvertAll(request.Entries, entry => new AlterClientQuotasResponse.Entry(need.Error, need.Message, entry.Entity))));

@@ -28,10 +28,10 @@ internal sealed class DescribeUserScramCredentialsHandler(MetadataCache metadata
             ? wanted.Select(static user => user.Name)
             : users.Select(static user => user.Key);
         return new(new DescribeUserScramCredentialsResponse(ErrorCode.None, null, [.. names.GroupBy(static name => name).Select(name =>
-            name.Count() > 1 ? new(name.Key, ErrorCode.DuplicateResource, "The request names this user twice.", [])
+            name.Count() > 1 ? new(name.Key, ErrorCode.DuplicateResource, "Duplicate user in the request.", [])
             : users.Contains(name.Key)
                 ? new DescribeUserScramCredentialsResponse.Result(name.Key, ErrorCode.None, null, [.. users[name.Key]])
-            : new(name.Key, ErrorCode.ResourceNotFound, $"There are no credentials of {name.Key}.", []))]));
+            : new(name.Key, ErrorCode.ResourceNotFound, $"User '{name.Key}' has no credentials.", []))]));
     }
 }
 
@@ -71,7 +71,7 @@ internal sealed class AlterUserScramCredentialsHandler(IController controller, B
                 static user => new AlterUserScramCredentialsResponse.Result(user.User, user.Verdict.Error, user.Verdict.Message)),
             .. ofFile.Select(static user => new AlterUserScramCredentialsResponse.Result(
                 user, ErrorCode.UnacceptableCredential,
-                $"The password of {user} is in the brokers' configuration ({BrokerConfigs.UserPrefix}{user}). Change it there.")),
+                $"The password for user '{user}' is set in the broker configuration ({BrokerConfigs.UserPrefix}{user}). Change it there.")),
         ]);
     }
 }

@@ -66,7 +66,7 @@ internal sealed class DescribeDenialsHandler : ApiHandler<DescribeDenialsRequest
 /// <summary>Users may ask about themselves. To ask about others, they need the permission that also shows all ACLs.</summary>
 internal static class OtherUsers
 {
-    public const string Message = "Asking about another user needs the Describe permission on the cluster.";
+    public const string Message = "Checking access for another user requires the Describe permission on the cluster.";
 
     public static Right Right => new(AclOperation.Describe, AclResourceType.Cluster);
 

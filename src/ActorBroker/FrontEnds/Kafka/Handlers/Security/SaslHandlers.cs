@@ -18,5 +18,5 @@ internal sealed class SaslAuthenticateHandler : ApiHandler<SaslAuthenticateReque
 
     protected override ValueTask<SaslAuthenticateResponse> HandleAsync(SaslAuthenticateRequest request, RequestContext context) =>
         context.Login?.ContinueAsync(request.AuthBytes) ?? new(new SaslAuthenticateResponse(
-            ErrorCode.IllegalSaslState, $"The listener {context.Client.Listener} has no authentication by SASL.", []));
+            ErrorCode.IllegalSaslState, $"Listener '{context.Client.Listener}' does not use SASL authentication.", []));
 }
