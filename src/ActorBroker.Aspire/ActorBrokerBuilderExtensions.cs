@@ -9,13 +9,15 @@ public static class ActorBrokerBuilderExtensions
     /// <summary>Aspire and <see cref="WithDataDirectory"/> decide these configs.</summary>
     private static readonly string[] OwnKeys = ["listeners", "advertised.listeners", "log.dir", "log.dirs"];
 
-    /// <summary>Adds a broker for development and tests, which listens only on this machine and needs no login. It is not
-    /// published.</summary>
+    /// <summary>
+    /// Adds a broker for development and testing. It accepts only local connections, does not require authentication, and is excluded from
+    /// publishing.
+    /// </summary>
     /// <param name="name">The name of the resource, and of its connection string.</param>
     /// <param name="port">The port for Kafka clients, or null for any free port.</param>
-    /// <param name="executable">The path of <c>actorbroker</c>. Null means the .NET tool ActorBroker.Server, on the PATH or installed for
-    /// this user.</param>
-    /// <exception cref="FileNotFoundException">The app host is about to run, and there is no such executable.</exception>
+    /// <param name="executable">The path to <c>actorbroker</c>, or null to use the ActorBroker.Server .NET tool from the PATH or the
+    /// current user's tools.</param>
+    /// <exception cref="FileNotFoundException">The app host is about to run, and the executable was not found.</exception>
     public static IResourceBuilder<ActorBrokerResource> AddActorBroker(
         this IDistributedApplicationBuilder builder, [ResourceName] string name, int? port = null, string? executable = null)
     {
@@ -34,9 +36,11 @@ public static class ActorBrokerBuilderExtensions
             .ExcludeFromManifest();
     }
 
-    /// <summary>Creates a topic before the resources that wait for the broker start. If the broker refuses the topic, they do not start. A
-    /// topic that already exists in the data directory stays unchanged.</summary>
-    /// <param name="configs">Configs of the topic, such as <c>cleanup.policy</c>.</param>
+    /// <summary>
+    /// Creates a topic before starting any resources that wait for the broker. If the broker rejects the topic, those resources do not
+    /// start. A topic that already exists in the data directory is left unchanged.
+    /// </summary>
+    /// <param name="configs">Topic configs, such as <c>cleanup.policy</c>.</param>
     /// <exception cref="ArgumentException">This topic was already added to the broker.</exception>
     public static IResourceBuilder<ActorBrokerResource> WithTopic(
         this IResourceBuilder<ActorBrokerResource> broker, string topic, int partitions = 1,
@@ -49,8 +53,9 @@ public static class ActorBrokerBuilderExtensions
         return broker;
     }
 
-    /// <summary>Sets a config of the broker, such as <c>auto.create.topics.enable</c>. With an unknown key, the broker logs the key and
-    /// does not start.</summary>
+    /// <summary>
+    /// Configures a broker setting, such as <c>auto.create.topics.enable</c>. If the key is unknown, the broker logs it and does not start.
+    /// </summary>
     /// <exception cref="ArgumentException">The key configures the listeners or the data directory.</exception>
     public static IResourceBuilder<ActorBrokerResource> WithConfig(
         this IResourceBuilder<ActorBrokerResource> broker, string key, string value) =>
@@ -59,7 +64,7 @@ public static class ActorBrokerBuilderExtensions
                 $"'{key}' is managed by AddActorBroker and WithDataDirectory and can't be set directly.", nameof(key))
             : broker.WithArgs("--set", $"{key}={value}");
 
-    /// <summary>Also serves RabbitMQ's clients (AMQP 0-9-1), at <see cref="ActorBrokerResource.AmqpUri"/>.</summary>
+    /// <summary>Also serves RabbitMQ clients (AMQP 0-9-1), at <see cref="ActorBrokerResource.AmqpUri"/>.</summary>
     /// <param name="port">The port for AMQP clients, or null for any free port.</param>
     public static IResourceBuilder<ActorBrokerResource> WithAmqp(this IResourceBuilder<ActorBrokerResource> broker, int? port = null) =>
         broker.WithEndpoint(port, name: ActorBrokerResource.AmqpName, scheme: "tcp", env: "ASPIRE_AMQP_PORT").WithArgs(context =>
@@ -68,8 +73,8 @@ public static class ActorBrokerBuilderExtensions
             context.Args.Add(ReferenceExpression.Create($"127.0.0.1:{broker.Resource.AmqpEndpoint.Property(EndpointProperty.TargetPort)}"));
         });
 
-    /// <summary>Keeps the records between runs of the app host. Without this call, they are in a temporary folder.</summary>
-    /// <param name="path">The data directory. A relative path starts at the app host's project.</param>
+    /// <summary>Persists records between runs of the app host. By default, they are stored in a temporary directory.</summary>
+    /// <param name="path">The data directory. Relative paths are resolved against the app host project directory.</param>
     public static IResourceBuilder<ActorBrokerResource> WithDataDirectory(this IResourceBuilder<ActorBrokerResource> broker, string path)
     {
         ArgumentException.ThrowIfNullOrEmpty(path);

@@ -2,8 +2,10 @@ using Aspire.Hosting.ApplicationModel;
 
 namespace Aspire.Hosting;
 
-/// <summary>A single broker that runs as a process on this machine. Its connection string is <c>HOST:PORT</c>, which Kafka clients and
-/// ActorBroker.Client take as <c>bootstrap.servers</c>.</summary>
+/// <summary>
+/// A single broker that runs as a process on this machine. Its connection string is <c>HOST:PORT</c>, which Kafka clients and
+/// ActorBroker.Client use as <c>bootstrap.servers</c>.
+/// </summary>
 public sealed class ActorBrokerResource : ExecutableResource, IResourceWithConnectionString
 {
     internal const string KafkaName = "kafka", AkkaName = "akka", HttpName = "http", AmqpName = "amqp";
@@ -14,17 +16,17 @@ public sealed class ActorBrokerResource : ExecutableResource, IResourceWithConne
 
     public EndpointReference KafkaEndpoint => new(this, KafkaName);
 
-    /// <summary>The endpoint of the dashboard, metrics, health checks and REST.</summary>
+    /// <summary>The endpoint for the dashboard, metrics, health checks and REST API.</summary>
     public EndpointReference HttpEndpoint => new(this, HttpName);
 
     public ReferenceExpression ConnectionStringExpression =>
         ReferenceExpression.Create($"{KafkaEndpoint.Property(EndpointProperty.HostAndPort)}");
 
-    /// <summary>The path of the gateway for a program with Akka.Remote, for example as the value of <c>WithEnvironment</c>.</summary>
+    /// <summary>The gateway's actor path for Akka.Remote applications, for example to pass to <c>WithEnvironment</c>.</summary>
     public ReferenceExpression GatewayPath =>
         ReferenceExpression.Create($"akka.tcp://actorbroker@{AkkaEndpoint.Property(EndpointProperty.HostAndPort)}/user/gateway");
 
-    /// <summary>The connection string for RabbitMQ's clients. It needs <see cref="ActorBrokerBuilderExtensions.WithAmqp"/>.</summary>
+    /// <summary>The connection string for RabbitMQ clients. Requires <see cref="ActorBrokerBuilderExtensions.WithAmqp"/>.</summary>
     public ReferenceExpression AmqpUri =>
         ReferenceExpression.Create($"amqp://guest:guest@{AmqpEndpoint.Property(EndpointProperty.HostAndPort)}/");
 

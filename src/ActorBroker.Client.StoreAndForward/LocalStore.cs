@@ -14,12 +14,15 @@ using Log = ActorBroker.Client.Forwarding.Log;
 
 namespace ActorBroker.Client;
 
-/// <summary>A store that writes records to the local disk first, forwards them, and deletes them when the brokers have them. The records
-/// survive a crash of the program and an outage of all brokers.</summary>
-/// <remarks>The order of a topic's records is kept in each partition, and records with the same key go to the same partition. The broker
-/// stores a record once, even if the program is killed. Only after a power cut, or if the program restarts more than a day later, may some
-/// records be stored twice. A record that the broker refuses permanently, for example because it is too large, goes to the dead
-/// letters.</remarks>
+/// <summary>
+/// Writes records to local disk, forwards them to the brokers, and deletes them once they are acknowledged. The records survive application
+/// crashes and cluster outages.
+/// </summary>
+/// <remarks>
+/// Ordering is preserved within each partition, and records with the same key go to the same partition. The broker stores each record once,
+/// even if the application is killed. Duplicates are possible only after a power failure, or if the application restarts more than a day
+/// later. A record that the broker rejects permanently, for example because it is too large, is dead-lettered.
+/// </remarks>
 public sealed class LocalStore : IAsyncDisposable
 {
     /// <summary>The local log with the refused records. Brokers have no topic of this name.</summary>
@@ -93,8 +96,10 @@ public sealed class LocalStore : IAsyncDisposable
 
     internal Interceptors Interceptors { get; }
 
-    /// <summary>The number of records that the brokers do not have yet. While a partition has no leader, this also counts later records of
-    /// the topic's other partitions.</summary>
+    /// <summary>
+    /// The number of records not yet delivered to the brokers. While a partition has no leader, this also counts later records for the
+    /// topic's other partitions.
+    /// </summary>
     public long WaitingRecords
     {
         get
@@ -104,8 +109,10 @@ public sealed class LocalStore : IAsyncDisposable
         }
     }
 
-    /// <summary>The number of records that the brokers refused and no dead-letter topic accepted. They stay in the folder
-    /// <c>__refused-0</c>, and <c>actorbroker log dump</c> prints them.</summary>
+    /// <summary>
+    /// The number of records that the brokers rejected and that could not be dead-lettered. They remain in the <c>__refused-0</c>
+    /// directory, where you can inspect them with <c>actorbroker log dump</c>.
+    /// </summary>
     public long RefusedRecords
     {
         get
@@ -119,11 +126,11 @@ public sealed class LocalStore : IAsyncDisposable
     public static LocalStore Get(ActorBrokerClient client) =>
         client.Store as LocalStore ?? throw new InvalidOperationException("Set store.dir to the directory where records should be stored");
 
-    /// <summary>Creates a producer that stores values of one type here. The producer needs no disposal.</summary>
+    /// <summary>Creates a typed producer that writes to this store. The producer does not need to be disposed.</summary>
     public StoreAndForwardProducer<T> CreateProducer<T>(IAsyncSerializer<T>? serializer = null) =>
         new(this, serializer ?? Serializers.Default<T>());
 
-    /// <summary>Returns when the brokers have all records that were stored before.</summary>
+    /// <summary>Waits until all previously stored records have been delivered to the brokers.</summary>
     public async Task FlushAsync(CancellationToken cancellation = default)
     {
         List<(LocalQueue Queue, Offset End)> stored;
@@ -141,7 +148,7 @@ public sealed class LocalStore : IAsyncDisposable
         }
     }
 
-    /// <summary>Stops at once. Records that the brokers do not have yet are sent when the store is opened again.</summary>
+    /// <summary>Stops immediately. Undelivered records are sent when the store is reopened.</summary>
     public async ValueTask DisposeAsync()
     {
         Task[] forwarders;

@@ -2,7 +2,7 @@ using ActorBroker.Client.Producing;
 
 namespace ActorBroker.Client;
 
-/// <summary>Stores records on the local disk, from where they are sent to the brokers. Any number of threads may use it.</summary>
+/// <summary>Stores records on local disk for forwarding to the brokers. This class is thread-safe.</summary>
 /// <typeparam name="T">The type of the values.</typeparam>
 public sealed class StoreAndForwardProducer<T>
 {
@@ -11,14 +11,15 @@ public sealed class StoreAndForwardProducer<T>
 
     internal StoreAndForwardProducer(LocalStore store, IAsyncSerializer<T> serializer) => (_store, _serializer) = (store, serializer);
 
-    /// <summary>Stores a record, and returns when the local disk has it. This needs no broker.</summary>
-    /// <remarks>The records of a caller that awaits each call keep their order. Concurrent records share one flush of the disk.
-    /// Interceptors see a record before it is stored, but not when the broker acknowledges it, because that may happen after a restart of
-    /// the program.</remarks>
-    /// <param name="cancellation">Ends the wait while the store is full.</param>
+    /// <summary>Stores a record and waits until it is on local disk. No broker connection is required.</summary>
+    /// <remarks>
+    /// Records stay in order if you await each call. Concurrent sends share a single disk flush. Interceptors see a record before it is
+    /// stored, but not when the broker acknowledges it, because that may happen after the application restarts.
+    /// </remarks>
+    /// <param name="cancellation">Cancels the wait while the store is full.</param>
     /// <exception cref="TimeoutException">The store was full for <c>max.block.ms</c>.</exception>
     /// <exception cref="IOException">The disk is full or has failed.</exception>
-    /// <exception cref="KafkaException">The topic's name is not allowed, or the record is too large for the store.</exception>
+    /// <exception cref="KafkaException">The topic name is invalid, or the record is too large for the store.</exception>
     /// <exception cref="ObjectDisposedException">The client was closed.</exception>
     public Task SendAsync(Record<T> record, CancellationToken cancellation = default)
     {

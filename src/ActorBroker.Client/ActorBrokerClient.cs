@@ -8,7 +8,9 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Client;
 
-/// <summary>The connections of a program to a cluster, and one producer for all its topics. A program needs one client.</summary>
+/// <summary>
+/// Manages an application's connections to a cluster, along with a producer shared by all topics. Use one client per application.
+/// </summary>
 public sealed class ActorBrokerClient : IAsyncDisposable
 {
     private readonly KafkaClient _client;
@@ -17,7 +19,7 @@ public sealed class ActorBrokerClient : IAsyncDisposable
     private readonly ConsumerOptions _consumers;
 
     /// <summary>Creates a client that connects on first use, so no broker has to run yet.</summary>
-    /// <exception cref="ClientConfigException">A value is not allowed.</exception>
+    /// <exception cref="ClientConfigException">A setting has an invalid value.</exception>
     /// <exception cref="IOException">The folder <c>store.dir</c> can't be used.</exception>
     internal ActorBrokerClient(ClientOptions options)
     {
@@ -29,7 +31,7 @@ public sealed class ActorBrokerClient : IAsyncDisposable
         Admin = new(_client);
     }
 
-    /// <summary>Creates, describes and changes topics, configs, groups, exchanges and ACLs.</summary>
+    /// <summary>Manages topics, configs, groups, exchanges and ACLs.</summary>
     public AdminClient Admin { get; }
 
     /// <summary>The <c>LocalStore</c> of the store-and-forward package, or null if <c>store.dir</c> is not set.</summary>
@@ -40,13 +42,13 @@ public sealed class ActorBrokerClient : IAsyncDisposable
 
     internal StoppedWorkers StoppedWorkers { get; } = new();
 
-    /// <summary>Connects a program that has no actors. Dispose the client at the end.</summary>
-    /// <param name="bootstrapServers">The addresses of some brokers, as HOST:PORT separated by commas.</param>
-    /// <param name="settings">The other configs, or null for their defaults.</param>
-    /// <param name="logging">Receives the client's log. With null, the client does not log.</param>
-    /// <exception cref="IOException">No broker answers and <c>store.dir</c> is not set, or the folder <c>store.dir</c> can't be
+    /// <summary>Connects to a cluster without an actor system. Dispose the client when you no longer need it.</summary>
+    /// <param name="bootstrapServers">A comma-separated list of HOST:PORT broker addresses.</param>
+    /// <param name="settings">Additional settings, or null to use the defaults.</param>
+    /// <param name="logging">The logger factory, or null to disable logging.</param>
+    /// <exception cref="IOException">No broker is reachable and <c>store.dir</c> is not set, or the <c>store.dir</c> directory can't be
     /// used.</exception>
-    /// <exception cref="ClientConfigException">A value is not allowed.</exception>
+    /// <exception cref="ClientConfigException">A setting has an invalid value.</exception>
     public static async Task<ActorBrokerClient> ConnectAsync(
         string bootstrapServers, ClientSettings? settings = null, ILoggerFactory? logging = null, CancellationToken cancellation = default)
     {
@@ -55,35 +57,39 @@ public sealed class ActorBrokerClient : IAsyncDisposable
         return await client.ConnectedAsync(cancellation).ConfigureAwait(false);
     }
 
-    /// <summary>Connects to a broker in the same process, without a socket and without serialization. Dispose the client before the
-    /// broker.</summary>
+    /// <summary>
+    /// Connects to a broker in the same process, bypassing sockets and serialization. Dispose the client before the broker.
+    /// </summary>
     /// <param name="gateway">The broker's <c>EmbeddedBroker.Gateway</c>.</param>
-    /// <param name="settings">The configs, or null for their defaults.</param>
-    /// <exception cref="IOException">The broker does not answer.</exception>
-    /// <exception cref="ClientConfigException">A value is not allowed.</exception>
+    /// <param name="settings">The client settings, or null to use the defaults.</param>
+    /// <exception cref="IOException">The broker did not respond.</exception>
+    /// <exception cref="ClientConfigException">A setting has an invalid value.</exception>
     public static async Task<ActorBrokerClient> ConnectAsync(
         IActorRef gateway, ClientSettings? settings = null, CancellationToken cancellation = default) =>
         await new ActorBrokerClient(InProcessConnector.OptionsFor(gateway, settings ?? new())).ConnectedAsync(cancellation)
             .ConfigureAwait(false);
 
-    /// <summary>Returns the client of an actor system. The system closes the client when it terminates. The settings come from the section
-    /// <c>actorbroker.client</c> of the system's configuration and from <c>WithActorBroker</c>.</summary>
-    /// <exception cref="ClientConfigException">A value is not allowed.</exception>
+    /// <summary>
+    /// Returns the actor system's client, which is closed when the system terminates. Its settings come from the <c>actorbroker.client</c>
+    /// configuration section and from <c>WithActorBroker</c>.
+    /// </summary>
+    /// <exception cref="ClientConfigException">A setting has an invalid value.</exception>
     public static ActorBrokerClient Get(ActorSystem system) => SystemClient.Get(system).Client;
 
-    /// <summary>Creates a producer for values of one type. It needs no disposal, because all producers share the client's buffer.</summary>
+    /// <summary>Creates a typed producer. Producers share the client's buffer and don't need to be disposed.</summary>
     public Producer<T> CreateProducer<T>(IAsyncSerializer<T>? serializer = null) => new(_producer, serializer ?? Serializers.Default<T>());
 
-    /// <summary>Creates a producer for transactions. Dispose it before the client.</summary>
-    /// <param name="transactionalId">An id that is unique to this instance of the program and stays the same across restarts. Null means
-    /// the <c>transactional.id</c> of the client's settings.</param>
-    /// <exception cref="ClientConfigException">There is no id, or the settings exclude transactions, as <c>acks=1</c> does.</exception>
+    /// <summary>Creates a transactional producer. Dispose it before the client.</summary>
+    /// <param name="transactionalId">An ID that is unique to this application instance and stable across restarts, or null to use the
+    /// client's <c>transactional.id</c> setting.</param>
+    /// <exception cref="ClientConfigException">No ID was specified, or a setting such as <c>acks=1</c> is incompatible with
+    /// transactions.</exception>
     public TransactionalProducer CreateTransactionalProducer(string? transactionalId = null) =>
         new(_client, _producing with { TransactionalId = transactionalId ?? _client.Options.Settings["transactional.id"] });
 
-    /// <summary>Creates a consumer for values of one type, as a member of a group.</summary>
-    /// <param name="group">The name of the group, or null for the <c>group.id</c> of the client's settings.</param>
-    /// <param name="configure">Changes the client's settings for this consumer.</param>
+    /// <summary>Creates a typed consumer that belongs to a consumer group.</summary>
+    /// <param name="group">The group name, or null to use the client's <c>group.id</c> setting.</param>
+    /// <param name="configure">Overrides the client's settings for this consumer.</param>
     public Consumer<T> CreateConsumer<T>(
         string? group, Func<ConsumerOptions, ConsumerOptions>? configure = null, IAsyncSerializer<T>? serializer = null)
     {
@@ -91,7 +97,7 @@ public sealed class ActorBrokerClient : IAsyncDisposable
         return CreateConsumer(configure?.Invoke(options) ?? options, serializer);
     }
 
-    /// <summary>Creates a consumer for values of one type, with these options instead of the client's consumer settings.</summary>
+    /// <summary>Creates a typed consumer that uses the specified options instead of the client's consumer settings.</summary>
     public Consumer<T> CreateConsumer<T>(ConsumerOptions options, IAsyncSerializer<T>? serializer = null) =>
         new(new KafkaClient(_client.Options), options, serializer ?? Serializers.Default<T>(), SendDeadLetterAsync);
 

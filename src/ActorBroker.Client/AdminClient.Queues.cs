@@ -10,7 +10,9 @@ public sealed partial class AdminClient
 {
     private QueueAdmin Queues => new(_client);
 
-    /// <summary>Returns the queues that the user may describe with their statistics, ordered by virtual host and name.</summary>
+    /// <summary>
+    /// Returns the queues that the user is authorized to describe, along with their statistics, ordered by virtual host and name.
+    /// </summary>
     /// <param name="virtualHost">The virtual host, or null for all.</param>
     public async Task<IReadOnlyList<QueueInfo>> ListQueuesAsync(string? virtualHost = null, CancellationToken cancellation = default) =>
         await Queues.ListAsync(virtualHost, name: null, cancellation).ConfigureAwait(false);
@@ -36,7 +38,7 @@ public sealed partial class AdminClient
         return (await Queues.AlterAsync(change, cancellation).ConfigureAwait(false)).IsChanged;
     }
 
-    /// <summary>Deletes a queue with its messages and bindings.</summary>
+    /// <summary>Deletes a queue along with its messages and bindings.</summary>
     /// <param name="ifUnused">True to fail if the queue has consumers.</param>
     /// <param name="ifEmpty">True to fail if the queue has ready messages.</param>
     /// <returns>False if the queue does not exist.</returns>
@@ -48,7 +50,7 @@ public sealed partial class AdminClient
         return (await Queues.AlterAsync(change, cancellation).ConfigureAwait(false)).IsChanged;
     }
 
-    /// <summary>Discards the ready messages of a queue, and returns their number. Unacknowledged messages stay.</summary>
+    /// <summary>Discards a queue's ready messages and returns how many were removed. Unacknowledged messages are not affected.</summary>
     /// <inheritdoc cref="DescribeQueueAsync"/>
     public async Task<long> PurgeQueueAsync(
         string queue, string virtualHost = QueueAdmin.DefaultHost, CancellationToken cancellation = default)
@@ -57,16 +59,19 @@ public sealed partial class AdminClient
         return (await Queues.AlterAsync(change, cancellation).ConfigureAwait(false)).Messages;
     }
 
-    /// <summary>Returns the first ready messages of a queue. They keep their places, and are not marked as redelivered.</summary>
-    /// <param name="count">The most messages to return. The broker also stops at 10,000 messages, 8 MiB or 8 seconds.</param>
+    /// <summary>Returns the ready messages at the head of a queue without removing them or marking them as redelivered.</summary>
+    /// <param name="count">The maximum number of messages to return. The broker also stops at 10,000 messages, 8 MiB or 8 seconds.</param>
     /// <inheritdoc cref="DescribeQueueAsync"/>
     public async Task<IReadOnlyList<QueuedMessage>> PeekQueueAsync(
         string queue, int count = 1, string virtualHost = QueueAdmin.DefaultHost, CancellationToken cancellation = default) =>
         await Queues.PeekAsync(virtualHost, queue, count, cancellation).ConfigureAwait(false);
 
-    /// <summary>Moves the ready messages of a queue to another queue, and returns their number. A message leaves the source only after the
-    /// target has stored it, so a failover can duplicate a message but not lose it.</summary>
-    /// <param name="maxMessages">Null for all messages that are ready when the move begins.</param>
+    /// <summary>
+    /// Moves the ready messages of a queue to another queue and returns how many were moved. A message leaves the source only after the
+    /// target has stored it, so a failover can duplicate a message but not lose it.
+    /// </summary>
+    /// <param name="maxMessages">The maximum number of messages to move, or null for all messages that are ready when the move
+    /// begins.</param>
     /// <exception cref="KafkaException">A queue does not exist, or the target rejects a message. The remaining messages stay in the
     /// source.</exception>
     public Task<long> MoveMessagesAsync(
@@ -74,26 +79,27 @@ public sealed partial class AdminClient
         CancellationToken cancellation = default) => Queues.MoveAsync(virtualHost, source, target, maxMessages, cancellation);
 
     /// <summary>Publishes a message to an AMQP exchange, and waits until its queues have stored it. It is not retried.</summary>
-    /// <param name="exchange">Empty for the default exchange, whose routing keys are the names of queues.</param>
+    /// <param name="exchange">The exchange name, or an empty string for the default exchange, which routes by queue name.</param>
     /// <param name="properties">The properties, as in <see cref="QueuedMessage.Properties"/>.</param>
-    /// <returns>False if no queue is bound for the message.</returns>
+    /// <returns>False if the message could not be routed to any queue.</returns>
     /// <exception cref="KafkaException">The exchange does not exist, or a queue rejects the message.</exception>
     public Task<bool> PublishAsync(
         string exchange, string routingKey, byte[] body, JsonObject? properties = null, string virtualHost = QueueAdmin.DefaultHost,
         CancellationToken cancellation = default) =>
         Queues.PublishAsync(new(virtualHost, exchange, routingKey, DeclaredArguments.ToBytes(properties), body), cancellation);
 
-    /// <summary>Returns the AMQP connections of all brokers. It needs the Describe permission on the cluster.</summary>
+    /// <summary>Returns the AMQP connections of all brokers. Requires the Describe permission on the cluster.</summary>
     /// <param name="virtualHost">The virtual host, or null for all.</param>
     public async Task<IReadOnlyList<ConnectionInfo>> ListConnectionsAsync(
         string? virtualHost = null, CancellationToken cancellation = default) =>
         (await new ConnectionAdmin(_client).ListAsync(virtualHost, cancellation).ConfigureAwait(false))
         .ConvertAll(each => ConnectionAdmin.InfoOf(each.Broker, each.Connection));
 
-    /// <summary>Closes an AMQP connection, which requeues its unacknowledged messages. It needs the Alter permission on the
-    /// cluster.</summary>
+    /// <summary>
+    /// Closes an AMQP connection, which requeues its unacknowledged messages. Requires the Alter permission on the cluster.
+    /// </summary>
     /// <param name="name">A <see cref="ConnectionInfo.Name"/>.</param>
-    /// <param name="reason">The text that the client receives with the code 320.</param>
+    /// <param name="reason">The text sent to the client with reply code 320.</param>
     /// <returns>False if the connection does not exist.</returns>
     public Task<bool> CloseConnectionAsync(
         string name, string reason = ConnectionAdmin.DefaultReason, CancellationToken cancellation = default) =>

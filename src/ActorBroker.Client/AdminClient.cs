@@ -6,9 +6,11 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Client;
 
-/// <summary>Creates, describes and changes topics, configs, groups, queues, exchanges and ACLs. Any number of threads may use it.</summary>
-/// <remarks>Each method retries its requests for up to <c>default.api.timeout.ms</c>. It throws an <see cref="IOException"/> if no broker
-/// answers, and a <see cref="KafkaException"/> if the broker refuses the request, for example because the user lacks a right.</remarks>
+/// <summary>Manages topics, configs, groups, queues, exchanges and ACLs. This class is thread-safe.</summary>
+/// <remarks>
+/// Each method retries its requests for up to <c>default.api.timeout.ms</c>. It throws an <see cref="IOException"/> if no broker responds,
+/// and a <see cref="KafkaException"/> if the broker rejects the request, for example because the user is not authorized.
+/// </remarks>
 public sealed partial class AdminClient
 {
     private readonly KafkaClient _client;
@@ -22,21 +24,21 @@ public sealed partial class AdminClient
         (_client, _topics, _configs, _groups, _exchanges, _acls) =
             (client, new(client), new(client), new(client), new(client), new(client));
 
-    /// <summary>The names of the topics that the user may describe, sorted, without the broker's internal topics.</summary>
+    /// <summary>Returns the sorted names of the topics that the user is authorized to describe, excluding internal topics.</summary>
     public async Task<IReadOnlyList<string>> ListTopicsAsync(CancellationToken cancellation = default) =>
     [
         .. (await _topics.AllAsync(cancellation).ConfigureAwait(false))
             .Where(topic => !topic.IsInternal).Select(topic => topic.Name).OfType<string>().Order(StringComparer.Ordinal),
     ];
 
-    /// <summary>Creates a topic unless it exists, so each instance of a program may call this method when it starts.</summary>
+    /// <summary>Creates a topic if it does not already exist. Every application instance can safely call this method at startup.</summary>
     /// <param name="options">The partitions, replicas and configs, or null for the broker's defaults.</param>
-    /// <returns>False if the topic already exists. It then stays unchanged, even if the options differ.</returns>
+    /// <returns>False if the topic already exists, in which case it is left unchanged even if the options differ.</returns>
     public Task<bool> CreateTopicAsync(string topic, TopicOptions? options = null, CancellationToken cancellation = default) =>
         IsNewAsync(_topics.CreateAsync((options ?? new()).RequestFor(topic), cancellation));
 
     /// <summary>Returns the partitions of a topic with their leaders and replicas.</summary>
-    /// <exception cref="TopicNotFoundException">There is no such topic.</exception>
+    /// <exception cref="TopicNotFoundException">The topic does not exist.</exception>
     public async Task<TopicInfo> DescribeTopicAsync(string topic, CancellationToken cancellation = default)
     {
         var metadata = await _topics.ListAsync([topic], cancellation).ConfigureAwait(false);
@@ -47,39 +49,42 @@ public sealed partial class AdminClient
         return new(topic, found.TopicId, partitions) { Kind = found.Kind, Owner = found.Owner.Length == 0 ? null : found.Owner };
     }
 
-    /// <summary>Makes a managed topic plain, so that the broker no longer protects it. The topic keeps its records, and its configs
-    /// except <c>retention.consumed</c>. Its queue is deleted, or its exchange loses the inbox and its position.</summary>
+    /// <summary>
+    /// Converts a managed topic to a plain topic, which the broker no longer protects. The topic keeps its records and all configs except
+    /// <c>retention.consumed</c>. If a queue owns the topic, the queue is deleted; if an exchange owns it, the exchange loses its inbox and
+    /// position.
+    /// </summary>
     /// <inheritdoc cref="DescribeTopicAsync"/>
     public Task RemoveTopicKindAsync(string topic, CancellationToken cancellation = default) =>
         _topics.SetKindAsync(topic, TopicKind.Plain, owner: "", cancellation);
 
     /// <summary>Protects an existing topic as a journal, snapshot store, changelog or repartition topic. The topic must already have the
     /// configs that the kind requires.</summary>
-    /// <param name="owner">The name that rejections show.</param>
+    /// <param name="owner">The owner name to show in error messages.</param>
     /// <inheritdoc cref="DescribeTopicAsync"/>
     public Task SetTopicKindAsync(string topic, TopicKind kind, string owner, CancellationToken cancellation = default) =>
         _topics.SetKindAsync(topic, kind, owner, cancellation);
 
-    /// <summary>Adds partitions. Afterwards the records of a key may go to another partition than before.</summary>
+    /// <summary>Adds partitions to a topic. Existing keys may then map to different partitions.</summary>
     /// <param name="total">The new number of partitions.</param>
     /// <inheritdoc cref="DescribeTopicAsync"/>
     public Task CreatePartitionsAsync(string topic, int total, CancellationToken cancellation = default) =>
         _topics.AddPartitionsAsync(topic, total, cancellation);
 
-    /// <summary>Deletes a topic with all its records. The broker rejects this for a managed topic.</summary>
+    /// <summary>Deletes a topic and all its records. The broker rejects this for a managed topic.</summary>
     /// <inheritdoc cref="DescribeTopicAsync"/>
     public Task DeleteTopicAsync(string topic, CancellationToken cancellation = default) => _topics.DeleteAsync(topic, cancellation);
 
     /// <summary>Returns all configs of a resource by name, including those that have their default value.</summary>
-    /// <param name="name">The name of the topic or group, or the id of the broker. An empty id means the defaults of all brokers.</param>
+    /// <param name="name">The topic name, group name or broker ID. An empty broker ID selects the cluster-wide defaults.</param>
     /// <inheritdoc cref="DescribeTopicAsync"/>
     public async Task<IReadOnlyDictionary<string, ConfigEntry>> DescribeConfigsAsync(
         ConfigResourceType type, string name, CancellationToken cancellation = default) =>
         (await _configs.DescribeAsync(type, name, cancellation).ConfigureAwait(false))
         .ToDictionary(config => config.Name, config => new ConfigEntry(config.Value, config.ConfigSource));
 
-    /// <summary>Changes the given configs of a resource, either all or none, and keeps the other configs.</summary>
-    /// <param name="changes">The new values by their names. Null restores the default.</param>
+    /// <summary>Atomically updates the specified configs of a resource, leaving its other configs unchanged.</summary>
+    /// <param name="changes">The new values, keyed by name. A null value restores the default.</param>
     /// <inheritdoc cref="DescribeConfigsAsync"/>
     public Task AlterConfigsAsync(
         ConfigResourceType type, string name, Dictionary<string, string?> changes, CancellationToken cancellation = default) =>
@@ -89,17 +94,19 @@ public sealed partial class AdminClient
                 change.Key, change.Value is null ? ConfigOperation.Delete : ConfigOperation.Set, change.Value))],
             cancellation);
 
-    /// <summary>The exchanges whose configs the user may describe, by their names.</summary>
+    /// <summary>Returns the exchanges whose configs the user is authorized to describe, keyed by name.</summary>
     public async Task<IReadOnlyDictionary<string, Exchange>> ListExchangesAsync(CancellationToken cancellation = default) =>
         await _exchanges.ListAsync(cancellation).ConfigureAwait(false);
 
-    /// <summary>Creates an exchange with a topic, whose records the broker forwards. An exchange that an AMQP client has declared gets
-    /// only the topic. A topic of this name that a client has auto-created is adopted.</summary>
-    /// <param name="alternate">The topic for records that match no binding. With null, such records are not forwarded.</param>
-    /// <param name="bindings">The bindings that the exchange starts with. An adopted topic may already have records, and the exchange
-    /// routes them at once. So adoption requires these bindings or <paramref name="alternate"/>.</param>
-    /// <returns>False if an exchange of this name and type already exists. Then only the missing bindings are added.</returns>
-    /// <exception cref="InvalidDataException">The name is that of a topic that can't be adopted, or of an exchange of another
+    /// <summary>
+    /// Creates an exchange backed by a topic whose records the broker routes. If an AMQP client has already declared the exchange, only the
+    /// topic is added. An auto-created topic with the same name is adopted.
+    /// </summary>
+    /// <param name="alternate">The topic for records that match no binding. If null, such records are not forwarded.</param>
+    /// <param name="bindings">The initial bindings. An adopted topic may already contain records, which are routed immediately, so adoption
+    /// requires either bindings or <paramref name="alternate"/>.</param>
+    /// <returns>False if an exchange with this name and type already exists, in which case only the missing bindings are added.</returns>
+    /// <exception cref="InvalidDataException">The name is in use by a topic that can't be adopted, or by an exchange of a different
     /// type.</exception>
     public async Task<bool> CreateExchangeAsync(
         string exchange, ExchangeType type, string? alternate = null, TopicOptions? options = null,
@@ -123,7 +130,7 @@ public sealed partial class AdminClient
     }
 
     /// <summary>Returns the type and the bindings of an exchange.</summary>
-    /// <exception cref="InvalidDataException">There is no such exchange.</exception>
+    /// <exception cref="InvalidDataException">The exchange does not exist.</exception>
     public Task<Exchange> DescribeExchangeAsync(string exchange, CancellationToken cancellation = default) =>
         _exchanges.DescribeAsync(exchange, cancellation);
 
@@ -149,7 +156,7 @@ public sealed partial class AdminClient
     public async Task<IReadOnlyList<Acl>> ListAclsAsync(AclFilter? filter = null, CancellationToken cancellation = default) =>
         await _acls.ListAsync(filter ?? AclFilter.All, cancellation).ConfigureAwait(false);
 
-    /// <summary>Creates the ACLs. Existing ACLs stay unchanged.</summary>
+    /// <summary>Creates the ACLs. Existing ACLs are left unchanged.</summary>
     public Task CreateAclsAsync(IReadOnlyCollection<Acl> acls, CancellationToken cancellation = default) =>
         _acls.CreateAsync(acls, cancellation);
 

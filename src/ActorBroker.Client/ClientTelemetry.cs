@@ -3,11 +3,13 @@ using System.Diagnostics.Metrics;
 
 namespace ActorBroker.Client;
 
-/// <summary>The client's metrics and traces, for OpenTelemetry and other listeners. The names follow OpenTelemetry's conventions for
-/// messaging where those exist, and otherwise Kafka's clients.</summary>
+/// <summary>
+/// The client's metrics and traces, for OpenTelemetry and other listeners. The names follow OpenTelemetry's messaging conventions where
+/// they apply, and Kafka's client metrics otherwise.
+/// </summary>
 public static class ClientTelemetry
 {
-    /// <summary>The name of the meter and of the source of activities.</summary>
+    /// <summary>The name of the meter and the activity source.</summary>
     public const string Name = "ActorBroker.Client";
 
     internal static readonly Meter Meter = new(Name);

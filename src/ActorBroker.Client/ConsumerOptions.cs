@@ -14,11 +14,11 @@ public enum OffsetReset
     None,
 }
 
-/// <summary>The configs of a consumer, which hocon/client.conf explains.</summary>
+/// <summary>Consumer options. See hocon/client.conf for details.</summary>
 /// <param name="Settings">The settings that supply the initial values of the properties.</param>
 public sealed record ConsumerOptions(ClientSettings Settings)
 {
-    /// <summary>Creates options with the default of each config.</summary>
+    /// <summary>Creates options with default values.</summary>
     public ConsumerOptions() : this(new ClientSettings())
     {
     }
@@ -28,7 +28,7 @@ public sealed record ConsumerOptions(ClientSettings Settings)
     public FailurePolicy FailurePolicy { get; init => field = value ?? throw new ArgumentNullException(nameof(value)); } =
         FailurePolicy.Retry;
 
-    /// <summary>The name of the group. With null, the consumer can neither subscribe nor commit.</summary>
+    /// <summary>The group name. If null, the consumer can't subscribe or commit.</summary>
     public string? GroupId { get; init; } = Settings["group.id"];
     internal bool IsClassic { get; init; } = IsClassicIn(Settings);
     internal TimeSpan SessionTimeout { get; init; } = Settings.Milliseconds("session.timeout.ms", min: 1);
@@ -49,28 +49,34 @@ public sealed record ConsumerOptions(ClientSettings Settings)
     public bool AutoCommit { get; init; } = Settings.Flag("enable.auto.commit");
     public TimeSpan AutoCommitInterval { get; init; } = Settings.Milliseconds("auto.commit.interval.ms");
 
-    /// <summary>If true, offsets are committed before the application gets the records, so each record is processed at most once. A crash
-    /// loses the records of one response, up to <c>max.partition.fetch.bytes</c>.</summary>
+    /// <summary>
+    /// If true, offsets are committed before the application receives the records, so each record is processed at most once. A crash loses
+    /// the records from one fetch response, up to <c>max.partition.fetch.bytes</c>.
+    /// </summary>
     /// <remarks>The commit also precedes deserialization. The <see cref="FailurePolicy"/> retries a record or stops at it only while this
     /// consumer keeps the partition. After a restart or a rebalance, the group continues after that response, so the failing record and
     /// the rest of the response are lost with any policy.</remarks>
     public bool CommitsOnReceipt { get; init; }
 
-    /// <summary>How long the application may process a record. The member sends heartbeats meanwhile. After this time, the consumer logs a
-    /// warning, leaves the group, and joins it again when the application asks for the next record.</summary>
+    /// <summary>
+    /// The maximum time the application can spend processing a record. Heartbeats continue in the background. If the limit is exceeded, the
+    /// consumer logs a warning and leaves the group, then rejoins when the application requests the next record.
+    /// </summary>
     public TimeSpan MaxPollInterval { get; init; } = Settings.Milliseconds("max.poll.interval.ms", min: 1);
     public int FetchMinBytes { get; init; } = Settings.Number("fetch.min.bytes");
     public int FetchMaxBytes { get; init; } = Settings.Number("fetch.max.bytes");
     public int MaxPartitionFetchBytes { get; init; } = Settings.Number("max.partition.fetch.bytes", min: 1);
 
-    /// <summary>The limit in bytes for fetched records that wait for the application, in all partitions together.</summary>
+    /// <summary>The maximum size, in bytes, of the fetched records buffered across all partitions.</summary>
     public int MaxBufferedBytes { get; init; } = Settings.Number("fetch.buffer.bytes", min: 1);
     public TimeSpan FetchMaxWait { get; init; } = Settings.Milliseconds("fetch.max.wait.ms");
     public IsolationLevel IsolationLevel { get; init; } = Settings.OneOf(
         "isolation.level", ("read_uncommitted", IsolationLevel.ReadUncommitted), ("read_committed", IsolationLevel.ReadCommitted));
 
-    /// <summary>The limit in bytes for a decompressed batch, so that a damaged batch can't exhaust the memory. A member of a share group
-    /// also keeps only about this many bytes of one response, and releases the other records.</summary>
+    /// <summary>
+    /// The maximum size, in bytes, of a decompressed batch, which prevents a corrupt batch from exhausting memory. A share group member
+    /// also keeps only about this many bytes from each response and releases the remaining records.
+    /// </summary>
     public int MaxDecompressedBytes { get; init; } = Settings.Number("fetch.max.decompressed.bytes");
 
     /// <summary>With the KIP-848 protocol, the broker owns the session settings and the assignor. A client that sets them therefore means

@@ -7,17 +7,19 @@ using Microsoft.Extensions.Logging;
 namespace ActorBroker.Client;
 
 /// <summary>
-/// Reads records whose values have one type: those of a group's topics (<see cref="Subscribe(string[])"/>), or of chosen partitions
+/// Reads typed records, either as a member of a consumer group (<see cref="Subscribe(string[])"/>) or from manually assigned partitions
 /// (<see cref="AssignAsync"/>).
 /// </summary>
 /// <remarks>
-/// <para>One loop at a time reads, by <see cref="ReadAsync"/> or <see cref="ReadBatchesAsync"/>. Any thread may call the other methods
-/// meanwhile. <see cref="ConsumerOptions.FailurePolicy"/> decides what happens to a record that can't be deserialized.</para>
-/// <para>A record counts as finished when the loop asks for the next one. Automatic commits cover only finished records, so a crash repeats
-/// records but loses none, unless the application passes them to other threads. If a loop ends by <c>break</c> or an exception, its last
-/// record is not finished, until the application reads on or calls <see cref="CommitAsync(CancellationToken)"/>.</para>
-/// <para>Heartbeats run in the background, so a slow application keeps its partitions. See <see cref="ConsumerOptions.MaxPollInterval"/>
-/// for one that is stuck.</para>
+/// <para>Only one <see cref="ReadAsync"/> or <see cref="ReadBatchesAsync"/> loop can run at a time. The other methods can be called
+/// concurrently from any thread. <see cref="ConsumerOptions.FailurePolicy"/> determines what happens to a record that can't be
+/// deserialized.</para>
+/// <para>A record is considered processed when the loop requests the next one. Automatic commits include only processed records, so a crash
+/// can cause redelivery but not data loss, unless the application hands records off to other threads. If a loop exits through <c>break</c>
+/// or an exception, its last record remains unprocessed until the application resumes reading or calls
+/// <see cref="CommitAsync(CancellationToken)"/>.</para>
+/// <para>Heartbeats run in the background, so a slow application keeps its partitions. For applications that stop making progress, see
+/// <see cref="ConsumerOptions.MaxPollInterval"/>.</para>
 /// </remarks>
 /// <typeparam name="T">The type of the values.</typeparam>
 public sealed class Consumer<T> : IAsyncDisposable
@@ -56,28 +58,34 @@ public sealed class Consumer<T> : IAsyncDisposable
 
     internal TimeProvider Time => _client.Options.Time;
 
-    /// <summary>The partitions that the consumer reads now.</summary>
+    /// <summary>The partitions currently assigned to the consumer.</summary>
     public IReadOnlyCollection<TopicPartition> Assigned => _consumer.Assigned;
 
     /// <summary>Called when the group has assigned partitions to this member, before it reads them. The callback may set their
     /// positions.</summary>
-    /// <remarks>The consumer calls one callback at a time on its own thread, while heartbeats continue. The reading loop gets their
-    /// exceptions, and a <see cref="TimeoutException"/> if a callback does not return within <c>max.poll.interval.ms</c>.</remarks>
+    /// <remarks>
+    /// Callbacks run one at a time on a separate thread while heartbeats continue. Their exceptions are rethrown in the read loop, which
+    /// also throws a <see cref="TimeoutException"/> if a callback does not return within <c>max.poll.interval.ms</c>.
+    /// </remarks>
     public Func<IReadOnlyCollection<TopicPartition>, Task>? OnAssigned { get => _consumer.OnAssigned; set => _consumer.OnAssigned = value; }
 
     /// <inheritdoc cref="RecordConsumer.OnRevoking"/>
     internal Func<IReadOnlyCollection<TopicPartition>, Task>? OnRevoking { set => _consumer.OnRevoking = value; }
 
-    /// <summary>Called when partitions are about to go to another member. The application has finished their records; the callback may
-    /// commit.</summary>
+    /// <summary>
+    /// Called before partitions are reassigned to another member. The application has finished processing their records, and the callback
+    /// can commit offsets.
+    /// </summary>
     public Func<IReadOnlyCollection<TopicPartition>, Task>? OnRevoked { get => _consumer.OnRevoked; set => _consumer.OnRevoked = value; }
 
-    /// <summary>Called when the group has removed this member, for example because its heartbeats did not arrive. Other members may have
-    /// the partitions already, and read again what was not committed.</summary>
+    /// <summary>
+    /// Called when the group has removed this member, for example because its heartbeats did not arrive. Other members may already own the
+    /// partitions and will reprocess any uncommitted records.
+    /// </summary>
     public Func<IReadOnlyCollection<TopicPartition>, Task>? OnLost { get => _consumer.OnLost; set => _consumer.OnLost = value; }
 
-    /// <summary>Subscribes to topics as a member of the group. The topics may be created later.</summary>
-    /// <exception cref="InvalidOperationException">The consumer has no group, or has a subscription or partitions already.</exception>
+    /// <summary>Subscribes to topics as a member of the group. The topics don't have to exist yet.</summary>
+    /// <exception cref="InvalidOperationException">The consumer has no group, or already has a subscription or an assignment.</exception>
     /// <exception cref="ArgumentException">One of the topics is the dead-letter topic of the failure policy.</exception>
     public void Subscribe(IReadOnlyCollection<string> topics)
     {
@@ -88,20 +96,22 @@ public sealed class Consumer<T> : IAsyncDisposable
     /// <inheritdoc cref="Subscribe(IReadOnlyCollection{string})"/>
     public void Subscribe(params string[] topics) => Subscribe(topics.AsReadOnly()); // In C# 12, only an array can be params.
 
-    /// <summary>Subscribes to all topics whose whole names match, including topics that are created later.</summary>
+    /// <summary>Subscribes to all topics whose full name matches a pattern, including topics that are created later.</summary>
     /// <param name="expression">A regular expression in RE2 syntax, for example <c>orders-.*</c>. The broker evaluates it, except with the
     /// classic protocol, where the client does.</param>
     /// <remarks>If the pattern matches the dead-letter topic of the failure policy, a record of that topic is never dead-lettered again.
     /// After its last attempt, the consumer stops as with <see cref="FailurePolicy.Stop"/>.</remarks>
-    /// <exception cref="InvalidOperationException">The consumer has no group, or has a subscription or partitions already.</exception>
+    /// <exception cref="InvalidOperationException">The consumer has no group, or already has a subscription or an assignment.</exception>
     public void SubscribePattern(string expression) => _consumer.Subscribe(new Subscription([], expression));
 
-    /// <summary>Waits until the group has answered the subscription, with or without partitions for this member.</summary>
-    /// <exception cref="KafkaException">The group has refused this member.</exception>
+    /// <summary>Waits until the consumer has joined the group, whether or not it was assigned any partitions.</summary>
+    /// <exception cref="KafkaException">The group rejected this member.</exception>
     public Task JoinedAsync(CancellationToken cancellation = default) => _consumer.JoinedAsync(cancellation);
 
-    /// <summary>Reads exactly these partitions, without becoming a member of the group. They start at the committed offset, or as
-    /// <c>auto.offset.reset</c> says. Returns when the start is known. Another call replaces the partitions.</summary>
+    /// <summary>
+    /// Assigns partitions manually, without joining the group. Reading starts at the committed offset or, if there is none, according to
+    /// <c>auto.offset.reset</c>. Completes when the starting offsets are known. Each call replaces the previous assignment.
+    /// </summary>
     /// <exception cref="InvalidOperationException">The consumer has a subscription.</exception>
     /// <exception cref="ArgumentException">A partition belongs to the dead-letter topic of the failure policy.</exception>
     public Task AssignAsync(IEnumerable<TopicPartition> partitions, CancellationToken cancellation = default)
@@ -111,7 +121,7 @@ public sealed class Consumer<T> : IAsyncDisposable
         return _consumer.AssignAsync(positions, cancellation);
     }
 
-    /// <summary>Sets the offset of the next record. Records that the loop has received already are not affected.</summary>
+    /// <summary>Sets the offset of the next record to read. Records already returned to the application are not affected.</summary>
     /// <exception cref="InvalidOperationException">The partition is not assigned to this consumer.</exception>
     public void Seek(TopicPartition partition, long offset)
     {
@@ -119,7 +129,7 @@ public sealed class Consumer<T> : IAsyncDisposable
         _consumer.Seek(partition, new(offset));
     }
 
-    /// <summary>Seeks in all assigned partitions to the first record at or after this time, or to the end if there is none.</summary>
+    /// <summary>Seeks all assigned partitions to the first record at or after this time, or to the end if there is none.</summary>
     public async Task SeekAsync(DateTimeOffset time, CancellationToken cancellation = default)
     {
         var partitions = Assigned;
@@ -130,13 +140,15 @@ public sealed class Consumer<T> : IAsyncDisposable
             if (!offset.IsNone) _consumer.Seek(partition, offset);
     }
 
-    /// <summary>Seeks in all assigned partitions to the oldest record.</summary>
+    /// <summary>Seeks to the beginning of all assigned partitions.</summary>
     public Task SeekToBeginningAsync(CancellationToken cancellation = default) => SeekAsync(Assigned, OffsetQueries.Earliest, cancellation);
 
-    /// <summary>Seeks in all assigned partitions to the position after the newest record.</summary>
+    /// <summary>Seeks to the end of all assigned partitions.</summary>
     public Task SeekToEndAsync(CancellationToken cancellation = default) => SeekAsync(Assigned, OffsetQueries.Latest, cancellation);
 
-    /// <summary>Stops the delivery of records of these partitions until <see cref="Resume"/>. The partitions stay assigned.</summary>
+    /// <summary>
+    /// Suspends delivery from the specified partitions until <see cref="Resume"/> is called. The partitions remain assigned.
+    /// </summary>
     /// <exception cref="InvalidOperationException">A partition is not assigned to this consumer.</exception>
     public void Pause(params IEnumerable<TopicPartition> partitions)
     {
@@ -150,26 +162,26 @@ public sealed class Consumer<T> : IAsyncDisposable
         foreach (var partition in partitions) _consumer.Partitions.Change(partition, p => p.Pause(false));
     }
 
-    /// <summary>Returns the offset of the next record that the loop gets, or null if the start is not known yet.</summary>
+    /// <summary>Returns the offset of the next record to be read, or null if the starting offset is not yet known.</summary>
     /// <exception cref="InvalidOperationException">The partition is not assigned to this consumer.</exception>
     public long? Position(TopicPartition partition) =>
         _consumer.Partitions.Get(partition, p => p.Position) is { IsNone: false } offset ? offset.Value : null;
 
-    /// <summary>Returns the number of records after the position as of the last fetch, or null if nothing was fetched yet.</summary>
+    /// <summary>Returns the number of records after the position as of the last fetch, or null if nothing has been fetched yet.</summary>
     /// <exception cref="InvalidOperationException">The partition is not assigned to this consumer.</exception>
     public long? Lag(TopicPartition partition) => _consumer.Partitions.Get(partition, p => p.Lag);
 
-    /// <summary>The offsets at which the group would start again. Partitions without a commit are left out.</summary>
+    /// <summary>Returns the group's committed offsets. Partitions without a committed offset are omitted.</summary>
     public async Task<IReadOnlyDictionary<TopicPartition, long>> CommittedAsync(
         IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellation = default) =>
         (await _consumer.CommittedAsync(partitions, cancellation)).ToDictionary(p => p.Key, p => p.Value.Value);
 
     /// <summary>Commits all records that the loop has received, including the current record.</summary>
-    /// <exception cref="KafkaException">The broker refused the commit, for example because the group has removed this member.</exception>
+    /// <exception cref="KafkaException">The broker rejected the commit, for example because the group has removed this member.</exception>
     public Task CommitAsync(CancellationToken cancellation = default) => _consumer.CommitAsync(cancellation);
 
     /// <summary>Commits a record and all records before it in its partition. Does nothing if a later record is committed.</summary>
-    /// <exception cref="KafkaException">The partition no longer belongs to this member, or the broker refused the commit.</exception>
+    /// <exception cref="KafkaException">The partition no longer belongs to this member, or the broker rejected the commit.</exception>
     public Task CommitAsync(Record<T> record, CancellationToken cancellation = default)
     {
         var partition = PartitionOf(record);
@@ -179,11 +191,11 @@ public sealed class Consumer<T> : IAsyncDisposable
         return _consumer.CommitAsync(p => p.Id == partition ? RecordConsumer.Newer(p, new(record.Offset + 1)) : Offset.None, cancellation);
     }
 
-    /// <summary>Returns records as they arrive, until <paramref name="cancellation"/>.</summary>
+    /// <summary>Returns records as they arrive, until <paramref name="cancellation"/> is canceled.</summary>
     /// <exception cref="DeserializationException">A record can't be deserialized, and the failure policy neither dead-letters nor
     /// skips it. With the default policy, a new loop reads the other partitions, and retries the record after its backoff.</exception>
-    /// <exception cref="CorruptRecordException">Records of a partition are damaged. The exception says how to skip them.</exception>
-    /// <exception cref="KafkaException">A broker returned an error that is not retriable. A new loop tries again.</exception>
+    /// <exception cref="CorruptRecordException">A partition contains corrupt records. The exception explains how to skip them.</exception>
+    /// <exception cref="KafkaException">A broker returned a non-retriable error. Start a new loop to try again.</exception>
     public async IAsyncEnumerable<Record<T>> ReadAsync([EnumeratorCancellation] CancellationToken cancellation = default)
     {
         using var reading = BeginReading();
@@ -204,9 +216,10 @@ public sealed class Consumer<T> : IAsyncDisposable
         }
     }
 
-    /// <summary>Returns records in lists, each from one partition. A list counts as finished when the loop asks for the next
-    /// list.</summary>
-    /// <param name="maxRecords">The maximum number of records in a list.</param>
+    /// <summary>
+    /// Returns records in batches, each from a single partition. A batch is considered processed when the loop requests the next one.
+    /// </summary>
+    /// <param name="maxRecords">The maximum number of records per batch.</param>
     /// <inheritdoc cref="ReadAsync"/>
     public async IAsyncEnumerable<IReadOnlyList<Record<T>>> ReadBatchesAsync(
         int maxRecords = 500, [EnumeratorCancellation] CancellationToken cancellation = default)
@@ -220,9 +233,10 @@ public sealed class Consumer<T> : IAsyncDisposable
         }
     }
 
-    /// <summary>Commits finished records if <c>enable.auto.commit</c> is true, calls <see cref="OnRevoked"/>, and leaves the
-    /// group.</summary>
-    /// <remarks>The method waits for callbacks no longer than <c>default.api.timeout.ms</c>.</remarks>
+    /// <summary>
+    /// Commits processed records if <c>enable.auto.commit</c> is true, calls <see cref="OnRevoked"/>, and leaves the group.
+    /// </summary>
+    /// <remarks>Waits at most <c>default.api.timeout.ms</c> for callbacks to complete.</remarks>
     public async ValueTask DisposeAsync()
     {
         _unreadable.Dispose();

@@ -17,9 +17,9 @@ public readonly struct Delivery
     /// <summary>A task that completes when all records of the batch have a result.</summary>
     internal Task<ProducedBatch> Batch => _batch!.Answer;
 
-    /// <summary>Returns when the broker has the record.</summary>
-    /// <exception cref="KafkaException">The broker refused the record, or <c>delivery.timeout.ms</c> has elapsed. After a timeout, the
-    /// broker may have the record.</exception>
+    /// <summary>Completes when the broker has stored the record.</summary>
+    /// <exception cref="KafkaException">The broker rejected the record, or <c>delivery.timeout.ms</c> has elapsed. After a timeout, the
+    /// record may still have been stored.</exception>
     /// <exception cref="ObjectDisposedException">The client was closed before the record was delivered.</exception>
     public async Task<Stored> StoredAsync() =>
         new(Partition.Topic, Partition.Partition, _batch is null ? -1 : (await OffsetAsync().ConfigureAwait(false)).Value);

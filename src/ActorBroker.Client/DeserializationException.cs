@@ -8,7 +8,7 @@ namespace ActorBroker.Client;
 /// <param name="offset">The record's offset.</param>
 /// <param name="key">The record's key, or null if it has none.</param>
 /// <param name="value">The record's value.</param>
-/// <param name="cause">The exception of the deserializer.</param>
+/// <param name="cause">The exception thrown by the deserializer.</param>
 public sealed class DeserializationException(TopicPartition partition, long offset, byte[]? key, byte[] value, Exception cause)
     : Exception($"Failed to deserialize the record in {partition} at offset {offset}: {cause.Message.TrimEnd('.')}. To skip it, seek to "
         + $"offset {offset + 1}", cause)
@@ -17,9 +17,9 @@ public sealed class DeserializationException(TopicPartition partition, long offs
 
     public long Offset { get; } = offset;
 
-    /// <summary>The bytes of the key, for example for a dead-letter topic.</summary>
+    /// <summary>The raw key, for example to forward to a dead-letter topic.</summary>
     public byte[]? Key { get; } = key;
 
-    /// <summary>The bytes that the deserializer has refused.</summary>
+    /// <summary>The raw value that could not be deserialized.</summary>
     public byte[] Value { get; } = value;
 }

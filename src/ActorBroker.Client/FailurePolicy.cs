@@ -2,7 +2,7 @@ namespace ActorBroker.Client;
 
 /// <summary>What a consumer does with a record that it can't deserialize or process. It retries the record with exponential backoff until
 /// <see cref="MaxAttempts"/> attempts have failed, and then takes the <see cref="Action"/>.</summary>
-/// <remarks>The default of every consumer is <see cref="Retry"/>, which never drops a record.</remarks>
+/// <remarks>The default for every consumer is <see cref="Retry"/>, which never drops a record.</remarks>
 public sealed record FailurePolicy
 {
     private const int DefaultMaxAttempts = 5;
@@ -15,7 +15,7 @@ public sealed record FailurePolicy
         DeadLetterTopic = deadLetterTopic;
     }
 
-    /// <summary>Retries the record until it succeeds. The records that must be processed after it wait.</summary>
+    /// <summary>Retries the record until it succeeds. Records that must be processed after it are held back.</summary>
     public static FailurePolicy Retry { get; } = new(FailureAction.Retry, maxAttempts: null);
 
     /// <summary>What happens after the last attempt.</summary>
@@ -34,7 +34,7 @@ public sealed record FailurePolicy
     public TimeSpan MaxBackoff { get; init => field = Positive(value); } = TimeSpan.FromMinutes(5);
 
     /// <summary>After the last attempt, copies the record to a topic with the <see cref="DeadLetterHeaders"/>, and continues.</summary>
-    /// <remarks>If a pattern subscription includes that topic, a failing record of it stops the consumer instead.</remarks>
+    /// <remarks>If a pattern subscription includes that topic, a failing record from that topic stops the consumer instead.</remarks>
     /// <exception cref="ArgumentException">The name is not a valid topic name.</exception>
     public static FailurePolicy DeadLetter(string topic, int maxAttempts = DefaultMaxAttempts) =>
         Protocol.TopicNames.Problem(topic) is { } problem
@@ -45,8 +45,10 @@ public sealed record FailurePolicy
     /// records.</summary>
     public static FailurePolicy Skip(int maxAttempts = DefaultMaxAttempts) => new(FailureAction.Skip, maxAttempts);
 
-    /// <summary>After the last attempt, stops the consumer with the error. The record is not committed, so the next start reads it
-    /// again. A loop or a stream gets an exception, and stopped workers fail the <see cref="ActorBrokerHealthCheck"/>.</summary>
+    /// <summary>
+    /// After the last attempt, stops the consumer with the error. The record is not committed, so it is read again after a restart. A loop
+    /// or a stream fails with an exception, and stopped workers fail the <see cref="ActorBrokerHealthCheck"/>.
+    /// </summary>
     /// <remarks>With <see cref="ConsumerOptions.CommitsOnReceipt"/>, the record is committed before it can fail.</remarks>
     public static FailurePolicy Stop(int maxAttempts = 1) => new(FailureAction.Stop, maxAttempts);
 

@@ -3,14 +3,18 @@ using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Client;
 
-/// <summary>Converts the values of topics to bytes and back. It sees topic and headers, and may wait, for example for a registry of
-/// schemas. Many threads call it at once, and never for a tombstone.</summary>
-/// <remarks>A serializer that needs only the value implements <see cref="ISerializer{T}"/>, which is faster.</remarks>
+/// <summary>
+/// Converts record values to and from bytes. The serializer has access to the topic and headers, and can do asynchronous work such as
+/// querying a schema registry. Implementations must be thread-safe. They are never called for tombstones.
+/// </summary>
+/// <remarks>If you need only the value, implement <see cref="ISerializer{T}"/>, which is faster.</remarks>
 /// <typeparam name="T">The type of the values.</typeparam>
 public interface IAsyncSerializer<T>
 {
-    /// <remarks>The records of a topic keep their order, even if a later call ends first. A call that needs longer than
-    /// <c>max.block.ms</c> fails its record.</remarks>
+    /// <remarks>
+    /// A topic's records stay in order even if a later call completes first. If a call takes longer than <c>max.block.ms</c>, its record
+    /// fails.
+    /// </remarks>
     /// <param name="headers">The headers of the record. The serializer may change the list.</param>
     ValueTask SerializeAsync(
         T value, IBufferWriter<byte> output, string topic, IList<RecordHeader> headers, CancellationToken cancellation);
@@ -19,7 +23,7 @@ public interface IAsyncSerializer<T>
         ReadOnlyMemory<byte> bytes, string topic, IReadOnlyList<RecordHeader> headers, CancellationToken cancellation);
 }
 
-/// <summary>Converts the values or the keys of a topic to bytes and back. Many threads call it at once.</summary>
+/// <summary>Converts record keys or values to and from bytes. Implementations must be thread-safe.</summary>
 /// <typeparam name="T">The type of the values.</typeparam>
 public interface ISerializer<T> : IAsyncSerializer<T>
 {

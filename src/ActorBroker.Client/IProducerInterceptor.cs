@@ -2,8 +2,10 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Client;
 
-/// <summary>Sees all records of a producer before they are sent and after they are acknowledged, for example to filter them, add headers or
-/// keep statistics. Several threads call it. If a method throws, the producer logs the exception and continues without that call.</summary>
+/// <summary>
+/// Intercepts a producer's records before they are sent and after they are acknowledged, for example to filter them, add headers or collect
+/// statistics. Implementations must be thread-safe. Exceptions are logged and otherwise ignored.
+/// </summary>
 public interface IProducerInterceptor
 {
     /// <summary>Called before the serializer and the partitioner.</summary>

@@ -3,13 +3,13 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Client;
 
-/// <summary>A broker returned an error. The message has Kafka's name and number for the error, and an explanation.</summary>
+/// <summary>A broker returned an error. The message includes the Kafka error name, its code and an explanation.</summary>
 public sealed class KafkaException(ErrorCode code, string? detail = null, Exception? cause = null)
     : Exception($"{ErrorTexts.NameOf(code)} ({(short)code}): {detail ?? ErrorTexts.SentenceOf(code)}", cause)
 {
     public ErrorCode Code { get; } = code;
 
-    /// <summary>Whether the same request may succeed later or at another broker.</summary>
+    /// <summary>Whether the same request may succeed later or on another broker.</summary>
     public bool IsRetriable => ErrorTexts.IsRetriable(Code);
 
     /// <exception cref="KafkaException">The code is not <see cref="ErrorCode.None"/>.</exception>

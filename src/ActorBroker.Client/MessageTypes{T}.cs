@@ -4,10 +4,11 @@ using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Client;
 
-/// <summary>A serializer for a topic with values of several types, for example <c>new
-/// MessageTypes&lt;IOrderEvent&gt;().With&lt;Paid&gt;("paid")</c>. The header <c>message-type</c> has the name of a value's type in
-/// UTF-8.</summary>
-/// <remarks>Only the listed types are written and read. No record can make the program load a type.</remarks>
+/// <summary>
+/// A serializer for a topic with values of several types, for example <c>new
+/// MessageTypes&lt;IOrderEvent&gt;().With&lt;Paid&gt;("paid")</c>. The <c>message-type</c> header holds each value's type name in UTF-8.
+/// </summary>
+/// <remarks>Only registered types are serialized and deserialized. A record can never cause the application to load a type.</remarks>
 /// <typeparam name="T">The common type of the values: an interface, a base class, or <see cref="object"/>.</typeparam>
 public sealed class MessageTypes<T> : IAsyncSerializer<T>, IMessageTypes
     where T : class
@@ -20,7 +21,7 @@ public sealed class MessageTypes<T> : IAsyncSerializer<T>, IMessageTypes
     private readonly Entry[] _entries;
     private readonly Entry? _others;
 
-    /// <summary>Creates a list without types.</summary>
+    /// <summary>Creates a serializer with no registered types.</summary>
     public MessageTypes() : this([], null)
     {
     }
@@ -30,11 +31,11 @@ public sealed class MessageTypes<T> : IAsyncSerializer<T>, IMessageTypes
     IEnumerable<(string Name, Type Type, object Serializer)> IMessageTypes.Types =>
         _entries.Append(_others).OfType<Entry>().Select(entry => (Encoding.UTF8.GetString(entry.Name), entry.Type, entry.Declared));
 
-    /// <summary>Returns a list with one more type. Types that derive from it need entries of their own.</summary>
-    /// <param name="name">The name that records store, so it must not change when the class is renamed. If a type has several names, all
-    /// are read and the first is written.</param>
-    /// <param name="serializer">The serializer of this type, or null for <see cref="Serializers.Default"/>.</param>
-    /// <exception cref="ArgumentException">The name is empty, or in the list already.</exception>
+    /// <summary>Returns a copy with an additional registered type. Derived types must be registered separately.</summary>
+    /// <param name="name">The name stored in records, which must stay the same if the class is renamed. If a type has several names, all
+    /// are accepted when reading and the first is used when writing.</param>
+    /// <param name="serializer">The serializer for this type, or null for <see cref="Serializers.Default"/>.</param>
+    /// <exception cref="ArgumentException">The name is empty or already registered.</exception>
     public MessageTypes<T> With<TMessage>(string name, IAsyncSerializer<TMessage>? serializer = null)
         where TMessage : T
     {
@@ -46,13 +47,13 @@ public sealed class MessageTypes<T> : IAsyncSerializer<T>, IMessageTypes
         return new([.. _entries, new(bytes, typeof(TMessage), new Derived<TMessage>(serializer), serializer)], _others);
     }
 
-    /// <summary>Returns a list that also reads records with an unknown name or without the header. Otherwise such a record fails.</summary>
-    /// <param name="serializer">Reads such records. It may read the older records of a topic that had one type, or return a value that the
-    /// program skips.</param>
+    /// <summary>Returns a copy that also reads records with an unknown or missing type name, which would otherwise fail.</summary>
+    /// <param name="serializer">The fallback serializer. It can read records from when the topic had a single type, or return a placeholder
+    /// that the application skips.</param>
     public MessageTypes<T> WithOthers<TMessage>(IAsyncSerializer<TMessage> serializer)
         where TMessage : T => new(_entries, new([], typeof(TMessage), new Derived<TMessage>(serializer), serializer));
 
-    /// <exception cref="NotSupportedException">The list lacks the type of the value.</exception>
+    /// <exception cref="NotSupportedException">The value's type is not registered.</exception>
     public ValueTask SerializeAsync(
         T value, IBufferWriter<byte> output, string topic, IList<RecordHeader> headers, CancellationToken cancellation)
     {
@@ -66,7 +67,7 @@ public sealed class MessageTypes<T> : IAsyncSerializer<T>, IMessageTypes
         return entry.Serializer.SerializeAsync(value, output, topic, headers, cancellation);
     }
 
-    /// <exception cref="InvalidDataException">The record's type name is missing or not in the list.</exception>
+    /// <exception cref="InvalidDataException">The record's type name is missing or not registered.</exception>
     public ValueTask<T> DeserializeAsync(
         ReadOnlyMemory<byte> bytes, string topic, IReadOnlyList<RecordHeader> headers, CancellationToken cancellation)
     {

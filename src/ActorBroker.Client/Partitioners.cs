@@ -5,19 +5,21 @@ using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Client;
 
-/// <summary>Chooses the partition of each record that does not specify one. All threads that send call it.</summary>
+/// <summary>Chooses a partition for each record that does not specify one. Implementations must be thread-safe.</summary>
 public interface IPartitioner
 {
-    /// <param name="key">The bytes of the key. They have no value if the key is null, whereas an empty key counts as a key.</param>
-    /// <param name="partitions">The number of partitions of the topic, which are numbered from 0.</param>
-    /// <param name="available">The partitions that have a leader at the moment.</param>
-    /// <returns>The partition's number. An exception, or a partition that does not exist, fails only this record.</returns>
+    /// <param name="key">The serialized key, which has no value if the key is null. An empty key still counts as a key.</param>
+    /// <param name="partitions">The number of partitions in the topic. Partitions are numbered from 0.</param>
+    /// <param name="available">The partitions that currently have a leader.</param>
+    /// <returns>The partition number. If the method throws or the partition does not exist, only this record fails.</returns>
     int PartitionOf(string topic, OptionalBytes key, int partitions, ReadOnlySpan<int> available);
 }
 
-/// <summary>Partitions records with a key by its hash, as Kafka's Java producer does. Records without a key go in turn to the partitions
-/// that have a leader.</summary>
-/// <remarks>Kafka's class of this name ignores the key, so it does not keep the records of a key in order.</remarks>
+/// <summary>
+/// Partitions keyed records by key hash, like Kafka's Java producer. Records without a key are distributed round-robin across the
+/// partitions that have a leader.
+/// </summary>
+/// <remarks>Kafka's class of the same name ignores the key, so it does not preserve per-key ordering.</remarks>
 public sealed class RoundRobinPartitioner : IPartitioner
 {
     private readonly ConcurrentDictionary<string, StrongBox<int>> _turns = new();

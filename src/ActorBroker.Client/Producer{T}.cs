@@ -4,7 +4,7 @@ using ActorBroker.Client.Producing;
 
 namespace ActorBroker.Client;
 
-/// <summary>Sends records whose values have one type. Any number of threads may use it.</summary>
+/// <summary>Sends typed records. This class is thread-safe.</summary>
 /// <typeparam name="T">The type of the values.</typeparam>
 public sealed class Producer<T>
 {
@@ -13,21 +13,23 @@ public sealed class Producer<T>
 
     internal Producer(RecordProducer producer, IAsyncSerializer<T> serializer) => (_producer, _serializer) = (producer, serializer);
 
-    /// <summary>Sends a record, and returns when the broker has it as <c>acks</c> demands.</summary>
-    /// <param name="cancellation">Ends the wait. The record may still be delivered.</param>
-    /// <exception cref="KafkaException">The record is too large, the broker refused it, or <c>max.block.ms</c> or
+    /// <summary>Sends a record and waits for the acknowledgement required by <c>acks</c>.</summary>
+    /// <param name="cancellation">Cancels the wait. The record may still be delivered.</param>
+    /// <exception cref="KafkaException">The record is too large, the broker rejected it, or <c>max.block.ms</c> or
     /// <c>delivery.timeout.ms</c> has elapsed.</exception>
     /// <exception cref="ObjectDisposedException">The client was closed.</exception>
-    /// <remarks>An exception of the serializer or partitioner reaches the caller unchanged, and the record is not sent.</remarks>
+    /// <remarks>Exceptions from the serializer or partitioner propagate to the caller, and the record is not sent.</remarks>
     public async Task<Stored> SendAsync(Record<T> record, CancellationToken cancellation = default)
     {
         var delivery = await EnqueueAsync(record, cancellation).ConfigureAwait(false);
         return await delivery.StoredAsync().WaitAsync(cancellation).ConfigureAwait(false);
     }
 
-    /// <summary>Adds a record to a batch without waiting for its delivery. The method waits while the topic's metadata are unknown, and
-    /// while <c>buffer.memory</c> is full, so that a fast program does not outrun the broker.</summary>
-    /// <returns>The delivery, with which the caller can wait until the broker has the record.</returns>
+    /// <summary>
+    /// Adds a record to a batch without waiting for its delivery. The method waits while the topic's metadata is unavailable or
+    /// <c>buffer.memory</c> is full, so that a fast application does not outrun the broker.
+    /// </summary>
+    /// <returns>A delivery that can be used to wait until the broker has stored the record.</returns>
     /// <exception cref="KafkaException">The record is too large, or <c>max.block.ms</c> has elapsed.</exception>
     /// <exception cref="ObjectDisposedException">The client was closed.</exception>
     public ValueTask<Delivery> EnqueueAsync(Record<T> record, CancellationToken cancellation = default) =>
@@ -42,7 +44,7 @@ public sealed class Producer<T>
             : SendAsync(producer, serializer, sent, null, cancellation);
     }
 
-    /// <summary>Returns when all records that were enqueued before are delivered or have failed.</summary>
+    /// <summary>Waits until all previously enqueued records have been delivered or have failed.</summary>
     public Task FlushAsync(CancellationToken cancellation = default) => _producer.FlushAsync(cancellation);
 
     /// <inheritdoc cref="RecordProducer.ProblemOfAsync"/>

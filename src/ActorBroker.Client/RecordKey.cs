@@ -5,15 +5,17 @@ using System.Text.Unicode;
 
 namespace ActorBroker.Client;
 
-/// <summary>The key of a record, which is a sequence of bytes. A string converts to a key by UTF-8, and a serializer converts any other
-/// type. A record without a key has null, which differs from an empty key.</summary>
+/// <summary>
+/// A record key, stored as bytes. Strings convert implicitly using UTF-8; other types require a serializer. A null key is different from an
+/// empty key.
+/// </summary>
 [DataContract] // Akka's default serializer needs these attributes for a record that is sent to an actor in another process.
 public sealed class RecordKey : IEquatable<RecordKey>
 {
     [DataMember(Name = "bytes")]
     private readonly byte[] _bytes;
 
-    /// <param name="bytes">The bytes, which the key copies.</param>
+    /// <param name="bytes">The bytes to copy into the key.</param>
     public RecordKey(byte[] bytes) : this((bytes ?? throw new ArgumentNullException(nameof(bytes))).AsSpan())
     {
     }
@@ -25,7 +27,7 @@ public sealed class RecordKey : IEquatable<RecordKey>
     public ReadOnlyMemory<byte> Bytes => _bytes;
 
     /// <summary>The key as text.</summary>
-    /// <exception cref="ArgumentException">The bytes are not UTF-8.</exception>
+    /// <exception cref="ArgumentException">The bytes are not valid UTF-8.</exception>
     public string Text => Serializers.StrictUtf8.GetString(_bytes);
 
     [return: NotNullIfNotNull(nameof(text))]
@@ -60,6 +62,6 @@ public sealed class RecordKey : IEquatable<RecordKey>
         return hash.ToHashCode();
     }
 
-    /// <summary>Returns the text of the key, or its bytes as in <c>0x000000C8</c> if they are not UTF-8.</summary>
+    /// <summary>Returns the bytes as text, or in hexadecimal (such as <c>0x00C8</c>) if they are not valid UTF-8.</summary>
     public override string ToString() => Utf8.IsValid(_bytes) ? Text : $"0x{Convert.ToHexString(_bytes)}";
 }

@@ -5,7 +5,9 @@ using System.Text.Json;
 
 namespace ActorBroker.Client;
 
-/// <summary>The built-in serializers. By default, text is UTF-8, bytes stay unchanged, and any other type is JSON.</summary>
+/// <summary>
+/// The built-in serializers. By default, strings are encoded as UTF-8, bytes are passed through, and all other types use JSON.
+/// </summary>
 public static class Serializers
 {
     /// <summary>This encoding throws where the usual one replaces bytes or characters, which would damage a record that is
@@ -23,8 +25,7 @@ public static class Serializers
     /// <summary>Writes eight bytes, as Kafka's <c>LongSerializer</c> does.</summary>
     public static ISerializer<long> BigEndianInt64 { get; } = new BigEndianSerializer<long>();
 
-    /// <summary>Returns the default serializer of a type: UTF-8 for strings, the bytes themselves for byte arrays, otherwise
-    /// JSON.</summary>
+    /// <summary>Returns the default serializer for a type: UTF-8 for strings, pass-through for byte arrays, and JSON otherwise.</summary>
     public static ISerializer<T> Default<T>() =>
         typeof(T) == typeof(string) ? (ISerializer<T>)(object)new Utf8Serializer()
         : typeof(T) == typeof(byte[]) ? (ISerializer<T>)(object)new BytesSerializer()
@@ -80,7 +81,7 @@ public static class Serializers
     }
 }
 
-/// <summary>Serializes values as JSON with System.Text.Json. It refuses a value that would not read back with all its data.</summary>
+/// <summary>Serializes values as JSON with System.Text.Json. Values that would lose data in a round trip are rejected.</summary>
 /// <typeparam name="T">The type of the values.</typeparam>
 /// <param name="options">The options, for example with a source-generated context.</param>
 public sealed class JsonSerializer<T>(JsonSerializerOptions options) : ISerializer<T>, IJsonSerializer
@@ -89,14 +90,14 @@ public sealed class JsonSerializer<T>(JsonSerializerOptions options) : ISerializ
 
     JsonSerializerOptions IJsonSerializer.Options => Options;
 
-    /// <exception cref="NotSupportedException">Data of the value would be lost. The message names the remedy.</exception>
+    /// <exception cref="NotSupportedException">Serializing the value would lose data. The message explains how to fix this.</exception>
     public void Serialize(T value, IBufferWriter<byte> output)
     {
         using var json = new Utf8JsonWriter(output);
         JsonSerializer.Serialize(json, value, Options);
     }
 
-    /// <exception cref="JsonException">The bytes are not JSON of this type, or are the JSON value null.</exception>
+    /// <exception cref="JsonException">The bytes are not valid JSON for this type, or are the JSON value null.</exception>
     public T Deserialize(ReadOnlySpan<byte> bytes) =>
         JsonSerializer.Deserialize<T>(bytes, Options) ?? throw new JsonException($"Can't deserialize null as {typeof(T).Name}");
 }

@@ -5,9 +5,11 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Client;
 
-/// <summary>A set of records of which consumers with <c>read_committed</c> get all or none. Disposing the transaction without
-/// <see cref="CommitAsync"/> aborts it.</summary>
-/// <remarks>Several threads may send, but all must have finished before the commit.</remarks>
+/// <summary>
+/// A set of records that become visible to <c>read_committed</c> consumers atomically. Disposing the transaction without calling
+/// <see cref="CommitAsync"/> aborts it.
+/// </summary>
+/// <remarks>Multiple threads can send concurrently, but all sends must complete before the commit.</remarks>
 public sealed class Transaction : IAsyncDisposable
 {
     private readonly TransactionalProducer _producer;
@@ -26,10 +28,12 @@ public sealed class Transaction : IAsyncDisposable
     internal Transaction(TransactionalProducer producer, RecordProducer records, ProducerIdentity identity) =>
         (_producer, _records, _identity) = (producer, records, identity);
 
-    /// <summary>Adds a record. The method does not wait until the record is stored, because <see cref="CommitAsync"/> waits for all
-    /// records. It waits while <c>buffer.memory</c> is full or the topic's metadata are unknown.</summary>
-    /// <param name="serializer">The serializer of the value, or null for <see cref="Serializers.Default"/>.</param>
-    /// <exception cref="KafkaException">The record is too large, or an earlier one was not delivered, so that the transaction can't be
+    /// <summary>
+    /// Adds a record. The method does not wait until the record is stored, because <see cref="CommitAsync"/> waits for all records. It
+    /// waits while <c>buffer.memory</c> is full or the topic's metadata is unavailable.
+    /// </summary>
+    /// <param name="serializer">The value serializer, or null to use <see cref="Serializers.Default"/>.</param>
+    /// <exception cref="KafkaException">The record is too large, or an earlier one was not delivered, so the transaction can't be
     /// committed.</exception>
     /// <exception cref="ObjectDisposedException">The transaction has ended.</exception>
     public async ValueTask SendAsync<T>(Record<T> record, IAsyncSerializer<T>? serializer = null, CancellationToken cancellation = default)
@@ -52,11 +56,11 @@ public sealed class Transaction : IAsyncDisposable
     }
 
     /// <summary>Commits the transaction when all its records are stored.</summary>
-    /// <param name="cancellation">Ends the wait for the records. When they are stored, the commit can't be cancelled.</param>
-    /// <exception cref="KafkaException">The transaction is not committed, because a record was not delivered or another producer with the
-    /// same id has taken over.</exception>
-    /// <exception cref="IOException">No broker has confirmed the commit within <c>default.api.timeout.ms</c>, so it is unknown whether the
-    /// transaction is committed.</exception>
+    /// <param name="cancellation">Cancels the wait for the records. Once they are stored, the commit can't be canceled.</param>
+    /// <exception cref="KafkaException">The transaction was not committed because a record was not delivered or another producer with the
+    /// same ID has taken over.</exception>
+    /// <exception cref="IOException">No broker confirmed the commit within <c>default.api.timeout.ms</c>, so it is unknown whether the
+    /// transaction was committed.</exception>
     /// <exception cref="ObjectDisposedException">The transaction has ended.</exception>
     public async Task CommitAsync(CancellationToken cancellation = default)
     {
@@ -74,7 +78,7 @@ public sealed class Transaction : IAsyncDisposable
         }
     }
 
-    /// <summary>Aborts the transaction, unless it has ended.</summary>
+    /// <summary>Aborts the transaction if it is still open.</summary>
     public async Task AbortAsync()
     {
         if (!TryEnd()) return;

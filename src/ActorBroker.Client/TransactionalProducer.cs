@@ -6,10 +6,14 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Client;
 
-/// <summary>Sends records in transactions, one after the other (KIP-98). Consumers with <c>isolation.level=read_committed</c> get all
-/// records of a transaction or none, whatever fails.</summary>
-/// <remarks>A new producer with the same transactional id takes over. The broker aborts the open transaction of the previous producer and
-/// fences it, so a program that restarts after a crash can continue at once.</remarks>
+/// <summary>
+/// Sends records in transactions, one transaction at a time (KIP-98). Consumers with <c>isolation.level=read_committed</c> see either all
+/// of a transaction's records or none of them, even after a failure.
+/// </summary>
+/// <remarks>
+/// A new producer with the same transactional ID takes over. The broker aborts the open transaction of the previous producer and fences it,
+/// so an application that restarts after a crash can resume immediately.
+/// </remarks>
 public sealed class TransactionalProducer : IAsyncDisposable
 {
     /// <summary>From this version on, each transaction has its own epoch, and needs no requests that announce its partitions
@@ -41,8 +45,8 @@ public sealed class TransactionalProducer : IAsyncDisposable
 
     internal string TransactionalId => _options.TransactionalId!;
 
-    /// <summary>Begins a transaction. Waits for up to <c>max.block.ms</c> while another transaction of this producer is open.</summary>
-    /// <exception cref="KafkaException">Another producer with the same id has taken over, or the last transaction is still
+    /// <summary>Begins a transaction. Waits for up to <c>max.block.ms</c> while another transaction from this producer is open.</summary>
+    /// <exception cref="KafkaException">Another producer with the same ID has taken over, or the previous transaction is still
     /// open.</exception>
     public async Task<Transaction> BeginAsync(CancellationToken cancellation = default)
     {
@@ -69,7 +73,7 @@ public sealed class TransactionalProducer : IAsyncDisposable
         }
     }
 
-    /// <summary>Ends the producer. An open transaction can no longer be committed.</summary>
+    /// <summary>Closes the producer. An open transaction can no longer be committed.</summary>
     public async ValueTask DisposeAsync()
     {
         lock (_disposal) _isDisposed = true;

@@ -6,23 +6,26 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Hosting;
 
-/// <summary>Adds a broker to a program's host.</summary>
+/// <summary>Extension methods for adding a broker to an application host.</summary>
 public static class ActorBrokerHostingExtensions
 {
-    /// <summary>Runs a broker in the host. The host's start completes when the broker serves clients, and the broker stops with the
-    /// host.</summary>
-    /// <remarks>Other services can get the <see cref="EmbeddedBroker"/> by dependency injection. The broker uses the host's logging. If the
-    /// broker stops by itself, the host stops too.</remarks>
+    /// <summary>
+    /// Runs a broker in the host. Host startup completes when the broker is ready for clients, and the broker stops with the host.
+    /// </summary>
+    /// <remarks>
+    /// Other services can obtain the <see cref="EmbeddedBroker"/> through dependency injection. The broker uses the host's logging. If the
+    /// broker stops unexpectedly, the host stops too.
+    /// </remarks>
     /// <param name="services">The host's services.</param>
-    /// <param name="configure">Sets the options. It may be null.</param>
-    /// <returns>The same services.</returns>
+    /// <param name="configure">An optional callback that configures the broker.</param>
+    /// <returns>The same service collection, for chaining.</returns>
     public static IServiceCollection AddActorBroker(
         this IServiceCollection services, Action<EmbeddedBrokerOptions>? configure = null) =>
         services.AddActorBroker((options, _) => configure?.Invoke(options));
 
     /// <inheritdoc cref="AddActorBroker(IServiceCollection, Action{EmbeddedBrokerOptions}?)" path="/*[not(self::param)]"/>
     /// <param name="services">The host's services.</param>
-    /// <param name="configure">Sets the options, and can use other services, such as the program's actor system.</param>
+    /// <param name="configure">Sets the options, and can use other services, such as the application's actor system.</param>
     public static IServiceCollection AddActorBroker(
         this IServiceCollection services, Action<EmbeddedBrokerOptions, IServiceProvider> configure)
     {
@@ -39,11 +42,13 @@ public static class ActorBrokerHostingExtensions
         return services;
     }
 
-    /// <summary>Runs a broker in the program's own actor system (see <see cref="EmbeddedBrokerOptions.ActorSystem"/>). Actors that are
-    /// added after this call start when the broker serves clients, and get the broker from <see cref="EmbeddedBroker.Get"/>.</summary>
-    /// <param name="builder">The builder of the program's actor system.</param>
-    /// <param name="configure">Sets the options. It may be null.</param>
-    /// <returns>The same builder.</returns>
+    /// <summary>
+    /// Runs a broker in the application's actor system (see <see cref="EmbeddedBrokerOptions.ActorSystem"/>). Actors that are added after
+    /// this call start once the broker is ready, and can obtain it from <see cref="EmbeddedBroker.Get"/>.
+    /// </summary>
+    /// <param name="builder">The actor system builder.</param>
+    /// <param name="configure">An optional callback that configures the broker.</param>
+    /// <returns>The same builder, for chaining.</returns>
     public static AkkaConfigurationBuilder WithEmbeddedActorBroker(
         this AkkaConfigurationBuilder builder, Action<EmbeddedBrokerOptions>? configure = null) =>
         builder.StartActors(async (system, _) =>

@@ -4,8 +4,9 @@ using System.Text.Unicode;
 
 namespace ActorBroker.Messages;
 
-/// <summary>The immutable bytes of a key or a value. A string converts to them by UTF-8, and an array by a copy. Null differs from empty
-/// bytes.</summary>
+/// <summary>
+/// The immutable bytes of a key or value. Strings convert using UTF-8, and arrays are copied. Null is different from empty.
+/// </summary>
 public sealed class Bytes : IEquatable<Bytes>
 {
     internal static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
@@ -14,7 +15,7 @@ public sealed class Bytes : IEquatable<Bytes>
 
     public ReadOnlyMemory<byte> Memory { get; }
 
-    /// <exception cref="ArgumentException">The bytes are not UTF-8.</exception>
+    /// <exception cref="ArgumentException">The bytes are not valid UTF-8.</exception>
     public string Text => StrictUtf8.GetString(Memory.Span);
 
     [return: NotNullIfNotNull(nameof(text))]
@@ -38,7 +39,7 @@ public sealed class Bytes : IEquatable<Bytes>
         return hash.ToHashCode();
     }
 
-    /// <summary>Returns the text, or the bytes as in <c>0x00C8</c> if they are not UTF-8.</summary>
+    /// <summary>Returns the bytes as text, or in hexadecimal (such as <c>0x00C8</c>) if they are not valid UTF-8.</summary>
     public override string ToString() => Utf8.IsValid(Memory.Span) ? Text : $"0x{Convert.ToHexString(Memory.Span)}";
 
     /// <summary>Uses bytes that never change, without a copy.</summary>

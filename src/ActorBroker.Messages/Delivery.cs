@@ -1,7 +1,7 @@
 namespace ActorBroker.Messages;
 
-/// <summary>A record for a subscriber, which answers with <c>Sender.Tell(delivery.Confirm())</c>.</summary>
-/// <param name="Number">The number of this delivery within the subscription, from 0.</param>
+/// <summary>A record delivered to a subscriber, which replies with <c>Sender.Tell(delivery.Confirm())</c>.</summary>
+/// <param name="Number">The zero-based sequence number of this delivery within the subscription.</param>
 /// <param name="DeliveryCount">In a share group, the number of deliveries of this record, including this one. In a consumer group it is
 /// 1.</param>
 public sealed record Delivery(Guid Subscription, long Number, StoredRecord Record, int DeliveryCount) : IGatewayMessage
@@ -10,17 +10,20 @@ public sealed record Delivery(Guid Subscription, long Number, StoredRecord Recor
     public Confirm Confirm(Outcome outcome = Outcome.Accept) => new(Subscription, Number, outcome);
 }
 
-/// <summary>Finishes one delivery, in any order, and returns its credit. The answer is <see cref="Confirmed"/>, even for a repetition. The
-/// gateway commits confirmed records every second.</summary>
+/// <summary>
+/// Settles a delivery and returns its credit. Deliveries can be confirmed in any order. The response is <see cref="Confirmed"/>, even for a
+/// duplicate. The gateway commits confirmed records every second.
+/// </summary>
 public sealed record Confirm(Guid Subscription, long Number, Outcome Outcome = Outcome.Accept) : Request;
 
 public enum Outcome
 {
-    /// <summary>The record is processed.</summary>
+    /// <summary>The record was processed successfully.</summary>
     Accept,
 
-    /// <summary>The share group delivers the record again, up to <c>share.delivery.count.limit</c>. Only share groups allow this
-    /// outcome.</summary>
+    /// <summary>
+    /// The share group redelivers the record, up to <c>share.delivery.count.limit</c>. Only share groups allow this outcome.
+    /// </summary>
     Release,
 
     /// <summary>No member can process the record. It goes to the group's dead-letter topic, if there is one. Only share groups allow this
@@ -30,8 +33,10 @@ public enum Outcome
 
 public sealed record Confirmed(Guid RequestId) : Answer(RequestId);
 
-/// <summary>Stores the confirmations now, as offsets in a consumer group or as acknowledgements in a share group. The answer is
-/// <see cref="Committed"/>.</summary>
+/// <summary>
+/// Stores the confirmations now, as offsets in a consumer group or as acknowledgements in a share group. The response is
+/// <see cref="Committed"/>.
+/// </summary>
 public sealed record Commit(Guid Subscription) : Request;
 
 public sealed record Committed(Guid RequestId) : Answer(RequestId);

@@ -1,17 +1,16 @@
 namespace ActorBroker.Messages;
 
-/// <summary>Reads records of a partition, without a group. The answer is <see cref="Fetched"/>.</summary>
+/// <summary>Reads records from a partition without joining a group. The response is <see cref="Fetched"/>.</summary>
 /// <param name="Offset">The first offset to read, <see cref="Earliest"/> or <see cref="Latest"/>. An offset outside of the log fails with
 /// <see cref="GatewayError.OffsetOutOfRange"/>.</param>
 public sealed record Fetch(string Topic, int Partition, long Offset) : Request
 {
     public const long Latest = -1, Earliest = -2;
 
-    /// <summary>The maximum number of records, at least 1. The answer has fewer if more would not fit into a frame of
-    /// Akka.Remote.</summary>
+    /// <summary>The maximum number of records (at least 1). Fewer are returned if they would not fit in an Akka.Remote frame.</summary>
     public int MaxRecords { get; init; } = 1000;
 
-    /// <summary>How long the gateway waits for a first record, at most a minute.</summary>
+    /// <summary>How long the gateway waits for the first record, up to one minute.</summary>
     public TimeSpan MaxWait { get; init; } = TimeSpan.FromMilliseconds(500);
 }
 

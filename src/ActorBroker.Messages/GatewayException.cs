@@ -37,8 +37,7 @@ public sealed class GatewayException : Exception
     public bool IsRetriable { get; }
 }
 
-/// <summary>The reason why a request has failed. Numbers below 1000 are Kafka's error codes, and codes without a name here can occur
-/// too.</summary>
+/// <summary>The reason a request failed. Values below 1000 are Kafka error codes, including some that are not listed here.</summary>
 public enum GatewayError
 {
     UnknownServerError = -1,
@@ -48,7 +47,7 @@ public enum GatewayError
     LeaderNotAvailable = 5,
     RequestTimedOut = 7,
 
-    /// <summary>A request, an answer or a record does not fit into a frame of Akka.Remote, or exceeds a limit of the topic.</summary>
+    /// <summary>A request, response or record is too large for an Akka.Remote frame or exceeds a topic limit.</summary>
     MessageTooLarge = 10,
     NetworkException = 13,
     InvalidTopic = 17,
@@ -66,7 +65,7 @@ public enum GatewayError
     SaslAuthenticationFailed = 58,
     InvalidRecord = 87,
 
-    /// <summary>The connection is new or its login has expired. Send <see cref="Login"/>, and repeat the request.</summary>
+    /// <summary>The connection is not authenticated, or its session has expired. Send <see cref="Login"/> and retry the request.</summary>
     LoginRequired = 1000,
 
     /// <summary>The subscription has ended, or belongs to another connection.</summary>
@@ -75,6 +74,6 @@ public enum GatewayError
     /// <summary>The subscriber has exceeded its <see cref="SubscribeRequest.ConfirmTimeout"/>.</summary>
     SubscriberSilent = 1002,
 
-    /// <summary>The connection or the broker has too many subscriptions and fetches. A later repetition can succeed.</summary>
+    /// <summary>The connection or the broker has too many subscriptions and fetches. Retry later.</summary>
     TooManyRequests = 1003,
 }

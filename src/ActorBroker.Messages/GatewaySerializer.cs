@@ -6,9 +6,11 @@ using Akka.Serialization;
 
 namespace ActorBroker.Messages;
 
-/// <summary>Serializes each <see cref="IGatewayMessage"/>. A program only needs <see cref="Config"/>.</summary>
-/// <remarks>Each request carries the <c>maximum-frame-size</c> of this system, so that the gateway sends no larger message. Akka.Remote
-/// would drop a larger request without an answer, so the serializer sends only its id and size, and the gateway refuses it.</remarks>
+/// <summary>Serializes each <see cref="IGatewayMessage"/>. Applications only need <see cref="Config"/>.</summary>
+/// <remarks>
+/// Each request carries this system's <c>maximum-frame-size</c> so that the gateway never sends a larger message. Akka.Remote would
+/// silently drop an oversized request, so the serializer sends only its ID and size, and the gateway rejects it.
+/// </remarks>
 public sealed class GatewaySerializer : SerializerWithStringManifest
 {
     internal const int Id = 9205;
@@ -29,7 +31,7 @@ public sealed class GatewaySerializer : SerializerWithStringManifest
         ? MessageCodec.WriteRequest(request, _frameBytes.Value)
         : MessageCodec.WriteEvent((IGatewayMessage)obj);
 
-    /// <exception cref="SerializationException">The message is damaged, or of a later version.</exception>
+    /// <exception cref="SerializationException">The message is corrupt or uses a newer format version.</exception>
     public override object FromBinary(byte[] bytes, string manifest)
     {
         try

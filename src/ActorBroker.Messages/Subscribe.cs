@@ -1,16 +1,20 @@
 namespace ActorBroker.Messages;
 
-/// <summary>Makes the sender a member of a group. It gets <see cref="Subscribed"/>, and then a <see cref="Delivery"/> for each record,
-/// which it must confirm. Use <c>Tell</c>, because the sender of an <c>Ask</c> ends with the first answer.</summary>
-/// <remarks>A subscription ends when its actor stops, and ends silently when the connection breaks, so repeat the request every few
-/// seconds. While the sender has a subscription to this topic and group, a repetition is answered and changes nothing.</remarks>
+/// <summary>
+/// Makes the sender a member of a group. The sender receives <see cref="Subscribed"/>, and then a <see cref="Delivery"/> for each record,
+/// which it must confirm. Use <c>Tell</c>, because the temporary actor behind an <c>Ask</c> stops after the first response.
+/// </summary>
+/// <remarks>
+/// A subscription ends when its actor stops, and ends silently when the connection breaks, so resend the request every few seconds. If the
+/// sender is already subscribed to this topic and group, the request is acknowledged and has no other effect.
+/// </remarks>
 public abstract record SubscribeRequest : Request
 {
     public const int MaxCredit = 10_000;
 
     private protected SubscribeRequest(string topic, string group) => (Topic, Group) = (topic, group);
 
-    /// <summary>The topic to read. It may be created later.</summary>
+    /// <summary>The topic to read. It doesn't have to exist yet.</summary>
     public string Topic { get; init; }
 
     public string Group { get; init; }
@@ -19,28 +23,34 @@ public abstract record SubscribeRequest : Request
     /// MiB.</summary>
     public int Credit { get; init; } = 100;
 
-    /// <summary>The subscription ends if its oldest delivery stays unconfirmed for this long, or if the actor handles no message. The value
-    /// must be between 100 ms and an hour.</summary>
+    /// <summary>
+    /// The subscription ends if its oldest delivery stays unconfirmed for this long, or if the actor handles no messages. The value must be
+    /// between 100 ms and an hour.
+    /// </summary>
     public TimeSpan ConfirmTimeout { get; init; } = TimeSpan.FromMinutes(5);
 }
 
-/// <summary>Subscribes in a consumer group, whose members divide the partitions. The group's offset in a partition is that of its first
-/// unconfirmed record, so a failure repeats records but loses none.</summary>
+/// <summary>
+/// Subscribes as part of a consumer group, whose members share the partitions. The group's offset in each partition is that of the first
+/// unconfirmed record, so a failure can cause redelivery but not data loss.
+/// </summary>
 /// <remarks><inheritdoc cref="SubscribeRequest" path="/remarks"/></remarks>
 public sealed record Subscribe(string Topic, string Group) : SubscribeRequest(Topic, Group)
 {
     public Assignor Assignor { get; init; }
 
-    /// <summary>Where a partition starts if the group has no offset for it.</summary>
+    /// <summary>Where to start reading a partition if the group has no committed offset for it.</summary>
     public StartAt StartAt { get; init; }
 }
 
-/// <summary>Subscribes in a share group (KIP-932), which gives each record to one of its members until one accepts or rejects it. The
-/// configs of the group say where it starts and how often it delivers a record. The gateway renews the locks.</summary>
+/// <summary>
+/// Subscribes as part of a share group (KIP-932), which delivers each record to one member at a time until it is accepted or rejected. The
+/// group's configs determine the starting offset and the delivery limit. The gateway renews record locks automatically.
+/// </summary>
 /// <remarks><inheritdoc cref="SubscribeRequest" path="/remarks"/></remarks>
 public sealed record SubscribeShared(string Topic, string Group) : SubscribeRequest(Topic, Group);
 
-/// <summary>How a consumer group divides partitions.</summary>
+/// <summary>How a consumer group assigns partitions.</summary>
 public enum Assignor
 {
     /// <summary>The first of the broker's <c>group.consumer.assignors</c>.</summary>
@@ -52,25 +62,29 @@ public enum Assignor
 
 public enum StartAt
 {
-    /// <summary>The same start as ActorBroker.Client's default for <c>auto.offset.reset</c>.</summary>
+    /// <summary>Uses ActorBroker.Client's default for <c>auto.offset.reset</c>.</summary>
     Default,
     Earliest,
     Latest,
 }
 
-/// <summary>The group has accepted the subscriber. Its partitions may follow later.</summary>
-/// <param name="Subscription">The id of the subscription. If it differs from the last answer, the previous subscription has ended, and its
-/// unconfirmed records are delivered again.</param>
+/// <summary>The group has accepted the subscriber. Partitions may be assigned later.</summary>
+/// <param name="Subscription">The subscription ID. If it differs from the ID in the previous response, that subscription has ended and its
+/// unconfirmed records will be redelivered.</param>
 public sealed record Subscribed(Guid RequestId, Guid Subscription) : Answer(RequestId);
 
-/// <summary>Commits the confirmed records and leaves the group. The answer is <see cref="Unsubscribed"/>, even if the subscription has
-/// already ended. Only <see cref="Commit"/> reports a commit that fails.</summary>
+/// <summary>
+/// Commits the confirmed records and leaves the group. The response is <see cref="Unsubscribed"/>, even if the subscription has already
+/// ended. Only <see cref="Commit"/> reports commit failures.
+/// </summary>
 public sealed record Unsubscribe(Guid Subscription) : Request;
 
 public sealed record Unsubscribed(Guid RequestId) : Answer(RequestId);
 
-/// <summary>The gateway has ended a subscription: it has committed the confirmed records and left the group, which delivers the
-/// unconfirmed records again. If a record can't be delivered, the gateway first waits until the earlier deliveries are confirmed, for
-/// at most <see cref="SubscribeRequest.ConfirmTimeout"/> each.</summary>
-/// <param name="Reason">The cause and how to continue. It also says if the last commit failed.</param>
+/// <summary>
+/// The gateway has ended a subscription: it has committed the confirmed records and left the group, which will redeliver the unconfirmed
+/// records. If a record can't be delivered, the gateway first waits until the earlier deliveries are confirmed, for at most
+/// <see cref="SubscribeRequest.ConfirmTimeout"/> each.
+/// </summary>
+/// <param name="Reason">Why the subscription ended, how to recover, and whether the last commit failed.</param>
 public sealed record SubscriptionEnded(Guid Subscription, GatewayError Error, string Reason) : IGatewayMessage;

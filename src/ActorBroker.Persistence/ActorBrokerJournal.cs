@@ -12,10 +12,11 @@ using Akka.Persistence.Journal;
 
 namespace ActorBroker.Persistence;
 
-/// <summary>Akka.Persistence's journal on a topic with a key index. Akka starts it from the section
-/// <see cref="ActorBrokerPersistence.JournalId"/> of the configuration. An atomic write is rejected if it can't be serialized or exceeds
-/// the topic's <c>max.message.bytes</c>. It fails with a <see cref="ConcurrentWriterException"/> if another actor has stored events of its
-/// persistence id.</summary>
+/// <summary>
+/// An Akka.Persistence journal backed by a topic with a key index. Akka starts it from the <see cref="ActorBrokerPersistence.JournalId"/>
+/// configuration section. An atomic write is rejected if it can't be serialized or exceeds the topic's <c>max.message.bytes</c>. It fails
+/// with a <see cref="ConcurrentWriterException"/> if another actor has stored events with the same persistence ID.
+/// </summary>
 public sealed class ActorBrokerJournal : AsyncWriteJournal
 {
     private readonly ExtendedActorSystem _system = (ExtendedActorSystem)Context.System;
@@ -25,7 +26,7 @@ public sealed class ActorBrokerJournal : AsyncWriteJournal
     private readonly EventLog _events;
     private readonly string? _serializer;
 
-    /// <param name="config">The plugin's section.</param>
+    /// <param name="config">The plugin's configuration section.</param>
     public ActorBrokerJournal(Config config)
     {
         _serializer = PluginSection.Check(_system, config, ActorBrokerPersistence.JournalId, "akka.persistence.journal-plugin-fallback");

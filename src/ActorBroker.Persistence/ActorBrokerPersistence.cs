@@ -8,7 +8,7 @@ using Akka.Configuration;
 namespace ActorBroker.Persistence;
 
 /// <summary>
-/// Akka.Persistence on ActorBroker. In <c>akka.extensions</c>, this extension adds the plugins' defaults to the configuration. Then set
+/// Akka.Persistence on ActorBroker. Add this extension to <c>akka.extensions</c> to load the plugins' default configuration. Then set
 /// <c>akka.persistence.journal.plugin</c> to <see cref="JournalId"/> and <c>snapshot-store.plugin</c> to <see cref="SnapshotStoreId"/>.
 /// </summary>
 public sealed class ActorBrokerPersistence : IExtensionId

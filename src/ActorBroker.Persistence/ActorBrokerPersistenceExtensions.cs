@@ -17,15 +17,15 @@ public static class ActorBrokerPersistenceExtensions
     private static readonly ConditionalWeakTable<AkkaConfigurationBuilder, object> Configured = [];
 
     /// <summary>Makes ActorBroker the default journal and snapshot store of the actor system.</summary>
-    /// <param name="builder">The builder of the program's actor system.</param>
-    /// <param name="bootstrapServers">The addresses of some brokers for the actor system's client, as HOST:PORT separated by commas. With
-    /// null, the section <c>actorbroker.client</c> applies. <c>WithActorBroker</c> overrides both, and can add TLS and a login.</param>
-    /// <param name="name">The prefix of the topics NAME-events and NAME-snapshots. Programs that share a cluster need different names. With
-    /// null, the configuration applies, whose default is <c>akka</c>.</param>
-    /// <param name="partitions">The number of partitions of both topics, which can't change later. With null, the configuration applies,
-    /// whose default is 1.</param>
+    /// <param name="builder">The actor system builder.</param>
+    /// <param name="bootstrapServers">A comma-separated list of HOST:PORT broker addresses for the actor system's client, or null to use
+    /// the <c>actorbroker.client</c> section. <c>WithActorBroker</c> overrides both and can also configure TLS and authentication.</param>
+    /// <param name="name">The prefix for the NAME-events and NAME-snapshots topics. Applications that share a cluster must use different
+    /// names. If null, the configured value is used (<c>akka</c> by default).</param>
+    /// <param name="partitions">The partition count for both topics, which can't be changed later. If null, the configured value is used (1
+    /// by default).</param>
     /// <param name="journal">Adds event adapters or a health check.</param>
-    /// <returns>The same builder.</returns>
+    /// <returns>The same builder, for chaining.</returns>
     /// <exception cref="InvalidOperationException">This method was already called for the builder.</exception>
     public static AkkaConfigurationBuilder WithActorBrokerPersistence(
         this AkkaConfigurationBuilder builder, string? bootstrapServers = null, string? name = null, int? partitions = null,

@@ -11,10 +11,13 @@ using Akka.Streams.Dsl;
 
 namespace ActorBroker.Persistence;
 
-/// <summary>The queries of Akka.Persistence.Query. Get them with
+/// <summary>
+/// The Akka.Persistence.Query read journal. Obtain it with
 /// <c>system.ReadJournalFor&lt;ActorBrokerReadJournal&gt;(ActorBrokerReadJournal.Identifier)</c>. A query fetches committed records, so it
-/// neither polls nor skips, and it continues after a failover. A query whose name starts with Current ends with the events that were stored
-/// when it began to read. A stream fails with an <see cref="UnreadableRecordException"/> at an event that can't be deserialized.</summary>
+/// never polls or skips events, and it resumes after a failover. A query whose name starts with Current completes after emitting the events
+/// that existed when it started reading. A stream fails with an <see cref="UnreadableRecordException"/> at an event that can't be
+/// deserialized.
+/// </summary>
 public sealed class ActorBrokerReadJournal
     : IPersistenceIdsQuery, ICurrentPersistenceIdsQuery, IEventsByPersistenceIdQuery, ICurrentEventsByPersistenceIdQuery,
         IEventsByTagQuery, ICurrentEventsByTagQuery, IAllEventsQuery, ICurrentAllEventsQuery
@@ -49,24 +52,28 @@ public sealed class ActorBrokerReadJournal
     /// <summary>Returns the defaults. Akka.Persistence.Query calls this method.</summary>
     public static Config DefaultConfiguration() => ActorBrokerPersistence.DefaultConfiguration;
 
-    /// <summary>Emits each id that has or had events or snapshots once. The live query then emits new ids. The query reads both topics from
-    /// their start, and keeps all ids in memory.</summary>
+    /// <summary>
+    /// Emits, once each, every persistence ID that has or has had events or snapshots. The live query then emits new IDs as they appear.
+    /// The query reads both topics from the beginning and keeps all IDs in memory.
+    /// </summary>
     public Source<string, NotUsed> PersistenceIds() => Ids(isLive: true);
 
     /// <inheritdoc cref="PersistenceIds"/>
     public Source<string, NotUsed> CurrentPersistenceIds() => Ids(isLive: false);
 
-    /// <summary>Emits the events of one id between two sequence numbers, both included. The stream ends at the second number. The query
-    /// reads stored events through the key index, and new events from a reader that all live queries share.</summary>
+    /// <summary>
+    /// Emits the events for a persistence ID in an inclusive range of sequence numbers. The stream completes at the upper bound. The query
+    /// reads stored events through the key index, and new events from a reader that all live queries share.
+    /// </summary>
     public Source<EventEnvelope, NotUsed> EventsByPersistenceId(string persistenceId, long fromSequenceNr, long toSequenceNr) =>
         OfEntity(persistenceId, fromSequenceNr, toSequenceNr, isLive: true);
 
-    /// <summary>Emits the stored events of one id between two sequence numbers, both included.</summary>
+    /// <summary>Emits the stored events for a persistence ID in an inclusive range of sequence numbers.</summary>
     public Source<EventEnvelope, NotUsed> CurrentEventsByPersistenceId(string persistenceId, long fromSequenceNr, long toSequenceNr) =>
         OfEntity(persistenceId, fromSequenceNr, toSequenceNr, isLive: false);
 
     /// <summary>Emits the events with a tag after an offset. The query reads all events and filters them.</summary>
-    /// <param name="offset">No offset to start at the beginning, the offset of the last envelope that the program has processed, or
+    /// <param name="offset">No offset to start at the beginning, the offset of the last envelope that the application has processed, or
     /// <see cref="FromEnd"/>.</param>
     /// <exception cref="ArgumentException">The offset does not belong to this journal.</exception>
     public Source<EventEnvelope, NotUsed> EventsByTag(string tag, Offset? offset = null) =>

@@ -7,8 +7,10 @@ using Akka.Persistence.Snapshot;
 
 namespace ActorBroker.Persistence;
 
-/// <summary>Akka.Persistence's snapshot store on a compacted topic with a key index. A snapshot may be larger than a record. Akka starts
-/// the store; <see cref="ActorBrokerPersistence.SnapshotStoreId"/> is its section of the configuration.</summary>
+/// <summary>
+/// An Akka.Persistence snapshot store backed by a compacted topic with a key index. A snapshot may be larger than a record. Akka starts the
+/// store; <see cref="ActorBrokerPersistence.SnapshotStoreId"/> is its configuration section.
+/// </summary>
 public sealed class ActorBrokerSnapshotStore : SnapshotStore
 {
     private readonly ExtendedActorSystem _system = (ExtendedActorSystem)Context.System;
@@ -18,7 +20,7 @@ public sealed class ActorBrokerSnapshotStore : SnapshotStore
     private readonly string? _serializer;
     private readonly int _limit;
 
-    /// <param name="config">The plugin's section.</param>
+    /// <param name="config">The plugin's configuration section.</param>
     public ActorBrokerSnapshotStore(Config config)
     {
         _topic = ActorBrokerPersistence.TopicOf(_system, PluginTopic.OfSnapshots(config));
@@ -51,8 +53,7 @@ public sealed class ActorBrokerSnapshotStore : SnapshotStore
         await ChangeAsync(id, () => _snapshots.SaveAsync(id, metadata.SequenceNr, metadata.Timestamp, payload, _limit, cancellationToken));
     }
 
-    /// <summary>Without a timestamp, any snapshot with the sequence number is meant. A snapshot that is newer than the timestamp
-    /// stays.</summary>
+    /// <summary>Deletes the snapshot with the given sequence number. If a timestamp is specified, a newer snapshot is kept.</summary>
     protected override Task DeleteAsync(SnapshotMetadata metadata, CancellationToken cancellationToken) => DeleteAsync(
         metadata.PersistenceId,
         new(metadata.SequenceNr, metadata.Timestamp == DateTime.MinValue ? DateTime.MaxValue : metadata.Timestamp, metadata.SequenceNr),

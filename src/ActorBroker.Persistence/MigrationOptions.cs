@@ -1,38 +1,44 @@
 namespace ActorBroker.Persistence;
 
-/// <summary>The plugins and settings of a <see cref="JournalMigration"/>. A plugin's id is the path of its section in the
-/// configuration.</summary>
+/// <summary>
+/// The plugins and settings of a <see cref="JournalMigration"/>. A plugin's ID is the path of its section in the configuration.
+/// </summary>
 public sealed record MigrationOptions
 {
     /// <summary>The other journal, such as <c>akka.persistence.journal.sql</c>.</summary>
     public required string JournalId { get; init; }
 
-    /// <summary>The other journal's queries, such as <c>akka.persistence.query.journal.sql</c>. They must include
-    /// <c>CurrentPersistenceIds</c> and <c>CurrentEventsByPersistenceId</c>. Without <c>CurrentAllEvents</c>, an import copies one entity
-    /// after the other.</summary>
+    /// <summary>
+    /// The other journal's queries, such as <c>akka.persistence.query.journal.sql</c>. They must include <c>CurrentPersistenceIds</c> and
+    /// <c>CurrentEventsByPersistenceId</c>. Without <c>CurrentAllEvents</c>, an import copies one entity at a time.
+    /// </summary>
     public required string ReadJournalId { get; init; }
 
-    /// <summary>The other snapshot store, such as <c>akka.persistence.snapshot-store.sql</c>, or null to copy no snapshots.</summary>
+    /// <summary>The other snapshot store, such as <c>akka.persistence.snapshot-store.sql</c>, or null to skip snapshots.</summary>
     public required string? SnapshotStoreId { get; init; }
 
     public string ActorBrokerJournalId { get; init; } = ActorBrokerPersistence.JournalId;
 
     public string ActorBrokerSnapshotStoreId { get; init; } = ActorBrokerPersistence.SnapshotStoreId;
 
-    /// <summary>Is called about once a second and after each phase, by one thread at a time.</summary>
+    /// <summary>Called about once per second and after each phase. Calls are never concurrent.</summary>
     public Action<MigrationProgress>? OnProgress { get; init; }
 
-    /// <summary>The metadata of events that may differ in the target, for a plugin that can't store it.</summary>
+    /// <summary>Event metadata that is allowed to differ in the target, for plugins that can't store it.</summary>
     public EventMetadata IgnoredMetadata { get; init; }
 
-    /// <summary>Decides whether two events or snapshots match. If it is null, they match if <see cref="object.Equals(object)"/> says so, or
-    /// if the serializers of both plugins each write the same bytes for them. Set it if a type has no value equality, and its serializer is
-    /// not deterministic or is no longer the one that stored it.</summary>
+    /// <summary>
+    /// Decides whether two events or snapshots match. If it is null, they match if <see cref="object.Equals(object)"/> returns true, or if
+    /// the serializers of both plugins each write the same bytes for them. Set it if a type has no value equality, and its serializer is
+    /// not deterministic or is no longer the one that stored it.
+    /// </summary>
     public IEqualityComparer<object>? PayloadComparer { get; init; }
 
-    /// <summary>Lets a run delete snapshots of the target in the cases that otherwise fail it, because they suggest a wrong snapshot store
-    /// or a diverged target: the source has no snapshots at all, has none for an entity whose first events are deleted, or has only an
-    /// older one.</summary>
+    /// <summary>
+    /// Allows a run to delete target snapshots when the source has no snapshots at all, has none for an entity whose first events were
+    /// deleted, or has only an older one. By default, these cases fail the run because they suggest the wrong snapshot store or a diverged
+    /// target.
+    /// </summary>
     public bool AllowSnapshotLoss { get; init; }
 
     /// <summary>The number of an entity's events that are compared at a time, from 1 to 10,000. The default is 100. A run holds up to about

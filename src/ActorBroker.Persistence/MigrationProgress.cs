@@ -2,10 +2,10 @@ using System.Globalization;
 
 namespace ActorBroker.Persistence;
 
-/// <summary>The phases of a <see cref="JournalMigration"/>, in their order.</summary>
+/// <summary>The phases of a <see cref="JournalMigration"/>, in order.</summary>
 public enum MigrationPhase
 {
-    /// <summary>Compares what the target already has with the source. Nothing is written.</summary>
+    /// <summary>Compares the target's existing contents with the source. Nothing is written.</summary>
     Checking,
 
     /// <summary>Reads all events of the source in order, and appends those that the target lacks.</summary>
@@ -21,7 +21,7 @@ public sealed record MigrationProgress
 {
     public MigrationPhase Phase { get; init; }
 
-    /// <summary>The number of known persistence ids.</summary>
+    /// <summary>The number of known persistence IDs.</summary>
     public long Entities { get; init; }
 
     /// <summary>The entities that the current phase has checked or verified.</summary>
@@ -40,20 +40,24 @@ public sealed record MigrationProgress
     /// <summary>The entities that received events in the source during the run. The next run copies these.</summary>
     public long EntitiesBehind { get; init; }
 
-    /// <summary>The entities that have deleted events in the source which no snapshot there covers. They recover without those events.
-    /// Unless the application has erased or trimmed them on purpose, the snapshot store is the wrong one.</summary>
+    /// <summary>
+    /// The entities whose deleted events are not covered by a snapshot in the source. They will recover without those events. Unless the
+    /// application deleted the events intentionally, this indicates the wrong snapshot store.
+    /// </summary>
     public long EntitiesMissingSnapshot { get; init; }
 
-    /// <summary>The persistence ids of up to 100 of the <see cref="EntitiesMissingSnapshot"/>.</summary>
+    /// <summary>The persistence IDs of up to 100 of the <see cref="EntitiesMissingSnapshot"/>.</summary>
     public IReadOnlyList<string> IdsMissingSnapshot { get; init; } = [];
 
     public TimeSpan Elapsed { get; init; }
 
-    /// <summary>The target had everything when each entity was verified. That is final only if the source received no writes during the
-    /// run.</summary>
+    /// <summary>
+    /// Whether every entity was up to date in the target when it was verified. This is conclusive only if the source received no writes
+    /// during the run.
+    /// </summary>
     public bool IsComplete => Phase == MigrationPhase.Finished && EntitiesBehind == 0;
 
-    /// <summary>One line for a log.</summary>
+    /// <summary>Returns a one-line summary for logging.</summary>
     public override string ToString()
     {
         FormattableString details = Phase switch

@@ -3,12 +3,12 @@ using System.Buffers.Binary;
 namespace ActorBroker.Protocol;
 
 /// <summary>
-/// A topic's id (KIP-516): 128 random bits. A topic that is deleted and created again with the same name gets another id. The
-/// text form is Kafka's: 22 characters of unpadded base64url.
+/// A topic ID (KIP-516): 128 random bits. A topic that is deleted and re-created with the same name gets a new ID. The text form is
+/// Kafka's: 22 characters of unpadded base64url.
 /// </summary>
 public readonly record struct TopicId(UInt128 Value)
 {
-    /// <summary>Stands for a missing topic id. The wire has sixteen zero bytes for it.</summary>
+    /// <summary>Represents a missing topic ID, encoded on the wire as sixteen zero bytes.</summary>
     public static readonly TopicId None;
 
     public bool IsNone => Value == UInt128.Zero;

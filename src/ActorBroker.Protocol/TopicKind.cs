@@ -2,8 +2,10 @@ using System.Text.Json;
 
 namespace ActorBroker.Protocol;
 
-/// <summary>What a topic is used for. A topic of any kind but <see cref="Plain"/> has an owner, and the broker rejects the operations
-/// that would damage the owner's state.</summary>
+/// <summary>
+/// What a topic is used for. A topic of any kind but <see cref="Plain"/> has an owner, and the broker rejects the operations that would
+/// corrupt the owner's state.
+/// </summary>
 public enum TopicKind : sbyte
 {
     /// <summary>An ordinary Kafka topic.</summary>

@@ -9,13 +9,15 @@ namespace ActorBroker.Streams;
 /// <summary>Handles a record with the state of its key.</summary>
 public delegate void RecordHandler<T, TState, TOut>(KeyState<TState, TOut> key, Record<T> record);
 
-/// <summary>Handles the timer of a slot, which still has its value.</summary>
+/// <summary>Handles a slot's timer. The slot still holds its value.</summary>
 public delegate void TimerHandler<TState, TOut>(KeyState<TState, TOut> key, long slot);
 
 /// <summary>The state of one key while a handler runs. A key has values in numbered slots, each with an optional timer. Most handlers need
 /// only slot 0, and windows have a slot each.</summary>
-/// <remarks>A value is stored as bytes, so a change of an object counts only after <see cref="Set"/>. A step has all slots of up to
-/// four large keys in memory.</remarks>
+/// <remarks>
+/// Values are stored as bytes, so changes to an object take effect only when you call <see cref="Set"/>. A step keeps all slots in memory
+/// for up to four large keys.
+/// </remarks>
 /// <typeparam name="TState">The type of the state.</typeparam>
 /// <typeparam name="TOut">The type of the results.</typeparam>
 public readonly ref struct KeyState<TState, TOut>
@@ -28,7 +30,7 @@ public readonly ref struct KeyState<TState, TOut>
 
     public RecordKey Key => Changes.Key;
 
-    /// <summary>The event time that the partition has reached. It never goes back, and never passes the clock.</summary>
+    /// <summary>The event time that the partition has reached. It never moves backward or ahead of the wall clock.</summary>
     public DateTimeOffset Time => DateTimeOffset.FromUnixTimeMilliseconds(Changes.TimeMs);
 
     internal KeyChanges Changes { get; }
@@ -46,7 +48,8 @@ public readonly ref struct KeyState<TState, TOut>
 
     /// <summary>Replaces the value and the timer of a slot.</summary>
     /// <param name="timer">The event time at which the step calls its timer handler once, or null for no timer.</param>
-    /// <exception cref="InvalidOperationException">The step has no timer handler, or the handler of a timer sets no later time.</exception>
+    /// <exception cref="InvalidOperationException">The step has no timer handler, or a timer handler set a timer that is not later than the
+    /// current one.</exception>
     /// <exception cref="InvalidDataException">The key and the value exceed <c>max.request.size</c>.</exception>
     public void Set(TState value, DateTimeOffset? timer = null, long slot = 0) =>
         SetUntil(value, timer is { } at ? Math.Max(0, at.ToUnixTimeMilliseconds()) : Cell.NoTimer, slot);
@@ -54,15 +57,15 @@ public readonly ref struct KeyState<TState, TOut>
     /// <summary>Removes the value and the timer of a slot.</summary>
     public void Remove(long slot = 0) => Changes.Remove(slot);
 
-    /// <summary>Returns the slots with values in a range, which includes both ends, in ascending order.</summary>
+    /// <summary>Returns the non-empty slots in an inclusive range, in ascending order.</summary>
     public long[] Slots(long from = long.MinValue, long to = long.MaxValue) => Changes.Slots(from, to);
 
     /// <summary>Writes a result with this key, and with the event time of the record or timer. Null is a tombstone.</summary>
     /// <exception cref="InvalidDataException">The key and the value exceed <c>max.request.size</c>.</exception>
     public void Emit(TOut? value) => EmitAt(value, Changes.TimestampMs);
 
-    /// <summary>Copies the record to <see cref="Topology.LateTopic"/>. The handler's changes and results stay.</summary>
-    /// <exception cref="InvalidOperationException">A timer is being handled, which has no record.</exception>
+    /// <summary>Copies the record to <see cref="Topology.LateTopic"/>. The handler's changes and results are kept.</summary>
+    /// <exception cref="InvalidOperationException">Called from a timer handler, where there is no current record.</exception>
     public void MarkLate() => Changes.MarkLate();
 
     internal void SetUntil(TState value, long timerMs, long slot) =>

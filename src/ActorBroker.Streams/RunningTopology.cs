@@ -8,8 +8,10 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Streams;
 
-/// <summary>One instance of a <see cref="Topology"/>. After a failure of a broker, a transaction or a store, its steps log a warning and
-/// continue after their last commit.</summary>
+/// <summary>
+/// A running instance of a <see cref="Topology"/>. After a broker, transaction or store failure, its steps log a warning and resume from
+/// their last commit.
+/// </summary>
 public sealed class RunningTopology : IAsyncDisposable
 {
     private readonly Dictionary<string, StepRunner> _runners;
@@ -41,14 +43,18 @@ public sealed class RunningTopology : IAsyncDisposable
         system.WhenTerminated.ContinueWith(_ => _stop.Cancel(), _stop.Token, TaskContinuationOptions.None, TaskScheduler.Default);
     }
 
-    /// <summary>Completes when the instance has stopped. It fails if a step needs a person, for example with a
-    /// <see cref="TopologyException"/> or because a right is missing. The other steps of this instance then stop too.</summary>
+    /// <summary>
+    /// Completes when the instance has stopped. The task faults if a step requires manual intervention, for example with a
+    /// <see cref="TopologyException"/> or because a permission is missing. The other steps of this instance then stop too.
+    /// </summary>
     public Task Completion { get; }
 
-    /// <summary>Returns the committed state of a key in a step. If another instance owns the key, this instance asks it by
-    /// Akka.Remote. While the key's partition moves or is restored, the query waits.</summary>
-    /// <exception cref="TimeoutException">No owner has answered within <see cref="StreamsOptions.QueryTimeout"/>.</exception>
-    /// <exception cref="ArgumentException">The step is not one of this topology.</exception>
+    /// <summary>
+    /// Returns the committed state of a key in a step. If another instance owns the key, the query is forwarded over Akka.Remote. While the
+    /// key's partition is being moved or restored, the query waits.
+    /// </summary>
+    /// <exception cref="TimeoutException">The key's owner did not respond within <see cref="StreamsOptions.QueryTimeout"/>.</exception>
+    /// <exception cref="ArgumentException">The step does not belong to this topology.</exception>
     /// <exception cref="InvalidOperationException">The instance has stopped.</exception>
     public async Task<TView> AskAsync<T, TView>(StatefulStream<T, TView> step, RecordKey key, CancellationToken cancellation = default)
     {
@@ -67,8 +73,10 @@ public sealed class RunningTopology : IAsyncDisposable
         }
     }
 
-    /// <summary>Commits the finished work and leaves the groups, so that other instances continue at once. It gives up a commit after ten
-    /// seconds, and does not throw the failure of <see cref="Completion"/>.</summary>
+    /// <summary>
+    /// Commits completed work and leaves the groups so that other instances can take over immediately. The commit is abandoned after ten
+    /// seconds. This method does not rethrow a failure from <see cref="Completion"/>.
+    /// </summary>
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync().ConfigureAwait(false);

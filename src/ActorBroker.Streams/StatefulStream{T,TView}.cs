@@ -5,8 +5,9 @@ using ActorBroker.Streams.Tasks;
 
 namespace ActorBroker.Streams;
 
-/// <summary>The results of a step with state. Further steps can read them, and <see cref="RunningTopology.AskAsync"/> reads the
-/// state.</summary>
+/// <summary>
+/// The results of a stateful step. Downstream steps can read them, and <see cref="RunningTopology.AskAsync"/> reads the state.
+/// </summary>
 /// <typeparam name="T">The type of the results.</typeparam>
 /// <typeparam name="TView">The type of the response to a query for a key.</typeparam>
 public sealed class StatefulStream<T, TView> : TopicStream<T>
@@ -26,8 +27,9 @@ public sealed class StatefulStream<T, TView> : TopicStream<T>
     /// partition converts all its values exactly once, before it handles records or queries.</summary>
     /// <remarks>The old type is recognized by its shape, not by its name. Stop all instances of the earlier version before this one starts.
     /// The call has no effect once the state is converted. Call it once for each old type that is still deployed somewhere.</remarks>
-    /// <param name="migrate">Converts one value. If it throws, the instance stops, and the next start continues with that key.</param>
-    /// <param name="oldSerializer">The serializer of the old state, or null for <see cref="Serializers.Default"/>.</param>
+    /// <param name="migrate">Converts one value. If it throws, the instance stops, and the migration resumes at that key on the next
+    /// startup.</param>
+    /// <param name="oldSerializer">The serializer for the old state, or null for <see cref="Serializers.Default"/>.</param>
     /// <returns>This stream.</returns>
     /// <exception cref="ArgumentException"><typeparamref name="TNew"/> is not the step's state type, or <typeparamref name="TOld"/> can't
     /// be told apart from it or from the old type of another migration.</exception>

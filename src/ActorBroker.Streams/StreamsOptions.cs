@@ -2,34 +2,40 @@ using ActorBroker.Client;
 
 namespace ActorBroker.Streams;
 
-/// <summary>The options of one instance of a <see cref="Topology"/>. Connections and groups use the settings of the client.</summary>
-/// <param name="StateDirectory">The folder for the local copies of the state, as Kafka's <c>state.dir</c>. If it is lost, the instance
-/// reads all state from the changelog topics.</param>
+/// <summary>Options for one instance of a <see cref="Topology"/>. Connections and groups use the client's settings.</summary>
+/// <param name="StateDirectory">The directory for local state stores, like Kafka's <c>state.dir</c>. If it is lost, the instance restores
+/// all state from the changelog topics.</param>
 public sealed record StreamsOptions(string StateDirectory)
 {
-    /// <summary>A step commits at most this often, so results appear after about this time. The default is 100 ms.</summary>
+    /// <summary>The minimum interval between commits, and therefore the approximate latency of results. The default is 100 ms.</summary>
     public TimeSpan CommitInterval { get; init => field = Spans.Checked(value, minMs: 1); } = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>The memory of each step for the state of recent keys. The default is 32 MiB.</summary>
+    /// <summary>The size of each step's cache of recently used keys. The default is 32 MiB.</summary>
     public long CacheBytes
     {
         get;
         init => field = value > 0 ? value : throw new ArgumentOutOfRangeException(nameof(value), "The cache size must be positive.");
     } = 32 << 20;
 
-    /// <summary>After a repartition, event time waits for the slowest source partition, unless that partition has sent nothing for this
-    /// long. The default is one minute, in which a group replaces an instance that has crashed.</summary>
+    /// <summary>
+    /// After a repartition, event time waits for the slowest source partition, unless that partition has sent nothing for this long. The
+    /// default is one minute, which gives the group time to replace a crashed instance.
+    /// </summary>
     public TimeSpan IdleTimeout { get; init => field = Spans.Checked(value, minMs: 1); } = TimeSpan.FromMinutes(1);
 
-    /// <summary>Whether event time follows the clock when a partition has had no record for <see cref="IdleTimeout"/>. Then windows close
-    /// and timers fire without further records, but records that an outage has delayed are late. The default is false.</summary>
+    /// <summary>
+    /// Whether event time follows the clock when a partition has received no records for <see cref="IdleTimeout"/>. If true, windows close
+    /// and timers fire without further records, but records delayed by an outage are treated as late. The default is false.
+    /// </summary>
     public bool AdvancesWhenIdle { get; init; }
 
-    /// <summary>A record whose event time is further ahead of the clock fails. The default is 30 minutes.</summary>
+    /// <summary>How far a record's event time can be ahead of the clock before the record fails. The default is 30 minutes.</summary>
     public TimeSpan MaxTimestampAhead { get; init => field = Spans.Checked(value, minMs: 0); } = TimeSpan.FromMinutes(30);
 
-    /// <summary>What happens to a record that can't be deserialized or processed, and to a timer whose handler throws. While a record is
-    /// retried, its partition waits. The default is <see cref="FailurePolicy.Retry"/>.</summary>
+    /// <summary>
+    /// What happens to a record that can't be deserialized or processed, and to a timer whose handler throws. While a record is being
+    /// retried, its partition is blocked. The default is <see cref="FailurePolicy.Retry"/>.
+    /// </summary>
     public FailurePolicy FailurePolicy { get; init => field = value ?? throw new ArgumentNullException(nameof(value)); } =
         FailurePolicy.Retry;
 
@@ -43,8 +49,10 @@ public sealed record StreamsOptions(string StateDirectory)
     /// <summary>The clock that limits event time and measures <see cref="IdleTimeout"/>, such as that of a <c>TestBroker</c>.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
-    /// <summary>The instance deletes consumed repartitioned records this often, as by Kafka's
-    /// <c>repartition.purge.interval.ms</c>. The default is 30 seconds.</summary>
+    /// <summary>
+    /// How often consumed records are purged from repartition topics, like Kafka's <c>repartition.purge.interval.ms</c>. The default is 30
+    /// seconds.
+    /// </summary>
     public TimeSpan PurgeInterval { get; init => field = Spans.Checked(value, minMs: 1); } = TimeSpan.FromSeconds(30);
 }
 

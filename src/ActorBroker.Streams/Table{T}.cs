@@ -9,9 +9,9 @@ namespace ActorBroker.Streams;
 /// <summary>Opens tables.</summary>
 public static class Tables
 {
-    /// <summary>Opens a compacted topic as a table, and returns when the table has all its records. Dispose it before the client.</summary>
+    /// <summary>Opens a compacted topic as a table and waits until it is fully loaded. Dispose it before the client.</summary>
     /// <param name="topic">The topic. If it is missing, this method creates it with <c>cleanup.policy=compact</c>.</param>
-    /// <param name="serializer">The serializer of the values, or null for <see cref="Serializers.Default"/>.</param>
+    /// <param name="serializer">The value serializer, or null to use <see cref="Serializers.Default"/>.</param>
     /// <exception cref="TopologyException">The topic is not compacted.</exception>
     /// <exception cref="TimeoutException">The table has made no progress for <c>default.api.timeout.ms</c>.</exception>
     public static async Task<Table<T>> OpenTableAsync<T>(
@@ -23,8 +23,10 @@ public static class Tables
     }
 }
 
-/// <summary>A compacted topic as a dictionary in memory, which follows the topic's committed records. Each table has all partitions. Any
-/// number of threads may use it, and they must not change its values.</summary>
+/// <summary>
+/// An in-memory dictionary that tracks the committed records in all partitions of a compacted topic. This class is thread-safe, but callers
+/// must not modify the values it returns.
+/// </summary>
 /// <remarks>Reading a key whose latest value can't be deserialized throws a <see cref="DeserializationException"/>. If a key
 /// has records in several partitions, the newest timestamp wins; reading a key for which that is ambiguous throws a
 /// <see cref="TopologyException"/>. While no broker responds, the table keeps its last values.</remarks>
@@ -59,23 +61,25 @@ public sealed class Table<T> : IReadOnlyDictionary<RecordKey, T>, IAsyncDisposab
         return isFound;
     }
 
-    /// <summary>Stores a value, and returns when this table has it or a later value.</summary>
+    /// <summary>Writes a value and waits until this table reflects it or a later value.</summary>
     /// <inheritdoc cref="WaitForAsync"/>
     public Task SetAsync(RecordKey key, T value, CancellationToken cancellation = default) =>
         WriteAsync(_values, key, value ?? throw new ArgumentNullException(nameof(value)), cancellation);
 
-    /// <summary>Stores a tombstone, and returns when this table has read it.</summary>
+    /// <summary>Writes a tombstone and waits until this table has read it.</summary>
     /// <inheritdoc cref="WaitForAsync"/>
     public Task RemoveAsync(RecordKey key, CancellationToken cancellation = default) => WriteAsync(_tombstones, key, null, cancellation);
 
-    /// <summary>Returns when this table has read a record that any producer has stored in its topic.</summary>
+    /// <summary>Waits until this table has read the specified record, which can come from any producer.</summary>
     /// <exception cref="TimeoutException">The table has made no progress for <c>default.api.timeout.ms</c>.</exception>
-    /// <exception cref="ArgumentException">The record is of another topic, or has no offset because of <c>acks=0</c>.</exception>
+    /// <exception cref="ArgumentException">The record belongs to a different topic, or has no offset because of <c>acks=0</c>.</exception>
     public Task WaitForAsync(Stored write, CancellationToken cancellation = default) => write.Topic == Topic && write.Offset >= 0
         ? _reader.WaitAsync(new() { [new(Topic, write.Partition)] = new(write.Offset + 1) }, cancellation)
         : throw new ArgumentException($"The write must have an offset in {Topic}.", nameof(write));
 
-    /// <summary>Returns when this table has read all that was stored before the call. It waits for open transactions.</summary>
+    /// <summary>
+    /// Waits until this table has read everything written before the call, including waiting for open transactions to complete.
+    /// </summary>
     /// <exception cref="TimeoutException">The table has made no progress for <c>default.api.timeout.ms</c>.</exception>
     public Task CatchUpAsync(CancellationToken cancellation = default) => _reader.CatchUpAsync(cancellation);
 

@@ -5,9 +5,11 @@ using ActorBroker.Streams.Tasks;
 
 namespace ActorBroker.Streams;
 
-/// <summary>A topic as the input of steps. <see cref="Process"/> is the one operator with state, and <see cref="Aggregates"/>,
-/// <see cref="Windowing"/> and <see cref="Joins"/> are built on it.</summary>
-/// <remarks>The name of a step also names its state, so a renamed step is a new step, which starts from the oldest record.</remarks>
+/// <summary>
+/// A topic used as input to steps. <see cref="Process"/> is the fundamental stateful operator; <see cref="Aggregates"/>,
+/// <see cref="Windowing"/> and <see cref="Joins"/> are built on it.
+/// </summary>
+/// <remarks>A step's name also identifies its state, so a renamed step is a new step, which starts from the oldest record.</remarks>
 /// <typeparam name="T">The type of the values.</typeparam>
 public class TopicStream<T>
 {
@@ -28,15 +30,17 @@ public class TopicStream<T>
     internal TopicStream<T> Counted => new(Topology, Topic, Serializer) { Timestamp = Timestamp, IsCounted = true };
 
     /// <summary>Adds a step that calls a handler for each record, with the state of the record's key.</summary>
-    /// <remarks>If a handler throws, its changes and results are undone, and <see cref="StreamsOptions.FailurePolicy"/> applies. A record
-    /// without a key fails too. Handlers get uncommitted records again after a crash, so their other effects may be repeated.</remarks>
-    /// <param name="output">The topic for the results, which also names the step. The topology creates it if it is missing.</param>
+    /// <remarks>
+    /// If a handler throws, its changes and results are rolled back, and <see cref="StreamsOptions.FailurePolicy"/> applies. A record
+    /// without a key fails too. Uncommitted records are reprocessed after a crash, so side effects may be repeated.
+    /// </remarks>
+    /// <param name="output">The output topic, which is also the step's name. It is created if it does not exist.</param>
     /// <param name="onRecord">Handles a record. Its <see cref="Record{T}.Timestamp"/> is the event time.</param>
     /// <param name="onTimer">Handles a timer that <see cref="KeyState{TState, TOut}.Set"/> has set.</param>
-    /// <param name="serializer">The serializer of the results, or null for <see cref="Serializers.Default"/>.</param>
-    /// <param name="stateSerializer">The serializer of the state, or null for <see cref="Serializers.Default"/>.</param>
+    /// <param name="serializer">The serializer for the results, or null for <see cref="Serializers.Default"/>.</param>
+    /// <param name="stateSerializer">The serializer for the state, or null for <see cref="Serializers.Default"/>.</param>
     /// <returns>The results. A query returns the key's state in slot 0, or the default of its type.</returns>
-    /// <exception cref="ArgumentException">The name is not that of a topic, or the topology uses it already.</exception>
+    /// <exception cref="ArgumentException">The name is not a valid topic name, or is already used in the topology.</exception>
     public StatefulStream<TOut, TState?> Process<TState, TOut>(
         string output, RecordHandler<T, TState, TOut> onRecord, TimerHandler<TState, TOut>? onTimer = null,
         IAsyncSerializer<TOut>? serializer = null, IAsyncSerializer<TState>? stateSerializer = null)
@@ -47,20 +51,24 @@ public class TopicStream<T>
         return results;
     }
 
-    /// <summary>Adds a step that moves each record, unchanged, to the partition of its key. Use it if producers don't partition by
-    /// murmur2, or if the topic has gained partitions or may gain some. Tombstones are kept, so it also works for tables.</summary>
+    /// <summary>
+    /// Adds a step that moves each record, unchanged, to the partition of its key. Use it if producers don't partition by murmur2, or if
+    /// the topic has gained partitions or may do so later. Tombstones are kept, so it also works for tables.
+    /// </summary>
     /// <inheritdoc cref="Repartition(string, Func{T, RecordKey}, int?)"/>
     public TopicStream<T> Repartition(string name, int? partitions = null) => Counted.AddRepartition(
         name, "repartition by the same key", partitions, Serializer.Serializer, _ => (changes, _) => changes.Forward(), keepsKeys: true);
 
-    /// <summary>Adds a step that gives each value a new key, so that the following steps can group by that key.</summary>
+    /// <summary>Adds a step that gives each value a new key, so that downstream steps can group by that key.</summary>
     /// <param name="name">The name of the step, which writes to the internal topic <c>APPLICATION-NAME-repartition</c>.</param>
-    /// <param name="partitions">The number of partitions, or null for that of this topic.</param>
+    /// <param name="partitions">The number of partitions, or null to match this topic.</param>
     public TopicStream<T> Repartition(string name, Func<T, RecordKey> key, int? partitions = null) =>
         Repartition<T>(name, record => [(key(ValueOf(record)), record.Value!)], partitions, Serializer.Serializer);
 
-    /// <summary>Adds a step that makes any number of values with new keys from each record. They keep the record's event time.</summary>
-    /// <param name="serializer">The serializer of the new values, or null for <see cref="Serializers.Default"/>.</param>
+    /// <summary>
+    /// Adds a step that maps each record to zero or more values with new keys. The values inherit the record's event time.
+    /// </summary>
+    /// <param name="serializer">The serializer for the new values, or null for <see cref="Serializers.Default"/>.</param>
     /// <inheritdoc cref="Repartition(string, Func{T, RecordKey}, int?)"/>
     public TopicStream<TOut> Repartition<TOut>(
         string name, Func<Record<T>, IEnumerable<(RecordKey Key, TOut Value)>> results, int? partitions = null,

@@ -10,9 +10,11 @@ using Akka.Actor;
 
 namespace ActorBroker.Streams;
 
-/// <summary>The steps of an application. Each step reads one topic or two, keeps state by key, and writes its results to a topic. All
-/// instances that start the same topology share its partitions.</summary>
-/// <remarks>A step commits its results, the changes of its state and its offsets in one transaction (KIP-447).</remarks>
+/// <summary>
+/// The steps of an application. Each step reads one or two topics, keeps per-key state, and writes its results to a topic. All instances
+/// that start the same topology share its partitions.
+/// </summary>
+/// <remarks>A step commits its results, state changes and offsets in a single transaction (KIP-447).</remarks>
 public sealed class Topology
 {
     private static readonly JsonSerializerOptions Indented = new()
@@ -23,9 +25,9 @@ public sealed class Topology
 
     private readonly List<Step> _steps = [];
 
-    /// <param name="applicationId">The prefix of the application's groups, transactional ids and internal topics, as Kafka's
+    /// <param name="applicationId">The prefix for the application's groups, transactional IDs and internal topics, like Kafka's
     /// <c>application.id</c>.</param>
-    /// <exception cref="ArgumentException">The id can't be a part of a topic's name.</exception>
+    /// <exception cref="ArgumentException">The ID is not valid as part of a topic name.</exception>
     public Topology(string applicationId)
     {
         ApplicationId = CheckedTopic(applicationId);
@@ -35,7 +37,7 @@ public sealed class Topology
 
     public string ApplicationId { get; }
 
-    /// <summary>The topic for records whose window had closed. They have the <see cref="DeadLetterHeaders"/>.</summary>
+    /// <summary>The topic for records whose window had closed. These records carry the <see cref="DeadLetterHeaders"/>.</summary>
     public string LateTopic { get; }
 
     /// <summary>The conventional topic for <see cref="FailurePolicy.DeadLetter"/>. It has the application's prefix, so the
@@ -46,8 +48,8 @@ public sealed class Topology
     internal IReadOnlyList<Step> Steps => _steps;
 
     /// <summary>Declares a topic that steps read. It must exist when the topology starts.</summary>
-    /// <param name="serializer">The serializer of the values, or null for <see cref="Serializers.Default"/>.</param>
-    /// <param name="timestamp">Returns the event time of a value. With null, the record's timestamp is the event time.</param>
+    /// <param name="serializer">The value serializer, or null to use <see cref="Serializers.Default"/>.</param>
+    /// <param name="timestamp">Extracts the event time from a value. If null, the record's timestamp is used.</param>
     public TopicStream<T> Stream<T>(string topic, IAsyncSerializer<T>? serializer = null, Func<T, DateTimeOffset>? timestamp = null) =>
         new(this, CheckedTopic(topic), new ValueCodec<T>(serializer, topic)) { Timestamp = timestamp };
 
@@ -59,13 +61,14 @@ public sealed class Topology
         return JsonSerializer.Serialize(steps, Indented);
     }
 
-    /// <summary>Creates the missing topics of the steps, and starts an instance with the client of the actor system. The instance stops
-    /// with the system.</summary>
-    /// <exception cref="TopologyException">An input does not exist, the topics do not fit together, or a step has changed
-    /// in a way that its stored state does not allow. The message names the remedies.</exception>
-    /// <exception cref="IOException">No broker answers, or the state directory can't be created.</exception>
-    /// <exception cref="KafkaException">The broker refused a request, for example because the user lacks a right.</exception>
-    /// <exception cref="ClientConfigException">The client's settings exclude transactions.</exception>
+    /// <summary>
+    /// Creates any missing topics and starts an instance using the actor system's client. The instance stops with the system.
+    /// </summary>
+    /// <exception cref="TopologyException">An input does not exist, the topics are incompatible, or a step has changed in a way that its
+    /// stored state does not allow. The message explains how to fix the problem.</exception>
+    /// <exception cref="IOException">No broker is reachable, or the state directory can't be created.</exception>
+    /// <exception cref="KafkaException">The broker rejected a request, for example because the user is not authorized.</exception>
+    /// <exception cref="ClientConfigException">The client's settings are incompatible with transactions.</exception>
     public Task<RunningTopology> StartAsync(ActorSystem system, StreamsOptions options, CancellationToken cancellation = default) =>
         RunningTopology.StartAsync(this, system, options, cancellation);
 
@@ -119,5 +122,5 @@ public sealed class Topology
         TopicNames.Problem(name) is { } problem ? throw new ArgumentException($"'{name}': {problem}", nameof(name)) : name;
 }
 
-/// <summary>A topology can't run until a person changes the program or its topics. The message names the remedy.</summary>
+/// <summary>The topology can't run until the application or its topics are changed. The message explains how to fix the problem.</summary>
 public sealed class TopologyException(string message, Exception? cause = null) : Exception(message, cause);

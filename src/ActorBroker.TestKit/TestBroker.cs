@@ -9,9 +9,11 @@ using Akka.Configuration;
 
 namespace ActorBroker.TestKit;
 
-/// <summary>A real broker for one test, with its data in memory and a free port. It works with any test framework.</summary>
-/// <remarks>The broker has an actor system of its own, so the test's system may have any settings, such as
-/// <c>akka.actor.serialize-messages = on</c> or a <c>TestScheduler</c>.</remarks>
+/// <summary>A real broker for a single test. It stores data in memory, listens on a free port, and works with any test framework.</summary>
+/// <remarks>
+/// The broker has its own actor system, so the test's system can use any settings, such as <c>akka.actor.serialize-messages = on</c> or a
+/// <c>TestScheduler</c>.
+/// </remarks>
 public sealed class TestBroker : IAsyncDisposable, IDisposable
 {
     private const string BootstrapKey = $"{ClientKeys.Section}.bootstrap.servers";
@@ -45,7 +47,10 @@ public sealed class TestBroker : IAsyncDisposable, IDisposable
     /// <summary>The broker's address as <c>host:port</c>, for any Kafka client.</summary>
     public string BootstrapServers => _broker.BootstrapServers;
 
-    /// <summary>The test's own client. With ACLs, it has the rights of the first of <c>super.users</c>. The broker disposes it.</summary>
+    /// <summary>
+    /// A client for the test to use. If ACLs are enabled, it has the permissions of the first user in <c>super.users</c>. It is disposed
+    /// with the broker.
+    /// </summary>
     public ActorBrokerClient Client { get; }
 
     /// <summary>The broker's clock.</summary>
@@ -54,8 +59,9 @@ public sealed class TestBroker : IAsyncDisposable, IDisposable
     /// <inheritdoc cref="AmqpExtensions.AmqpUri"/>
     public Uri AmqpUri() => _broker.AmqpUri();
 
-    /// <summary>Starts a broker, and returns when it serves clients.</summary>
-    /// <param name="configure">Sets configs, the log or a data directory. It must set neither the actor system nor the clock.</param>
+    /// <summary>Starts a broker and waits until it is ready for clients.</summary>
+    /// <param name="configure">Configures broker settings, logging or a data directory. It must not set the actor system or the
+    /// clock.</param>
     /// <exception cref="BrokerConfigException">The configuration is invalid.</exception>
     public static async Task<TestBroker> StartAsync(Action<EmbeddedBrokerOptions>? configure = null)
     {
@@ -70,10 +76,12 @@ public sealed class TestBroker : IAsyncDisposable, IDisposable
         return new(await EmbeddedBroker.StartAsync(options).ConfigureAwait(false), clock, failures);
     }
 
-    /// <summary>Starts a broker for the actor system of a test, such as <c>Sys</c> of Akka's TestKit. <see cref="ActorBrokerClient.Get"/>
-    /// then connects to this broker, and the broker stops with the system.</summary>
+    /// <summary>
+    /// Starts a broker for a test's actor system, such as <c>Sys</c> in Akka's TestKit. <see cref="ActorBrokerClient.Get"/> then connects
+    /// to this broker, and the broker stops with the system.
+    /// </summary>
     /// <inheritdoc cref="StartAsync"/>
-    /// <exception cref="InvalidOperationException">The system has a client already, or the address of another broker.</exception>
+    /// <exception cref="InvalidOperationException">The system already has a client, or is configured to use another broker.</exception>
     public static TestBroker Start(ActorSystem system, Action<EmbeddedBrokerOptions>? configure = null)
     {
         if (system.HasExtension<SystemClient>() || system.Settings.Setup.Get<ClientSetup>().HasValue
@@ -87,8 +95,8 @@ public sealed class TestBroker : IAsyncDisposable, IDisposable
         return broker;
     }
 
-    /// <summary>Creates a probe that gets all records of a topic from its start, also if the topic is created later.</summary>
-    /// <param name="serializer">The serializer of the values, or null for <see cref="Serializers.Default{T}"/>.</param>
+    /// <summary>Creates a probe that reads a topic from the beginning, even if the topic is created later.</summary>
+    /// <param name="serializer">The value serializer, or null to use <see cref="Serializers.Default{T}"/>.</param>
     public TopicProbe<T> CreateProbe<T>(string topic, IAsyncSerializer<T>? serializer = null)
     {
         lock (_probes)
@@ -100,11 +108,11 @@ public sealed class TestBroker : IAsyncDisposable, IDisposable
         }
     }
 
-    /// <summary>Makes the broker refuse the next batch that any client sends to a topic. The batch is not stored.</summary>
-    /// <remarks>A batch may have several records, which all fail. Several calls take effect in their order.</remarks>
-    /// <param name="error">The error to return. Clients report the default error to the program. After a retriable error, such as
-    /// <see cref="ErrorCode.NotEnoughReplicas"/>, they send the batch again.</param>
-    /// <param name="count">The number of batches to refuse.</param>
+    /// <summary>Makes the broker reject the next batch that any client sends to a topic. The batch is not stored.</summary>
+    /// <remarks>Every record in the batch fails. Multiple calls take effect in order.</remarks>
+    /// <param name="error">The error to return. Clients report the default error to the application. After a retriable error, such as
+    /// <see cref="ErrorCode.NotEnoughReplicas"/>, they resend the batch.</param>
+    /// <param name="count">The number of batches to reject.</param>
     public void FailNextProduce(string topic, ErrorCode error = ErrorCode.PolicyViolation, int count = 1)
     {
         ArgumentException.ThrowIfNullOrEmpty(topic);
@@ -113,7 +121,7 @@ public sealed class TestBroker : IAsyncDisposable, IDisposable
         _failures.Add(topic, error, count);
     }
 
-    /// <summary>Stops the probes, the client and the broker. Records that the client has not delivered yet fail at once.</summary>
+    /// <summary>Stops the probes, the client and the broker. Records that the client has not delivered yet fail immediately.</summary>
     public ValueTask DisposeAsync() => new(_stopped.Value);
 
     /// <inheritdoc cref="DisposeAsync"/>

@@ -1,8 +1,9 @@
 namespace ActorBroker.TestKit;
 
-/// <summary>The clock of a <see cref="TestBroker"/>. It runs like the machine's clock, and a test can advance it.</summary>
-/// <remarks>The clock does not stand still, because the broker retries some steps after a few milliseconds, and would wait for the
-/// test.</remarks>
+/// <summary>The clock of a <see cref="TestBroker"/>. It runs in real time, and a test can also move it forward.</summary>
+/// <remarks>
+/// The clock is not frozen because the broker retries some operations after a few milliseconds and would otherwise stall.
+/// </remarks>
 public sealed class TestClock : TimeProvider
 {
     private readonly HashSet<AdvancingTimer> _timers = [];
@@ -12,7 +13,7 @@ public sealed class TestClock : TimeProvider
     {
     }
 
-    /// <summary>Timestamps are ticks of <see cref="TimeSpan"/>, so they can advance by centuries.</summary>
+    /// <summary>Timestamps are <see cref="TimeSpan"/> ticks, so they can advance by centuries.</summary>
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
     public override DateTimeOffset GetUtcNow() => System.GetUtcNow().AddTicks(Volatile.Read(ref _aheadTicks));
@@ -26,9 +27,11 @@ public sealed class TestClock : TimeProvider
         return timer;
     }
 
-    /// <summary>Advances the time. Delayed records become due, locks of share groups and transactions time out, and retention runs. The
-    /// effects follow within moments, so expect them with a probe. Clients keep the machine's time.</summary>
-    /// <exception cref="ArgumentOutOfRangeException">The time would go back, or pass the year 9999.</exception>
+    /// <summary>
+    /// Advances the clock. Delayed records become due, share group locks and transactions time out, and retention runs. These effects are
+    /// asynchronous, so use a probe to wait for them. Clients continue to use the system clock.
+    /// </summary>
+    /// <exception cref="ArgumentOutOfRangeException">The clock would move backward or past the year 9999.</exception>
     public void Advance(TimeSpan by)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(by, TimeSpan.Zero);

@@ -11,8 +11,10 @@ namespace ActorBroker.TestKit;
 
 /// <summary>Runs the steps of a topology on the test's thread, without a broker, and with a clock that only the test advances. Each topic
 /// has one partition. When a method returns, all steps have processed its effects.</summary>
-/// <remarks>The steps are those of a real instance, with their serializers, timers, late records and failure policy. Retries don't wait
-/// for their backoff, and a record that would be retried forever throws a <see cref="TopologyException"/> instead.</remarks>
+/// <remarks>
+/// The steps behave as in a real instance, including their serializers, timers, late records and failure policy. Retries don't wait for
+/// their backoff, and a record that would be retried forever throws a <see cref="TopologyException"/> instead.
+/// </remarks>
 public sealed class TestTopology
 {
     private readonly StreamsOptions _options;
@@ -23,8 +25,8 @@ public sealed class TestTopology
     private readonly Dictionary<string, int> _read = [];
     private Topology _topology;
 
-    /// <param name="start">The first time of the clock, or null for the machine's time.</param>
-    /// <param name="configure">Changes the options. Those about commits, memory, the folder and the clock have no effect.</param>
+    /// <param name="start">The initial time, or null to use the current system time.</param>
+    /// <param name="configure">Configures the options. Commit, memory, directory and clock options have no effect.</param>
     public TestTopology(Topology topology, DateTimeOffset? start = null, Func<StreamsOptions, StreamsOptions>? configure = null)
     {
         var options = new StreamsOptions(StateDirectory: "");
@@ -36,17 +38,17 @@ public sealed class TestTopology
         Redeploy(topology);
     }
 
-    /// <summary>The time of the clock. Event time never passes it.</summary>
+    /// <summary>The current time on the test clock. Event time never advances beyond it.</summary>
     public DateTimeOffset Now { get; private set; }
 
-    /// <summary>All records of <see cref="Topology.LateTopic"/>.</summary>
+    /// <summary>All records in <see cref="Topology.LateTopic"/>.</summary>
     public IReadOnlyList<Record<byte[]>> LateRecords => RecordsOf(_topology.LateTopic).ConvertAll(record => record.ToRecord());
 
-    /// <summary>All records of the failure policy's dead-letter topic.</summary>
+    /// <summary>All records in the failure policy's dead-letter topic.</summary>
     public IReadOnlyList<Record<byte[]>> DeadLetters =>
         _options.FailurePolicy.DeadLetterTopic is { } topic ? RecordsOf(topic).ConvertAll(record => record.ToRecord()) : [];
 
-    /// <summary>The number of records that table joins have dropped, because the table had no row for their key.</summary>
+    /// <summary>The number of records dropped by table joins because the table had no row for their key.</summary>
     public long UnmatchedRecords { get; private set; }
 
     private long NowMs => Now.ToUnixTimeMilliseconds();
@@ -54,7 +56,7 @@ public sealed class TestTopology
     /// <summary>Starts another version of the topology on the current topics and state. Migrations run, and new steps process the records
     /// that were sent earlier.</summary>
     /// <exception cref="TopologyException">A real instance would not start. The previous version then remains deployed.</exception>
-    /// <exception cref="ArgumentException">The topology has another application id.</exception>
+    /// <exception cref="ArgumentException">The topology has a different application ID.</exception>
     public void Redeploy(Topology topology)
     {
         if (topology.ApplicationId != _topology.ApplicationId)
@@ -77,8 +79,8 @@ public sealed class TestTopology
     /// <remarks>Unlike the command, it writes no tombstones for aggregates, and never accepts data loss.</remarks>
     /// <param name="steps">The steps to reset together with all steps downstream of them, or none for all steps.</param>
     /// <returns>The steps that were reset.</returns>
-    /// <exception cref="InvalidOperationException">An input no longer has the records that a rebuild needs.</exception>
-    /// <exception cref="ArgumentException">There is no such step.</exception>
+    /// <exception cref="InvalidOperationException">An input no longer contains the records required for a rebuild.</exception>
+    /// <exception cref="ArgumentException">The step does not exist.</exception>
     public IReadOnlyList<string> Reset(params string[] steps)
     {
         var reset = _cluster.Reset(steps);
@@ -87,9 +89,11 @@ public sealed class TestTopology
         return reset;
     }
 
-    /// <summary>Advances the clock. As in a real instance, windows close with the next record, or at once if the options have
-    /// <see cref="StreamsOptions.AdvancesWhenIdle"/> and the idle timeout has passed.</summary>
-    /// <exception cref="ArgumentOutOfRangeException">The time would go back.</exception>
+    /// <summary>
+    /// Advances the clock. As in a real instance, windows close with the next record, or immediately if
+    /// <see cref="StreamsOptions.AdvancesWhenIdle"/> is set and the idle timeout has passed.
+    /// </summary>
+    /// <exception cref="ArgumentOutOfRangeException">The clock would move backward.</exception>
     public void Advance(TimeSpan by)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(by, TimeSpan.Zero);
@@ -107,13 +111,13 @@ public sealed class TestTopology
         Send(stream.Topic, key, value is null ? null : bytes.WrittenSpan.ToArray(), headers, timestamp);
     }
 
-    /// <summary>Appends a record without a serializer, such as a damaged record, or a tombstone for a value type.</summary>
+    /// <summary>Appends a record without a serializer, such as a corrupt record, or a tombstone for a value type.</summary>
     /// <inheritdoc cref="Send{T}"/>
     /// <exception cref="ArgumentException">No step reads the topic.</exception>
     public void SendBytes(string topic, RecordKey? key, byte[]? value, DateTimeOffset? timestamp = null) =>
         Send(topic, key, value, headers: null, timestamp);
 
-    /// <summary>Returns the records that a topic has got since the last call.</summary>
+    /// <summary>Returns the records written to a topic since the last call.</summary>
     public IReadOnlyList<Record<T>> Read<T>(TopicStream<T> stream)
     {
         var records = RecordsOf(stream.Topic);
@@ -124,7 +128,7 @@ public sealed class TestTopology
     }
 
     /// <summary>Returns the state of a key, as <see cref="RunningTopology.AskAsync"/> does.</summary>
-    /// <exception cref="ArgumentException">The step is not one of this topology.</exception>
+    /// <exception cref="ArgumentException">The step does not belong to this topology.</exception>
     public TView Ask<T, TView>(StatefulStream<T, TView> step, RecordKey key) => step.View(
         (_tasks.Find(each => each.Step == step.Step).Task ?? throw new ArgumentException("The step is not in the topology.", nameof(step)))
         .State.Query(key));

@@ -3,9 +3,13 @@ using ActorBroker.Client;
 
 namespace ActorBroker.TestKit;
 
-/// <summary>Checks the records of a topic one after the other, as a <c>TestProbe</c> checks messages. It gets the records of a partition in
-/// their order, and those of a transaction when it is committed. All waits use the machine's clock.</summary>
-/// <remarks>Each expectation also throws the reason if the topic can't be read, such as a <see cref="DeserializationException"/>.</remarks>
+/// <summary>
+/// Asserts on a topic's records one at a time, as a <c>TestProbe</c> does for messages. Records arrive in order within each partition, and
+/// transactional records arrive once committed. All timeouts use the system clock.
+/// </summary>
+/// <remarks>
+/// If the topic can't be read, expectations throw the underlying error, such as a <see cref="DeserializationException"/>.
+/// </remarks>
 /// <typeparam name="T">The type of the values.</typeparam>
 public sealed class TopicProbe<T>
 {
@@ -23,7 +27,7 @@ public sealed class TopicProbe<T>
     /// <summary>How long an expectation without its own timeout waits for a record. The default is 10 seconds.</summary>
     public TimeSpan DefaultTimeout { get; set; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>Stores a record in the topic, with the time of the broker's clock. The probe gets this record too.</summary>
+    /// <summary>Writes a record to the topic, timestamped with the broker's clock. The probe also receives this record.</summary>
     public Task<Stored> SendAsync(RecordKey? key, T? value) =>
         _producer.SendAsync(new(Topic, key, value) { Timestamp = _clock.GetUtcNow() });
 
@@ -33,9 +37,10 @@ public sealed class TopicProbe<T>
         await NextAsync(timeout ?? DefaultTimeout).ConfigureAwait(false)
         ?? throw new RecordExpectationException($"Expected a record in '{Topic}', but none arrived within {timeout ?? DefaultTimeout}.");
 
-    /// <summary>Returns the next record, which must have this value. Arrays are compared by their elements, other values by
-    /// <c>Equals</c>.</summary>
-    /// <exception cref="RecordExpectationException">No record arrived in time, or the record has another value.</exception>
+    /// <summary>
+    /// Returns the next record, which must have this value. Arrays are compared element by element, and other values with <c>Equals</c>.
+    /// </summary>
+    /// <exception cref="RecordExpectationException">No record arrived in time, or the record has a different value.</exception>
     public Task<Record<T>> ExpectRecordAsync(T? value, TimeSpan? timeout = null) => ExpectAsync(
         record => StructuralComparisons.StructuralEqualityComparer.Equals(value, record.Value), $"the value {TextOf(value)}", timeout);
 
@@ -44,9 +49,9 @@ public sealed class TopicProbe<T>
     public Task<Record<T>> ExpectRecordAsync(Func<Record<T>, bool> condition, TimeSpan? timeout = null) =>
         ExpectAsync(condition, "a record that meets the condition", timeout);
 
-    /// <summary>Checks that the topic has no further record, and gets none for some time.</summary>
+    /// <summary>Asserts that the topic has no more records and that none arrive for a given period.</summary>
     /// <param name="duration">How long to wait after the probe has reached the end of the topic. Null means 200 milliseconds.</param>
-    /// <exception cref="RecordExpectationException">There is a record.</exception>
+    /// <exception cref="RecordExpectationException">An unexpected record was received.</exception>
     public async Task ExpectNoRecordAsync(TimeSpan? duration = null)
     {
         using var limit = new CancellationTokenSource(DefaultTimeout);
@@ -103,5 +108,5 @@ public sealed class TopicProbe<T>
     }
 }
 
-/// <summary>A topic does not have the records that a <see cref="TopicProbe{T}"/> expects.</summary>
+/// <summary>A topic does not contain the records that a <see cref="TopicProbe{T}"/> expects.</summary>
 public sealed class RecordExpectationException(string message) : Exception(message);

@@ -6,15 +6,16 @@ using ActorBroker.Streams.Deployment;
 
 namespace ActorBroker.TestKit;
 
-/// <summary>Checks without a broker whether a new version of a topology can start on the state of an earlier one.</summary>
+/// <summary>Checks, without a broker, whether a new version of a topology is compatible with an earlier version's state.</summary>
 public static class TopologyAssert
 {
     /// <summary>Applies the checks of <see cref="Topology.StartAsync"/>. It assumes that the previous version has processed all its input
     /// and has stopped, that repartitioned records have been purged, and that all other topics are complete.</summary>
     /// <param name="previous">What <see cref="Topology.Describe"/> returned for the version that is deployed.</param>
-    /// <returns>The warnings that the start would log, such as those about a migration.</returns>
-    /// <exception cref="TopologyException">The start would be rejected. The message names each change and its remedies.</exception>
-    /// <exception cref="JsonException">The text is not the description of a topology.</exception>
+    /// <returns>The warnings that would be logged at startup, such as migration warnings.</returns>
+    /// <exception cref="TopologyException">The topology would fail to start. The message lists each incompatible change and how to resolve
+    /// it.</exception>
+    /// <exception cref="JsonException">The text is not a topology description.</exception>
     public static IReadOnlyList<string> CanUpgrade(string previous, Topology next)
     {
         next.Validate(new(StateDirectory: ""));
@@ -36,8 +37,8 @@ public static class TopologyAssert
     }
 
     /// <summary>Works like <see cref="CanUpgrade(string, Topology)"/>, for a previous version whose code is still available.</summary>
-    /// <exception cref="TopologyException">The start would be rejected.</exception>
-    /// <exception cref="ArgumentException">The topologies have different application ids.</exception>
+    /// <exception cref="TopologyException">The topology would fail to start.</exception>
+    /// <exception cref="ArgumentException">The topologies have different application IDs.</exception>
     public static IReadOnlyList<string> CanUpgrade(Topology previous, Topology next) => previous.ApplicationId == next.ApplicationId
         ? CanUpgrade(previous.Describe(), next)
         : throw new ArgumentException("The topologies have different application IDs, so they share no state.", nameof(next));

@@ -8,9 +8,11 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker;
 
-/// <summary>A broker in this process, for tests and for programs with their own broker. The executable runs the same code.</summary>
-/// <remarks>If a cluster has removed the broker while it was unreachable, the broker joins again by itself, with a new <see cref="System"/>
-/// and <see cref="Gateway"/>. Clients that have the old gateway continue with the new gateway.</remarks>
+/// <summary>An in-process broker for tests and self-contained applications. It runs the same code as the standalone server.</summary>
+/// <remarks>
+/// If the broker is removed from its cluster while unreachable, it rejoins automatically with a new <see cref="System"/> and
+/// <see cref="Gateway"/>. Existing clients switch to the new gateway.
+/// </remarks>
 public sealed class EmbeddedBroker : IAsyncDisposable
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(2);
@@ -27,10 +29,10 @@ public sealed class EmbeddedBroker : IAsyncDisposable
     /// <summary>The broker's <c>broker.id</c>.</summary>
     public int Id => _host.Id.Value;
 
-    /// <summary>The broker's address as <c>host:port</c>, for <c>bootstrap.servers</c> of Kafka clients.</summary>
+    /// <summary>The broker's address as <c>host:port</c>, for use in a Kafka client's <c>bootstrap.servers</c>.</summary>
     public string BootstrapServers => _host.BootstrapServers;
 
-    /// <summary>Connects clients of <c>ActorBroker.Client</c> in this process, without a socket and without serialization.</summary>
+    /// <summary>Connects clients of <c>ActorBroker.Client</c> in this process, bypassing sockets and serialization.</summary>
     public IActorRef Gateway => _host.Gateway;
 
     /// <summary>The actor system in which the broker runs.</summary>
@@ -41,7 +43,7 @@ public sealed class EmbeddedBroker : IAsyncDisposable
 
     internal BrokerHost Host => _host;
 
-    /// <summary>Starts a broker, and returns when it serves clients.</summary>
+    /// <summary>Starts a broker and waits until it is ready for clients.</summary>
     /// <exception cref="BrokerConfigException">The configuration is invalid.</exception>
     /// <exception cref="LogStorageException">The data directory is in use, belongs to another broker, or can't be read.</exception>
     /// <exception cref="IOException">A port can't be opened, for instance because it is in use.</exception>
@@ -49,7 +51,7 @@ public sealed class EmbeddedBroker : IAsyncDisposable
         StartAsync(options ?? new EmbeddedBrokerOptions(), CancellationToken.None);
 
     /// <inheritdoc cref="StartAsync(EmbeddedBrokerOptions?)"/>
-    /// <exception cref="OperationCanceledException">The broker was stopped before it served.</exception>
+    /// <exception cref="OperationCanceledException">The broker was stopped before it was ready.</exception>
     public static async Task<EmbeddedBroker> StartAsync(EmbeddedBrokerOptions options, CancellationToken cancellation)
     {
         ILogFileSystem files = options.DataDirectory is null
@@ -76,8 +78,8 @@ public sealed class EmbeddedBroker : IAsyncDisposable
         BrokerOptions options, BrokerEnvironment environment, CancellationToken cancellation = default) =>
         new(await BrokerHost.StartAsync(options, environment, cancellation).ConfigureAwait(false), environment);
 
-    /// <summary>Returns the broker in a program's own actor system; see <see cref="EmbeddedBrokerOptions.ActorSystem"/>.</summary>
-    /// <exception cref="InvalidOperationException">No broker runs in that actor system.</exception>
+    /// <summary>Returns the broker hosted in an application's actor system; see <see cref="EmbeddedBrokerOptions.ActorSystem"/>.</summary>
+    /// <exception cref="InvalidOperationException">No broker is running in that actor system.</exception>
     public static EmbeddedBroker Get(ActorSystem system) =>
         SharedSystemBroker.Get(system).Broker
         ?? throw new InvalidOperationException(

@@ -8,40 +8,45 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker;
 
-/// <summary>How an <see cref="EmbeddedBroker"/> runs. Each option has a default.</summary>
+/// <summary>Options for an <see cref="EmbeddedBroker"/>. Every option has a default.</summary>
 public sealed class EmbeddedBrokerOptions
 {
-    /// <summary>The data directory. With null, the data are only in memory.</summary>
+    /// <summary>The data directory, or null to keep all data in memory.</summary>
     public string? DataDirectory { get; set; }
 
-    /// <summary>The port on 127.0.0.1. With 0, the broker uses any free port.</summary>
+    /// <summary>The port to listen on at 127.0.0.1, or 0 to pick a free port.</summary>
     public int Port { get; set; }
 
-    /// <summary>A configuration file, as for the executable.</summary>
+    /// <summary>A configuration file in the same format that the standalone server uses.</summary>
     public string? ConfigFile { get; set; }
 
-    /// <summary>Individual configs by their Kafka names, such as <c>num.partitions</c>. They override the configs of the file.</summary>
-    /// <remarks>Without a file, <c>group.initial.rebalance.delay.ms</c> is 0, so that a group's first member gets its partitions at
-    /// once.</remarks>
+    /// <summary>
+    /// Individual settings, keyed by their Kafka names, such as <c>num.partitions</c>. They override the configuration file.
+    /// </summary>
+    /// <remarks>
+    /// Without a file, <c>group.initial.rebalance.delay.ms</c> is 0, so that a group's first member is assigned partitions immediately.
+    /// </remarks>
     public IDictionary<string, string?> Configs { get; set; } = new Dictionary<string, string?>(StringComparer.Ordinal);
 
-    /// <summary>The program's own actor system. With null, the broker starts and stops its own actor system.</summary>
-    /// <remarks>An actor system can have one broker at a time. The system keeps running when the broker is disposed. When the system stops,
-    /// its coordinated shutdown stops the broker in the phase <c>cluster-shutdown</c>, after sharded entities and singletons. With many
-    /// logs on a slow disk, this phase may need a longer timeout than Akka's 10 seconds. The broker can't belong to a cluster of brokers,
-    /// even if the system is a node of an Akka cluster.</remarks>
+    /// <summary>The application's actor system. If null, the broker creates and manages its own.</summary>
+    /// <remarks>
+    /// An actor system can host one broker at a time. The system keeps running when the broker is disposed. When the system stops, its
+    /// coordinated shutdown stops the broker in the <c>cluster-shutdown</c> phase, after sharded entities and singletons. With many logs on
+    /// a slow disk, this phase may need a longer timeout than Akka's 10 seconds. The broker can't belong to a broker cluster, even if the
+    /// system is a node of an Akka cluster.
+    /// </remarks>
     public ActorSystem? ActorSystem { get; set; }
 
-    /// <summary>The broker's clock and timers. With null, the broker uses the machine's clock.</summary>
+    /// <summary>The broker's clock and timers, or null to use the system clock.</summary>
     /// <remarks>
-    /// With a <c>FakeTimeProvider</c>, a test can advance the time by a week: the broker then deletes old segments and expires the sessions
-    /// of group members. Start it at the current time, because the broker refuses records whose timestamps are more than an hour after its
-    /// clock. Long polls and idle connections use the machine's clock, as the clients do. In an <see cref="ActorSystem"/> of the program,
-    /// actors use the timers of its scheduler.
+    /// With a <c>FakeTimeProvider</c>, a test can advance the time by a week: the broker then deletes old segments and expires group
+    /// sessions. Start it at the current time, because the broker rejects records whose timestamps are more than an hour ahead of its
+    /// clock. Long polls and idle connections use the system clock, as the clients do. If you supply an <see cref="ActorSystem"/>, actor
+    /// timers use that system's scheduler.
     /// </remarks>
     public TimeProvider? Time { get; set; }
 
-    /// <summary>The factory of the broker's loggers. With null, the broker logs nothing.</summary>
+    /// <summary>The broker's logger factory, or null to disable logging.</summary>
     public ILoggerFactory? Logging { get; set; }
 
     /// <inheritdoc cref="BrokerEnvironment.ProduceFailure"/>

@@ -12,7 +12,7 @@ public sealed record TopicOptions
     /// <summary>The number of replicas of each partition, or null for the broker's <c>default.replication.factor</c>.</summary>
     public short? ReplicationFactor { get; init; }
 
-    /// <summary>The configs of the topic by their Kafka names, such as <c>retention.ms</c>.</summary>
+    /// <summary>Topic configs, keyed by their Kafka names, such as <c>retention.ms</c>.</summary>
     public IDictionary<string, string> Configs { get; init; } = new Dictionary<string, string>();
 
     internal CreateTopicsRequest.Topic RequestFor(string name) => new()
@@ -28,26 +28,26 @@ public sealed record TopicOptions
 /// <param name="Partitions">The partitions, ordered by number.</param>
 public sealed record TopicInfo(string Name, TopicId Id, IReadOnlyList<PartitionInfo> Partitions)
 {
-    /// <summary>What the topic is used for. All topics of a Kafka cluster are plain.</summary>
+    /// <summary>What the topic is used for. On Apache Kafka, every topic is plain.</summary>
     public TopicKind Kind { get; init; }
 
-    /// <summary>The queue, exchange or application that owns a managed topic, or null if the broker knows no name.</summary>
+    /// <summary>The queue, exchange or application that owns a managed topic, or null if the owner is unknown.</summary>
     public string? Owner { get; init; }
 }
 
 /// <summary>A partition with its leader and replicas.</summary>
-/// <param name="Leader">The broker id of the leader, or null if the partition has no leader at the moment.</param>
-/// <param name="Replicas">The ids of the brokers that have the partition.</param>
+/// <param name="Leader">The leader's broker ID, or null if the partition currently has no leader.</param>
+/// <param name="Replicas">The IDs of the brokers that host the partition.</param>
 public sealed record PartitionInfo(int Partition, int? Leader, IReadOnlyList<int> Replicas, IReadOnlyList<int> InSyncReplicas);
 
 /// <summary>The value of a config and its source.</summary>
 /// <param name="Value">The value, or null if the config has no value or is a secret.</param>
-/// <param name="Source">Whether the resource itself has the value, or from which default it comes.</param>
+/// <param name="Source">Where the value comes from: the resource itself or one of the defaults.</param>
 public sealed record ConfigEntry(string? Value, ConfigSource Source);
 
 /// <summary>The name, type and state of a group.</summary>
 /// <param name="Type">The type: <c>classic</c>, <c>consumer</c> (KIP-848) or <c>share</c>.</param>
-/// <param name="State">The state by its Kafka name, such as <c>Stable</c> or <c>Empty</c>.</param>
+/// <param name="State">The Kafka group state, such as <c>Stable</c> or <c>Empty</c>.</param>
 public sealed record GroupSummary(string Name, string Type, string State);
 
 /// <summary>A group and its members.</summary>
@@ -58,5 +58,5 @@ public sealed record GroupInfo(string Name, string Type, string State, IReadOnly
 /// <param name="InstanceId">The <c>group.instance.id</c> of a static member, otherwise null.</param>
 public sealed record GroupMemberInfo(string Id, string? InstanceId, string ClientId, string Host, IReadOnlyList<TopicPartition> Partitions);
 
-/// <summary>There is no topic of this name.</summary>
+/// <summary>The topic does not exist.</summary>
 public sealed class TopicNotFoundException(string topic) : Exception($"Topic '{topic}' does not exist");

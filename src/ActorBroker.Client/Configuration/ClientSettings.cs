@@ -2,31 +2,32 @@ using System.Globalization;
 
 namespace ActorBroker.Client;
 
-/// <summary>The configs of a client by their Kafka names, such as <c>linger.ms</c>. hocon/client.conf explains each key and has its
-/// default.</summary>
-/// <remarks>Configs of Kafka's clients that have no counterpart here, such as <c>key.serializer</c>, are accepted and have no
-/// effect.</remarks>
+/// <summary>
+/// Client settings, keyed by their Kafka names, such as <c>linger.ms</c>. See hocon/client.conf for descriptions and defaults.
+/// </summary>
+/// <remarks>Kafka client settings that have no equivalent here, such as <c>key.serializer</c>, are accepted and ignored.</remarks>
 public sealed class ClientSettings
 {
     private readonly Dictionary<string, string?> _given = new(StringComparer.Ordinal);
 
-    /// <summary>The strict-order preset: <c>acks=all</c> and one request in flight per connection, so a batch is sent only after the
-    /// previous batch was stored or has failed. The default settings also keep the order of a partition's records.</summary>
+    /// <summary>
+    /// The strict-order preset: <c>acks=all</c> and one request in flight per connection, so a batch is sent only after the previous batch
+    /// has been stored or has failed. The default settings also preserve ordering within a partition.
+    /// </summary>
     public static ClientSettings StrictOrder => new() { ["acks"] = "all", ["max.in.flight.requests.per.connection"] = "1" };
 
-    /// <summary>Settings with which a record is sent only once and the broker does not answer. Records may be lost without an
-    /// error.</summary>
+    /// <summary>The at-most-once preset: each record is sent once and is not acknowledged. Records may be lost silently.</summary>
     public static ClientSettings AtMostOnce => new() { ["acks"] = "0", ["retries"] = "0" };
 
-    /// <summary>A partitioner that replaces the partitioner named by <c>partitioner.class</c>.</summary>
+    /// <summary>A custom partitioner that overrides <c>partitioner.class</c>.</summary>
     public IPartitioner? Partitioner { get; set; }
 
-    /// <summary>The interceptors of the producer, in the order in which it calls them.</summary>
+    /// <summary>The producer interceptors, in the order they are called.</summary>
     public IList<IProducerInterceptor> Interceptors { get; } = [];
 
     /// <summary>The value of a key as text, or null if the key has neither a value nor a default. Setting null restores the
     /// default.</summary>
-    /// <exception cref="ClientConfigException">There is no such key.</exception>
+    /// <exception cref="ClientConfigException">The key is not a known setting.</exception>
     public string? this[string key]
     {
         get
@@ -42,10 +43,14 @@ public sealed class ClientSettings
         }
     }
 
-    /// <summary>Returns the token (JWT) for a login with <c>sasl.mechanism=OAUTHBEARER</c>. If this property is null, the client requests
-    /// the token from <c>sasl.oauthbearer.token.endpoint.url</c>.</summary>
-    /// <remarks>The client calls it for each login of a connection, and again before the token expires. If it throws, the client
-    /// retries.</remarks>
+    /// <summary>
+    /// Returns the token (JWT) used to authenticate with <c>sasl.mechanism=OAUTHBEARER</c>. If this property is null, the client requests
+    /// the token from <c>sasl.oauthbearer.token.endpoint.url</c>.
+    /// </summary>
+    /// <remarks>
+    /// The client calls the provider whenever a connection authenticates, and again before the token expires. If the provider throws, the
+    /// client retries.
+    /// </remarks>
     public Func<CancellationToken, Task<string>>? TokenProvider { get; set; }
 
     /// <summary>Returns a copy of the other settings, if any, with these bootstrap servers.</summary>
@@ -56,7 +61,7 @@ public sealed class ClientSettings
     internal IEnumerable<KeyValuePair<string, string?>> Given => _given;
 
     /// <summary>Returns a copy in which the given values replace the existing values.</summary>
-    /// <exception cref="ClientConfigException">There is no such key.</exception>
+    /// <exception cref="ClientConfigException">The key is not a known setting.</exception>
     internal ClientSettings With(IEnumerable<KeyValuePair<string, string?>> values)
     {
         var copy = new ClientSettings { Partitioner = Partitioner, TokenProvider = TokenProvider };
@@ -100,5 +105,5 @@ public sealed class ClientSettings
         $"Invalid value '{this[key]}' for '{key}'. Expected {allowed}.");
 }
 
-/// <summary>A config of the client is invalid. The message names the key, the value and the allowed values.</summary>
+/// <summary>A client setting is invalid. The message includes the key, the value and the allowed values.</summary>
 public sealed class ClientConfigException(string message) : Exception(message);

@@ -2,10 +2,14 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace ActorBroker.Client;
 
-/// <summary>A health check that is healthy if a broker responds and <see cref="FailurePolicy.Stop"/> has not stopped any workers of the
-/// client. Otherwise its description gives the reason, and the registration of the check decides the status.</summary>
-/// <remarks>Add it with <c>services.AddHealthChecks().AddCheck&lt;ActorBrokerHealthCheck&gt;("actorbroker")</c>. Use it for readiness, not
-/// for liveness, because the program still accepts records to send while no broker answers, and needs no restart.</remarks>
+/// <summary>
+/// Reports healthy if a broker responds and none of the client's workers has been stopped by <see cref="FailurePolicy.Stop"/>. Otherwise,
+/// it reports the registered failure status, with the reason in the description.
+/// </summary>
+/// <remarks>
+/// Add it with <c>services.AddHealthChecks().AddCheck&lt;ActorBrokerHealthCheck&gt;("actorbroker")</c>. Use it for readiness, not for
+/// liveness, because the application can still queue records while the brokers are unreachable and does not need to be restarted.
+/// </remarks>
 public sealed class ActorBrokerHealthCheck(ActorBrokerClient client) : IHealthCheck
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(5);

@@ -2,8 +2,10 @@ using ActorBroker.Client.Streams;
 
 namespace ActorBroker.Client;
 
-/// <summary>A record of <see cref="Topics.CommittableSource"/>, or a result that a stream has derived from it. The offset of the record is
-/// committed when each of its results is stored or dropped.</summary>
+/// <summary>
+/// A record from <see cref="Topics.CommittableSource"/>, or a result that a stream has derived from it. The offset of the record is
+/// committed when each of its results is stored or dropped.
+/// </summary>
 /// <typeparam name="T">The type of the value.</typeparam>
 public sealed class CommittableRecord<T>
 {
@@ -17,18 +19,20 @@ public sealed class CommittableRecord<T>
 
     private OpenRecords Source => Claim.Origin.Source;
 
-    /// <summary>Marks this element as done without a sink, because the program has processed it or drops it.</summary>
+    /// <summary>Marks this element as done without passing it to a sink, because the application has processed or dropped it.</summary>
     public void Commit()
     {
         if (_isResult) Drop();
         else Source.Commit(Claim);
     }
 
-    /// <summary>Makes a result with another topic, key and value, and the same headers. The offset now waits for the result.</summary>
-    /// <exception cref="InvalidOperationException">The record is committed already.</exception>
+    /// <summary>
+    /// Creates a result with the same headers but a new topic, key and value. The source offset is not committed until the result is done.
+    /// </summary>
+    /// <exception cref="InvalidOperationException">The record has already been committed.</exception>
     public CommittableRecord<TOut> To<TOut>(string topic, RecordKey? key, TOut? value) => Result(Record.To(topic, key, value));
 
-    /// <summary>Makes zero or more results at once. A later <c>SelectMany(results => results)</c> emits them.</summary>
+    /// <summary>Creates zero or more results in a single call. Emit them with a downstream <c>SelectMany(results => results)</c>.</summary>
     /// <inheritdoc cref="To"/>
     public IReadOnlyList<CommittableRecord<TOut>> ToMany<TOut>(IEnumerable<Record<TOut>> records)
     {

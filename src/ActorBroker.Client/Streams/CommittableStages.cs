@@ -2,26 +2,28 @@ using Akka.Streams.Dsl;
 
 namespace ActorBroker.Client;
 
-/// <summary>The stages of Akka.Streams that drop or multiply elements, for streams of <see cref="CommittableRecord{T}"/>. The compiler
-/// prefers them to Akka's general stages. They report to the source how many results it must wait for.</summary>
+/// <summary>
+/// Akka.Streams operators that filter or expand streams of <see cref="CommittableRecord{T}"/>. Overload resolution prefers them to Akka's
+/// general-purpose operators. They tell the source how many results to wait for.
+/// </summary>
 public static class CommittableStages
 {
-    /// <summary>Passes on the elements that match. The other elements count as processed.</summary>
+    /// <summary>Emits the elements that match. The other elements count as processed.</summary>
     public static Flow<TIn, CommittableRecord<T>, TMat> Where<TIn, T, TMat>(
         this Flow<TIn, CommittableRecord<T>, TMat> flow, Predicate<CommittableRecord<T>> predicate) =>
         FlowOperations.Where(flow, element => Keeps(element, predicate(element)));
 
-    /// <summary>Passes on the elements that match. The other elements count as processed.</summary>
+    /// <summary>Emits the elements that match. The other elements count as processed.</summary>
     public static Source<CommittableRecord<T>, TMat> Where<T, TMat>(
         this Source<CommittableRecord<T>, TMat> source, Predicate<CommittableRecord<T>> predicate) =>
         source.Via(Flow.Create<CommittableRecord<T>>().Where(predicate));
 
-    /// <summary>Passes on the elements that do not match. The other elements count as processed.</summary>
+    /// <summary>Emits the elements that do not match. The other elements count as processed.</summary>
     public static Flow<TIn, CommittableRecord<T>, TMat> WhereNot<TIn, T, TMat>(
         this Flow<TIn, CommittableRecord<T>, TMat> flow, Predicate<CommittableRecord<T>> predicate) =>
         flow.Where(element => !predicate(element));
 
-    /// <summary>Passes on the elements that do not match. The other elements count as processed.</summary>
+    /// <summary>Emits the elements that do not match. The other elements count as processed.</summary>
     public static Source<CommittableRecord<T>, TMat> WhereNot<T, TMat>(
         this Source<CommittableRecord<T>, TMat> source, Predicate<CommittableRecord<T>> predicate) =>
         source.Via(Flow.Create<CommittableRecord<T>>().WhereNot(predicate));
@@ -48,12 +50,12 @@ public static class CommittableStages
         this Source<CommittableRecord<T>, TMat> source, Func<CommittableRecord<T>, TOut> collector) =>
         source.Via(Flow.Create<CommittableRecord<T>>().Collect(collector));
 
-    /// <summary>Expands each element into zero or more elements. The offset waits for all of them.</summary>
+    /// <summary>Expands each element into zero or more elements. The offset is committed once all of them are done.</summary>
     public static Flow<TIn, TOut, TMat> SelectMany<TIn, T, TOut, TMat>(
         this Flow<TIn, CommittableRecord<T>, TMat> flow, Func<CommittableRecord<T>, IEnumerable<TOut>> expand) =>
         FlowOperations.SelectMany(flow, element => element.Expand(expand));
 
-    /// <summary>Expands each element into zero or more elements. The offset waits for all of them.</summary>
+    /// <summary>Expands each element into zero or more elements. The offset is committed once all of them are done.</summary>
     public static Source<TOut, TMat> SelectMany<T, TOut, TMat>(
         this Source<CommittableRecord<T>, TMat> source, Func<CommittableRecord<T>, IEnumerable<TOut>> expand) =>
         source.Via(Flow.Create<CommittableRecord<T>>().SelectMany(expand));

@@ -7,8 +7,8 @@ using Dsl = Akka.Streams.Dsl;
 
 namespace ActorBroker.Client;
 
-/// <summary>Topics as sources and sinks of Akka.Streams. They use the client of the actor system.</summary>
-/// <remarks>Each run of a source has its own consumer, so that <c>RestartSource</c> can run it again after an error.</remarks>
+/// <summary>Akka.Streams sources and sinks for topics, backed by the actor system's client.</summary>
+/// <remarks>Each materialization of a source creates its own consumer, so <c>RestartSource</c> can restart it after an error.</remarks>
 public static class Topics
 {
     /// <summary>The maximum number of unacknowledged records of a sink.</summary>
@@ -16,16 +16,20 @@ public static class Topics
 
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>Emits the records of a topic as a member of a group. An offset is committed when all results of its record and of the
-    /// earlier records are stored or dropped. The stream may filter, multiply and reorder the records.</summary>
-    /// <remarks>A record that vanishes inside the stream is not committed, and fails the stream with an error that names the
-    /// remedy. <see cref="ConsumerOptions.FailurePolicy"/> applies to records that can't be deserialized. An exception in a later stage
-    /// fails the stream, and its record is not committed.</remarks>
-    /// <param name="system">The program's actor system.</param>
-    /// <param name="topic">The topic to read. It may be created later.</param>
+    /// <summary>
+    /// Emits the records of a topic as a member of a group. An offset is committed when all results of its record and of the earlier
+    /// records are stored or dropped. The stream may filter, expand and reorder the records.
+    /// </summary>
+    /// <remarks>
+    /// A record that is silently dropped inside the stream is not committed and fails the stream with an error that explains the fix.
+    /// <see cref="ConsumerOptions.FailurePolicy"/> applies to records that can't be deserialized. An exception in a later stage fails the
+    /// stream, and its record is not committed.
+    /// </remarks>
+    /// <param name="system">The application's actor system.</param>
+    /// <param name="topic">The topic to read. It doesn't have to exist yet.</param>
     /// <param name="group">The consumer group, whose members share the topic's partitions.</param>
-    /// <param name="configure">Changes the client's settings for this source.</param>
-    /// <param name="serializer">The serializer of the values, or null for <see cref="Serializers.Default"/>.</param>
+    /// <param name="configure">Overrides the client's settings for this source.</param>
+    /// <param name="serializer">The value serializer, or null to use <see cref="Serializers.Default"/>.</param>
     public static Source<CommittableRecord<T>, NotUsed> CommittableSource<T>(
         ActorSystem system, string topic, string group, Func<ConsumerOptions, ConsumerOptions>? configure = null,
         IAsyncSerializer<T>? serializer = null) =>
@@ -34,10 +38,12 @@ public static class Topics
                 group, options => (configure?.Invoke(options) ?? options) with { AutoCommit = true, CommitsOnReceipt = false }, serializer),
             topic, closing)).Via(new SourceEnd<T>());
 
-    /// <summary>Sends each record to its topic, in the order of the stream. The task completes when the stream has ended and all records
-    /// are acknowledged, or fails with the first record that is not delivered.</summary>
-    /// <param name="system">The program's actor system.</param>
-    /// <param name="serializer">The serializer of the values, or null for <see cref="Serializers.Default"/>.</param>
+    /// <summary>
+    /// Sends each record to its topic, in stream order. The task completes when the stream has ended and all records are acknowledged, or
+    /// fails with the first record that is not delivered.
+    /// </summary>
+    /// <param name="system">The application's actor system.</param>
+    /// <param name="serializer">The value serializer, or null to use <see cref="Serializers.Default"/>.</param>
     public static Sink<Record<T>, Task<Done>> Sink<T>(ActorSystem system, IAsyncSerializer<T>? serializer = null)
     {
         var producer = ActorBrokerClient.Get(system).CreateProducer(serializer);
@@ -70,11 +76,13 @@ public static class Topics
 
     /// <summary>Works like <see cref="CommittableSink"/>, but exactly once. The results and the offsets of their source records are
     /// committed together in transactions (KIP-447).</summary>
-    /// <remarks>A transaction has all results of a record or none. If the stream fails, a <c>RestartSource</c> around source and sink
-    /// continues after the last transaction.</remarks>
-    /// <param name="system">The program's actor system.</param>
+    /// <remarks>
+    /// A transaction contains either all of a record's results or none of them. If the stream fails, a <c>RestartSource</c> around the
+    /// source and sink resumes from the last committed transaction.
+    /// </remarks>
+    /// <param name="system">The application's actor system.</param>
     /// <param name="transactionalId">See <see cref="ActorBrokerClient.CreateTransactionalProducer"/>.</param>
-    /// <param name="serializer">The serializer of the values, or null for <see cref="Serializers.Default"/>.</param>
+    /// <param name="serializer">The value serializer, or null to use <see cref="Serializers.Default"/>.</param>
     public static Sink<CommittableRecord<T>, Task<Done>> TransactionalSink<T>(
         ActorSystem system, string? transactionalId = null, IAsyncSerializer<T>? serializer = null) =>
         ForEachRun(() =>

@@ -6,18 +6,18 @@ using Akka.Event;
 namespace ActorBroker.Client;
 
 /// <summary>
-/// A topic as an actor, which other classes get as <c>IRequiredActor&lt;Topic&lt;T&gt;&gt;</c>. It stores each value that it receives, and
-/// each <see cref="Record{T}"/> in the topic that the record names.
+/// An actor that represents a topic, injected as <c>IRequiredActor&lt;Topic&lt;T&gt;&gt;</c>. It writes each value it receives to that
+/// topic, and each <see cref="Record{T}"/> to the topic specified in the record.
 /// </summary>
 /// <remarks>
-/// <para><c>Ask&lt;Stored&gt;(value)</c> returns when the broker has the record as <c>acks</c> demands, or throws the reason of the
-/// failure, usually a <see cref="KafkaException"/>. An actor that tells a value gets the same answers: <see cref="Stored"/> or
-/// <see cref="Status.Failure"/>. Without a sender, failures are only logged. If no broker answers, an Ask fails after
-/// <c>ask.timeout.ms</c>, and the value still waits.</para>
-/// <para>While <c>buffer.memory</c> is full, up to 10,000 values wait, and further ones fail. An actor that could send faster than the
-/// broker stores sends <see cref="ProducerController.Start{T}"/>, as to a producer controller of Akka.Delivery. For each
-/// <see cref="ProducerController.RequestNext{T}"/> it may send one value. The next request follows when that value has room in the buffer.
-/// Failures are sent to it as <see cref="Status.Failure"/>, one for each batch.</para>
+/// <para><c>Ask&lt;Stored&gt;(value)</c> completes when the broker has acknowledged the record as required by <c>acks</c>. On failure it
+/// throws, usually a <see cref="KafkaException"/>. An actor that uses <c>Tell</c> receives <see cref="Stored"/> or
+/// <see cref="Status.Failure"/> as a reply. If there is no sender, failures are only logged. If no broker responds, an Ask fails after
+/// <c>ask.timeout.ms</c>, but the value remains queued.</para>
+/// <para>While <c>buffer.memory</c> is full, up to 10,000 values are queued and any others fail. For backpressure, send
+/// <see cref="ProducerController.Start{T}"/>, as you would to an Akka.Delivery producer controller, and then send one value for each
+/// <see cref="ProducerController.RequestNext{T}"/>. The next request arrives once that value has been buffered. Failures are reported as
+/// one <see cref="Status.Failure"/> per batch.</para>
 /// </remarks>
 /// <typeparam name="T">The type of the values.</typeparam>
 public sealed class Topic<T> : UntypedActor

@@ -3,8 +3,10 @@ using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Client;
 
-/// <summary>The headers that state where a dead letter comes from and why it failed. Their values are text. Workers, streams, share groups,
-/// sinks and queues all use these names.</summary>
+/// <summary>
+/// The headers that record where a dead letter came from and why it failed. Their values are text. Workers, streams, share groups, sinks
+/// and queues all use these names.
+/// </summary>
 public static class DeadLetterHeaders
 {
     public const string Topic = DeadLetterNames.Topic;
@@ -12,17 +14,17 @@ public static class DeadLetterHeaders
     public const string Offset = DeadLetterNames.Offset;
     public const string Group = DeadLetterNames.Group;
 
-    /// <summary>The header with the number of attempts to process the record.</summary>
+    /// <summary>The header that contains the number of attempts to process the record.</summary>
     public const string Attempts = DeadLetterNames.DeliveryCount;
 
-    /// <summary>The header with the kind of failure, such as <c>failed</c>, <c>rejected</c> or <c>expired</c>.</summary>
+    /// <summary>The header that contains the kind of failure, such as <c>failed</c>, <c>rejected</c> or <c>expired</c>.</summary>
     public const string Reason = DeadLetterNames.Reason;
 
-    /// <summary>The header with the full name of the last exception's type. A rejected record does not have it.</summary>
+    /// <summary>The header that contains the full type name of the last exception. It is not set on rejected records.</summary>
     public const string ExceptionType = DeadLetterNames.ExceptionType;
     public const string ExceptionMessage = DeadLetterNames.Message;
 
-    /// <summary>The header with the timestamp of the original record, in Unix milliseconds.</summary>
+    /// <summary>The header that contains the timestamp of the original record, in Unix milliseconds.</summary>
     public const string Timestamp = DeadLetterNames.Timestamp;
 
     /// <summary>Makes a consumer's dead letter: the same key, value and headers, and the reason.</summary>

@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 
 namespace ActorBroker.Client;
 
-/// <summary>How records are delivered to actors, in any kind of group. Values must be positive.</summary>
+/// <summary>Options for delivering records to actors, common to all group types. Values must be positive.</summary>
 public abstract record DeliveryOptions
 {
     private protected DeliveryOptions()
@@ -14,8 +14,10 @@ public abstract record DeliveryOptions
     public FailurePolicy FailurePolicy { get; init => field = value ?? throw new ArgumentNullException(nameof(value)); } =
         FailurePolicy.Retry;
 
-    /// <summary>If true, the actor gets <c>ConsumerController.Delivery&lt;Record&lt;T&gt;&gt;</c>, with key, headers and timestamp, instead
-    /// of <c>ConsumerController.Delivery&lt;T&gt;</c>.</summary>
+    /// <summary>
+    /// If true, the actor receives <c>ConsumerController.Delivery&lt;Record&lt;T&gt;&gt;</c>, with the key, headers and timestamp, instead
+    /// of <c>ConsumerController.Delivery&lt;T&gt;</c>.
+    /// </summary>
     public bool DeliversRecords { get; init; }
 
     /// <summary>Where a new group starts, or null for the client's <c>auto.offset.reset</c>.</summary>

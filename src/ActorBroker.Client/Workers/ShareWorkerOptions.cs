@@ -1,14 +1,15 @@
 namespace ActorBroker.Client;
 
-/// <summary>How the records of a share group are given to workers.</summary>
+/// <summary>Options for dispatching a share group's records to workers.</summary>
 public sealed record ShareWorkerOptions : DeliveryOptions
 {
-    /// <summary>The number of workers in this program. Each has one record at a time.</summary>
+    /// <summary>The number of workers in this application instance. Each processes one record at a time.</summary>
     public int Workers { get; init => field = Positive(value); } = 16;
 
-    /// <summary>The maximum number of records that are acquired in advance. The member prefetches as many records as the workers have
-    /// confirmed in the last 100 ms, so slow workers keep no records from other programs. With 0, a record is acquired only for an idle
-    /// worker.</summary>
+    /// <summary>
+    /// The maximum number of records that are acquired in advance. The member prefetches as many records as the workers have confirmed in
+    /// the last 100 ms, so slow workers don't withhold records from other instances. If 0, a record is acquired only for an idle worker.
+    /// </summary>
     public int MaxPrefetch
     {
         get;
@@ -16,7 +17,9 @@ public sealed record ShareWorkerOptions : DeliveryOptions
             "The value must not be negative.");
     } = 500;
 
-    /// <summary>The number of failed records that may wait for their next attempt without occupying a worker. The member keeps their
-    /// locks, so other members don't get them. Each further failed record leaves one worker idle.</summary>
+    /// <summary>
+    /// The number of failed records that may wait for their next attempt without occupying a worker. The member keeps their locks, so other
+    /// members don't receive them. Each additional failed record leaves one worker idle.
+    /// </summary>
     public int MaxWaitingRecords { get; init => field = Positive(value); } = 100;
 }

@@ -1,17 +1,20 @@
 namespace ActorBroker.Client;
 
-/// <summary>How the records of a topic are given to workers. Values must be positive.</summary>
+/// <summary>Options for dispatching a topic's records to workers. Values must be positive.</summary>
 public sealed record WorkerOptions : DeliveryOptions
 {
-    /// <summary>The maximum number of workers at a time. Further keys wait, and the longest idle workers stop to make room for
-    /// them.</summary>
+    /// <summary>
+    /// The maximum number of concurrent workers. Additional keys wait while the longest-idle workers are stopped to make room.
+    /// </summary>
     public int MaxKeysAtOnce { get; init => field = Positive(value); } = 1_000;
 
-    /// <summary>A worker without records is stopped after this time.</summary>
+    /// <summary>How long a worker can be idle before it is stopped.</summary>
     public TimeSpan IdleTimeout { get; init => field = Positive(value); } = TimeSpan.FromMinutes(1);
 
-    /// <summary>The number of a partition's records that may wait in memory for their workers. At this limit, the partition is paused until
-    /// half of them are finished.</summary>
+    /// <summary>
+    /// The maximum number of records per partition buffered for workers. At this limit, the partition is paused until half of them have
+    /// been processed.
+    /// </summary>
     public int MaxWaitingRecords { get; init => field = Positive(value); } = 1_000;
 
     /// <summary>How far a partition may be read ahead of its first unconfirmed record, which is the committed offset. This many records may

@@ -3,32 +3,33 @@ namespace ActorBroker.Journal.Files;
 /// <summary>The kinds of storage errors.</summary>
 public enum LogStorageFailure
 {
-    /// <summary>The disk or the quota is full. The log stays readable, and can be written again when there is space.</summary>
+    /// <summary>
+    /// The disk is full or a disk quota was exceeded. The log remains readable and becomes writable again when space is available.
+    /// </summary>
     DiskFull,
 
     /// <summary>Reading or writing failed. The caller may retry.</summary>
     InputOutput,
 
-    /// <summary>A file or folder is missing, or this process has no access. Only the log that needs it is offline; the disk
-    /// works.</summary>
+    /// <summary>A file or directory is missing or inaccessible. The disk is healthy, and only the affected log is offline.</summary>
     Inaccessible,
 
-    /// <summary>The process or the machine has too many open files, or no memory. The caller may retry.</summary>
+    /// <summary>The process or the machine has too many open files, or is out of memory. The caller may retry.</summary>
     OutOfHandles,
 
-    /// <summary>A file does not have the content that was written.</summary>
+    /// <summary>A file is corrupt.</summary>
     Damaged,
 
-    /// <summary>A flush failed, or the torn bytes of a failed write could not be truncated: the log is offline until it is opened
-    /// again.</summary>
+    /// <summary>
+    /// A flush failed, or the torn bytes of a failed write could not be truncated: the log is offline until it is reopened.
+    /// </summary>
     Offline,
 
-    /// <summary>The data directory belongs to another broker or cluster, is in use, or has a damaged
-    /// <c>meta.properties</c>.</summary>
+    /// <summary>The data directory belongs to another broker or cluster, is in use, or has a corrupt <c>meta.properties</c>.</summary>
     Directory,
 }
 
-/// <summary>The journal's exception for all storage errors. The message says what an administrator can do.</summary>
+/// <summary>Thrown for all log storage errors. The message explains what an administrator can do.</summary>
 public sealed class LogStorageException : IOException
 {
     // These are values of Linux's errno, which .NET puts into HResult.
@@ -55,7 +56,7 @@ public sealed class LogStorageException : IOException
 
     public LogStorageFailure Failure { get; }
 
-    /// <summary>The file or folder.</summary>
+    /// <summary>The file or directory.</summary>
     public string Path { get; }
 
     /// <summary>Wraps an error of the operating system.</summary>

@@ -8,12 +8,14 @@ namespace ActorBroker.Protocol.Exchanges;
 public readonly record struct HeaderCondition(string Name, string? Value);
 
 /// <summary>A route from an exchange to a topic, a queue or another exchange.</summary>
-/// <remarks>As text, it is <c>TARGET</c>, <c>TARGET?KEY</c>, or for an exchange of the type headers
-/// <c>TARGET?all&amp;NAME=VALUE&amp;NAME</c>, where <c>any</c> instead of <c>all</c> demands only one of the headers. The characters <c>% ,
-/// &amp; =</c> and blanks are written as in addresses of web pages, such as <c>%2C</c> for a comma.</remarks>
+/// <remarks>
+/// The text format is <c>TARGET</c>, <c>TARGET?KEY</c>, or for a headers exchange <c>TARGET?all&amp;NAME=VALUE&amp;NAME</c>, where
+/// <c>any</c> instead of <c>all</c> requires only one header to match. The characters <c>% , &amp; =</c> and spaces are percent-encoded,
+/// such as <c>%2C</c> for a comma.
+/// </remarks>
 /// <param name="Target">The name of a topic, <c>queue:NAME</c> or <c>exchange:NAME</c>.</param>
 /// <param name="Key">The routing key or its pattern.</param>
-/// <param name="MatchesAny">One of the headers is enough.</param>
+/// <param name="MatchesAny">Whether a single matching header is sufficient.</param>
 public sealed record Binding(string Target, string Key, ImmutableArray<HeaderCondition> Headers, bool MatchesAny)
 {
     internal const string QueuePrefix = "queue:", ExchangePrefix = "exchange:";
@@ -24,7 +26,7 @@ public sealed record Binding(string Target, string Key, ImmutableArray<HeaderCon
     {
     }
 
-    /// <returns>Null if the text is valid, or else the reason why it is not.</returns>
+    /// <returns>Null if the text is valid; otherwise, a description of the problem.</returns>
     public static string? Read(string text, ExchangeType type, out Binding? binding)
     {
         binding = null;

@@ -1,6 +1,6 @@
 namespace ActorBroker.Protocol.Records;
 
-/// <summary>Bytes or null, for keys and values of records. A null array is null, an empty span is empty.</summary>
+/// <summary>Nullable bytes for record keys and values. A null array converts to null, and an empty span to an empty value.</summary>
 public readonly ref struct OptionalBytes
 {
     private OptionalBytes(ReadOnlySpan<byte> bytes)
@@ -13,7 +13,7 @@ public readonly ref struct OptionalBytes
 
     public bool HasValue { get; }
 
-    /// <summary>The span is empty for null.</summary>
+    /// <summary>The bytes, or an empty span if the value is null.</summary>
     public ReadOnlySpan<byte> Span { get; }
 
     public static implicit operator OptionalBytes(byte[]? bytes) => FromArray(bytes);

@@ -99,8 +99,7 @@ internal readonly ref struct RecordBatchReader
 }
 
 /// <summary>
-/// The bytes are not valid records of record batch version 2, or exceed a limit. The readers in this folder throw no other
-/// exception.
+/// The bytes are not a valid version 2 record batch, or exceed a limit. This is the only exception that the record readers throw.
 /// </summary>
 public class RecordFormatException(ErrorCode code, string message, Exception? inner = null) : Exception(message, inner)
 {

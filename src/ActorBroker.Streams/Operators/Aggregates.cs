@@ -2,13 +2,15 @@ using ActorBroker.Client;
 
 namespace ActorBroker.Streams;
 
-/// <summary>Steps with one value for each key. They write the new value after each record, to a compacted topic that can be
-/// opened as a <see cref="Table{T}"/>.</summary>
+/// <summary>
+/// Steps that maintain one value per key. They write the new value after each record, to a compacted topic that can be opened as a
+/// <see cref="Table{T}"/>.
+/// </summary>
 public static class Aggregates
 {
-    /// <summary>Adds a step that counts the records of each key, including those without a value.</summary>
-    /// <param name="output">The topic for the results, which also names the step. The topology creates it if it is missing.</param>
-    /// <param name="serializer">The serializer of the results, or null for JSON.</param>
+    /// <summary>Adds a step that counts records per key, including those without a value.</summary>
+    /// <param name="output">The output topic, which is also the step's name. It is created if it does not exist.</param>
+    /// <param name="serializer">The serializer for the results, or null for JSON.</param>
     public static StatefulStream<long, long> Count<T>(this TopicStream<T> stream, string output, IAsyncSerializer<long>? serializer = null)
     {
         var states = Serializers.BigEndianInt64;
@@ -25,11 +27,12 @@ public static class Aggregates
         return counts;
     }
 
-    /// <summary>Adds a step that folds the values of each key. A record without a value fails.</summary>
-    /// <param name="output">The topic for the results, which also names the step. The topology creates it if it is missing.</param>
-    /// <param name="initial">Creates the aggregate of a key without records.</param>
-    /// <param name="add">Returns the aggregate with one more value. Null removes the key's aggregate, and writes a tombstone.</param>
-    /// <param name="serializer">The serializer of the aggregate, or null for <see cref="Serializers.Default"/>.</param>
+    /// <summary>Adds a step that aggregates values per key. A record without a value fails.</summary>
+    /// <param name="output">The output topic, which is also the step's name. It is created if it does not exist.</param>
+    /// <param name="initial">Creates the initial aggregate for a key.</param>
+    /// <param name="add">Adds a value to the aggregate and returns the result. Returning null removes the key's aggregate and writes a
+    /// tombstone.</param>
+    /// <param name="serializer">The serializer for the aggregate, or null for <see cref="Serializers.Default"/>.</param>
     public static StatefulStream<TState, TState> Aggregate<T, TState>(
         this TopicStream<T> stream, string output, Func<TState> initial, Func<TState, T, TState?> add,
         IAsyncSerializer<TState>? serializer = null)

@@ -2,16 +2,20 @@ using ActorBroker.Client;
 
 namespace ActorBroker.Streams;
 
-/// <summary>Steps that combine the records of two topics that have the same key. A step reads its topics in the order of event time. Both
-/// topics need the same number of partitions and the same partitioner, which <c>Repartition</c> can ensure.</summary>
+/// <summary>
+/// Steps that join two topics by key, reading both in event-time order. The topics must have the same partition count and partitioner,
+/// which you can ensure with <c>Repartition</c>.
+/// </summary>
 public static class Joins
 {
-    /// <summary>Adds a step that combines each value with the latest value of its key in a table. A value whose key is not in the table
-    /// has no result, and is counted in the metric <c>kafka.streams.unmatched-records</c>.</summary>
-    /// <param name="output">The topic for the results, which also names the step. The topology creates it if it is missing.</param>
+    /// <summary>
+    /// Adds a step that combines each value with the latest value of its key in a table. A value whose key is not in the table produces no
+    /// result and is counted in the metric <c>kafka.streams.unmatched-records</c>.
+    /// </summary>
+    /// <param name="output">The output topic, which is also the step's name. It is created if it does not exist.</param>
     /// <param name="table">The topic whose records replace the value of their key. A tombstone removes the key.</param>
-    /// <param name="serializer">The serializer of the results, or null for <see cref="Serializers.Default"/>.</param>
-    /// <param name="waitForTable">If true, the step loads all rows that the table has before it joins a value, so even old values see the
+    /// <param name="serializer">The serializer for the results, or null for <see cref="Serializers.Default"/>.</param>
+    /// <param name="waitForTable">If true, the step loads all existing table rows before it joins a value, so even old values see the
     /// current rows. If false, a value sees only the rows whose event time is not after its own.</param>
     /// <returns>The results. A query returns the key's value in the table, or the default of its type.</returns>
     public static StatefulStream<TOut, TRow?> JoinTable<T, TRow, TOut>(
@@ -34,17 +38,19 @@ public static class Joins
             stream, output, serializer, (key, record) => key.Emit(join(TopicStream<T>.ValueOf(record), key.Get())));
 
     /// <summary>Adds a step that combines each pair of values whose event times differ by at most <paramref name="within"/>.</summary>
-    /// <param name="output">The topic for the results, which also names the step. The topology creates it if it is missing.</param>
-    /// <param name="grace">A record is late if event time has passed it by more than <paramref name="within"/> and this time. Any other
-    /// record finds all its partners.</param>
-    /// <param name="serializer">The serializer of the results, or null for <see cref="Serializers.Default"/>.</param>
+    /// <param name="output">The output topic, which is also the step's name. It is created if it does not exist.</param>
+    /// <param name="grace">A record is late if event time has passed it by more than <paramref name="within"/> plus this grace period.
+    /// Every other record is joined with all of its matches.</param>
+    /// <param name="serializer">The serializer for the results, or null for <see cref="Serializers.Default"/>.</param>
     public static TopicStream<TOut> Join<TLeft, TRight, TOut>(
         this TopicStream<TLeft> left, string output, TopicStream<TRight> right, TimeSpan within, TimeSpan grace,
         Func<TLeft, TRight, TOut> join, IAsyncSerializer<TOut>? serializer = null) =>
         new StreamJoin<TLeft, TRight, TOut>(left, right, within, grace, join, alone: null).AddTo(output, serializer);
 
-    /// <summary>Works like <see cref="Join"/>. A left value without a partner is combined with null, or the default of a value type, when
-    /// no partner can arrive any more: after twice <paramref name="within"/> and the grace period.</summary>
+    /// <summary>
+    /// Works like <see cref="Join"/>. A left value without a match is combined with null, or the default of a value type, once a match can
+    /// no longer arrive, that is, after twice <paramref name="within"/> plus the grace period.
+    /// </summary>
     /// <inheritdoc cref="Join"/>
     public static TopicStream<TOut> LeftJoin<TLeft, TRight, TOut>(
         this TopicStream<TLeft> left, string output, TopicStream<TRight> right, TimeSpan within, TimeSpan grace,

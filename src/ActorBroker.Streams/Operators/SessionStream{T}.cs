@@ -3,9 +3,11 @@ using ActorBroker.Streams.Serialization;
 
 namespace ActorBroker.Streams;
 
-/// <summary>A stream in sessions. A query returns the open sessions of a key, oldest first.</summary>
-/// <remarks>A record can extend a session or merge two. So a result that is not final replaces the key's earlier results that lie
-/// within its start and end. A record is late if the session that it would belong to would be closed.</remarks>
+/// <summary>A stream grouped into session windows. A query returns the open sessions of a key, oldest first.</summary>
+/// <remarks>
+/// A record can extend a session or merge two sessions, so an intermediate result supersedes any earlier results for the key that fall
+/// within its time range. A record is late if the session it would belong to has already closed.
+/// </remarks>
 public sealed class SessionStream<T>
 {
     private readonly TopicStream<T> _stream;
@@ -13,14 +15,14 @@ public sealed class SessionStream<T>
 
     internal SessionStream(TopicStream<T> stream, long gapMs, long graceMs) => (_stream, _gapMs, _graceMs) = (stream, gapMs, graceMs);
 
-    /// <summary>Adds a step that counts the records of each key and session.</summary>
+    /// <summary>Adds a step that counts records per key and session.</summary>
     /// <inheritdoc cref="TimeWindowedStream{T}.Count" path="/param"/>
     public StatefulStream<Windowed<long>, IReadOnlyList<Windowed<long>>> Count(
         string output, bool finalOnly = false, IAsyncSerializer<Windowed<long>>? serializer = null) =>
         Fold(_stream.Counted, output, () => 0, (count, _) => count + 1, (a, b) => a + b, finalOnly, serializer, Serializers.BigEndianInt64);
 
-    /// <summary>Adds a step that folds the values of each key and session. A record without a value fails.</summary>
-    /// <param name="merge">Returns the aggregate of an earlier and a later session that a record connects.</param>
+    /// <summary>Adds a step that aggregates values per key and session. A record without a value fails.</summary>
+    /// <param name="merge">Merges the aggregates of an earlier and a later session when a record bridges the gap between them.</param>
     /// <inheritdoc cref="TimeWindowedStream{T}.Aggregate" path="/param"/>
     public StatefulStream<Windowed<TState>, IReadOnlyList<Windowed<TState>>> Aggregate<TState>(
         string output, Func<TState> initial, Func<TState, T, TState> add, Func<TState, TState, TState> merge, bool finalOnly = false,

@@ -3,8 +3,8 @@ using ActorBroker.Streams.Serialization;
 
 namespace ActorBroker.Streams;
 
-/// <summary>A stream in tumbling or hopping windows. A query returns the open windows of a key, oldest first.</summary>
-/// <remarks>A record is late if one of its windows has closed. It still counts in its open windows.</remarks>
+/// <summary>A stream grouped into tumbling or hopping windows. A query returns the open windows of a key, oldest first.</summary>
+/// <remarks>A record is late if one of its windows has closed. It still counts toward its open windows.</remarks>
 public sealed class TimeWindowedStream<T>
 {
     private readonly TopicStream<T> _stream;
@@ -13,18 +13,18 @@ public sealed class TimeWindowedStream<T>
     internal TimeWindowedStream(TopicStream<T> stream, long sizeMs, long advanceMs, long graceMs) =>
         (_stream, _windows) = (stream, (sizeMs, advanceMs, graceMs));
 
-    /// <summary>Adds a step that counts the records of each key and window.</summary>
-    /// <param name="output">The topic for the results, which also names the step. The topology creates it if it is missing.</param>
-    /// <param name="finalOnly">True writes one result when a window closes. False writes a result after each record.</param>
-    /// <param name="serializer">The serializer of the results, or null for JSON.</param>
+    /// <summary>Adds a step that counts records per key and window.</summary>
+    /// <param name="output">The output topic, which is also the step's name. It is created if it does not exist.</param>
+    /// <param name="finalOnly">True to emit a single result when a window closes; false to emit a result after each record.</param>
+    /// <param name="serializer">The serializer for the results, or null for JSON.</param>
     public StatefulStream<Windowed<long>, IReadOnlyList<Windowed<long>>> Count(
         string output, bool finalOnly = false, IAsyncSerializer<Windowed<long>>? serializer = null) =>
         Fold(_stream.Counted, output, () => 0, (count, _) => count + 1, finalOnly, serializer, Serializers.BigEndianInt64);
 
-    /// <summary>Adds a step that folds the values of each key and window. A record without a value fails.</summary>
-    /// <param name="initial">Creates the aggregate of a window without records.</param>
-    /// <param name="add">Returns the aggregate with one more value.</param>
-    /// <param name="stateSerializer">The serializer of the aggregate, or null for <see cref="Serializers.Default"/>.</param>
+    /// <summary>Adds a step that aggregates values per key and window. A record without a value fails.</summary>
+    /// <param name="initial">Creates the initial aggregate for a window.</param>
+    /// <param name="add">Adds a value to the aggregate and returns the result.</param>
+    /// <param name="stateSerializer">The serializer for the aggregate, or null for <see cref="Serializers.Default"/>.</param>
     /// <inheritdoc cref="Count"/>
     public StatefulStream<Windowed<TState>, IReadOnlyList<Windowed<TState>>> Aggregate<TState>(
         string output, Func<TState> initial, Func<TState, T, TState> add, bool finalOnly = false,

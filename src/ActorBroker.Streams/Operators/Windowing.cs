@@ -1,19 +1,21 @@
 namespace ActorBroker.Streams;
 
-/// <summary>Groups the records of each key by their event time. A window closes when event time has passed its end by the grace period,
-/// and records that arrive later go to <see cref="Topology.LateTopic"/>. Times count in whole milliseconds.</summary>
+/// <summary>
+/// Groups the records of each key by their event time. A window closes when event time has passed its end by the grace period, and records
+/// that arrive later go to <see cref="Topology.LateTopic"/>. Times have millisecond precision.
+/// </summary>
 public static class Windowing
 {
     /// <summary>A record changes this many hopping windows at most.</summary>
     private const int MaxOverlap = 1000;
 
-    /// <summary>Windows of one size without gaps, which are aligned to the Unix epoch.</summary>
+    /// <summary>Fixed-size, contiguous, non-overlapping windows aligned to the Unix epoch.</summary>
     /// <param name="grace">How long a window accepts records after its end, in event time.</param>
     public static TimeWindowedStream<T> Tumbling<T>(this TopicStream<T> stream, TimeSpan size, TimeSpan grace) =>
         stream.Hopping(size, size, grace);
 
-    /// <summary>Overlapping windows of one size, which are aligned to the Unix epoch.</summary>
-    /// <param name="advance">The time between the starts of two windows, from a thousandth of the size to the size.</param>
+    /// <summary>Fixed-size, overlapping windows aligned to the Unix epoch.</summary>
+    /// <param name="advance">The interval between window starts, from 1/1000 of the window size up to the full size.</param>
     /// <inheritdoc cref="Tumbling"/>
     public static TimeWindowedStream<T> Hopping<T>(this TopicStream<T> stream, TimeSpan size, TimeSpan advance, TimeSpan grace)
     {
@@ -24,7 +26,7 @@ public static class Windowing
                 "The advance interval must be between 1/1000 of the window size and the full window size.");
     }
 
-    /// <summary>Sessions, each of which has the records that follow each other within a gap.</summary>
+    /// <summary>Session windows, which group records separated by no more than an inactivity gap.</summary>
     /// <param name="grace">How long a session accepts records after its gap, in event time.</param>
     public static SessionStream<T> Sessions<T>(this TopicStream<T> stream, TimeSpan gap, TimeSpan grace) =>
         new(stream, Spans.Checked(gap, minMs: 1).Ms(), Spans.Checked(grace, minMs: 0).Ms());
@@ -35,8 +37,8 @@ public static class Windowing
 }
 
 /// <summary>The aggregate of a key in a window.</summary>
-/// <param name="Start">The first moment of the window.</param>
-/// <param name="End">The first moment after a tumbling or hopping window, or the time of the last record of a session.</param>
+/// <param name="Start">The start of the window (inclusive).</param>
+/// <param name="End">The end of a tumbling or hopping window (exclusive), or the time of the last record in a session.</param>
 public sealed record Windowed<T>(DateTimeOffset Start, DateTimeOffset End, T Value)
 {
     internal static Windowed<T> Of(long startMs, long endMs, T value) =>

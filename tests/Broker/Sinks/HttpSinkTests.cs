@@ -349,7 +349,7 @@ public sealed class HttpSinkTests : SinkTest
         await using var web = WebServer.Start(Broker, groups, new HostAndPort("127.0.0.1", 0), NullLoggerFactory.Instance);
         using var http = new HttpClient { BaseAddress = new((await web.UrlAsync())!) };
         await UntilShownAsync("overview", "is failing: the request to", "\"name\":\"sink:s\",\"state\":\"Failing\"", "\"lag\":3");
-        await UntilShownAsync("group?name=sink:s", "The sink keeps retrying, because the request to");
+        await UntilShownAsync("group?name=sink:s", "The sink keeps retrying because the request to");
 
         async Task UntilShownAsync(string page, params string[] texts)
         {

@@ -10,13 +10,11 @@ public enum ConfigResourceType : sbyte
     ClientMetrics = 16,
     Group = 32,
 
-    /// <summary>This type exists only in the controller's journal, because clients have other APIs for quotas.</summary>
+    /// <summary>Used only in the controller journal. Clients manage quotas through separate APIs.</summary>
     ClientQuota = 100,
 }
 
-/// <summary>
-/// The source of a config's value (KIP-226). The first source from 1 to 5 that has the config is used.
-/// </summary>
+/// <summary>The source of a config's value (KIP-226). The first source from 1 to 5 that defines the config takes precedence.</summary>
 public enum ConfigSource : sbyte
 {
     Unknown = -1,

@@ -5,7 +5,7 @@ public enum AclResourceType : sbyte
 {
     Unknown = 0,
 
-    /// <summary>Only filters have this value.</summary>
+    /// <summary>Valid only in filters.</summary>
     Any = 1,
     Topic = 2,
     Group = 3,
@@ -19,18 +19,18 @@ public enum AclResourceType : sbyte
     User = 7,
 }
 
-/// <summary>How the name in an ACL matches names of resources (KIP-290).</summary>
+/// <summary>How the name in an ACL matches resource names (KIP-290).</summary>
 public enum AclPatternType : sbyte
 {
     Unknown = 0,
 
-    /// <summary>In a filter, this value selects the patterns of all types with this name.</summary>
+    /// <summary>In a filter, matches patterns of any type with the given name.</summary>
     Any = 1,
 
     /// <summary>In a filter, this value selects all patterns that match a resource of this name.</summary>
     Match = 2,
 
-    /// <summary>The pattern matches the same name, and <c>*</c> matches each name.</summary>
+    /// <summary>Matches the exact resource name; <c>*</c> matches any name.</summary>
     Literal = 3,
     Prefixed = 4,
 }
@@ -39,7 +39,7 @@ public enum AclOperation : sbyte
 {
     Unknown = 0,
 
-    /// <summary>Only filters have this value.</summary>
+    /// <summary>Valid only in filters.</summary>
     Any = 1,
     All = 2,
     Read = 3,
@@ -61,7 +61,7 @@ public enum AclPermission : sbyte
 {
     Unknown = 0,
 
-    /// <summary>Only filters have this value.</summary>
+    /// <summary>Valid only in filters.</summary>
     Any = 1,
     Deny = 2,
     Allow = 3,

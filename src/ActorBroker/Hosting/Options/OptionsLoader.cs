@@ -114,7 +114,7 @@ internal sealed class OptionsLoader
     }
 }
 
-/// <summary>The configuration is invalid. Each problem names the place, the key, the value and the allowed values.</summary>
+/// <summary>The configuration is invalid. Each problem includes the location, the key, the value and the allowed values.</summary>
 public sealed class BrokerConfigException : Exception
 {
     public BrokerConfigException(IEnumerable<string> problems) : this([.. problems])

@@ -173,7 +173,7 @@ public sealed class CommandsTests(RunningBroker broker) : IClassFixture<RunningB
         Assert.Equal("serving", (await broker.RunAsync("cluster brokers --json")).Json[0].GetProperty("state").GetString());
         // A partition with a single replica does not keep its broker from being stopped.
         await broker.RunAsync("cluster status --can-stop 0");
-        Assert.Contains("There is no broker 99", await broker.FailAsync("cluster status --can-stop 99"), StringComparison.Ordinal);
+        Assert.Contains("Broker 99 is not registered", await broker.FailAsync("cluster status --can-stop 99"), StringComparison.Ordinal);
 
         await broker.RunAsync("topics elect-leaders --topic placed");
         Assert.Equal("[]", (await broker.RunAsync("topics reassign --list --json")).Lines[0]);
@@ -229,7 +229,7 @@ public sealed class CommandsTests(RunningBroker broker) : IClassFixture<RunningB
     {
         await broker.RunAsync("topics create --topic tiny --config max.message.bytes=80");
         var error = await broker.FailAsync("produce --topic tiny", "a\nb\nc\n" + new string('x', 100) + "\n");
-        Assert.Contains("1 records were not delivered", error, StringComparison.Ordinal);
+        Assert.Contains("1 record could not be delivered", error, StringComparison.Ordinal);
         Assert.Contains("MESSAGE_TOO_LARGE", error, StringComparison.Ordinal);
         Assert.Equal("a\nb\nc\n", (await broker.RunAsync("consume --topic tiny --from-beginning --max-messages 3")).Out);
     }
@@ -239,7 +239,7 @@ public sealed class CommandsTests(RunningBroker broker) : IClassFixture<RunningB
     {
         var error = await broker.FailAsync(
             "produce --topic some --producer-property max.request.size=2000", "a\n" + new string('x', 3000) + "\nb\n");
-        Assert.Contains("1 records were not delivered", error, StringComparison.Ordinal);
+        Assert.Contains("1 record could not be delivered", error, StringComparison.Ordinal);
         Assert.Equal("a\nb\n", (await broker.RunAsync("consume --topic some --from-beginning --max-messages 2")).Out);
     }
 
@@ -250,7 +250,8 @@ public sealed class CommandsTests(RunningBroker broker) : IClassFixture<RunningB
     {
         var consumed = await broker.RunAsync($"consume --topic misspelt{group.Length} --timeout-ms 100{group}");
         Assert.Contains(
-            $"warning: Topic misspelt{group.Length} did not exist. The broker has created it.", consumed.Error, StringComparison.Ordinal);
+            $"warning: Topic 'misspelt{group.Length}' did not exist and was created "
+            + "automatically.", consumed.Error, StringComparison.Ordinal);
     }
 
     [Theory]

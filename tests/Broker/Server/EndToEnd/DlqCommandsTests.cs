@@ -21,9 +21,9 @@ public sealed class DlqCommandsTests(RunningBroker broker) : IClassFixture<Runni
         Assert.Single((await broker.RunAsync("dlq show dead --group others")).Lines);
 
         Assert.Contains(
-            "1 records of dead would be sent back", (await broker.RunAsync("dlq redrive dead --dry-run")).Error, StringComparison.Ordinal);
-        Assert.Contains("1 records of dead were sent back", (await broker.RunAsync("dlq redrive dead")).Error, StringComparison.Ordinal);
-        Assert.Contains("0 records of dead were sent back", (await broker.RunAsync("dlq redrive dead")).Error, StringComparison.Ordinal);
+            "Would send back 1 record from 'dead'", (await broker.RunAsync("dlq redrive dead --dry-run")).Error, StringComparison.Ordinal);
+        Assert.Contains("Sent back 1 record from 'dead'", (await broker.RunAsync("dlq redrive dead")).Error, StringComparison.Ordinal);
+        Assert.Contains("Sent back 0 records from 'dead'", (await broker.RunAsync("dlq redrive dead")).Error, StringComparison.Ordinal);
         Assert.Equal(["dead", "2", "2"], Words((await broker.RunAsync("dlq list")).Lines[1]));
         var json = (await broker.RunAsync("consume jobs --from-beginning --max-messages 1 --json")).Json;
         Assert.Equal("broken", json.GetProperty("value").GetString());
@@ -42,7 +42,7 @@ public sealed class DlqCommandsTests(RunningBroker broker) : IClassFixture<Runni
         var redriven = (await broker.RunAsync("dlq redrive empty")).Error;
         Assert.Contains("empty-0@1 does not include a copy of the record and is skipped", redriven, StringComparison.Ordinal);
         Assert.Contains("empty-0@0 does not include a copy of the record and is skipped", redriven, StringComparison.Ordinal);
-        Assert.Contains("0 records of empty were sent back", redriven, StringComparison.Ordinal);
+        Assert.Contains("Sent back 0 records from 'empty'", redriven, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -54,10 +54,10 @@ public sealed class DlqCommandsTests(RunningBroker broker) : IClassFixture<Runni
             "produce old --property parse.headers=true",
             "__dlq.errors.topic:deleted\t1\n__dlq.errors.topic:kept\t2\n__dlq.errors.topic:no/name\t3\n");
         var error = (await broker.RunAsync("dlq redrive old")).Error;
-        Assert.Contains("old-0@0 came from deleted, which does not exist, and is skipped", error, StringComparison.Ordinal);
-        Assert.Contains("1 records of old were sent back", error, StringComparison.Ordinal);
+        Assert.Contains("old-0@0 came from 'deleted', which does not exist, and was skipped", error, StringComparison.Ordinal);
+        Assert.Contains("Sent back 1 record from 'old'", error, StringComparison.Ordinal);
         Assert.Equal("2\n", (await broker.RunAsync("consume kept --from-beginning --max-messages 1")).Out);
-        Assert.Contains("0 records of old were sent back", (await broker.RunAsync("dlq redrive old")).Error, StringComparison.Ordinal);
+        Assert.Contains("Sent back 0 records from 'old'", (await broker.RunAsync("dlq redrive old")).Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -90,7 +90,7 @@ public sealed class DlqCommandsTests(RunningBroker broker) : IClassFixture<Runni
         {
             var report = (await broker.RunAsync("dlq redrive steps")).Error;
             Assert.Contains("steps-0@0 comes from a failed timer", report, StringComparison.Ordinal);
-            Assert.Contains($"{sent} records of steps were sent back", report, StringComparison.Ordinal);
+            Assert.Contains($"Sent back {sent} record{(sent == 1 ? "" : "s")} from 'steps'", report, StringComparison.Ordinal);
         }
 
         Assert.Contains(["steps", "2", "1"], (await broker.RunAsync("dlq list")).Lines.Select(Words));
@@ -104,7 +104,7 @@ public sealed class DlqCommandsTests(RunningBroker broker) : IClassFixture<Runni
         await broker.RunAsync("topics create queue --partitions 1 --config retention.consumed=true");
         await broker.RunAsync("dlq redrive queue");
         await broker.RunAsync("produce queue", "a job\n");
-        Assert.Contains("queue is not a dead-letter topic", await broker.FailAsync("dlq redrive queue"), StringComparison.Ordinal);
+        Assert.Contains("'queue' is not a dead-letter topic", await broker.FailAsync("dlq redrive queue"), StringComparison.Ordinal);
         Assert.DoesNotContain("queue", (await broker.RunAsync("groups describe --all-groups")).Out, StringComparison.Ordinal);
     }
 
@@ -115,8 +115,8 @@ public sealed class DlqCommandsTests(RunningBroker broker) : IClassFixture<Runni
         await broker.RunAsync("produce parcels.failed --property parse.headers=true", "__dlq.errors.topic:parcels\t1\n");
         var listed = (await broker.RunAsync("dlq list")).Lines.Select(line => Words(line)[0]).ToList();
         Assert.Equal((true, false), (listed.Contains("parcels.failed"), listed.Contains("parcels")));
-        Assert.Contains("1 records of", (await broker.RunAsync("dlq redrive parcels.failed")).Error, StringComparison.Ordinal);
-        Assert.Contains("0 records of", (await broker.RunAsync("dlq redrive parcels.failed")).Error, StringComparison.Ordinal);
+        Assert.Contains("1 record from", (await broker.RunAsync("dlq redrive parcels.failed")).Error, StringComparison.Ordinal);
+        Assert.Contains("0 records from", (await broker.RunAsync("dlq redrive parcels.failed")).Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -135,7 +135,7 @@ public sealed class DlqCommandsTests(RunningBroker broker) : IClassFixture<Runni
         await RunAsync(
             0, "produce dead --property parse.headers=true", "__dlq.errors.topic:jobs\tjob\n__dlq.errors.topic:payroll\tforged\n");
 
-        Assert.Contains("1 records of dead claim to come from payroll", (await RunAsync(0, "dlq redrive dead --dry-run")).Error);
+        Assert.Contains("1 record in 'dead' claiming to come from 'payroll'", (await RunAsync(0, "dlq redrive dead --dry-run")).Error);
         await RunAsync(1, "dlq redrive dead");
         await RunAsync(1, "dlq redrive dead --to jobs");
         await RunAsync(1, "dlq redrive dead --offsets 0:0,0:1");
@@ -185,12 +185,12 @@ public sealed class DlqCommandsTests(RunningBroker broker) : IClassFixture<Runni
         foreach (var sent in new[] { 2, 0 })
         {
             var report = await broker.FailAsync("dlq redrive refused");
-            Assert.Contains("refused-0@1 was not accepted by keyed", report, StringComparison.Ordinal);
-            Assert.Contains($"{sent} records of refused were sent back", report, StringComparison.Ordinal);
+            Assert.Contains("refused-0@1 was rejected by 'keyed'", report, StringComparison.Ordinal);
+            Assert.Contains($"Sent back {sent} record{(sent == 1 ? "" : "s")} from 'refused'", report, StringComparison.Ordinal);
         }
 
         await broker.RunAsync("dlq redrive refused --skip-others");
-        Assert.DoesNotContain("not accepted", (await broker.RunAsync("dlq redrive refused")).Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("was rejected by", (await broker.RunAsync("dlq redrive refused")).Error, StringComparison.Ordinal);
         await broker.RunAsync("produce keyed --property parse.key=true", "z\tend\n");
         Assert.Equal(["1", "3", "end"], (await broker.RunAsync("consume keyed --from-beginning --max-messages 3")).Lines);
     }

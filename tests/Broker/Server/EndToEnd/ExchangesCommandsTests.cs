@@ -10,7 +10,7 @@ public sealed class ExchangesCommandsTests(RunningBroker broker) : IClassFixture
     {
         foreach (var topic in (string[])["invoices", "reports", "rest"]) await broker.RunAsync($"topics create {topic} --partitions 1");
         await broker.RunAsync("exchanges create orders --type topic --alternate rest --partitions 1");
-        Assert.Equal("Records of orders go to invoices.", (await broker.RunAsync("exchanges bind orders invoices --key *.paid")).Lines[0]);
+        Assert.Equal("Bound invoices to exchange orders.", (await broker.RunAsync("exchanges bind orders invoices --key *.paid")).Lines[0]);
         await broker.RunAsync("exchanges create files --type headers --partitions 1 --config retention.consumed=false");
         await broker.RunAsync("exchanges bind files reports --header format=pdf --header urgent --any");
         Assert.Equal(

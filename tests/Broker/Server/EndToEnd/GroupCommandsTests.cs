@@ -16,7 +16,7 @@ public sealed class GroupCommandsTests(RunningBroker broker) : IClassFixture<Run
     public async Task A_misspelt_group_is_reported()
     {
         await broker.RunAsync("topics create --topic typo --partitions 2");
-        const string Warning = "There is no group typpo yet";
+        const string Warning = "Group 'typpo' does not exist yet";
         var altered = await broker.RunAsync("groups alter typpo --config consumer.session.timeout.ms=50000");
         Assert.Contains(Warning, altered.Error, StringComparison.Ordinal);
         var reset = await broker.RunAsync("groups reset-offsets typpo --topic typo --to-earliest --execute");
@@ -73,9 +73,9 @@ public sealed class GroupCommandsTests(RunningBroker broker) : IClassFixture<Run
             Assert.Equal((target, expected), (target, await CommittedAsync("crew")));
         }
         var late = await broker.RunAsync("groups reset-offsets --group crew --topic work --to-datetime 2999-01-01");
-        Assert.Contains("no record has this timestamp or a later one", late.Error, StringComparison.Ordinal);
+        Assert.Contains("no records at or after this timestamp", late.Error, StringComparison.Ordinal);
         var beyond = await broker.RunAsync("groups reset-offsets --group crew --topic work --to-offset 99");
-        Assert.Contains("The new offset is 4", beyond.Error, StringComparison.Ordinal);
+        Assert.Contains("Using offset 4", beyond.Error, StringComparison.Ordinal);
 
         await broker.RunAsync("groups delete --group crew");
         Assert.DoesNotContain("crew", (await broker.RunAsync("groups list")).Lines);
@@ -139,17 +139,17 @@ public sealed class GroupCommandsTests(RunningBroker broker) : IClassFixture<Run
     }
 
     [Theory]
-    [InlineData("--topic strict --to-offset 1 --dry-run --execute", "exclude each other")]
-    [InlineData("--topic strict:7 --to-offset 1 --execute", "strict has no partition 7")]
-    [InlineData("--topic strict --to-datetime soon --execute", "'soon' is not a time")]
-    [InlineData("--topic strict --by-duration 5m --execute", "'5m' is not a span")]
-    [InlineData("--topic strict --shift-by 1 --execute", "group strict has no committed offset in strict-1")]
-    [InlineData("--topic strict --all-topics --to-earliest --execute", "Give --topic, --all-topics or --from-file")]
-    [InlineData("--all-groups --topic strict --to-earliest --execute", "Give groups or --all-groups")]
-    [InlineData("--from-file FILE:strict,0,1;strict,0 --execute", "line 2 is not [GROUP,]TOPIC,PARTITION,OFFSET: strict,0")]
-    [InlineData("--from-file FILE:strict,0,1;strict,7,1 --execute", "strict has no partition 7")]
-    [InlineData("--from-file FILE:other,strict,0,1 --execute", "the file has no offsets of group strict")]
-    [InlineData("other --from-file FILE:strict,0,1 --execute", "line 1 has no group")]
+    [InlineData("--topic strict --to-offset 1 --dry-run --execute", "are mutually exclusive")]
+    [InlineData("--topic strict:7 --to-offset 1 --execute", "'strict' has no partition 7")]
+    [InlineData("--topic strict --to-datetime soon --execute", "invalid time 'soon'")]
+    [InlineData("--topic strict --by-duration 5m --execute", "invalid duration '5m'")]
+    [InlineData("--topic strict --shift-by 1 --execute", "group 'strict' has no committed offset for strict-1")]
+    [InlineData("--topic strict --all-topics --to-earliest --execute", "Specify --topic, --all-topics or --from-file")]
+    [InlineData("--all-groups --topic strict --to-earliest --execute", "Specify one or more groups, or --all-groups")]
+    [InlineData("--from-file FILE:strict,0,1;strict,0 --execute", "line 2 does not match [GROUP,]TOPIC,PARTITION,OFFSET: strict,0")]
+    [InlineData("--from-file FILE:strict,0,1;strict,7,1 --execute", "'strict' has no partition 7")]
+    [InlineData("--from-file FILE:other,strict,0,1 --execute", "the file contains no offsets for group 'strict'")]
+    [InlineData("other --from-file FILE:strict,0,1 --execute", "line 1 must specify a group")]
     public async Task A_wrong_reset_changes_nothing(string flags, string error)
     {
         if ((await TestIo.RunAsync("", "topics", "describe", "strict", "--bootstrap-server", broker.Servers)).Exit != ExitCode.Ok)

@@ -83,7 +83,8 @@ public sealed class ThreeBrokersTests : IAsyncLifetime
         var one = _brokers[0].BootstrapServers;
         var strict = await RunAsync($"topics --create --bootstrap-server {one} --replication-factor 3 --topic strict "
             + "--config min.insync.replicas=3");
-        Assert.Contains("warning: min.insync.replicas is as large as the replication factor, 3", strict.Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "warning: min.insync.replicas requires all replicas (replication factor 3)", strict.Error, StringComparison.Ordinal);
         var lax = await RunAsync($"topics --create --bootstrap-server {one} --replication-factor 3 --topic lax");
         Assert.Empty(lax.Error);
         Assert.Equal(["strict"], await DescribedAsync("--at-min-isr-partitions"));
@@ -134,7 +135,7 @@ public sealed class ThreeBrokersTests : IAsyncLifetime
         await UntilAsync(async () => (await RunAsync($"cluster ids {at}")).Lines is ["[0, 1, 2]"]);
         await RunAsync($"topics create t --replica-assignment 0:1,0:1,0:1 {at}");
         await RunAsync($"produce t --acks all {at}", "a\nb\nc\n");
-        Assert.EndsWith("Run it with --execute.", (await RunAsync($"cluster balance {at}")).Lines[^1], StringComparison.Ordinal);
+        Assert.EndsWith("Add --execute to apply it.", (await RunAsync($"cluster balance {at}")).Lines[^1], StringComparison.Ordinal);
         var file = Path.Combine(_folder, "plan.json");
         await File.WriteAllLinesAsync(file, (await RunAsync($"cluster balance --json {at}")).Lines);
         var verify = $"kafka-reassign-partitions.sh --reassignment-json-file {file} --verify {at}";
@@ -180,8 +181,8 @@ public sealed class ThreeBrokersTests : IAsyncLifetime
 
         var (exit, io) = await TestIo.RunAsync("", "cluster", "recover", "--data", DataOf(0), "--intact", "1", "--execute");
         Assert.True(exit == 0, io.Error);
-        Assert.Contains("Brokers whose partitions count as lost: 2", io.Out, StringComparison.Ordinal);
-        Assert.Contains("as no replica remains: 1 (lost-0)", io.Out, StringComparison.Ordinal);
+        Assert.Contains("Brokers treated as lost: 2", io.Out, StringComparison.Ordinal);
+        Assert.Contains("(no surviving replica): 1 (lost-0)", io.Out, StringComparison.Ordinal);
     }
 
     [Fact]
