@@ -51,8 +51,10 @@ internal sealed class AmqpListener : IClientListener
 
     private bool Accept(Socket socket)
     {
-        var (remote, local) = ((IPEndPoint)socket.RemoteEndPoint!, (IPEndPoint)socket.LocalEndPoint!);
-        var (address, host) = (remote.ToString(), AddressText.Of(remote.Address));
+        var remote = (IPEndPoint)socket.RemoteEndPoint!;
+        var local = (IPEndPoint)socket.LocalEndPoint!;
+        var address = remote.ToString();
+        var host = AddressText.Of(remote.Address);
         if (!_parts.Limits.HasHandle(socket, address) || _parts.Limits.LimitFor(address, host, _counts) is not null) return false;
         // A consumer without heartbeats may be idle forever, so only TCP can detect that its machine is gone.
         socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);

@@ -52,7 +52,7 @@ internal sealed class AmqpServer(BrokerParts parts, ApiHandlers handlers, LocalQ
         Principal = principal,
         Authorizer = handlers.Authorizer,
         Audit = handlers.Audit,
-        Refusals = handlers.Refusals,
+        Rejections = handlers.Rejections,
         Quotas = handlers.Quotas is { } quotas ? new(quotas) : null,
     };
 

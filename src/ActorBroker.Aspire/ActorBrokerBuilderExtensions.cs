@@ -86,7 +86,9 @@ public static class ActorBrokerBuilderExtensions
     private static void AddArguments(ActorBrokerResource broker, CommandLineArgsCallbackContext context)
     {
         var data = broker.DataDirectory ?? context.ExecutionContext.Services.GetRequiredKeyedService<TemporaryDirectory>(broker).Path;
-        var (kafka, akka, http) = (PortOf(broker.KafkaEndpoint), PortOf(broker.AkkaEndpoint), PortOf(broker.HttpEndpoint));
+        var kafka = PortOf(broker.KafkaEndpoint);
+        var akka = PortOf(broker.AkkaEndpoint);
+        var http = PortOf(broker.HttpEndpoint);
         object[] arguments =
         [
             "serve", "--data", data,

@@ -76,7 +76,9 @@ internal sealed class DeliverySerializer(ExtendedActorSystem system) : Serialize
     private static T? ReadValue<T>(ref WireReader wire, ExtendedActorSystem system)
     {
         if (!wire.Boolean()) return default;
-        var (isWrapped, serializer, manifest) = (wire.Boolean(), wire.Int32(), wire.String(flexible: true));
+        var isWrapped = wire.Boolean();
+        var serializer = wire.Int32();
+        var manifest = wire.String(flexible: true);
         var read = system.Serialization.Deserialize(wire.Bytes(flexible: true), serializer, manifest);
         return isWrapped ? ((T[])read)[0] : (T)read;
     }
@@ -113,7 +115,8 @@ internal sealed class DeliverySerializer(ExtendedActorSystem system) : Serialize
         public override object Read(ref WireReader wire, ExtendedActorSystem system)
         {
             var confirmTo = system.Provider.ResolveActorRef(wire.String(flexible: true));
-            var (partition, offset) = (wire.String(flexible: true), wire.Int64());
+            var partition = wire.String(flexible: true);
+            var offset = wire.Int64();
             return new ConsumerController.Delivery<T>(ReadMessage(ref wire, system), confirmTo, partition, offset);
         }
 

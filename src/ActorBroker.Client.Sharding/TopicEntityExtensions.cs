@@ -38,7 +38,8 @@ public static class TopicEntityExtensions
         this AkkaConfigurationBuilder builder, string topic, string group, Func<ActorSystem, IActorRegistry, IActorRef> region,
         WorkerOptions? options = null, IAsyncSerializer<T>? serializer = null, TimeSpan? resendAfter = null)
     {
-        var (given, resend) = (options ?? new(), resendAfter ?? DefaultResendAfter);
+        var given = options ?? new();
+        var resend = resendAfter ?? DefaultResendAfter;
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(resend, TimeSpan.Zero, nameof(resendAfter));
         return builder
             .WithCustomSerializer("actorbroker-deliveries", DeliverySerializer.TypesFor<T>(), system => new DeliverySerializer(system))

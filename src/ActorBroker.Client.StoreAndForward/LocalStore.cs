@@ -67,7 +67,9 @@ public sealed class LocalStore : IAsyncDisposable
 
     internal LocalStore(KafkaClient client, LocalStoreOptions options)
     {
-        (_client, _options, _time) = (client, options, client.Options.Time);
+        _client = client;
+        _options = options;
+        _time = client.Options.Time;
         _logger = client.Options.Logging.CreateLogger<LocalStore>();
         Interceptors = new(options.Interceptors, _logger);
         // Forwarded records are deleted at once, but only whole files. So a file is a small part of the store.
@@ -284,7 +286,8 @@ public sealed class LocalStore : IAsyncDisposable
             {
                 _pendingBytes -= bytes;
                 _storedBytes = queues.Sum(queue => queue.Journal.SizeBytes);
-                (progress, _progress) = (_progress, NewSignal());
+                progress = _progress;
+                _progress = NewSignal();
             }
             progress.SetResult();
         }

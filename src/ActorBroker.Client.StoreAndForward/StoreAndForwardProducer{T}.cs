@@ -9,7 +9,11 @@ public sealed class StoreAndForwardProducer<T>
     private readonly LocalStore _store;
     private readonly IAsyncSerializer<T> _serializer;
 
-    internal StoreAndForwardProducer(LocalStore store, IAsyncSerializer<T> serializer) => (_store, _serializer) = (store, serializer);
+    internal StoreAndForwardProducer(LocalStore store, IAsyncSerializer<T> serializer)
+    {
+        _store = store;
+        _serializer = serializer;
+    }
 
     /// <summary>Stores a record and waits until it is on local disk. No broker connection is required.</summary>
     /// <remarks>

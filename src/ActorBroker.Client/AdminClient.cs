@@ -20,9 +20,15 @@ public sealed partial class AdminClient
     private readonly ExchangeAdmin _exchanges;
     private readonly AclAdmin _acls;
 
-    internal AdminClient(KafkaClient client) =>
-        (_client, _topics, _configs, _groups, _exchanges, _acls) =
-            (client, new(client), new(client), new(client), new(client), new(client));
+    internal AdminClient(KafkaClient client)
+    {
+        _client = client;
+        _topics = new(client);
+        _configs = new(client);
+        _groups = new(client);
+        _exchanges = new(client);
+        _acls = new(client);
+    }
 
     /// <summary>Returns the sorted names of the topics that the user is authorized to describe, excluding internal topics.</summary>
     public async Task<IReadOnlyList<string>> ListTopicsAsync(CancellationToken cancellation = default) =>

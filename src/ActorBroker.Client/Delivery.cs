@@ -9,7 +9,11 @@ public readonly struct Delivery
     private readonly ProducerBatch? _batch;
     private readonly int _index;
 
-    internal Delivery(ProducerBatch batch, int index) => (_batch, _index) = (batch, index);
+    internal Delivery(ProducerBatch batch, int index)
+    {
+        _batch = batch;
+        _index = index;
+    }
 
     /// <summary>The partition of the record. Its number is -1 if an interceptor dropped the record.</summary>
     public TopicPartition Partition => _batch?.Partition ?? new("", -1);

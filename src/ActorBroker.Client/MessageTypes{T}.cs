@@ -26,7 +26,11 @@ public sealed class MessageTypes<T> : IAsyncSerializer<T>, IMessageTypes
     {
     }
 
-    private MessageTypes(Entry[] entries, Entry? others) => (_entries, _others) = (entries, others);
+    private MessageTypes(Entry[] entries, Entry? others)
+    {
+        _entries = entries;
+        _others = others;
+    }
 
     IEnumerable<(string Name, Type Type, object Serializer)> IMessageTypes.Types =>
         _entries.Append(_others).OfType<Entry>().Select(entry => (Encoding.UTF8.GetString(entry.Name), entry.Type, entry.Declared));

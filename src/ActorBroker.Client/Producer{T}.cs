@@ -11,7 +11,11 @@ public sealed class Producer<T>
     private readonly RecordProducer _producer;
     private readonly IAsyncSerializer<T> _serializer;
 
-    internal Producer(RecordProducer producer, IAsyncSerializer<T> serializer) => (_producer, _serializer) = (producer, serializer);
+    internal Producer(RecordProducer producer, IAsyncSerializer<T> serializer)
+    {
+        _producer = producer;
+        _serializer = serializer;
+    }
 
     /// <summary>Sends a record and waits for the acknowledgement required by <c>acks</c>.</summary>
     /// <param name="cancellation">Cancels the wait. The record may still be delivered.</param>

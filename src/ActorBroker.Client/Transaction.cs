@@ -25,8 +25,12 @@ public sealed class Transaction : IAsyncDisposable
     private volatile bool _mayHaveRecords;
     private int _isEnded;
 
-    internal Transaction(TransactionalProducer producer, RecordProducer records, ProducerIdentity identity) =>
-        (_producer, _records, _identity) = (producer, records, identity);
+    internal Transaction(TransactionalProducer producer, RecordProducer records, ProducerIdentity identity)
+    {
+        _producer = producer;
+        _records = records;
+        _identity = identity;
+    }
 
     /// <summary>
     /// Adds a record. The method does not wait until the record is stored, because <see cref="CommitAsync"/> waits for all records. It

@@ -38,7 +38,8 @@ public sealed class TransactionalProducer : IAsyncDisposable
         if (string.IsNullOrEmpty(options.TransactionalId))
             throw new ClientConfigException("A transactional producer requires a transactional.id");
         if (!options.Idempotent) throw new ClientConfigException("Transactions require enable.idempotence=true and acks=all");
-        (_client, _options) = (client, options);
+        _client = client;
+        _options = options;
         _coordinator = new(client, CoordinatorType.Transaction, options.TransactionalId);
         _log = client.Options.Logging.CreateLogger<TransactionalProducer>();
     }
@@ -91,7 +92,8 @@ public sealed class TransactionalProducer : IAsyncDisposable
                 new EndTxnRequest(TransactionalId, _identity.Id, _identity.Epoch, commits), response => response.ErrorCode,
                 CancellationToken.None)
                 .ConfigureAwait(false);
-            (_identity, _isIdentified) = (new(next.ProducerId, next.ProducerEpoch, IsTransactional: true), true);
+            _identity = new(next.ProducerId, next.ProducerEpoch, IsTransactional: true);
+            _isIdentified = true;
         }
         catch (KafkaException e) when (e.Code is ErrorCode.ProducerFenced or ErrorCode.InvalidProducerEpoch)
         {
@@ -128,6 +130,7 @@ public sealed class TransactionalProducer : IAsyncDisposable
         var request = new InitProducerIdRequest(
             TransactionalId, (int)_options.TransactionTimeout.TotalMilliseconds, _identity.Id, _identity.Epoch);
         var response = await _coordinator.SendAsync(request, response => response.ErrorCode, cancellation).ConfigureAwait(false);
-        (_identity, _isIdentified) = (new(response.ProducerId, response.ProducerEpoch, IsTransactional: true), true);
+        _identity = new(response.ProducerId, response.ProducerEpoch, IsTransactional: true);
+        _isIdentified = true;
     }
 }

@@ -10,7 +10,8 @@ internal static class KafkaApis
     /// <summary>The file for a <c>[KafkaRequest]</c> and its response.</summary>
     public static string Codecs(Declaration api)
     {
-        var (request, response) = (api.Type, (INamedTypeSymbol)api.Attribute.AttributeClass!.TypeArguments[0]);
+        var request = api.Type;
+        var response = (INamedTypeSymbol)api.Attribute.AttributeClass!.TypeArguments[0];
         if (!request.Name.EndsWith("Request", StringComparison.Ordinal))
             throw new SchemaException(request, "the name must end with Request");
         var newest = request.Versions((string)api.Attribute.Argument(1)!).Max;
@@ -32,7 +33,8 @@ internal static class KafkaApis
     /// <summary>The API's member of the enumeration, and its row in the table.</summary>
     public static (short Key, string Name, string Row) Describe(Declaration api)
     {
-        var (key, name) = (api.Attribute.Argument() as short? ?? -1, NameOf(api.Type));
+        var key = api.Attribute.Argument() as short? ?? -1;
+        var name = NameOf(api.Type);
         try
         {
             var (min, max) = api.Type.Versions(api.Attribute.Argument(1) as string ?? "");

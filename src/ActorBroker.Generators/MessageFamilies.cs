@@ -22,7 +22,8 @@ internal static class MessageFamilies
     /// <summary>The file for a <c>[MessageFamily]</c>.</summary>
     public static string Codec(Declaration root)
     {
-        var (family, structures) = (root.Attribute.Argument() as INamedTypeSymbol ?? root.Type, Structures.OfBrokers(root));
+        var family = root.Attribute.Argument() as INamedTypeSymbol ?? root.Type;
+        var structures = Structures.OfBrokers(root);
         var messages = Members(family, root.Compilation)
             .Select(type => (Type: type, Name: NameOf(type), Code: structures.OfMessage(type))).ToList();
         if (messages.GroupBy(message => message.Name).FirstOrDefault(same => same.Count() > 1) is { } clash)

@@ -15,7 +15,10 @@ internal sealed class Structures
 
     private Structures(Compilation compilation, bool isKafka, string flexible, short newest)
     {
-        (_compilation, IsKafka, Flexible, _newest) = (compilation, isKafka, flexible, newest);
+        _compilation = compilation;
+        IsKafka = isKafka;
+        Flexible = flexible;
+        _newest = newest;
         _values = new(this, compilation.GetTypeByMetadataName("ActorBroker.Protocol.Kafka.WireReader"));
     }
 
@@ -87,7 +90,8 @@ internal sealed class Structures
             return;
         }
 
-        var (code, condition) = (_values.Of(field), field.Condition("Versions"));
+        var code = _values.Of(field);
+        var condition = field.Condition("Versions");
         read.Add(field.Declaration(condition is null ? code.Read : $"{condition} ? {code.Read} : {field.Default()}"));
         write.Add(If(condition, code.Write($"value.{field.Name}")));
     }
@@ -98,7 +102,8 @@ internal sealed class Structures
         read.AddRange(fields.Select(field => field.Declaration(field.Default())));
         foreach (var tag in fields.GroupBy(field => field.Tag).OrderBy(tag => tag.Key))
         {
-            var (inVersion, has) = (tag.First().Condition("Versions") ?? "true", $"has{tag.Key}");
+            var inVersion = tag.First().Condition("Versions") ?? "true";
+            var has = $"has{tag.Key}";
             var reads = tag.Select(field => $"{field.Local} = {_values.Of(field).Read};");
             var writes = tag.Select(field => _values.Of(field).Write($"value.{field.Name}"));
             cases.Add(Block($"if (tags.Number == {tag.Key} && {inVersion})", reads));

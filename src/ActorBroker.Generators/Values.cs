@@ -20,7 +20,8 @@ internal sealed class Values(Structures structures, INamedTypeSymbol? reader)
     public Code Of(Field field)
     {
         if (field.Name == "ThrottleTimeMs") return new("wire.Int32()", value => $"wire.ThrottleTime({value});");
-        var (code, required) = (Of(field.Type, field), Of(field.Type.WithNullableAnnotation(NullableAnnotation.NotAnnotated), field));
+        var code = Of(field.Type, field);
+        var required = Of(field.Type.WithNullableAnnotation(NullableAnnotation.NotAnnotated), field);
         if (field.Attribute("InStructure") is not null)
         {
             code = new($"wire.SkipTagsAfter({required.Read})", value => required.Write(value) + " wire.NoTags();");
@@ -101,7 +102,8 @@ internal sealed class Values(Structures structures, INamedTypeSymbol? reader)
     {
         var codec = field.Attribute("Codec").Argument() as INamedTypeSymbol;
         if (codec?.GetMembers().OfType<IMethodSymbol>().FirstOrDefault(method => method.ReturnType.Is(type)) is not { } read) return null;
-        var (owner, arguments) = (codec.FullName(), Arguments(read));
+        var owner = codec.FullName();
+        var arguments = Arguments(read);
         return new($"{owner}.{read.Name}(ref wire{arguments})", value => $"{owner}.Write(wire, {value}{arguments});");
     }
 
@@ -112,7 +114,8 @@ internal sealed class Values(Structures structures, INamedTypeSymbol? reader)
 
     private Code List(ITypeSymbol itemType, Field field, string nullable)
     {
-        var (item, method) = (Of(itemType, field), $"wire.{nullable}Array<{itemType.FullName()}>");
+        var item = Of(itemType, field);
+        var method = $"wire.{nullable}Array<{itemType.FullName()}>";
         return new(
             $"{method}({Flexible}, version, static (ref wire, version) => {item.Read})",
             value => $"{method}({value}, {Flexible}, version, static (wire, item, version) => {{ {item.Write("item")} }});");

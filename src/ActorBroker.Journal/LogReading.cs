@@ -8,7 +8,7 @@ using ActorBroker.Protocol.Records;
 namespace ActorBroker.Journal;
 
 /// <summary>
-/// Reads a <see cref="PartitionLog"/>, on any thread: a binary search for the segment, one in its index, and a scan of at most
+/// Reads a <see cref="PartitionLog"/> from any thread, using a binary search for the segment, another in its index, and a scan of at most
 /// one index interval.
 /// </summary>
 internal static class LogReading

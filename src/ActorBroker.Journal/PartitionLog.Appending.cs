@@ -65,7 +65,9 @@ internal sealed partial class PartitionLog
     /// <returns>False if the bytes are not whole, valid batches that continue this log. Nothing is staged then.</returns>
     public bool TryStageFromLeader(ReadOnlyMemory<byte> batches, long nowMs)
     {
-        var (next, epoch, bytes) = (_staged.EndOffset, Epochs.Latest, 0);
+        var next = _staged.EndOffset;
+        var epoch = Epochs.Latest;
+        var bytes = 0;
         var confirmedBytes = 0;
         foreach (var batch in new RecordBatches(batches.Span))
         {
@@ -73,7 +75,8 @@ internal sealed partial class PartitionLog
             if (batch.Header.LastOffsetDelta < 0) return false;
             if (batch.Header.Crc != RecordBatchHeader.ComputeCrc(batch.Bytes)) return false;
             confirmedBytes = bytes > 0 && batch.Header.BaseOffset > next ? bytes : bytes + batch.Bytes.Length;
-            (next, epoch) = (batch.Header.NextOffset, batch.Header.LeaderEpoch);
+            next = batch.Header.NextOffset;
+            epoch = batch.Header.LeaderEpoch;
             bytes += batch.Bytes.Length;
         }
         if (bytes != batches.Length) return false;
@@ -120,7 +123,12 @@ internal sealed partial class PartitionLog
 
     private void AddStaged(ReadOnlyMemory<byte> bytes, in RecordBatchHeader placed, long nowMs)
     {
-        if (_staged.Count == 0) (_epochsBeforeStaged, _isAsClosed) = (Epochs, false);
+        if (_staged.Count == 0)
+        {
+            _epochsBeforeStaged = Epochs;
+            _isAsClosed = false;
+        }
+
         _staged.Add(bytes, placed, Active, Producers, Config, nowMs);
         _epochs.Epochs = Epochs.Assign(placed.LeaderEpoch, placed.BaseOffset);
     }

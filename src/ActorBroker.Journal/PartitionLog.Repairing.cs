@@ -17,7 +17,7 @@ internal sealed partial class PartitionLog
     internal void RequestEpochCheck() => _isEpochCheckRequested = true;
 
     /// <summary>Notes corrupt offsets. Any thread may call it.</summary>
-    /// <inheritdoc cref="LogDamage.Add"/>
+    /// <inheritdoc cref="LogCorruption.Add"/>
     internal void MarkCorrupt(OffsetRange range, string file, Func<bool> isCurrent)
     {
         range = range.Intersect(new(LogStartOffset, LogEndOffset));
@@ -38,7 +38,7 @@ internal sealed partial class PartitionLog
         if (original.Damage.IsStale) Damage.MarkStale(original.Damage.StaleFrom);
     }
 
-    /// <summary>Forgets <see cref="LogDamage.LostTail"/>, after the owner has dealt with it. Until then the checkpoints keep their
+    /// <summary>Forgets <see cref="LogCorruption.LostTail"/>, after the owner has dealt with it. Until then the checkpoints keep their
     /// offsets, so that the next process finds the loss again.</summary>
     /// <exception cref="LogStorageException">The disk has failed.</exception>
     public void AcknowledgeLostTail()

@@ -48,19 +48,30 @@ internal sealed partial class PartitionLog : IDisposable
 
     internal PartitionLog(LogPlace place, LogConfig config, RecoveredLog recovered, ILogger logger, Action<PartitionLog>? saveCheckpoints)
     {
-        (_files, Directory, Partition, TopicId) = (place.Files, place.Directory, place.Partition, place.TopicId);
-        (_logger, _saveCheckpoints) = (logger, saveCheckpoints);
+        _files = place.Files;
+        Directory = place.Directory;
+        Partition = place.Partition;
+        TopicId = place.TopicId;
+        _logger = logger;
+        _saveCheckpoints = saveCheckpoints;
         Config = config;
         Damage = recovered.Damage;
         Quarantine = new(_files, Directory, recovered.HasQuarantine);
         _mark = recovered.Mark;
-        (_segments, _epochs, _snapshots, Producers) =
-            (new SegmentList([.. recovered.Segments]), recovered.Epochs, recovered.Snapshots, recovered.Producers);
-        (_logStart, _logEnd) = (recovered.LogStart.Value, recovered.LogEnd.Value);
-        (_recoveryPoint, _highWatermark) = (recovered.RecoveryPoint.Value, recovered.HighWatermark.Value);
-        (_cleanedUpTo, _removedBelow, _openedMs) = (recovered.CleanedUpTo.Value, recovered.RemovedBelow.Value, recovered.OpenedMs);
+        _segments = new SegmentList([.. recovered.Segments]);
+        _epochs = recovered.Epochs;
+        _snapshots = recovered.Snapshots;
+        Producers = recovered.Producers;
+        _logStart = recovered.LogStart.Value;
+        _logEnd = recovered.LogEnd.Value;
+        _recoveryPoint = recovered.RecoveryPoint.Value;
+        _highWatermark = recovered.HighWatermark.Value;
+        _cleanedUpTo = recovered.CleanedUpTo.Value;
+        _removedBelow = recovered.RemovedBelow.Value;
+        _openedMs = recovered.OpenedMs;
         _staged = new StagedBatches(recovered.LogEnd);
-        (_lastFlushMs, _isAsClosed) = (recovered.OpenedMs, recovered.IsAsClosed);
+        _lastFlushMs = recovered.OpenedMs;
+        _isAsClosed = recovered.IsAsClosed;
         // Compaction waits for the flush of closed segments, and on a quiet log no later segment would cause that flush.
         _rollsSinceFlush = recovered.RecoveryPoint < Active.BaseOffset && SegmentCount > 1 ? 1 : 0;
         PublishTransactions();
@@ -79,7 +90,7 @@ internal sealed partial class PartitionLog : IDisposable
     /// <summary>The idempotent producers of this log. The owner checks a batch there before it stages the batch.</summary>
     public ProducerStates Producers { get; }
 
-    public LogDamage Damage { get; }
+    public LogCorruption Damage { get; }
 
     public Quarantine Quarantine { get; }
 
@@ -252,7 +263,8 @@ internal sealed partial class PartitionLog : IDisposable
             if (i == segments.Count - 1) break;
             foreach (var index in segment.IndexFiles) flush.Add(index.Shared);
         }
-        (_namesAreUnflushed, _rollsSinceFlush) = (false, 0);
+        _namesAreUnflushed = false;
+        _rollsSinceFlush = 0;
         _writeBack.Clear();
         return flush;
     }

@@ -6,8 +6,12 @@ namespace ActorBroker.Messages;
 [Serializable]
 public sealed class GatewayException : Exception
 {
-    public GatewayException(Guid requestId, GatewayError error, string message, bool isRetriable = false) : base(message) =>
-        (RequestId, Error, IsRetriable) = (requestId, error, isRetriable);
+    public GatewayException(Guid requestId, GatewayError error, string message, bool isRetriable = false) : base(message)
+    {
+        RequestId = requestId;
+        Error = error;
+        IsRetriable = isRetriable;
+    }
 
     // Akka.Remote transfers the fields of an exception by these two members, which .NET has marked as obsolete.
 #pragma warning disable SYSLIB0051, CS0672

@@ -12,7 +12,11 @@ public abstract record SubscribeRequest : Request
 {
     public const int MaxCredit = 10_000;
 
-    private protected SubscribeRequest(string topic, string group) => (Topic, Group) = (topic, group);
+    private protected SubscribeRequest(string topic, string group)
+    {
+        Topic = topic;
+        Group = group;
+    }
 
     /// <summary>The topic to read. It doesn't have to exist yet.</summary>
     public string Topic { get; init; }

@@ -92,7 +92,8 @@ public sealed class ActorBrokerJournal : AsyncWriteJournal
         var writer = (writes[0].Write.PersistenceId, EventsOf(writes[0].Write)[0].WriterGuid);
         var last = _unstored.Take(writer) ?? writes[0].Write.LowestSequenceNr - 1;
         var room = (await _events.Topic.OpenAsync(cancellation)).MaxBatchBytes - RecordBatchHeader.SizeBytes;
-        var (batch, bytes) = (new List<StoredEvent>(), 0L);
+        var batch = new List<StoredEvent>();
+        var bytes = 0L;
         foreach (var write in writes)
         {
             if (write.Bytes > room) write.Rejection ??= TooLarge(write, room);
@@ -108,7 +109,8 @@ public sealed class ActorBrokerJournal : AsyncWriteJournal
         async Task AppendAsync()
         {
             await _events.AppendAsync(batch, last, found => WarnOfGap(batch[0], found), cancellation);
-            (last, bytes) = (batch[^1].SequenceNr, 0);
+            last = batch[^1].SequenceNr;
+            bytes = 0;
             batch.Clear();
         }
     }

@@ -49,7 +49,8 @@ public sealed class ActorBrokerSnapshotStore : SnapshotStore
 
     protected override async Task SaveAsync(SnapshotMetadata metadata, object snapshot, CancellationToken cancellationToken)
     {
-        var (id, payload) = (metadata.PersistenceId, Payload.Of(_system, snapshot, _serializer));
+        var id = metadata.PersistenceId;
+        var payload = Payload.Of(_system, snapshot, _serializer);
         await ChangeAsync(id, () => _snapshots.SaveAsync(id, metadata.SequenceNr, metadata.Timestamp, payload, _limit, cancellationToken));
     }
 

@@ -25,8 +25,12 @@ public readonly ref struct KeyState<TState, TOut>
     private readonly ISerializer<TState> _states;
     private readonly ValueCodec<TOut> _results;
 
-    internal KeyState(KeyChanges changes, ISerializer<TState> states, ValueCodec<TOut> results) =>
-        (Changes, _states, _results) = (changes, states, results);
+    internal KeyState(KeyChanges changes, ISerializer<TState> states, ValueCodec<TOut> results)
+    {
+        Changes = changes;
+        _states = states;
+        _results = results;
+    }
 
     public RecordKey Key => Changes.Key;
 

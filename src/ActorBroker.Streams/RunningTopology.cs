@@ -22,7 +22,8 @@ public sealed class RunningTopology : IAsyncDisposable
         Topology topology, ActorSystem system, StreamsOptions options, string name, Dictionary<string, StepRunner> runners, ILogger log)
     {
         var client = SystemClient.Get(system);
-        (_runners, _router) = (runners, new(system, client.Client, options.QueryTimeout));
+        _runners = runners;
+        _router = new(system, client.Client, options.QueryTimeout);
         var queries = system.ActorOf(Props.Create(() => new QueryActor(runners)), name);
         var purger = new RepartitionPurger(topology, client.Client.Options, log);
         Completion = Task.Run(async () =>

@@ -39,8 +39,13 @@ public sealed class Table<T> : IReadOnlyDictionary<RecordKey, T>, IAsyncDisposab
     /// <summary>A value type has no null for a tombstone.</summary>
     private readonly Producer<byte[]> _tombstones;
 
-    internal Table(string topic, TableReader<T> reader, Producer<T> values, Producer<byte[]> tombstones) =>
-        (Topic, _reader, _values, _tombstones) = (topic, reader, values, tombstones);
+    internal Table(string topic, TableReader<T> reader, Producer<T> values, Producer<byte[]> tombstones)
+    {
+        Topic = topic;
+        _reader = reader;
+        _values = values;
+        _tombstones = tombstones;
+    }
 
     public string Topic { get; }
 

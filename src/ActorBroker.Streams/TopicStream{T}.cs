@@ -13,8 +13,12 @@ namespace ActorBroker.Streams;
 /// <typeparam name="T">The type of the values.</typeparam>
 public class TopicStream<T>
 {
-    internal TopicStream(Topology topology, string topic, ValueCodec<T> serializer) =>
-        (Topology, Topic, Serializer) = (topology, topic, serializer);
+    internal TopicStream(Topology topology, string topic, ValueCodec<T> serializer)
+    {
+        Topology = topology;
+        Topic = topic;
+        Serializer = serializer;
+    }
 
     public string Topic { get; }
 

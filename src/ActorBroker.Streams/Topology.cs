@@ -31,7 +31,8 @@ public sealed class Topology
     public Topology(string applicationId)
     {
         ApplicationId = CheckedTopic(applicationId);
-        (LateTopic, DeadLetterTopic) = (CheckedTopic($"{applicationId}-late"), CheckedTopic($"{applicationId}-dead-letters"));
+        LateTopic = CheckedTopic($"{applicationId}-late");
+        DeadLetterTopic = CheckedTopic($"{applicationId}-dead-letters");
         CheckedTopic(ApplicationNames.Metadata(applicationId));
     }
 

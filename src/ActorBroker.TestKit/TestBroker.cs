@@ -40,7 +40,10 @@ public sealed class TestBroker : IAsyncDisposable, IDisposable
 
     private TestBroker(EmbeddedBroker broker, TestClock clock, ProduceFailures failures)
     {
-        (_broker, Clock, _failures, _stopped) = (broker, clock, failures, new(StopAsync));
+        _broker = broker;
+        Clock = clock;
+        _failures = failures;
+        _stopped = new(StopAsync);
         Client = new(LocalClients.OptionsOf(broker.Host.Options, broker.Gateway));
     }
 
@@ -71,8 +74,10 @@ public sealed class TestBroker : IAsyncDisposable, IDisposable
             throw new BrokerConfigException(["A TestBroker creates its own ActorSystem and Time. To supply your own, use EmbeddedBroker."]);
         if (options.ConfigFile is null)
             foreach (var (key, value) in Defaults) options.Configs.TryAdd(key, value);
-        var (clock, failures) = (new TestClock(), new ProduceFailures());
-        (options.Time, options.ProduceFailure) = (clock, failures.Take);
+        var clock = new TestClock();
+        var failures = new ProduceFailures();
+        options.Time = clock;
+        options.ProduceFailure = failures.Take;
         return new(await EmbeddedBroker.StartAsync(options).ConfigureAwait(false), clock, failures);
     }
 

@@ -70,7 +70,8 @@ public sealed class TestClock : TimeProvider
                 if (_isDisposed) return false;
                 // Akka's periodic timers start again at the end of their callback. An advance during the callback counts for the next tick.
                 var missed = t_firing.Timer == this ? _clock._aheadTicks - t_firing.AheadTicks : 0;
-                (_dueTicks, _period) = (_clock.GetTimestamp() + dueTime.Ticks - missed, period);
+                _dueTicks = _clock.GetTimestamp() + dueTime.Ticks - missed;
+                _period = period;
                 if (dueTime == Timeout.InfiniteTimeSpan) _clock._timers.Remove(this);
                 else
                 {

@@ -19,8 +19,12 @@ public sealed class TopicProbe<T>
     private readonly Producer<T> _producer;
     private readonly TestClock _clock;
 
-    internal TopicProbe(TopicReader<T> reader, Producer<T> producer, TestClock clock) =>
-        (_reader, _producer, _clock) = (reader, producer, clock);
+    internal TopicProbe(TopicReader<T> reader, Producer<T> producer, TestClock clock)
+    {
+        _reader = reader;
+        _producer = producer;
+        _clock = clock;
+    }
 
     public string Topic => _reader.Topic;
 

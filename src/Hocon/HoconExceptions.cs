@@ -19,8 +19,11 @@ internal sealed class HoconParserException : Exception
     }
 
     internal HoconParserException(Origin origin, string message, Exception? innerException = null)
-        : base(origin == default ? message : $"{origin}: {message}", innerException) =>
-        (LineNumber, LinePosition) = (origin.Line, origin.Column);
+        : base(origin == default ? message : $"{origin}: {message}", innerException)
+    {
+        LineNumber = origin.Line;
+        LinePosition = origin.Column;
+    }
 
     /// <summary>The line of the error, counted from 1, or 0 if it is unknown.</summary>
     public int LineNumber { get; }

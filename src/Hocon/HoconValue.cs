@@ -96,7 +96,11 @@ internal sealed class HoconObject : Dictionary<string, HoconField>
 /// <summary>A key of an object and its value.</summary>
 internal sealed class HoconField
 {
-    internal HoconField(string key, HoconValue value) => (Key, Value) = (key, value);
+    internal HoconField(string key, HoconValue value)
+    {
+        Key = key;
+        Value = value;
+    }
 
     /// <summary>The key, without quotes.</summary>
     public string Key { get; }

@@ -94,7 +94,7 @@ public sealed class AccountsSampleTests
             new ConsumerConfig { BootstrapServers = bootstrap, GroupId = "auditor", EnablePartitionEof = true }).Build();
         consumer.Assign(new TopicPartitionOffset("bank-events", 0, Offset.Beginning));
         var cents = new List<int>();
-        while (consumer.Consume(ChildProcess.Patience) is { IsPartitionEOF: false } record)
+        while (consumer.Consume(ChildProcess.MaxWait) is { IsPartitionEOF: false } record)
             cents.Add(JsonDocument.Parse(record.Message.Value).RootElement.GetProperty("Cents").GetInt32());
         return cents;
     }
@@ -102,6 +102,6 @@ public sealed class AccountsSampleTests
     private static int LeaderOfJournal(string bootstrap)
     {
         using var admin = new AdminClientBuilder(new AdminClientConfig { BootstrapServers = bootstrap }).Build();
-        return admin.GetMetadata("bank-events", ChildProcess.Patience).Topics[0].Partitions[0].Leader;
+        return admin.GetMetadata("bank-events", ChildProcess.MaxWait).Topics[0].Partitions[0].Leader;
     }
 }

@@ -140,7 +140,7 @@ public sealed partial class BurrowTests : IDisposable
             await client.ConnectAsync(IPAddress.Loopback, _zooKeeperPort);
             await client.GetStream().WriteAsync("srvr"u8.ToArray());
             using var reader = new StreamReader(client.GetStream());
-            return (await reader.ReadToEndAsync().WaitAsync(ChildProcess.Patience)).Contains("Mode: standalone", StringComparison.Ordinal);
+            return (await reader.ReadToEndAsync().WaitAsync(ChildProcess.MaxWait)).Contains("Mode: standalone", StringComparison.Ordinal);
         }
         catch (Exception e) when (e is SocketException or IOException)
         {

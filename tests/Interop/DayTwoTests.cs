@@ -43,7 +43,7 @@ public sealed class DayTwoTests(ITestOutputHelper output) : IAsyncLifetime
         foreach (var id in (int[])[4, 5]) await AddAsync(id, _cluster.Voters(), _cluster.BootstrapServer(1));
         Assert.Contains("Voters: 1,2,3,4,5, all counting", await _cluster.RepeatAsync(Healthy), StringComparison.Ordinal);
         await _cluster.RunAsync("actorbroker cluster balance --execute -b $B");
-        Assert.Contains("Follower", await _cluster.FollowAsync("voters.md", "## Kafka's tool", 1), StringComparison.Ordinal);
+        Assert.Contains("Follower", await _cluster.FollowAsync("voters.md", "## Using kafka-metadata-quorum.sh", 1), StringComparison.Ordinal);
         await UntilWrittenAsync(producer);
 
         // The first broker runs the controller, and is the only one that the configurations of the others name.
@@ -51,12 +51,13 @@ public sealed class DayTwoTests(ITestOutputHelper output) : IAsyncLifetime
         await _cluster.RepeatAsync(Healthy);
         await _cluster.StopAsync(4);
         _cluster.Start(4);
-        Assert.Contains("Voters: 3,4,5, all counting", await _cluster.RepeatAsync(Healthy), StringComparison.Ordinal);
+        Assert.Contains("Voters: 3,4,5, all in quorum", await _cluster.RepeatAsync(Healthy), StringComparison.Ordinal);
         await UntilWrittenAsync(producer);
 
         await producer.EndAsync();
         Assert.DoesNotContain(producer.Events, e => e.Event == "refused");
-        var (sent, acknowledged) = (ValuesOf(producer, "sent"), ValuesOf(producer, "acked"));
+        var sent = ValuesOf(producer, "sent");
+        var acknowledged = ValuesOf(producer, "acked");
         Assert.Equal(sent, acknowledged);
         await UntilAsync(() => ValuesOf(member, "record").Distinct().Count() == sent.Count,
             () => $"The group lacks records: {member.Errors}");
@@ -85,7 +86,7 @@ public sealed class DayTwoTests(ITestOutputHelper output) : IAsyncLifetime
         await StartThreeAsync();
         await _cluster.FollowAsync("backup.md", "## Back up a broker", 2);
         await ProduceAsync("b");
-        await _cluster.FollowAsync("backup.md", "## Restore a broker of a running cluster", 2);
+        await _cluster.FollowAsync("backup.md", "## Restore a broker in a running cluster", 2);
         await _cluster.StopAsync(3, "KILL"); // The restored voter and its replica are needed now.
         await ProduceAsync("c");
         Directory.Delete(_cluster.DataOf(3), recursive: true);
@@ -93,7 +94,7 @@ public sealed class DayTwoTests(ITestOutputHelper output) : IAsyncLifetime
 
         foreach (var id in (int[])[1, 2, 3]) await _cluster.StopAsync(id);
         foreach (var id in (int[])[1, 2, 3]) await _cluster.RunAsync("tar -C $DATA -czf $BACKUP .", id);
-        foreach (var id in (int[])[1, 2, 3]) await _cluster.FollowAsync("backup.md", "## Restore a single broker, or a whole cluster", id);
+        foreach (var id in (int[])[1, 2, 3]) await _cluster.FollowAsync("backup.md", "## Restore a standalone broker or an entire cluster", id);
         await _cluster.RepeatAsync(Healthy);
         Assert.Equal(["a", "b", "c"], await StoredAsync());
     }
@@ -104,7 +105,7 @@ public sealed class DayTwoTests(ITestOutputHelper output) : IAsyncLifetime
         await StartThreeAsync();
         await _cluster.StopAsync(1);
         Assert.Contains(
-            "these brokers accept connections: 2, 3",
+            "these brokers are still running: 2, 3",
             await _cluster.RunAsync("actorbroker cluster recover --data $DATA --execute", 1, expectedCode: 1),
             StringComparison.Ordinal);
         Assert.Contains(
@@ -114,8 +115,8 @@ public sealed class DayTwoTests(ITestOutputHelper output) : IAsyncLifetime
         foreach (var id in (int[])[2, 3]) await _cluster.StopAsync(id, "KILL");
 
         Assert.Contains(
-            "as no remaining replica was in sync: 1 (t-0)",
-            await _cluster.FollowAsync("disasters.md", "## A majority of the voters is lost", 1),
+            "(no surviving replica was in sync): 1 (t-0)",
+            await _cluster.FollowAsync("disasters.md", "## A majority of the voters are lost", 1),
             StringComparison.Ordinal);
         await _cluster.RepeatAsync("echo b | actorbroker produce t --acks 1 -b $B");
         foreach (var id in (int[])[2, 3]) _cluster.Start(id); // They are a majority of the old voters, and have a longer log.

@@ -10,7 +10,7 @@ public class DelayedRecordsTests
 {
     private const string Topic = "delayed";
     private const int Count = 30_000;
-    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(60);
 
     /// <summary>The producer goes on meanwhile, so some records are being delivered when the process ends.</summary>
     [Fact]
@@ -48,7 +48,7 @@ public class DelayedRecordsTests
                 Headers = [new Header("ab-deliver-at", Encoding.UTF8.GetBytes(due.ToString(CultureInfo.InvariantCulture)))],
             }));
         }
-        await Task.WhenAll(reports).WaitAsync(_patience);
+        await Task.WhenAll(reports).WaitAsync(_timeout);
 
         using var consumer = new ConsumerBuilder<string, string>(
             new ConsumerConfig { BootstrapServers = broker.Bootstrap, GroupId = "g" }).Build();
@@ -56,11 +56,11 @@ public class DelayedRecordsTests
         var seen = new HashSet<string>();
         for (var i = 0; i < Count; i++)
         {
-            var message = consumer.Consume(_patience)?.Message
+            var message = consumer.Consume(_timeout)?.Message
                 ?? throw new TimeoutException($"{seen.Count} of {Count} records. {broker.AllLogs}");
             Assert.True(seen.Add(message.Key), $"{message.Key} is there twice.");
             Assert.True(message.Timestamp.UnixTimestampMs >= long.Parse(message.Value, CultureInfo.InvariantCulture));
         }
-        Assert.Equal(Count, consumer.QueryWatermarkOffsets(new TopicPartition(Topic, 0), _patience).High.Value);
+        Assert.Equal(Count, consumer.QueryWatermarkOffsets(new TopicPartition(Topic, 0), _timeout).High.Value);
     }
 }

@@ -25,7 +25,7 @@ public sealed class FileHandleTests
             await clients[0].SendAsync(_apiVersionsRequest);
             Assert.InRange(await clients[0].ReceiveAsync(new byte[1000]), 1, 1000);
             // kcat gives up if its connection is closed, which happens until the broker has noticed the end of the others.
-            foreach (var client in clients) await EndAsync(client).WaitAsync(ChildProcess.Patience);
+            foreach (var client in clients) await EndAsync(client).WaitAsync(ChildProcess.MaxWait);
         }
         finally
         {

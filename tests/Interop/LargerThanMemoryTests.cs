@@ -45,7 +45,7 @@ public sealed class LargerThanMemoryTests
                 Fill(value, key); // The client copies the value before ProduceAsync returns.
                 return producer.ProduceAsync("t", new() { Key = key, Value = value });
             });
-            await Task.WhenAll(sends).WaitAsync(ChildProcess.Patience);
+            await Task.WhenAll(sends).WaitAsync(ChildProcess.MaxWait);
         }
     }
 
@@ -64,7 +64,7 @@ public sealed class LargerThanMemoryTests
         var expected = new byte[RecordBytes];
         for (var key = 0; key < Records; key++)
         {
-            var message = consumer.Consume(ChildProcess.Patience)?.Message;
+            var message = consumer.Consume(ChildProcess.MaxWait)?.Message;
             Fill(expected, key);
             Assert.True(message?.Key == key && expected.AsSpan().SequenceEqual(message.Value), $"Record {key} is missing or differs");
         }

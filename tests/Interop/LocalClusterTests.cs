@@ -21,9 +21,9 @@ public sealed class LocalClusterTests(LocalClusterTests.LocalCluster cluster) : 
         Assert.Equal(
             lines.Order(StringComparer.Ordinal),
             (await VerbAsync("consume", "--topic", "t", "--from-beginning", "--max-messages", "1000")).Order(StringComparer.Ordinal));
-        using var patience = new CancellationTokenSource(ChildProcess.Patience);
+        using var timeout = new CancellationTokenSource(ChildProcess.MaxWait);
         while (await VerbAsync("topics", "describe", "--under-replicated-partitions") is { Count: > 0 } behind)
-            Assert.False(patience.IsCancellationRequested, string.Join('\n', behind));
+            Assert.False(timeout.IsCancellationRequested, string.Join('\n', behind));
         Assert.Contains(await cluster.ScriptAsync("status"), line => line.StartsWith("broker 1  pid", StringComparison.Ordinal));
     }
 
@@ -67,7 +67,7 @@ public sealed class LocalClusterTests(LocalClusterTests.LocalCluster cluster) : 
             ["hello"], await KafkaAsync("kafka-console-consumer.sh --from-beginning --max-messages 1 --topic my-replicated-topic"));
         Assert.Equal(["[1, 2, 3]"], await KafkaAsync("zookeeper-shell.sh localhost:2181 ls /brokers/ids"));
         var moved = await VerbAsync("topics", "reassign", "my-replicated-topic", "--replica-assignment", "3:1,1:2", "--wait");
-        Assert.Equal("The replicas of my-replicated-topic are in sync.", moved[^1]);
+        Assert.Equal("All replicas for 'my-replicated-topic' are in sync.", moved[^1]);
     }
 
     /// <summary>Takes longer than the failures of a test.</summary>

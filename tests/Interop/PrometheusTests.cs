@@ -12,7 +12,9 @@ public sealed class PrometheusTests
     {
         Skip.IfNot(File.Exists("/usr/bin/prometheus"), "Prometheus is not installed");
         using var folder = new TempFolder();
-        var (kafka, http, prometheus) = (Ports.Free(), Ports.Free(), Ports.Free());
+        var kafka = Ports.Free();
+        var http = Ports.Free();
+        var prometheus = Ports.Free();
         await using var broker = ChildProcess.Start(
             Repository.Broker, ["serve", "--data", folder["data"], "--listen", $"127.0.0.1:{kafka}", "--http", $"127.0.0.1:{http}"]);
         await broker.LineAsync(line => line.Contains("ready", StringComparison.Ordinal));

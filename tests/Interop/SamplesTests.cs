@@ -28,8 +28,8 @@ public sealed class SamplesTests
     public async Task The_idempotent_consumer_also_works_with_Redis()
     {
         Skip.IfNot(RedisServer.IsInstalled, "redis-server is not installed");
-        using var patience = new CancellationTokenSource(ChildProcess.Patience);
-        using var redis = await RedisServer.StartAsync(patience.Token);
+        using var timeout = new CancellationTokenSource(ChildProcess.MaxWait);
+        using var redis = await RedisServer.StartAsync(timeout.Token);
         Assert.Equal(["Received 4 records.", "The revenue with Redis is 1200 cents."], await RunAsync("IdempotentConsumer", redis.Address));
     }
 

@@ -9,7 +9,7 @@ namespace ActorBroker.Tests.Interop;
 public sealed class ShareGroupTests : IAsyncLifetime
 {
     private const string Topic = "jobs";
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
     private readonly TempFolder _folder = new();
     private BrokerProcess _broker = null!;
 
@@ -36,8 +36,8 @@ public sealed class ShareGroupTests : IAsyncLifetime
         await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => Task.Run(() =>
         {
             using var consumer = new ShareConsumer(_broker.Bootstrap, "workers", Topic);
-            using var patience = new CancellationTokenSource(Patience);
-            while (received.Count < count && !patience.IsCancellationRequested)
+            using var timeout = new CancellationTokenSource(MaxWait);
+            while (received.Count < count && !timeout.IsCancellationRequested)
                 foreach (var record in consumer.Poll()) received.Add(record.Value);
             consumer.Commit(); // The end of a consumer does not accept its last records.
         })));
@@ -50,11 +50,11 @@ public sealed class ShareGroupTests : IAsyncLifetime
         Produce(10);
         using var consumer = new ShareConsumer(_broker.Bootstrap, "workers", Topic, ("share.acknowledgement.mode", "explicit"));
         var deliveries = new Dictionary<string, int>();
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(MaxWait);
         // 0 and 1 are released until the limit of 3 deliveries, 2 and 3 are rejected.
         while (deliveries.Count < 10 || deliveries["0"] < 3 || deliveries["1"] < 3)
         {
-            Assert.False(patience.IsCancellationRequested);
+            Assert.False(timeout.IsCancellationRequested);
             foreach (var record in consumer.Poll())
             {
                 deliveries[record.Value] = deliveries.GetValueOrDefault(record.Value) + 1;
@@ -92,10 +92,10 @@ public sealed class ShareGroupTests : IAsyncLifetime
             new ConsumerConfig { BootstrapServers = _broker.Bootstrap, GroupId = "dlq" }).Build();
         letters.Assign(new TopicPartitionOffset("dlq.jobs", 0, Offset.Beginning));
         var found = new Dictionary<string, Message<string, string>>();
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(MaxWait);
         while (found.Count < 2)
         {
-            Assert.False(patience.IsCancellationRequested);
+            Assert.False(timeout.IsCancellationRequested);
             foreach (var record in consumer.Poll(50))
                 consumer.Acknowledge(record, record.Value switch
                 {
@@ -119,14 +119,14 @@ public sealed class ShareGroupTests : IAsyncLifetime
     {
         var expected = Produce(10);
         var dead = new ShareConsumer(_broker.Bootstrap, "workers", Topic, ("share.acknowledgement.mode", "explicit"));
-        using var patience = new CancellationTokenSource(Patience);
-        while (dead.Poll().Count == 0) Assert.False(patience.IsCancellationRequested);
+        using var timeout = new CancellationTokenSource(MaxWait);
+        while (dead.Poll().Count == 0) Assert.False(timeout.IsCancellationRequested);
         dead.Abandon();
         using var other = new ShareConsumer(_broker.Bootstrap, "workers", Topic);
         var received = new HashSet<string>();
         while (received.Count < 10)
         {
-            Assert.False(patience.IsCancellationRequested);
+            Assert.False(timeout.IsCancellationRequested);
             received.UnionWith(other.Poll().Select(record => record.Value));
         }
         Assert.True(received.SetEquals(expected));
@@ -139,22 +139,22 @@ public sealed class ShareGroupTests : IAsyncLifetime
         using (var producer = new ProducerBuilder<string, string>(
             new ProducerConfig { BootstrapServers = _broker.Bootstrap, TransactionalId = "x" }).Build())
         {
-            producer.InitTransactions(Patience);
+            producer.InitTransactions(MaxWait);
             foreach (var value in new[] { "aborted", "committed" })
             {
                 producer.BeginTransaction();
                 producer.Produce(new TopicPartition(Topic, 0), new() { Key = value, Value = value });
-                producer.Flush(Patience);
-                if (value == "aborted") producer.AbortTransaction(Patience);
-                else producer.CommitTransaction(Patience);
+                producer.Flush(MaxWait);
+                if (value == "aborted") producer.AbortTransaction(MaxWait);
+                else producer.CommitTransaction(MaxWait);
             }
         }
         using var consumer = new ShareConsumer(_broker.Bootstrap, "workers", Topic);
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(MaxWait);
         List<Received> received = [];
         while (received.Count == 0)
         {
-            Assert.False(patience.IsCancellationRequested);
+            Assert.False(timeout.IsCancellationRequested);
             received = consumer.Poll();
         }
         Assert.Equal("committed", Assert.Single(received).Value);
@@ -170,8 +170,8 @@ public sealed class ShareGroupTests : IAsyncLifetime
         {
             using (var consumer = new ShareConsumer(_broker.Bootstrap, "workers", Topic))
             {
-                using var patience = new CancellationTokenSource(Patience);
-                for (var left = 10; left > 0; left -= consumer.Poll().Count) Assert.False(patience.IsCancellationRequested);
+                using var timeout = new CancellationTokenSource(MaxWait);
+                for (var left = 10; left > 0; left -= consumer.Poll().Count) Assert.False(timeout.IsCancellationRequested);
                 consumer.Commit();
             }
             var described = await CommandAsync("groups describe workers");
@@ -193,7 +193,7 @@ public sealed class ShareGroupTests : IAsyncLifetime
         const int count = 5000;
         await CommandAsync("groups alter workers --config share.delivery.count.limit=1000");
         var received = new System.Collections.Concurrent.ConcurrentDictionary<string, int>();
-        using var patience = new CancellationTokenSource(2 * Patience);
+        using var timeout = new CancellationTokenSource(2 * MaxWait);
         var consumers = Enumerable.Range(0, 3).Select(seed => Task.Run(() =>
         {
             var random = new Random(seed);
@@ -201,7 +201,7 @@ public sealed class ShareGroupTests : IAsyncLifetime
                 _broker.Bootstrap, "workers", Topic, ("max.poll.records", "50"), ("reconnect.backoff.max.ms", "500"));
             while (received.Count < count)
             {
-                Assert.False(patience.IsCancellationRequested, $"{received.Count} of {count} records");
+                Assert.False(timeout.IsCancellationRequested, $"{received.Count} of {count} records");
                 foreach (var record in consumer.Poll()) received.AddOrUpdate(record.Value, 1, (_, times) => times + 1);
                 if (random.Next(50) > 0) continue;
                 consumer.Abandon();
@@ -212,7 +212,7 @@ public sealed class ShareGroupTests : IAsyncLifetime
             consumer.Dispose();
         })).ToList();
         var produced = Task.Run(() => Produce(count));
-        while (received.Count < count / 10) await Task.Delay(10, patience.Token);
+        while (received.Count < count / 10) await Task.Delay(10, timeout.Token);
         await _broker.KillAsync();
         await _broker.StartAgainAsync();
         await Task.WhenAll(consumers);
@@ -225,7 +225,7 @@ public sealed class ShareGroupTests : IAsyncLifetime
             new ProducerConfig { BootstrapServers = _broker.Bootstrap, LingerMs = 1, ReconnectBackoffMaxMs = 500 }).Build();
         List<string> values = [.. Enumerable.Range(0, count).Select(i => $"{i}")];
         foreach (var value in values) producer.Produce(Topic, new() { Key = value, Value = value });
-        producer.Flush(Patience);
+        producer.Flush(MaxWait);
         return values;
     }
 }

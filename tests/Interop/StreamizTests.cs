@@ -44,7 +44,8 @@ public sealed class StreamizTests(StreamizTests.Run run) : IClassFixture<Streami
 
         IEnumerable<string> Pairs(bool movesRecords)
         {
-            var (stored, pairs) = (new List<Record<string>>(), new List<string>());
+            var stored = new List<Record<string>>();
+            var pairs = new List<string>();
             foreach (var record in run.Sent.Where(record => record.Topic.StartsWith("disordered-join", StringComparison.Ordinal)))
             {
                 var partners = stored.FindAll(other => other.Topic != record.Topic && other.Key == record.Key

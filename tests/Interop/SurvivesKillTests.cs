@@ -61,7 +61,7 @@ public class SurvivesKillTests
 
     private static async Task WriteAsync(ChildProcess kcat, ReadOnlyMemory<string> lines)
     {
-        for (var i = 0; i < lines.Length; i++) await kcat.Input.WriteAsync(lines.Span[i] + "\n").WaitAsync(ChildProcess.Patience);
+        for (var i = 0; i < lines.Length; i++) await kcat.Input.WriteAsync(lines.Span[i] + "\n").WaitAsync(ChildProcess.MaxWait);
         await kcat.Input.FlushAsync();
     }
 

@@ -93,10 +93,10 @@ public sealed class TransactionTests(TransactionTests.Broker broker) : IClassFix
         var producer = new ProducerBuilder<Null, string>(
             new ProducerConfig { BootstrapServers = broker.Bootstrap, TransactionalId = copies })
             .SetLogHandler((_, _) => { }).Build();
-        producer.InitTransactions(ChildProcess.Patience);
+        producer.InitTransactions(ChildProcess.MaxWait);
         producer.BeginTransaction();
         producer.Produce(copies, new() { Value = "aborted" });
-        producer.Flush(ChildProcess.Patience);
+        producer.Flush(ChildProcess.MaxWait);
         producer.AbortTransaction();
         source.Assign(new TopicPartitionOffset(Numbers, 0, Offset.Stored));
         CopyNext(source, producer, copies, step);
@@ -106,13 +106,13 @@ public sealed class TransactionTests(TransactionTests.Broker broker) : IClassFix
     /// <returns>The copied value.</returns>
     private static string CopyNext(IConsumer<Ignore, string> source, IProducer<Null, string> producer, string copies, string step)
     {
-        var record = source.Consume(ChildProcess.Patience);
+        var record = source.Consume(ChildProcess.MaxWait);
         producer.BeginTransaction();
         producer.Produce(copies, new() { Value = record.Message.Value });
-        producer.Flush(ChildProcess.Patience);
+        producer.Flush(ChildProcess.MaxWait);
         if (step == "sent") return record.Message.Value;
         producer.SendOffsetsToTransaction(
-            [new(record.TopicPartition, record.Offset + 1)], source.ConsumerGroupMetadata, ChildProcess.Patience);
+            [new(record.TopicPartition, record.Offset + 1)], source.ConsumerGroupMetadata, ChildProcess.MaxWait);
         if (step == "committed") producer.CommitTransaction();
         return record.Message.Value;
     }
@@ -132,7 +132,7 @@ public sealed class TransactionTests(TransactionTests.Broker broker) : IClassFix
         using var reader = Source(endsAtEof: true);
         reader.Assign(new TopicPartitionOffset(copies, 0, Offset.Beginning));
         var values = new List<string>();
-        while (reader.Consume(ChildProcess.Patience) is { } record)
+        while (reader.Consume(ChildProcess.MaxWait) is { } record)
         {
             if (!record.IsPartitionEOF) values.Add(record.Message.Value);
             else if (values.Count >= Count) break; // An earlier end is the start of a transaction whose marker is not written yet.

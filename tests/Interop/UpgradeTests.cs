@@ -135,12 +135,12 @@ public sealed class UpgradeTests(ITestOutputHelper output)
     /// <summary>Repeats a command until it succeeds, as the page says.</summary>
     private static async Task<string> RepeatAsync(string line, string bootstrap)
     {
-        using var patience = new CancellationTokenSource(_healing);
+        using var timeout = new CancellationTokenSource(_healing);
         while (true)
         {
             var (code, text) = await RunAsync(line, bootstrap);
             if (code == 0) return text;
-            Assert.False(patience.IsCancellationRequested, $"{line}: {text}");
+            Assert.False(timeout.IsCancellationRequested, $"{line}: {text}");
         }
     }
 

@@ -20,7 +20,8 @@ internal static class Approved
             return;
         }
 
-        var (old, now) = (approved.Split('\n'), text.Split('\n'));
+        var old = approved.Split('\n');
+        var now = text.Split('\n');
         var same = old.AsSpan().CommonPrefixLength(now);
         throw new InvalidDataException($"""
             {file} differs from the code, first in line {same + 1}.

@@ -141,7 +141,11 @@ internal sealed class DurableFile
     private byte[] _bytes;
     private int _length;
 
-    public DurableFile(ReadOnlySpan<byte> bytes) => (_bytes, _length) = (bytes.ToArray(), bytes.Length);
+    public DurableFile(ReadOnlySpan<byte> bytes)
+    {
+        _bytes = bytes.ToArray();
+        _length = bytes.Length;
+    }
 
     public ReadOnlySpan<byte> Bytes => _bytes.AsSpan(0, _length);
 

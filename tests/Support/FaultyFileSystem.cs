@@ -33,7 +33,12 @@ internal sealed partial class FaultyFileSystem : ILogFileSystem
     private DurableState? _atPowerFailure;
 
     /// <summary>A disk in memory.</summary>
-    public FaultyFileSystem(TimeProvider clock) => (_clock, _disk, _durable) = (clock, new InMemoryFileSystem(clock), new DurableState());
+    public FaultyFileSystem(TimeProvider clock)
+    {
+        _clock = clock;
+        _disk = new InMemoryFileSystem(clock);
+        _durable = new DurableState();
+    }
 
     /// <summary>Another disk with faults. Its power can't be cut.</summary>
     public FaultyFileSystem(ILogFileSystem disk) => _disk = disk;
@@ -85,7 +90,8 @@ internal sealed partial class FaultyFileSystem : ILogFileSystem
         lock (_gate)
         {
             _durable = _atPowerFailure ?? _durable?.Copy() ?? throw new InvalidOperationException("Only a disk in memory loses power.");
-            (_atPowerFailure, PowerFails) = (null, null);
+            _atPowerFailure = null;
+            PowerFails = null;
             _durable.CutPower(random);
             _boots++;
             _disk = new InMemoryFileSystem(_clock);

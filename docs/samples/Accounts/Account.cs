@@ -34,7 +34,8 @@ public sealed class Account : ReceivePersistentActor
         Recover<SnapshotOffer>(offer =>
         {
             var state = (AccountState)offer.Snapshot;
-            (_cents, _deposits) = (state.Cents, [.. state.Deposits]);
+            _cents = state.Cents;
+            _deposits = [.. state.Deposits];
         });
         Command<Deposit>(deposit => _deposits.Contains(deposit.Id), _ => Sender.Tell(new Balance(_cents)));
         Command<Deposit>(deposit => Persist(new Deposited(deposit.Id, deposit.Cents), deposited =>

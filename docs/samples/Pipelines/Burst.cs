@@ -20,7 +20,9 @@ internal static class Burst
 
         var ticks = new List<(int Arrived, int Processed, long Waiting)>();
         var processed = new List<int>();
-        var (sent, logEnd, committed) = (0, 0L, 0L);
+        var sent = 0;
+        var logEnd = 0L;
+        var committed = 0L;
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
         while ((ticks.Count < Arrivals.Length || committed < logEnd) && await timer.WaitForNextTickAsync())
         {

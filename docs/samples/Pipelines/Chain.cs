@@ -37,7 +37,8 @@ internal static class Chain
 
         // The exact figures differ in each run, so they go to standard error.
         Console.Error.WriteLine($"  (calls: {calls}; topics: {topics})");
-        var (answers, throughput) = (calls.Answer / topics.Answer, calls.BetweenParcels / topics.BetweenParcels);
+        var answers = calls.Answer / topics.Answer;
+        var throughput = calls.BetweenParcels / topics.BetweenParcels;
         Console.WriteLine($"  with topics, the customer gets the answer {AtLeast(3, answers)} times as fast");
         Console.WriteLine($"  and the services ship {AtLeast(2, throughput)} times as many orders a second");
     }

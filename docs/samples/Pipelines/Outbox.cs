@@ -9,7 +9,8 @@ internal static class Outbox
 {
     public static async Task RunAsync(ActorBrokerClient client, string folder)
     {
-        var (shop, warehouse) = (Path.Combine(folder, "shop.db"), Path.Combine(folder, "warehouse.db"));
+        var shop = Path.Combine(folder, "shop.db");
+        var warehouse = Path.Combine(folder, "warehouse.db");
         Query(shop, """
             CREATE TABLE orders (id INTEGER PRIMARY KEY, apples INTEGER);
             CREATE TABLE outbox (position INTEGER PRIMARY KEY AUTOINCREMENT, id INTEGER, apples INTEGER)
@@ -55,7 +56,8 @@ internal static class Outbox
         var logEnd = 0L;
         foreach (var row in Query(shop, "SELECT position, id, apples FROM outbox ORDER BY position"))
         {
-            var (position, order) = (row[0], new Order(Id: row[1], Apples: row[2]));
+            var position = row[0];
+            var order = new Order(Id: row[1], Apples: row[2]);
             logEnd = (await producer.SendAsync(new("orders", $"{order.Id}", order))).Offset + 1;
             if (order.Id == crashAt) throw new CrashException($"the relay crashed after it had sent order {order.Id}");
             Query(shop, "DELETE FROM outbox WHERE position = $1", position);

@@ -15,8 +15,10 @@ using static ActorBroker.Amqp.Wire.Method;
 
 namespace ActorBroker.Amqp.Channels;
 
-/// <summary>Executes the commands of one channel in their order. Publishes and acknowledgements don't wait for each other. Any other
-/// method waits until the earlier publishes are stored, so that a client sees its own messages.</summary>
+/// <summary>
+/// Executes the commands on one channel in order. Publishes and acknowledgements don't wait for each other. Any other method waits until
+/// the earlier publishes are stored, so that a client sees its own messages.
+/// </summary>
 internal sealed class ChannelActor : UntypedActor
 {
     private static readonly TimeSpan LeaseRetryDelay = TimeSpan.FromMilliseconds(50);
@@ -32,7 +34,10 @@ internal sealed class ChannelActor : UntypedActor
     /// <summary>The size of the last command that has begun.</summary>
     private int _commandBytes;
     private bool _isCharged; // The next command has been counted for the quota.
-    private bool _isFinishing, _hasClient = true, _isClosing, _isClosed;
+    private bool _isFinishing;
+    private bool _hasClient = true;
+    private bool _isClosing;
+    private bool _isClosed;
 
     public ChannelActor(Session session, ushort number)
     {
@@ -73,7 +78,7 @@ internal sealed class ChannelActor : UntypedActor
         quotas?.Identify(_channel.Client.Principal, _channel.Session.Agreed.ClientId);
         try
         {
-            _consuming.CheckRights();
+            _consuming.CheckPermissions();
             Handle(message);
             quotas?.StartWork();
             if (ExecuteCommands()) _throttle.Pause(quotas?.EndWork());
@@ -122,7 +127,9 @@ internal sealed class ChannelActor : UntypedActor
                 _consuming.Deliveries.CheckTimeouts();
                 break;
             case Finish finish:
-                (_isFinishing, _hasClient, _consuming.Deliveries.IsStopped) = (true, finish.HasClient, true);
+                _isFinishing = true;
+                _hasClient = finish.HasClient;
+                _consuming.Deliveries.IsStopped = true;
                 break;
         }
     }
@@ -135,7 +142,9 @@ internal sealed class ChannelActor : UntypedActor
         {
             var command = commands.Peek();
             if (!MayBegin(command)) break;
-            (_channel.Cause, _isCharged, hasWorked) = (command.Id, false, true);
+            _channel.Cause = command.Id;
+            _isCharged = false;
+            hasWorked = true;
             _commandBytes = command.Length;
             commands.Skip(command);
             if (command.Id == BasicPublish.Number) _publishing.Publish(command, _consuming.ReplyAddress);
@@ -266,11 +275,11 @@ internal sealed class ChannelActor : UntypedActor
                 var source = _channel.Client.AsCommandSource();
                 // The arguments stay in memory until the controller responds, so they keep counting for the user's share.
                 _channel.Out.AddBacklog(_commandBytes);
-                _channel.Server.Queues.ChangeAsync(change.Command, source: source).PipeTo(self, success: verdict => new Continue(() =>
+                _channel.Server.Queues.ChangeAsync(change.Command, source: source).PipeTo(self, success: result => new Continue(() =>
                 {
                     _channel.Out.AddBacklog(-_commandBytes);
-                    Changed(change.What, verdict.Error);
-                    return change.After(verdict);
+                    Changed(change.What, result.Error);
+                    return change.After(result);
                 }));
                 break;
         }

@@ -19,7 +19,8 @@ internal sealed record Receipt(int AnswerBytes, int Deliveries) : IDeadLetterSup
 internal sealed class ChannelOutput(ushort channel, int frameMax)
 {
     private WireWriter? _frames;
-    private int _deliveryBytes, _deliveries;
+    private int _deliveryBytes;
+    private int _deliveries;
     private long _backlogChange;
 
     public long UnsentAnswerBytes { get; private set; }
@@ -43,7 +44,10 @@ internal sealed class ChannelOutput(ushort channel, int frameMax)
         if (_frames is null && Math.Abs(_backlogChange) < ConnectionLimits.UnreportedBytes) return null;
         var receipt = new Receipt((_frames?.Length ?? 0) - _deliveryBytes, _deliveries);
         var output = new Output(channel, _frames, receipt, _backlogChange);
-        (_frames, _deliveryBytes, _deliveries, _backlogChange) = (null, 0, 0, 0);
+        _frames = null;
+        _deliveryBytes = 0;
+        _deliveries = 0;
+        _backlogChange = 0;
         return output;
     }
 

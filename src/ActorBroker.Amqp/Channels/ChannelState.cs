@@ -14,7 +14,9 @@ internal sealed class ChannelState
 
     public ChannelState(Session session, ushort number, IActorRef self)
     {
-        (Session, Self, Out) = (session, self, new(number, session.Agreed.FrameMax));
+        Session = session;
+        Self = self;
+        Out = new(number, session.Agreed.FrameMax);
         Client = Server.ContextOf(session.Client, session.User.Principal);
         Memory = Server.Parts.Memory.Open(MemoryUse.Connections, Client.Tenant);
         Host = new(session.Agreed.Host, session.Owner, session.User.Name, Client.Rights, () => Server.Parts.Metadata.Current);

@@ -30,12 +30,17 @@ internal sealed class Confirms
     public void Flush(Action<Method> send)
     {
         while (_oldest < _next && !_pending.Contains(_oldest)) _oldest++;
-        var (highest, count) = (0L, 0);
+        var highest = 0L;
+        var count = 0;
         foreach (var (tag, isStored) in _ended)
         {
             if (!isStored) send(new BasicNack(tag));
             else if (tag > _oldest) send(new BasicAck(tag));
-            else (highest, count) = (Math.Max(highest, tag), count + 1);
+            else
+            {
+                highest = Math.Max(highest, tag);
+                count = count + 1;
+            }
         }
 
         if (count > 0) send(new BasicAck(highest, Multiple: count > 1));

@@ -43,7 +43,12 @@ internal sealed class Consuming : IQueueEvents, IDisposable
         if (qos.PrefetchSize != 0) throw ReplyCode.NotImplemented.Because($"prefetch_size!=0 ({(uint)qos.PrefetchSize})");
         var before = Deliveries.Limit;
         if (qos.Global || _channel.Session.Agreed.HasChannelQos) Deliveries.Limit = qos.PrefetchCount;
-        else (_prefetch, Deliveries.Limit) = (qos.PrefetchCount, 0);
+        else
+        {
+            _prefetch = qos.PrefetchCount;
+            Deliveries.Limit = 0;
+        }
+
         Queues.Consumers.SharedCredit = Deliveries.Credit; // The next command may flush before this turn ends.
         if (Deliveries.Limit != before) Queues.Consumers.AnnounceSharedCredit();
         _channel.Answer(new BasicQosOk());
@@ -99,7 +104,7 @@ internal sealed class Consuming : IQueueEvents, IDisposable
     }
 
     /// <summary>Ends the channel if a change of the ACLs has taken a right from a consumer.</summary>
-    public void CheckRights()
+    public void CheckPermissions()
     {
         var acls = _channel.Host.Image.Acls;
         if (ReferenceEquals(acls, _checkedAcls)) return;

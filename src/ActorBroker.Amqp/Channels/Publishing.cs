@@ -25,7 +25,9 @@ internal sealed class Publishing : IDisposable
     /// <summary>Most publishes repeat the last method, which then needs neither decoding nor new names.</summary>
     private (byte[] Encoded, BasicPublish Method, string Name) _last = ([], new("", ""), "");
 
-    private long _pending, _reportedBytes, _uncounted;
+    private long _pending;
+    private long _reportedBytes;
+    private long _uncounted;
 
     /// <summary>True while a queue has no memory for this channel's next message.</summary>
     private bool _isBlocked;
@@ -51,7 +53,8 @@ internal sealed class Publishing : IDisposable
     /// <param name="replyAddress">The channel's address, or null if the channel consumes no direct replies.</param>
     public void Publish(in Command command, string? replyAddress)
     {
-        var (host, server) = (_channel.Host, _channel.Server);
+        var host = _channel.Host;
+        var server = _channel.Server;
         if (!command.Method.SequenceEqual(_last.Encoded) && Read(command.Method) is BasicPublish read)
             _last = (command.Method.ToArray(), read, read.Exchange == _last.Method.Exchange ? _last.Name : host.NameOf(read.Exchange));
         var publish = _last.Method;
@@ -88,7 +91,8 @@ internal sealed class Publishing : IDisposable
         var bytes = _publisher.PendingBytes + (_pending * OverheadBytes);
         _channel.Out.AddBacklog(bytes - _reportedBytes);
         if (_uncounted > 0) _channel.Server.Counts.Add(Counted.Published, _uncounted);
-        (_reportedBytes, _uncounted) = (bytes, 0);
+        _reportedBytes = bytes;
+        _uncounted = 0;
     }
 
     public void Dispose()
@@ -117,7 +121,7 @@ internal sealed class Publishing : IDisposable
         if (publish.Mandatory)
             _channel.Out.Send(
                 new BasicReturn((ushort)ReplyCode.NoRoute, "NO_ROUTE", publish.Exchange, publish.Key), properties, record.View.Value);
-        Published(tag, Verdict.Ok);
+        Published(tag, ApiResult.Ok);
     }
 
     private void SetBlocked(bool isBlocked)
@@ -126,16 +130,16 @@ internal sealed class Publishing : IDisposable
         _isBlocked = isBlocked;
     }
 
-    private void Published(long tag, Verdict verdict)
+    private void Published(long tag, ApiResult result)
     {
         _pending--;
-        _confirms?.End(tag, verdict.IsOk);
-        if (verdict.IsOk) return;
+        _confirms?.End(tag, result.IsOk);
+        if (result.IsOk) return;
         _channel.Server.Counts.Add(Counted.Refused);
         if (_channel.Transaction is { } transaction)
-            transaction.Failure ??= ReplyCode.PreconditionFailed.Because($"partial tx completion: {verdict.Message}");
+            transaction.Failure ??= ReplyCode.PreconditionFailed.Because($"partial tx completion: {result.Message}");
         // Without confirms, only the channel's end can tell the client. A full queue drops the message in silence, as in RabbitMQ.
-        else if (_confirms is null && verdict.Error != ErrorCode.PolicyViolation)
-            _channel.Fail(ReplyCode.PreconditionFailed.Because(verdict.Message ?? $"{verdict.Error}"), BasicPublish.Number);
+        else if (_confirms is null && result.Error != ErrorCode.PolicyViolation)
+            _channel.Fail(ReplyCode.PreconditionFailed.Because(result.Message ?? $"{result.Error}"), BasicPublish.Number);
     }
 }

@@ -25,7 +25,8 @@ internal sealed class AmqpLogins
     private readonly UserDirectory _users;
     private readonly TokenCheck? _tokens;
     private readonly string[] _loopbackUsers;
-    private readonly bool _isMeantOpen, _isGuarded;
+    private readonly bool _isMeantOpen;
+    private readonly bool _isGuarded;
 
     public AmqpLogins(BrokerParts parts, string listener)
     {

@@ -75,10 +75,13 @@ internal sealed class ChannelInbox(int maxMessageBytes) : IDisposable
     private void AddHeader(ReadOnlySpan<byte> payload)
     {
         var wire = new WireReader(payload);
-        var (classId, _, size) = (wire.UInt16(), wire.UInt16(), (ulong)wire.Int64());
+        var classId = wire.UInt16();
+        _ = wire.UInt16();
+        var size = (ulong)wire.Int64();
         if (classId != Frame.BasicClass)
             throw ReplyCode.UnexpectedFrame.Because($"expected content header for class 60, got one for class {classId} instead");
-        (_missingBytes, _isTooLarge) = (size, size > (ulong)maxMessageBytes);
+        _missingBytes = size;
+        _isTooLarge = size > (ulong)maxMessageBytes;
         _bytes.LongString(payload[Frame.PropertiesAt..]);
         _bytes.Int64((long)size);
         _bytes.Int32(_isTooLarge ? 0 : (int)size);

@@ -41,12 +41,19 @@ internal sealed class ConnectionActor : UntypedActor, IConnectionEffects
     private Session? _session;
     private TimeSpan? _expiresAt; // The end of the user's authentication, or null if it has no end.
     private TimeSpan? _deadline; // The deadline is set when the connection begins to end.
-    private long _ticks, _unsentOwnBytes;
-    private bool _isOpened, _isBlocked, _cannotWrite, _hasFreedQueues, _deletesQueues, _hasFinished;
+    private long _ticks;
+    private long _unsentOwnBytes;
+    private bool _isOpened;
+    private bool _isBlocked;
+    private bool _cannotWrite;
+    private bool _hasFreedQueues;
+    private bool _deletesQueues;
+    private bool _hasFinished;
 
     public ConnectionActor(AmqpServer server, ListenerActor.Serve serve)
     {
-        (_server, (_socket, _client, _done)) = (server, serve);
+        _server = server;
+        (_socket, _client, _done) = serve;
         _self = Self;
         _memory = new(server.Parts.Memory, _client.Host, ConnectionLimits.ConnectionBytes);
         _input = new(_memory);
@@ -196,7 +203,9 @@ internal sealed class ConnectionActor : UntypedActor, IConnectionEffects
                 CheckTimes(Now);
                 break;
             case Opened(var certified):
-                (_isOpened, _certified, _machine.HasCertificate) = (true, certified, certified is not null);
+                _isOpened = true;
+                _certified = certified;
+                _machine.HasCertificate = certified is not null;
                 break;
             case User user when _machine.Phase == Phase.Login:
                 Authenticated(user);
@@ -219,7 +228,8 @@ internal sealed class ConnectionActor : UntypedActor, IConnectionEffects
                 _machine.Fail(ReplyCode.ConnectionForced.Because(why));
                 break;
             case Finished:
-                (_hasFinished, _deadline) = (true, Now + Liveness.CloseLimit);
+                _hasFinished = true;
+                _deadline = Now + Liveness.CloseLimit;
                 _machine.Finished();
                 break;
         }
@@ -303,7 +313,8 @@ internal sealed class ConnectionActor : UntypedActor, IConnectionEffects
 
     private void CheckTimes(TimeSpan now)
     {
-        var (phase, heartbeat) = (_machine.Phase, _machine.Agreed.Heartbeat);
+        var phase = _machine.Phase;
+        var heartbeat = _machine.Agreed.Heartbeat;
         if (phase > Phase.Closing) return;
         if (_liveness.Problem(phase, heartbeat, now) is { } problem) Drop(problem);
         else if (_cannotWrite && _liveness.IsBlocked(now)) Drop(null);

@@ -11,7 +11,9 @@ internal sealed partial class ConnectionLog(ILogger log, TimeProvider time)
 {
     private const int MaxLength = 300;
 
-    private readonly RepeatedEvent _closed = new(time, lines: 5), _refused = new(time, lines: 5), _failed = new(time);
+    private readonly RepeatedEvent _closed = new(time, lines: 5);
+    private readonly RepeatedEvent _refused = new(time, lines: 5);
+    private readonly RepeatedEvent _failed = new(time);
 
     public void Closed(ClientConnection client, string why)
     {

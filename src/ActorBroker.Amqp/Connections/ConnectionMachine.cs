@@ -63,7 +63,9 @@ internal interface IConnectionEffects
     void Pass(ushort channel, Commands commands);
 }
 
-/// <summary>The rules of a connection: its handshake, the life of its channels, and its end. No socket, clock or actor is here.</summary>
+/// <summary>
+/// The state machine for a connection: handshake, channel lifecycle and shutdown. It has no socket, clock or actor dependencies.
+/// </summary>
 internal sealed class ConnectionMachine(ConnectionLimits limits, ClientMemory memory, IConnectionEffects effects)
 {
     private const int ConnectionClass = 10;
@@ -107,7 +109,8 @@ internal sealed class ConnectionMachine(ConnectionLimits limits, ClientMemory me
         }
         catch (Exception e) when (AmqpException.Of(e) is { } error)
         {
-            (error.Cause, used) = (error.Cause == 0 ? frame.MethodId : error.Cause, bytes.Length);
+            error.Cause = error.Cause == 0 ? frame.MethodId : error.Cause;
+            used = bytes.Length;
             Fail(error);
         }
 
@@ -212,11 +215,13 @@ internal sealed class ConnectionMachine(ConnectionLimits limits, ClientMemory me
         switch (Phase, method)
         {
             case (Phase.StartOk, ConnectionStartOk login):
-                (Agreed, Phase) = (Agreed.With(login), Phase.Login);
+                Agreed = Agreed.With(login);
+                Phase = Phase.Login;
                 effects.LogIn(login);
                 break;
             case (Phase.TuneOk, ConnectionTuneOk tune):
-                (Agreed, Phase) = (Agreed.With(tune), Phase.Open);
+                Agreed = Agreed.With(tune);
+                Phase = Phase.Open;
                 break;
             case (Phase.Open, ConnectionOpen open):
                 Agreed = Agreed.With(open, limits.Hosts);

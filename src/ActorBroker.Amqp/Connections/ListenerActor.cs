@@ -10,7 +10,8 @@ namespace ActorBroker.Amqp.Connections;
 /// exclusive queues that ended connections have left.</summary>
 internal sealed class ListenerActor(AmqpServer server) : UntypedActor
 {
-    private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(500), SweepPeriod = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan SweepPeriod = TimeSpan.FromSeconds(5);
 
     /// <summary>A stopping broker waits this long until the received messages are stored.</summary>
     private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(3);
@@ -24,7 +25,8 @@ internal sealed class ListenerActor(AmqpServer server) : UntypedActor
     private readonly SortedDictionary<string, IActorRef> _connections = new(StringComparer.Ordinal);
     private ITimer? _timer;
     private Task _sweep = Task.CompletedTask;
-    private TimeSpan _sweptAt, _leasedAt = server.Time.MonotonicNow();
+    private TimeSpan _sweptAt;
+    private TimeSpan _leasedAt = server.Time.MonotonicNow();
     private TimeSpan? _stopAt;
     private long _count;
     private int _lostQueues;

@@ -31,9 +31,17 @@ internal sealed class Liveness(TimeSpan start, TimeSpan loginLimit, TimeSpan sta
 
     private TimeSpan WriteChangedAt { get; set; } = start;
 
-    public void Reads(bool isReading, TimeSpan now) => (IsReading, ReadChangedAt) = (isReading, now);
+    public void Reads(bool isReading, TimeSpan now)
+    {
+        IsReading = isReading;
+        ReadChangedAt = now;
+    }
 
-    public void Writes(bool isWriting, TimeSpan now) => (IsWriting, WriteChangedAt) = (isWriting, now);
+    public void Writes(bool isWriting, TimeSpan now)
+    {
+        IsWriting = isWriting;
+        WriteChangedAt = now;
+    }
 
     public bool IsBlocked(TimeSpan now) => !IsReading && now - ReadChangedAt >= BlockedAfter;
 

@@ -11,7 +11,8 @@ internal sealed class Outbox<TReceipt>
     private readonly Queue<WireWriter> _chunks = new();
     private readonly Queue<(long End, TReceipt Receipt)> _receipts = new();
     private WireWriter? _open;
-    private long _added, _sent;
+    private long _added;
+    private long _sent;
 
     public long Bytes => _added - _sent;
 

@@ -117,7 +117,7 @@ internal sealed class AmqpManagement(AmqpServer server) : IQueueFrontEnd
         var move = new QueueMove(target.Name, request.MaxMessages);
         var result = await Queues.ScanAsync(queue, move, ScanTimeout).ConfigureAwait(false);
         if (context.Quotas is { } quotas) context.ThrottleFor(quotas.Produced(result.PublishedBytes));
-        var response = !result.Verdict.IsOk ? TakeMessagesResponse.Failed(result.Verdict.Error, result.Verdict.Message)
+        var response = !result.Result.IsOk ? TakeMessagesResponse.Failed(result.Result.Error, result.Result.Message)
             : move.Failure is null ? new(ErrorCode.None, null, move.Ready ?? 0, move.Moved, [])
             : new TakeMessagesResponse(
                 ErrorCode.PolicyViolation, $"{host.Describe(resource)} did not accept a message: {move.Failure}", move.Ready ?? 0,
@@ -137,11 +137,11 @@ internal sealed class AmqpManagement(AmqpServer server) : IQueueFrontEnd
             TakeMode.Reject => Settlement.Reject,
             _ => throw ReplyCode.NotImplemented.Because($"unknown mode {request.Mode}"),
         });
-        var verdict = (await Queues.ScanAsync(queue, peek, ScanTimeout).ConfigureAwait(false)).Verdict;
+        var result = (await Queues.ScanAsync(queue, peek, ScanTimeout).ConfigureAwait(false)).Result;
         if (request.Mode is not TakeMode.Peek)
             AuditLog.Changed(
-                context, $"removal of {peek.Messages.Count} messages from {host.Describe(Resource.Queue(queue.Label))}", verdict.Error);
-        if (!verdict.IsOk) return TakeMessagesResponse.Failed(verdict.Error, verdict.Message);
+                context, $"removal of {peek.Messages.Count} messages from {host.Describe(Resource.Queue(queue.Label))}", result.Error);
+        if (!result.IsOk) return TakeMessagesResponse.Failed(result.Error, result.Message);
         if (context.Quotas is { } quotas) context.ThrottleFor(quotas.Fetched(peek.Messages.Sum(each => (long)each.Record.MaxBytes)));
         return new(ErrorCode.None, null, peek.Ready ?? 0, Moved: 0, Describe(peek, queue, Math.Max(request.MaxBodyBytes, 0)));
     }

@@ -38,7 +38,7 @@ internal static class JsonFields
         {
             if ((flags & property.Flag()) == 0) continue;
             json.WritePropertyName(PropertyNames[(int)property]);
-            var type = property.Letter();
+            var type = property.TypeTag();
             if (property == Property.Headers) WriteJson(json, new('F', wire.LongBytes()));
             else WriteJson(json, new(type, type == 'S' ? wire.ShortBytes() : wire.Take(Field.SizeOf(type))));
         }
@@ -81,8 +81,8 @@ internal static class JsonFields
         foreach (var (property, value) in given)
         {
             if (property == Property.Headers) WriteTable(wire, value);
-            else if (property.Letter() == 'B') wire.UInt8(value.GetByte());
-            else if (property.Letter() == 'T') wire.Int64(value.GetInt64());
+            else if (property.TypeTag() == 'B') wire.UInt8(value.GetByte());
+            else if (property.TypeTag() == 'T') wire.Int64(value.GetInt64());
             else wire.ShortString(CheckShort(value.GetString()!, PropertyNames[(int)property]));
         }
     }

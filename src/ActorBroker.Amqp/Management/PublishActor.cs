@@ -13,14 +13,14 @@ internal sealed class PublishActor : UntypedActor
     private readonly Func<QueuePublisher, bool> _publish;
     private readonly Promise<PublishMessageResponse> _response;
     private readonly QueuePublisher _publisher;
-    private readonly Alarm _deadline;
+    private readonly ActorTimer _deadline;
 
     /// <param name="publish">Passes the message to the publisher, and returns false if it has no target.</param>
     public PublishActor(LocalQueues queues, Func<QueuePublisher, bool> publish, Promise<PublishMessageResponse> response)
     {
         _publish = publish;
         _response = response;
-        _publisher = new(queues, Self, (_, verdict) => Finish(verdict, isRouted: true));
+        _publisher = new(queues, Self, (_, result) => Finish(result, isRouted: true));
         _deadline = new(queues.Parts.Environment.ClientTime, Self);
     }
 
@@ -28,7 +28,7 @@ internal sealed class PublishActor : UntypedActor
     {
         _deadline.RingWithin(AmqpManagement.Timeout);
         if (_publish(_publisher)) _publisher.Flush();
-        else Finish(Verdict.Ok, isRouted: false);
+        else Finish(ApiResult.Ok, isRouted: false);
     }
 
     /// <summary>A restart would publish the message again, so a failure only ends the request.</summary>
@@ -47,12 +47,12 @@ internal sealed class PublishActor : UntypedActor
         if (message is not ISignal signal) return;
         _publisher.Receive(signal);
         _publisher.Flush();
-        if (_deadline.Rings(signal)) Context.Stop(Self);
+        if (_deadline.Fires(signal)) Context.Stop(Self);
     }
 
-    private void Finish(Verdict verdict, bool isRouted)
+    private void Finish(ApiResult result, bool isRouted)
     {
-        _response.Set(new(verdict.Error, verdict.Message, isRouted));
+        _response.Set(new(result.Error, result.Message, isRouted));
         Context.Stop(Self);
     }
 }

@@ -24,7 +24,7 @@ internal sealed class TopologyActor : UntypedActor, IQueueEvents
     private readonly Func<Step>[] _changes;
     private readonly Promise<Result[]> _response;
     private readonly QueueClient _client;
-    private readonly Alarm _deadline;
+    private readonly ActorTimer _deadline;
 
     /// <summary>The result of each change, or null while it runs.</summary>
     private readonly Result?[] _results;
@@ -84,7 +84,7 @@ internal sealed class TopologyActor : UntypedActor, IQueueEvents
             Run(change, next);
         }
 
-        if (_deadline.Rings(message)) Context.Stop(Self);
+        if (_deadline.Fires(message)) Context.Stop(Self);
         else StopIfDone();
     }
 
@@ -114,7 +114,7 @@ internal sealed class TopologyActor : UntypedActor, IQueueEvents
                 case Step.Change step:
                     _unaudited[change] = step.What;
                     _queues.ChangeAsync(step.Command, source: _context.AsCommandSource())
-                        .PipeTo(self, success: verdict => new Continue(change, verdict.Error, () => step.After(verdict)));
+                        .PipeTo(self, success: result => new Continue(change, result.Error, () => step.After(result)));
                     break;
             }
         }
@@ -123,7 +123,7 @@ internal sealed class TopologyActor : UntypedActor, IQueueEvents
             _results[change] = new(error.KafkaCode(), error.Message, _modified.Contains(change), 0);
         }
 
-        static ErrorCode ErrorOf(QueueAnswer answer) => answer.Error switch
+        static ErrorCode ErrorOf(QueueResponse answer) => answer.Error switch
         {
             QueueError.None => ErrorCode.None,
             QueueError.NotFound => ErrorCode.ResourceNotFound,

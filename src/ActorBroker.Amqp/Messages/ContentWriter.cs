@@ -40,8 +40,8 @@ internal sealed class ContentWriter(int frameMax) : IDisposable
             if ((flags & property.Flag()) == 0) continue;
             var text = record.HeaderBytes[_found[(int)property]];
             if (property == Property.Headers) WriteTable(record, text, added, frameMax - otherBytes);
-            else if (property.Letter() == 'S') _properties.ShortBytes(text);
-            else _properties.Raw(FieldText.Parse(property.Letter(), text, buffer).Value);
+            else if (property.TypeTag() == 'S') _properties.ShortBytes(text);
+            else _properties.Raw(FieldText.Parse(property.TypeTag(), text, buffer).Value);
         }
 
         return _properties.WrittenSpan;
@@ -58,8 +58,8 @@ internal sealed class ContentWriter(int frameMax) : IDisposable
     private static int? SizeOf(Property property, ReadOnlySpan<byte> text)
     {
         if (property == Property.Headers) return 0;
-        if (property.Letter() == 'S') return text.Length <= byte.MaxValue ? 1 + text.Length : null;
-        var number = FieldText.Parse(property.Letter(), text, stackalloc byte[FieldText.BufferBytes]);
+        if (property.TypeTag() == 'S') return text.Length <= byte.MaxValue ? 1 + text.Length : null;
+        var number = FieldText.Parse(property.TypeTag(), text, stackalloc byte[FieldText.BufferBytes]);
         return number.Type == 'S' ? null : number.Value.Length;
     }
 
@@ -76,7 +76,8 @@ internal sealed class ContentWriter(int frameMax) : IDisposable
         otherBytes = Frame.OverheadBytes + Frame.PropertiesAt + sizeof(ushort) + sizeof(int);
         ReadOnlySpan<byte> exchange = default;
         var isDeadLetter = false;
-        var (flags, hasTable) = (0, false);
+        var flags = 0;
+        var hasTable = false;
         _found[(int)Property.Headers] = default;
         foreach (var header in record.Headers)
         {
@@ -86,11 +87,13 @@ internal sealed class ContentWriter(int frameMax) : IDisposable
             else if (PropertyOf(header.Key) is { } property && (flags & property.Flag()) == 0 && SizeOf(property, header.Value) is { } size)
             {
                 _found[(int)property] = record.HeaderBytes.Overlaps(header.Value, out var at) ? at..(at + header.Value.Length) : default;
-                (flags, otherBytes) = (flags | property.Flag(), otherBytes + size);
+                flags = flags | property.Flag();
+                otherBytes = otherBytes + size;
             }
         }
 
-        (Exchange, Key) = (TextOf(exchange, Exchange), TextOf(ExchangeRouter.KeyOf(record), Key));
+        Exchange = TextOf(exchange, Exchange);
+        Key = TextOf(ExchangeRouter.KeyOf(record), Key);
         var added = isDeadLetter ? HistoryHeaders.Of(record, returns) : returns > 0 ? HistoryHeaders.Of(returns) : default;
         return (hasTable || !added.Bytes.IsEmpty ? flags | Property.Headers.Flag() : flags, added);
     }
@@ -112,7 +115,8 @@ internal sealed class ContentWriter(int frameMax) : IDisposable
     private int WriteEntries(in RecordView record, ReadOnlySpan<byte> types, FieldTable added, int end)
     {
         Span<byte> buffer = stackalloc byte[FieldText.BufferBytes];
-        var (omitted, index) = (0, -1);
+        var omitted = 0;
+        var index = -1;
         for (var wire = new WireReader(added.Bytes); wire.Remaining > 0;)
             if (!TryWrite(wire.ShortBytes(), Field.Read(ref wire), end)) omitted++;
         foreach (var header in record.Headers)

@@ -33,7 +33,7 @@ internal static class HeaderNames
     public static int Flag(this Property property) => 0x8000 >> (int)property;
 
     /// <summary>Returns the letter of a number's type, or <c>S</c> for a short string.</summary>
-    public static char Letter(this Property property) => property switch
+    public static char TypeTag(this Property property) => property switch
     {
         Property.DeliveryMode or Property.Priority => 'B',
         Property.Timestamp => 'T',

@@ -55,7 +55,8 @@ internal static class HistoryHeaders
     /// <param name="message">The description of a failure outside of a queue.</param>
     private static FieldTable Of(List<Death> deaths, string? message, int returns)
     {
-        var (first, last) = (deaths.Find(death => death.IsFirst) ?? deaths[^1], deaths[0]);
+        var first = deaths.Find(death => death.IsFirst) ?? deaths[^1];
+        var last = deaths[0];
         return FieldTable.Of(
             (DeathHeader, deaths.ConvertAll(death => (object)TableOf(death, message)).ToArray()), CountOf(returns),
             ("x-first-death-exchange", first.Exchange), ("x-first-death-queue", first.Queue), ("x-first-death-reason", ReasonOf(first)),

@@ -23,7 +23,8 @@ internal sealed class RecordMaker(string user, string virtualHost = QueueNames.D
     private const int MaxKeys = 1024;
 
     private readonly byte[] _user = Encoding.UTF8.GetBytes(user);
-    private readonly WireWriter _headers = new(256), _types = new(16);
+    private readonly WireWriter _headers = new(256);
+    private readonly WireWriter _types = new(16);
     private readonly List<string> _keys = [];
     private int _count;
 
@@ -46,7 +47,8 @@ internal sealed class RecordMaker(string user, string virtualHost = QueueNames.D
         for (var property = Property.ContentType; property <= Property.ClusterId; property++)
         {
             if ((flags & property.Flag()) == 0) continue;
-            var (name, type) = (HeaderNames.Properties[(int)property], property.Letter());
+            var name = HeaderNames.Properties[(int)property];
+            var type = property.TypeTag();
             if (property == Property.Headers) AddTable(FieldTable.Checked(wire.LongBytes()), buffer);
             else if (type == 'S') Add(name, Checked(property, wire.ShortBytes(), replyAddress));
             else Add(name, FieldText.Of(new(type, wire.Take(Field.SizeOf(type))), buffer));

@@ -30,7 +30,8 @@ internal sealed class Bindings(VirtualHost host, string user)
     public Step Decide(
         bool binds, string sourceLabel, Resource target, string key, FieldTable arguments, Method answer, string? fingerprint = null)
     {
-        var (from, done) = (NotDefault(sourceLabel), new Step.Answer(answer));
+        var from = NotDefault(sourceLabel);
+        var done = new Step.Answer(answer);
         host.Check(Right.WriteTopic, target);
         host.Check(Right.ReadTopic, from);
         if (host.FindExchange(sourceLabel) is not { } source) return binds ? throw host.NotFound(from) : done;

@@ -10,8 +10,10 @@ using static ActorBroker.Amqp.Wire.Method;
 
 namespace ActorBroker.Amqp.Topology;
 
-/// <summary>Decides about the methods for queues and exchanges, from the metadata. Frameworks repeat their declarations at each start,
-/// so a declaration of what exists needs no controller.</summary>
+/// <summary>
+/// Validates queue and exchange methods against the metadata. Frameworks redeclare their topology on every startup, so declaring something
+/// that already exists does not involve the controller.
+/// </summary>
 /// <param name="self">This broker, which has the temporary queues of its clients.</param>
 /// <param name="user">The user for whose limits new queues and exchanges count.</param>
 internal sealed class Declarations(VirtualHost host, BrokerId self, string user, Func<UInt128> newId)
@@ -127,14 +129,15 @@ internal sealed class Declarations(VirtualHost host, BrokerId self, string user,
         queue, QueueOperation.Purge, $"purge of {host.Describe(Resource.Queue(queue.Label))}",
         answer => new Step.Answer(new QueuePurgeOk(MessagesOf(queue, answer))));
 
-    private int MessagesOf(QueueImage queue, QueueAnswer answer) =>
+    private int MessagesOf(QueueImage queue, QueueResponse answer) =>
         host.ErrorOf(queue, answer) is { } error ? throw error : int.CreateSaturating(answer.Messages);
 
     private Step Declare(ExchangeDeclare declare)
     {
         var arguments = new Arguments(declare.Arguments, host.Describe(Resource.Exchange(declare.Exchange)));
         var wanted = declare.Passive ? null : ExchangeOf(declare, arguments);
-        var (resource, current) = (Bindings.NotDefault(declare.Exchange), host.FindExchange(declare.Exchange));
+        var resource = Bindings.NotDefault(declare.Exchange);
+        var current = host.FindExchange(declare.Exchange);
         host.CheckDeclare(resource, isNew: wanted is not null && current is null);
         if (current is not null) return Compare(current);
         if (wanted is null) throw host.NotFound(resource);
@@ -177,7 +180,8 @@ internal sealed class Declarations(VirtualHost host, BrokerId self, string user,
 
     private Step Delete(ExchangeDelete delete)
     {
-        var (resource, done) = (Bindings.NotDefault(delete.Exchange), new Step.Answer(new ExchangeDeleteOk()));
+        var resource = Bindings.NotDefault(delete.Exchange);
+        var done = new Step.Answer(new ExchangeDeleteOk());
         if (IsReserved(delete.Exchange)) throw ReplyCode.AccessRefused.Because($"deletion of system {host.Describe(resource)} not allowed");
         host.Check(Right.DeleteTopic, resource);
         if (host.FindExchange(delete.Exchange) is not { } exchange) return done;

@@ -8,7 +8,7 @@ internal static class HostAccess
 {
     private static readonly Right[] Rights = [Right.DescribeTopic, Right.CreateTopic, Right.ReadTopic, Right.WriteTopic, Right.DeleteTopic];
 
-    public static bool Allows(ClientRights rights, string host)
+    public static bool Allows(ClientPermissions rights, string host)
     {
         var prefix = QueueNames.PrefixOf(host);
         return Array.Exists(Rights, right => rights.HasWithin(right, prefix, name => QueueNames.IsWithin(prefix, name)));

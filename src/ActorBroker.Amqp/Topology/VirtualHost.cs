@@ -18,7 +18,7 @@ internal readonly record struct Resource(TargetKind Kind, string Label)
 /// <summary>The queues and exchanges as one channel sees them: by their labels, and within the rights of its client.</summary>
 /// <param name="owner">Identifies the channel's connection.</param>
 /// <param name="rights">The client's rights, or null if clients may do everything.</param>
-internal sealed class VirtualHost(string name, string owner, string user, ClientRights? rights, Func<MetadataImage> image)
+internal sealed class VirtualHost(string name, string owner, string user, ClientPermissions? rights, Func<MetadataImage> image)
 {
     /// <summary>The exchanges that every virtual host has, apart from the default exchange.</summary>
     public static readonly IReadOnlyDictionary<string, ExchangeType> StandardExchanges = new Dictionary<string, ExchangeType>
@@ -99,13 +99,13 @@ internal sealed class VirtualHost(string name, string owner, string user, Client
             Check(isNew ? Right.CreateTopic : Right.DescribeTopic, resource);
     }
 
-    /// <inheritdoc cref="ClientRights.MayAdopt"/>
+    /// <inheritdoc cref="ClientPermissions.MayAdopt"/>
     public bool MayAdopt(Resource resource) => rights?.MayAdopt(NameOf(resource.Label)) ?? true;
 
     public AmqpException? ReadRefusal(string label) => Refusal(Right.ReadTopic, Resource.Queue(label), NameOf(label))
         ?? Refusal(Right.ReadGroup, Resource.Queue(label), QueueImage.GroupPrefix + NameOf(label));
 
-    public AmqpException? ErrorOf(QueueImage queue, QueueAnswer answer) => (answer.Error, Resource.Queue(queue.Label)) switch
+    public AmqpException? ErrorOf(QueueImage queue, QueueResponse answer) => (answer.Error, Resource.Queue(queue.Label)) switch
     {
         (QueueError.None, _) => null,
         (QueueError.NotFound, var resource) => NotFound(resource),

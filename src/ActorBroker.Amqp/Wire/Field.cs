@@ -68,7 +68,12 @@ internal readonly ref struct Field(char type, ReadOnlySpan<byte> value)
             if (at >= rest.Length) return false;
             var inner = (char)rest[at++];
             var size = SizeOf(inner);
-            if (size == Variable && BinaryPrimitives.TryReadInt32BigEndian(rest[at..], out var given)) (size, at) = (given, at + 4);
+            if (size == Variable && BinaryPrimitives.TryReadInt32BigEndian(rest[at..], out var given))
+            {
+                size = given;
+                at = at + 4;
+            }
+
             if (size < 0 || size > rest.Length - at || !new Field(inner, rest.Slice(at, size)).IsValid(depth - 1)) return false;
             rest = rest[(at + size)..];
         }

@@ -42,7 +42,9 @@ internal readonly ref struct Frame(FrameType type, ushort channel, ReadOnlySpan<
         frame = default;
         if (bytes.Length < OverheadBytes - 1) return false;
         var wire = new WireReader(bytes);
-        var (type, channel, size) = ((FrameType)wire.UInt8(), wire.UInt16(), (uint)wire.Int32());
+        var type = (FrameType)wire.UInt8();
+        var channel = wire.UInt16();
+        var size = (uint)wire.Int32();
         if (type is not (FrameType.Method or FrameType.Header or FrameType.Body or FrameType.Heartbeat))
             throw new WireException($"type {type}: unknown_frame");
         if (size > maxBytes) throw new WireException($"type {(byte)type}: {{frame_too_large,{size},{maxBytes - OverheadBytes}}}");

@@ -240,7 +240,8 @@ internal sealed class Forwarder(
             var found = metadata.Topic(_topic);
             if (found is { ErrorCode: ErrorCode.None } && (queue.TargetPartition ?? 0) < found.Partitions.Length)
             {
-                (_metadata, _refreshedAt) = (found, time.GetTimestamp());
+                _metadata = found;
+                _refreshedAt = time.GetTimestamp();
                 break;
             }
             var error = found is null or { ErrorCode: ErrorCode.None } ? ErrorCode.UnknownTopicOrPartition : found.ErrorCode;

@@ -84,7 +84,8 @@ internal sealed class LocalQueue : IDisposable
     public List<PendingBatch> TakePending()
     {
         var pending = _pending;
-        (_pending, PendingBytes) = ([], 0);
+        _pending = [];
+        PendingBytes = 0;
         return pending;
     }
 

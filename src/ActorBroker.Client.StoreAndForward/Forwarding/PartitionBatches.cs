@@ -69,7 +69,8 @@ internal sealed class PartitionBatches(int partition, ProducerIdentity identity,
         using (refused)
         {
             refused.Options = RecordBatchOptions.Default;
-            var (first, second) = (new RecordBatchBuilder(), new RecordBatchBuilder());
+            var first = new RecordBatchBuilder();
+            var second = new RecordBatchBuilder();
             using var records = RecordBatchReader.Open(refused.BuildInPlace().Span, int.MaxValue);
             foreach (var record in records) (record.OffsetDelta < refused.RecordCount / 2 ? first : second).Append(record);
             _batches.Push(second);
@@ -93,7 +94,11 @@ internal sealed class PartitionBatches(int partition, ProducerIdentity identity,
     }
 
     /// <summary>Sends the next batches with a new producer identity, because the broker no longer accepts the old identity.</summary>
-    public void ChangeProducer(ProducerIdentity identity) => (_identity, _sequence) = (identity, 0);
+    public void ChangeProducer(ProducerIdentity identity)
+    {
+        _identity = identity;
+        _sequence = 0;
+    }
 
     public void Dispose()
     {

@@ -1,7 +1,9 @@
 namespace ActorBroker.Client.Admin;
 
-/// <summary>How far a consumer is behind, in one partition or in several. Commands, metrics, the dashboard and alarms all use this type.
-/// What is not known exactly is a range, so that unknown never turns into zero.</summary>
+/// <summary>
+/// How far a consumer is behind, in one partition or in several. Commands, metrics, the dashboard and alerts all use this type. Uncertain
+/// values are represented as ranges, so an unknown lag is never reported as zero.
+/// </summary>
 /// <param name="AtLeast">The records that the consumer has certainly not finished. As in Kafka, this counts offsets, so it includes
 /// transaction markers and deleted records.</param>
 /// <param name="AtMost">The upper bound, or null if there is none, because a log end or a position could not be read.</param>

@@ -319,7 +319,8 @@ internal sealed class BrokerConnection : IAsyncDisposable
                     }
                 }
                 buffer.AsSpan(start, end - start).CopyTo(buffer);
-                (start, end) = (0, end - start);
+                end -= start;
+                start = 0;
                 end += await ReadAsync(buffer.AsMemory(end));
             }
         }

@@ -16,7 +16,8 @@ internal static class Retry
     public static async Task<T> RunAsync<T>(
         ClientOptions options, Func<CancellationToken, Task<T>> attempt, CancellationToken cancellation)
     {
-        var (started, closed) = (options.Time.GetTimestamp(), 0);
+        var started = options.Time.GetTimestamp();
+        var closed = 0;
         for (var backoff = options.RetryBackoff; ; backoff = NextBackoff(options, backoff))
         {
             try

@@ -118,8 +118,12 @@ internal sealed class AssignedPartition(TopicPartition id)
     public void Seek(Offset offset)
     {
         FetchFrom(offset);
-        (_position, _finished, Committed) = (offset, offset, Offset.None);
-        (Error, Tracker, WasOutOfRange) = (null, null, false);
+        _position = offset;
+        _finished = offset;
+        Committed = Offset.None;
+        Error = null;
+        Tracker = null;
+        WasOutOfRange = false;
         _unreadable = null;
         _isBackingOff = false;
     }
@@ -202,7 +206,8 @@ internal sealed class AssignedPartition(TopicPartition id)
     public void EndTracking()
     {
         if (Tracker is not { } tracker) return;
-        var (committable, committed) = (tracker.Committable, Committed);
+        var committable = tracker.Committable;
+        var committed = Committed;
         Seek(committable);
         Committed = committed;
     }
@@ -221,7 +226,12 @@ internal sealed class AssignedPartition(TopicPartition id)
     public TimeSpan StuckFor(bool hasRecords, TimeProvider time)
     {
         var progress = (Position, Committable, _steps);
-        if (!hasRecords || progress != _progress) (_progress, _progressAt) = (progress, time.GetTimestamp());
+        if (!hasRecords || progress != _progress)
+        {
+            _progress = progress;
+            _progressAt = time.GetTimestamp();
+        }
+
         return time.GetElapsedTime(_progressAt);
     }
 
@@ -293,7 +303,8 @@ internal sealed class AssignedPartition(TopicPartition id)
     {
         while (_fetched.TryDequeue(out var dropped)) dropped.IsStopped = true;
         _epochs.Clear();
-        (Next, WaitingBytes) = (offset, 0);
+        Next = offset;
+        WaitingBytes = 0;
     }
 
     private void StopReader()

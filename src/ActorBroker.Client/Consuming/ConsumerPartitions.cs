@@ -181,7 +181,8 @@ internal sealed class ConsumerPartitions(ConsumerOptions options)
         {
             var next = (_turn + 1) % Math.Max(1, _sorted.Length);
             EndRead();
-            (_turn, _askedAt) = (next, time.GetTimestamp());
+            _turn = next;
+            _askedAt = time.GetTimestamp();
         }
     }
 

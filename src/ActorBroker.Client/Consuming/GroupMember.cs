@@ -56,7 +56,8 @@ internal sealed class GroupMember(string groupId, string id, ConsumerOptions opt
             InstanceId = options.GroupInstanceId,
             TopicPartitions = _sendsAll || _sendsOwned ? ToTopics(Owned) : null,
         };
-        (_sendsOwned, MayBeInGroup) = (false, true);
+        _sendsOwned = false;
+        MayBeInGroup = true;
         return !_sendsAll ? request : request with
         {
             RebalanceTimeoutMs = (int)options.MaxPollInterval.TotalMilliseconds,
@@ -95,7 +96,9 @@ internal sealed class GroupMember(string groupId, string id, ConsumerOptions opt
     {
         Owned.Clear();
         _assigned.Clear();
-        (Epoch, _sendsAll, MayBeInGroup) = (0, true, false);
+        Epoch = 0;
+        _sendsAll = true;
+        MayBeInGroup = false;
     }
 
     /// <summary>The last request of the member. The partitions of a static member stay reserved until its session ends, so that its process

@@ -2,8 +2,10 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Client.Consuming;
 
-/// <summary>The records of one partition that an application has received and finishes in any order. The offset to commit is the lowest
-/// unfinished offset, so a crash repeats records but never loses any.</summary>
+/// <summary>
+/// Tracks the records of one partition that the application has received and may complete in any order. The offset to commit is the lowest
+/// incomplete offset, so a crash can cause redelivery but not data loss.
+/// </summary>
 /// <remarks>The class is not thread-safe. It needs 8 bytes for each record from the lowest unfinished record on, so the caller limits how
 /// many records it receives ahead. No call allocates, except when the number of these records reaches a new maximum.</remarks>
 /// <param name="start">The offset of the first record.</param>
@@ -54,7 +56,8 @@ internal sealed class OffsetTracker(Offset start)
 
     private int? Find(long offset)
     {
-        var (low, high) = (0, _count - 1);
+        var low = 0;
+        var high = _count - 1;
         while (low <= high)
         {
             var middle = (low + high) >>> 1;
@@ -72,6 +75,7 @@ internal sealed class OffsetTracker(Offset start)
         var ring = new long[2 * _ring.Length];
         _ring.AsSpan(_first).CopyTo(ring);
         _ring.AsSpan(0, _first).CopyTo(ring.AsSpan(_ring.Length - _first));
-        (_ring, _first) = (ring, 0);
+        _ring = ring;
+        _first = 0;
     }
 }

@@ -4,12 +4,14 @@ using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Client.Producing;
 
-/// <summary>The undelivered records of a producer, and the rules that decide which batches go into the next request to a broker, and when.
-/// The class has no clock, tasks or locks. Times are measured from an arbitrary start.</summary>
+/// <summary>
+/// Buffers a producer's undelivered records, and decides which batches go into the next request to each broker and when. It uses no clock,
+/// tasks or locks. Times are relative to an arbitrary origin.
+/// </summary>
 /// <remarks>
-/// A batch is sent when it is full. One that is not full is sent after <c>linger.ms</c>, but only if the broker has answered all requests
-/// or gets another one anyway: so a single record is sent at once, and with many records each request has all that arrived during the last
-/// one.
+/// A batch is sent when it is full. A partial batch is sent after <c>linger.ms</c>, but only if the broker has no requests in flight or is
+/// being sent one anyway. A lone record therefore goes out immediately, while under load each request carries everything that arrived
+/// during the previous one.
 /// <para>After each call the owner acts on <see cref="ToSend"/>, <see cref="Expired"/>, <see cref="NextTick"/>, <see cref="NeedsMetadata"/>
 /// and <see cref="NeedsIdentity"/>.</para>
 /// </remarks>
@@ -168,21 +170,21 @@ internal sealed class Accumulator(ProducerOptions options, Random random)
     }
 
     /// <param name="error">The broker's error, or null if there was no answer.</param>
-    public Verdict Refused(ProducerBatch batch, ErrorCode? error, bool isRetriable, TimeSpan now)
+    public BatchOutcome Refused(ProducerBatch batch, ErrorCode? error, bool isRetriable, TimeSpan now)
     {
         var mayRetry = (isRetriable || (PartitionQueue.IsOfSequence(error) && !Identity.IsTransactional))
             && batch.Attempts <= options.Retries && !IsExpired(batch, now);
-        var verdict = batch.Queue.Refused(batch, error, mayRetry);
-        if (verdict == Verdict.Repeat) batch.RetryAt = now + Backoff(batch.Attempts);
+        var result = batch.Queue.Refused(batch, error, mayRetry);
+        if (result == BatchOutcome.Repeat) batch.RetryAt = now + Backoff(batch.Attempts);
         else BufferedBytes -= batch.UncompressedBytes;
-        if (verdict == Verdict.Split)
+        if (result == BatchOutcome.Split)
         {
             var (first, second) = batch.Split();
             batch.Queue.Replace(batch, first, second);
             BufferedBytes += first.UncompressedBytes + second.UncompressedBytes;
         }
         Enlist(batch.Queue, now);
-        return verdict;
+        return result;
     }
 
     /// <summary>Removes all batches that are not in flight.</summary>

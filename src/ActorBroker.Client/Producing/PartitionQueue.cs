@@ -2,8 +2,10 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Client.Producing;
 
-/// <summary>The batches of one partition in order: the sent batches, the closed batches, and the open batch. Decides which batch may be
-/// sent next, and what happens to it after an answer. The class has no clock, tasks or locks.</summary>
+/// <summary>
+/// The batches of one partition in order: the sent batches, the closed batches, and the open batch. Decides which batch may be sent next,
+/// and what happens to it after a response. The class has no clock, tasks or locks.
+/// </summary>
 /// <remarks>
 /// An idempotent producer has up to five batches in flight. The broker accepts a batch only after the one before it, so after an error all
 /// later ones are refused as well, and are sent again in order.
@@ -82,7 +84,10 @@ internal sealed class PartitionQueue(TopicPartition partition, int maxInFlight)
     public void BeginTransaction(ProducerIdentity identity)
     {
         Invariant.Holds(IsEmpty);
-        (_identity, _nextSequence, _isConfirmed, _hasGap) = (identity, 0, false, false);
+        _identity = identity;
+        _nextSequence = 0;
+        _isConfirmed = false;
+        _hasGap = false;
     }
 
     /// <summary>Closes the open batch, so that it gets no more records.</summary>
@@ -132,7 +137,7 @@ internal sealed class PartitionQueue(TopicPartition partition, int maxInFlight)
     /// <summary>The leader has refused the batch, or there was no answer.</summary>
     /// <param name="error">The broker's error, or null if there was no answer.</param>
     /// <param name="mayRetry">The error can be retried, and there is time for it.</param>
-    public Verdict Refused(ProducerBatch batch, ErrorCode? error, bool mayRetry)
+    public BatchOutcome Refused(ProducerBatch batch, ErrorCode? error, bool mayRetry)
     {
         EndRequest(batch);
         _isConfirmed = false;
@@ -142,18 +147,18 @@ internal sealed class PartitionQueue(TopicPartition partition, int maxInFlight)
         batch.MayBeStored |= error is null or ErrorCode.RequestTimedOut or ErrorCode.NotEnoughReplicasAfterAppend
             or ErrorCode.NotLeaderOrFollower
             or ErrorCode.KafkaStorageError or ErrorCode.NotEnoughReplicas;
-        if (_sent[0] != batch) return Verdict.Repeat;
+        if (_sent[0] != batch) return BatchOutcome.Repeat;
         if (IsOfSequence(error) && mayRetry)
         {
             // The leader has neither this batch nor those after it.
             foreach (var sent in _sent) sent.MayBeStored = false;
             _hasGap = true;
-            return Verdict.Repeat;
+            return BatchOutcome.Repeat;
         }
-        if (error is ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge && batch.Records > 1) return Verdict.Split;
-        if (mayRetry) return Verdict.Repeat;
+        if (error is ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge && batch.Records > 1) return BatchOutcome.Split;
+        if (mayRetry) return BatchOutcome.Repeat;
         Drop(batch);
-        return Verdict.Failed;
+        return BatchOutcome.Failed;
     }
 
     /// <summary>The halves take the place of a batch that was too large.</summary>
@@ -222,7 +227,7 @@ internal sealed class PartitionQueue(TopicPartition partition, int maxInFlight)
 }
 
 /// <summary>What happens to a batch after an answer.</summary>
-internal enum Verdict
+internal enum BatchOutcome
 {
     /// <summary>The leader has stored the batch.</summary>
     Stored,

@@ -35,7 +35,12 @@ internal sealed class PreparedSends(KafkaClient client, RecordProducer producer,
     {
         var turn = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Task before;
-        lock (_lock) (before, _last[record.Topic]) = (_last.GetValueOrDefault(record.Topic, Task.CompletedTask), turn.Task);
+        lock (_lock)
+        {
+            before = _last.GetValueOrDefault(record.Topic, Task.CompletedTask);
+            _last[record.Topic] = turn.Task;
+        }
+
         ValueTask<Delivery> sending;
         try
         {

@@ -38,7 +38,8 @@ internal readonly record struct ProducerRecord(
     public static async Task<ProducerRecord> OfAsync<T>(
         Record<T> record, IAsyncSerializer<T> serializer, Activity? activity, CancellationToken cancellation)
     {
-        var (buffer, headers) = (new ArrayBufferWriter<byte>(), record.Headers.ToList());
+        var buffer = new ArrayBufferWriter<byte>();
+        var headers = record.Headers.ToList();
         if (record.Value is not null)
             await serializer.SerializeAsync(record.Value, buffer, record.Topic, headers, cancellation).ConfigureAwait(false);
         return Of(record, buffer, headers, activity);

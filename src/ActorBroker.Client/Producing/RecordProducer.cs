@@ -6,11 +6,11 @@ using Microsoft.Extensions.Logging;
 namespace ActorBroker.Client.Producing;
 
 /// <summary>
-/// Sends records to the leaders of their partitions. <see cref="Accumulator"/> has the rules; this class has the lock, the threads, the
-/// timer and the connections.
+/// Sends records to the leaders of their partitions. <see cref="Accumulator"/> makes the decisions; this class owns the lock, the threads,
+/// the timer and the connections.
 /// </summary>
 /// <remarks>
-/// A record needs no thread of its own: the caller adds it to a batch, and if the broker is idle, the caller also sends the batch.
+/// Sending involves no thread handoff: the caller adds the record to a batch, and if the broker is idle, the caller also sends the batch.
 /// Otherwise the thread that receives the broker's responses sends the next one.
 /// </remarks>
 internal sealed partial class RecordProducer : IAsyncDisposable
@@ -175,11 +175,11 @@ internal sealed partial class RecordProducer : IAsyncDisposable
     /// <param name="answers">One answer for each batch of the request.</param>
     public void Answered(ProduceCall call, ProduceResponse.Partition[] answers)
     {
-        var verdicts = new Verdict[call.Batches.Count];
+        var results = new BatchOutcome[call.Batches.Count];
         lock (_lock)
         {
             var now = Now;
-            for (var i = 0; i < verdicts.Length; i++)
+            for (var i = 0; i < results.Length; i++)
             {
                 var batch = call.Batches[i];
                 var answer = answers[i];
@@ -190,16 +190,16 @@ internal sealed partial class RecordProducer : IAsyncDisposable
                 }
                 batch.LastError = new KafkaException(
                     answer.ErrorCode, answer.ErrorMessage is { } message ? $"{batch.Partition}: {message}" : null);
-                verdicts[i] = _accumulator.Refused(batch, answer.ErrorCode, ErrorTexts.IsRetriable(answer.ErrorCode), now);
-                if (verdicts[i] == Verdict.Failed) _failing.Add(batch);
+                results[i] = _accumulator.Refused(batch, answer.ErrorCode, ErrorTexts.IsRetriable(answer.ErrorCode), now);
+                if (results[i] == BatchOutcome.Failed) _failing.Add(batch);
             }
             Ended(call);
         }
-        for (var i = 0; i < verdicts.Length; i++)
+        for (var i = 0; i < results.Length; i++)
         {
             var batch = call.Batches[i];
-            if (verdicts[i] == Verdict.Stored) Deliver(batch, answers[i].BaseOffset);
-            else Judge(batch, verdicts[i]);
+            if (results[i] == BatchOutcome.Stored) Deliver(batch, answers[i].BaseOffset);
+            else Judge(batch, results[i]);
         }
         Act(isCaller: false);
     }
@@ -207,20 +207,20 @@ internal sealed partial class RecordProducer : IAsyncDisposable
     /// <summary>A request has failed, and the broker may have processed it if it was sent.</summary>
     public void Unanswered(ProduceCall call, Exception error)
     {
-        var verdicts = new Verdict[call.Batches.Count];
+        var results = new BatchOutcome[call.Batches.Count];
         lock (_lock)
         {
             var now = Now;
-            for (var i = 0; i < verdicts.Length; i++)
+            for (var i = 0; i < results.Length; i++)
             {
                 call.Batches[i].LastError = error;
-                verdicts[i] = _accumulator.Refused(
+                results[i] = _accumulator.Refused(
                     call.Batches[i], call.Connection is null ? ErrorCode.NetworkException : null, Retry.IsRetriable(error), now);
-                if (verdicts[i] == Verdict.Failed) _failing.Add(call.Batches[i]);
+                if (results[i] == BatchOutcome.Failed) _failing.Add(call.Batches[i]);
             }
             Ended(call);
         }
-        for (var i = 0; i < verdicts.Length; i++) Judge(call.Batches[i], verdicts[i]);
+        for (var i = 0; i < results.Length; i++) Judge(call.Batches[i], results[i]);
         Act(isCaller: false);
     }
 
@@ -243,14 +243,14 @@ internal sealed partial class RecordProducer : IAsyncDisposable
         _metrics.BufferedBytes = _accumulator.BufferedBytes;
     }
 
-    private void Judge(ProducerBatch batch, Verdict verdict)
+    private void Judge(ProducerBatch batch, BatchOutcome result)
     {
-        switch (verdict)
+        switch (result)
         {
-            case Verdict.Repeat:
+            case BatchOutcome.Repeat:
                 Log.Repeated(_log, batch.Partition, batch.Records, batch.Attempts, batch.LastError!.Message);
                 break;
-            case Verdict.Split:
+            case BatchOutcome.Split:
                 Log.Split(_log, batch.Partition, batch.Records);
                 batch.Release();
                 break;

@@ -36,7 +36,8 @@ internal sealed class AcquiredRange(TopicIdPartition partition, Offset first, Of
         Action<CorruptRecordException> damaged)
     {
         var partition = new TopicIdPartition(topic, answer.PartitionIndex);
-        var (ranges, missing) = (new List<AcquiredRange>(), AcknowledgeType.Gap);
+        var ranges = new List<AcquiredRange>();
+        var missing = AcknowledgeType.Gap;
         using var records = new FetchedRecords(
             new(name, answer.PartitionIndex), Offset.Zero, Offset.None, answer.Records, aborted: null, maxDecompressedBytes);
         foreach (var acquired in answer.AcquiredRecords.OrderBy(acquired => acquired.FirstOffset.Value))
@@ -52,7 +53,8 @@ internal sealed class AcquiredRange(TopicIdPartition partition, Offset first, Of
                     {
                         var record = ConsumedRecord.Copy(records);
                         ranges.Add(new(partition, offset, offset) { Record = record, DeliveryCount = acquired.DeliveryCount });
-                        (next, roomBytes) = (offset + 1, roomBytes - SizeOf(record));
+                        next = offset + 1;
+                        roomBytes = roomBytes - SizeOf(record);
                     }
                     records.Accept(offset);
                 }

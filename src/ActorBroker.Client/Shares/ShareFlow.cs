@@ -9,8 +9,10 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Client.Shares;
 
-/// <summary>A member of a share group whose records are answered in any order, so that a slow record holds up no others. It fetches while
-/// fewer than a limit are open, and renews their locks. Any thread may read and answer.</summary>
+/// <summary>
+/// A share group member whose records can be acknowledged in any order, so a slow record does not block the others. It fetches while the
+/// number of outstanding records is below a limit, and renews their locks. Thread-safe.
+/// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "The token source has no timer or wait handle, and Close cancels it.")]
 internal sealed class ShareFlow
 {

@@ -27,7 +27,9 @@ internal sealed class ShareReader : IAsyncDisposable
     /// <exception cref="ClientConfigException">The options have no group.</exception>
     public ShareReader(KafkaClient client, ConsumerOptions options, IReadOnlyCollection<string> topics)
     {
-        (_client, _options, _topics) = (client, options, [.. topics]);
+        _client = client;
+        _options = options;
+        _topics = [.. topics];
         _log = client.Options.Logging.CreateLogger<ShareReader>();
         var group = options.GroupId ?? throw new ClientConfigException("A share consumer requires a group.id");
         _protocol = new(new(client, group), _topics, _changed.Set);
@@ -148,7 +150,8 @@ internal sealed class ShareReader : IAsyncDisposable
     {
         if (_refreshing is { IsCompleted: true } refreshed)
         {
-            (_refreshing, _isStale) = (null, false);
+            _refreshing = null;
+            _isStale = false;
             foreach (var session in _sessions.Values) session.HasFailed = false;
             await refreshed;
         }
@@ -186,7 +189,8 @@ internal sealed class ShareReader : IAsyncDisposable
         try
         {
             var response = await fetch;
-            (HasFetched, LockDuration) = (true, TimeSpan.FromMilliseconds(response.AcquisitionLockTimeoutMs));
+            HasFetched = true;
+            LockDuration = TimeSpan.FromMilliseconds(response.AcquisitionLockTimeoutMs);
             long roomBytes = _options.MaxDecompressedBytes;
             foreach (var topic in response.Responses)
                 foreach (var answer in topic.Partitions)

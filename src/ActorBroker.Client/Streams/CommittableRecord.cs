@@ -11,7 +11,12 @@ public sealed class CommittableRecord<T>
 {
     private readonly bool _isResult;
 
-    internal CommittableRecord(Record<T> record, Claim claim, bool isResult) => (Record, Claim, _isResult) = (record, claim, isResult);
+    internal CommittableRecord(Record<T> record, Claim claim, bool isResult)
+    {
+        Record = record;
+        Claim = claim;
+        _isResult = isResult;
+    }
 
     public Record<T> Record { get; }
 

@@ -91,7 +91,8 @@ internal sealed class OpenRecords(RecordConsumer consumer, TimeSpan maxProcessin
         lock (_lock)
         {
             if (claim.Holds) claim.Origin.Claims--;
-            (claim.Uses, claim.Expansions) = (claim.Uses + uses, claim.Expansions + expansions);
+            claim.Uses = claim.Uses + uses;
+            claim.Expansions = claim.Expansions + expansions;
             if (claim.Holds) claim.Origin.Claims++;
             Advance(claim.Origin.Partition);
         }
@@ -199,7 +200,8 @@ internal sealed class OpenRecords(RecordConsumer consumer, TimeSpan maxProcessin
         if (ExpectsResults) await WaitAsync(() => _hasSinkEnded || !Heads().Any()).ConfigureAwait(false);
         lock (_lock)
         {
-            (IsClosed, _hasLeftEarly) = (true, ExpectsResults && !_hasSinkEnded);
+            IsClosed = true;
+            _hasLeftEarly = ExpectsResults && !_hasSinkEnded;
             Abandon(_ => true);
         }
         await UntilAsync(() => _writing == 0, CancellationToken.None).ConfigureAwait(false); // The consumer limits this wait.

@@ -21,7 +21,8 @@ internal sealed class SourceLoop<T> : IAsyncDisposable
 
     private SourceLoop(RunningSources running, Func<CancellationToken, IAsyncEnumerable<T>> read)
     {
-        (_running, _records) = (running, read(_closing.Token).GetAsyncEnumerator(_closing.Token));
+        _running = running;
+        _records = read(_closing.Token).GetAsyncEnumerator(_closing.Token);
         if (!running.TryAdd(this)) _closed = Task.CompletedTask;
     }
 

@@ -105,7 +105,9 @@ public static class Topics
         await using var closing = consumer.ConfigureAwait(false);
         var records = consumer.Records;
         var open = new OpenRecords(records, consumer.Options.MaxPollInterval, consumer.Time);
-        (records.OnRevoking, records.OnLost, records.BeforeLeaving) = (open.ReleaseAsync, open.LoseAsync, open.CloseAsync);
+        records.OnRevoking = open.ReleaseAsync;
+        records.OnLost = open.LoseAsync;
+        records.BeforeLeaving = open.CloseAsync;
         using var checks = consumer.Time.CreateTimer(_ => open.Check(), null, CheckInterval, CheckInterval);
         consumer.Subscribe(topic);
         await foreach (var record in consumer.TrackAsync(cancellation).ConfigureAwait(false))

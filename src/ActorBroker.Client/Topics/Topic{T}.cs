@@ -36,7 +36,9 @@ public sealed class Topic<T> : UntypedActor
     /// <param name="producer">The producer that sends the values.</param>
     public Topic(string topic, Func<T, RecordKey?> key, Producer<T> producer)
     {
-        (_topic, _key, _producer) = (topic, key, producer);
+        _topic = topic;
+        _key = key;
+        _producer = producer;
         var log = Context.GetLogger();
         _failures = new(error => log.Error(error, "Failed to store a value or batch in topic '{0}'", topic));
     }

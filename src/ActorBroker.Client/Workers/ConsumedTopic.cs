@@ -14,7 +14,8 @@ internal sealed class ConsumedTopic : IWorkSource
     /// <param name="report">Called with each change of a partition.</param>
     public ConsumedTopic(ActorBrokerClient client, string topic, string group, WorkerOptions options, Action<PartitionChange> report)
     {
-        (_topic, _group) = (topic, group);
+        _topic = topic;
+        _group = group;
         _consumer = client.CreateConsumer<byte[]>(group, settings => settings with
         {
             AutoCommit = true,

@@ -244,7 +244,8 @@ internal sealed class KeyQueues(WorkerOptions options)
                 continue;
             }
             _workers++;
-            (queue.Worker, queue.Turn) = (WorkerState.Running, 0);
+            queue.Worker = WorkerState.Running;
+            queue.Turn = 0;
             Begin(queue, StepKind.Process);
         }
         while (_stopping < _withoutWorker.Count && _idle.First?.Value is { } idle) StopWorker(idle);
@@ -292,7 +293,11 @@ internal sealed class KeyQueues(WorkerOptions options)
         if (!mustPause) SetBlocked(partition, ref load, failing: null);
     }
 
-    private void Enter(KeyQueue queue, QueueState state) => (queue.State, queue.Since) = (state, _tick);
+    private void Enter(KeyQueue queue, QueueState state)
+    {
+        queue.State = state;
+        queue.Since = _tick;
+    }
 
     private static KeyStep Current(KeyQueue queue) => new(StepKind.Process, queue, queue.Step);
 

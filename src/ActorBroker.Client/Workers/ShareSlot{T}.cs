@@ -71,7 +71,8 @@ internal sealed class ShareSlot<T>(
                 break;
             case Terminated:
                 var thrown = _thrown;
-                (_worker, _thrown) = (null, null);
+                _worker = null;
+                _thrown = null;
                 if (_current is not null)
                     Fail(thrown ?? new InvalidOperationException("The worker stopped before it confirmed the record"));
                 break;
@@ -170,7 +171,8 @@ internal sealed class ShareSlot<T>(
         var range = _current!;
         if (error is null) _trace?.Stop();
         else if (_trace is not null) ProducerTraces.End(_trace, error);
-        (_current, _trace) = (null, null);
+        _current = null;
+        _trace = null;
         Timers.CancelAll();
         return range;
     }

@@ -7,8 +7,8 @@ using ActorBroker.Protocol.Records;
 namespace ActorBroker.Journal.Checkpoints;
 
 /// <summary>
-/// The flushed end of a log, in a file beside the log. It tells corruption from a torn write: invalid bytes below the mark were once
-/// intact, and a log that ends below it has lost records. The class is thread-safe.
+/// Records a log's flushed end offset in a sidecar file. It distinguishes corruption from a torn write: invalid bytes below the mark were
+/// once intact, and a log that ends below it has lost records. The class is thread-safe.
 /// </summary>
 /// <remarks>
 /// Two slots are written in turn, so that a crash leaves one of them. The mark is written after the log was flushed, and is flushed

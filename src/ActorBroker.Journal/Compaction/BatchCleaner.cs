@@ -4,7 +4,7 @@ using ActorBroker.Protocol.Records.Compression;
 
 namespace ActorBroker.Journal.Compaction;
 
-/// <summary>Removes from single batches the records that later records replace. It does no I/O, and its only owner disposes it.</summary>
+/// <summary>Removes superseded records from individual batches. It does no I/O, and is disposed by its single owner.</summary>
 /// <param name="latest">The last offset of each key between the end of the last compaction and <paramref name="upTo"/>.</param>
 /// <param name="upTo">Records from here on are kept.</param>
 /// <param name="removableBelow">Tombstones and markers from here on are kept, because another replica may need them.</param>
@@ -131,7 +131,8 @@ internal sealed class BatchCleaner(
     private (int Count, bool HasTombstones) Choose(in RecordBatchReader records)
     {
         _keeps.Clear();
-        var (count, hasTombstones) = (0, false);
+        var count = 0;
+        var hasTombstones = false;
         foreach (var record in records)
         {
             var keeps = Keeps(record, records.Header);

@@ -36,7 +36,7 @@ internal sealed record PendingRemovals(Offset First, long LastHorizonMs)
     public bool AreDue(Offset removableBelow, long nowMs) => First < removableBelow && nowMs >= LastHorizonMs;
 }
 
-/// <summary>Decides when a log is compacted, and which segments become one.</summary>
+/// <summary>Decides when a log is compacted, and which segments are merged.</summary>
 internal static class CompactionPolicy
 {
     /// <param name="segments">All segments, with the oldest first and the active one last.</param>
@@ -48,7 +48,10 @@ internal static class CompactionPolicy
         IReadOnlyList<ISegmentFacts> segments, Offset cleanedUpTo, Offset stable, bool areRemovalsDue, LogConfig config, long nowMs)
     {
         if (!config.CleanupCompact) return null;
-        var (clean, dirty, isOverdue, end) = (0L, 0L, false, 0);
+        var clean = 0L;
+        var dirty = 0L;
+        var isOverdue = false;
+        var end = 0;
         for (; end < segments.Count - 1 && segments[end + 1].BaseOffset <= stable; end++)
         {
             var segment = segments[end];
@@ -79,7 +82,8 @@ internal static class CompactionPolicy
     /// <param name="count">The number of segments to compact.</param>
     public static int GroupAt(IReadOnlyList<ISegmentFacts> segments, int first, int count, LogConfig config)
     {
-        var (next, bytes) = (first + 1, segments[first].SizeBytes);
+        var next = first + 1;
+        var bytes = segments[first].SizeBytes;
         for (; next < count; next++)
         {
             bytes += segments[next].SizeBytes;

@@ -38,7 +38,8 @@ internal sealed class LatestOffsets
         {
             if (Count == _maxCount) return false;
             Count++;
-            (entry.Low, entry.High) = (low, high);
+            entry.Low = low;
+            entry.High = high;
         }
         entry.NextOffset = Math.Max(entry.NextOffset, offset.Value + 1);
         return true;

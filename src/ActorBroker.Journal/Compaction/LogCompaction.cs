@@ -11,9 +11,8 @@ using ActorBroker.Protocol.Records.Compression;
 namespace ActorBroker.Journal.Compaction;
 
 /// <summary>
-/// Compacts a part of one log, in steps. It reads closed segments, which do not change, and writes the remaining records to new files, so
-/// meanwhile the log's owner appends as usual. Only the replacement of the old segments is the owner's work:
-/// <see cref="PartitionLog.Replace"/>.
+/// Incrementally compacts part of a log. It reads immutable closed segments and writes the surviving records to new files, so the log's
+/// owner can keep appending. The owner only has to swap in the new segments: <see cref="PartitionLog.Replace"/>.
 /// </summary>
 /// <remarks>Any thread may run a step, but only one step runs at a time. <see cref="Dispose"/> removes unfinished files, and must not run
 /// during a step.</remarks>
@@ -35,7 +34,11 @@ internal sealed class LogCompaction : IDisposable
     /// <param name="maxKeyBytes">The table of keys has at most this size. If it is full, later records are not compacted this time.</param>
     public LogCompaction(PartitionLog log, CompactionRange range, long maxKeyBytes, long nowMs)
     {
-        (_log, _config, _range, _segments, _upTo) = (log, log.Config, range, log.Segments, range.To);
+        _log = log;
+        _config = log.Config;
+        _range = range;
+        _segments = log.Segments;
+        _upTo = range.To;
         _steps = (range.Finished is { } finished ? RemoveFinished(finished, nowMs) : RemoveReplaced(maxKeyBytes, nowMs)).GetEnumerator();
     }
 
@@ -227,7 +230,8 @@ internal sealed class LogCompaction : IDisposable
     /// <summary>A compaction must not take the last free space of the disk, which the logs' owners need for appends.</summary>
     private void CheckSpace(ImmutableArray<LogSegment> sources)
     {
-        var (needed, free) = (sources.Sum(source => source.SizeBytes), _log.Files.SpaceOf(_log.Directory).UsableBytes);
+        var needed = sources.Sum(source => source.SizeBytes);
+        var free = _log.Files.SpaceOf(_log.Directory).UsableBytes;
         if (free < 0 || free >= needed) return; // A negative number means that the free space is unknown.
         throw new LogStorageException(
             LogStorageFailure.DiskFull, _log.Directory,
@@ -310,8 +314,14 @@ internal readonly record struct CompactionStep(long Bytes, CompactedSegment? Com
 internal sealed class CompactedSegment
 {
     internal CompactedSegment(
-        PartitionLog log, ImmutableArray<LogSegment> sources, int truncations, Offset? cleanedUpTo, LogSegment segment) =>
-        (Log, Sources, Truncations, CleanedUpTo, Segment) = (log, sources, truncations, cleanedUpTo, segment);
+        PartitionLog log, ImmutableArray<LogSegment> sources, int truncations, Offset? cleanedUpTo, LogSegment segment)
+    {
+        Log = log;
+        Sources = sources;
+        Truncations = truncations;
+        CleanedUpTo = cleanedUpTo;
+        Segment = segment;
+    }
 
     public PartitionLog Log { get; }
 

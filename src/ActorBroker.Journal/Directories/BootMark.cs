@@ -3,8 +3,10 @@ using ActorBroker.Journal.Files;
 
 namespace ActorBroker.Journal.Directories;
 
-/// <summary>Tells the crash of a process from that of the machine, by a file with the <see cref="ILogFileSystem.BootId"/> of the last
-/// process that has recovered all logs of a data directory. The class is thread-safe.</summary>
+/// <summary>
+/// Distinguishes a process crash from a machine crash, using a file that holds the <see cref="ILogFileSystem.BootId"/> of the last process
+/// that has recovered all logs of a data directory. The class is thread-safe.
+/// </summary>
 internal sealed class BootMark
 {
     public const string FileName = ".boot-id";

@@ -5,7 +5,7 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Journal.Directories;
 
-/// <summary>Recognizes directories and folders of other programs, brokers and clusters, so that a broker changes nothing in them.</summary>
+/// <summary>Detects directories that belong to other software, brokers or clusters, so that the broker never modifies them.</summary>
 internal static class DirectoryOwnership
 {
     /// <summary>The folder of the controller's journal. Only ActorBroker has a folder with this name.</summary>

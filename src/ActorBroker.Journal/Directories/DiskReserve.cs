@@ -3,8 +3,8 @@ using ActorBroker.Journal.Files;
 namespace ActorBroker.Journal.Directories;
 
 /// <summary>
-/// Decides whether a data directory is full, and keeps a file that reserves some room for that time. Freeing space needs space: the
-/// controller's journal must store the deletion of a topic or a lower retention, and retention writes checkpoints.
+/// Detects when a data directory is full, and maintains a file that reserves space for that situation. Freeing space itself takes space:
+/// the controller journal must record the topic deletion or retention change, and retention writes checkpoints.
 /// </summary>
 /// <remarks>When the disk is full, the file is deleted. Replicas write no records while <see cref="IsFull"/>, so the room stays for the
 /// other files. The directory is full until twice the reserve could be written. Any thread may use this class, but only one at a time may

@@ -26,8 +26,13 @@ internal sealed class LogCopy
     private int _truncations;
     private long _copiedBytes;
 
-    internal LogCopy(ILogFileSystem files, PartitionLog log, string folder) =>
-        (_files, Source, Folder, _truncations) = (files, log, folder, log.Truncations);
+    internal LogCopy(ILogFileSystem files, PartitionLog log, string folder)
+    {
+        _files = files;
+        Source = log;
+        Folder = folder;
+        _truncations = log.Truncations;
+    }
 
     public PartitionLog Source { get; }
 
@@ -69,7 +74,8 @@ internal sealed class LogCopy
     /// write.</summary>
     private long CopyStep(bool isClosed)
     {
-        var (cost, written) = (0L, new List<ILogFile>());
+        var cost = 0L;
+        var written = new List<ILogFile>();
         try
         {
             while (cost < StepBytes && _planned.TryPeek(out var part))

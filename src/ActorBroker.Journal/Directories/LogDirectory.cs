@@ -8,9 +8,10 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Journal.Directories;
 
-/// <summary>One of a broker's data directories (<c>log.dirs</c>): a folder for each partition, their checkpoints, and
-/// <c>meta.properties</c>. One process at a time may have it open. The class is thread-safe, because logs are opened and recovered in
-/// parallel.</summary>
+/// <summary>
+/// One of a broker's data directories (<c>log.dirs</c>): a subdirectory for each partition, their checkpoints, and <c>meta.properties</c>.
+/// One process at a time may have it open. The class is thread-safe, because logs are opened and recovered in parallel.
+/// </summary>
 internal sealed partial class LogDirectory : IDisposable
 {
     private const string LockFile = ".lock";
@@ -35,10 +36,14 @@ internal sealed partial class LogDirectory : IDisposable
 
     private LogDirectory(ILogFileSystem files, string path, DirectoryOwner owner, ILogger logger, IDisposable held)
     {
-        (_files, Path, _logger, _lock) = (files, path, logger, held);
+        _files = files;
+        Path = path;
+        _logger = logger;
+        _lock = held;
         Identity = Claim(owner);
         var mark = CleanShutdownMark.ReadAndDelete(files, path);
-        (WasClosedCleanly, ClosedInEpoch) = (mark is not null, mark ?? -1);
+        WasClosedCleanly = mark is not null;
+        ClosedInEpoch = mark ?? -1;
         _boot = owner.IsNested ? null : new(files, path);
         _checkpoints = new(files, path, logger);
         _newer = new(files, path);

@@ -61,7 +61,8 @@ internal sealed class LeaderEpochCache(ILogFileSystem files, string directory)
             entries = null;
         }
         _epochs = LeaderEpochs.Of(entries ?? []);
-        (_saved, _isUnflushed) = (entries is null ? null : _epochs, !isFlushed);
+        _saved = entries is null ? null : _epochs;
+        _isUnflushed = !isFlushed;
         return entries is not null;
     }
 

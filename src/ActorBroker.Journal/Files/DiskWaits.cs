@@ -1,6 +1,6 @@
 namespace ActorBroker.Journal.Files;
 
-/// <summary>Lets a thread that serves connections read logs only as far as they are in the page cache.</summary>
+/// <summary>Restricts connection threads to reading log data that is already in the page cache.</summary>
 /// <remarks>The rule belongs to the thread, not to a call, so one search serves all readers, and no step of it can forget the rule.
 /// Opening a file always counts as a wait, because the system can't say beforehand whether it is one.</remarks>
 internal static class DiskWaits

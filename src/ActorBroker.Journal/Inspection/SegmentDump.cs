@@ -15,7 +15,8 @@ internal static class SegmentDump
     public static IEnumerable<DumpedBatch> Batches(ILogFileSystem files, string path)
     {
         using var file = files.Open(path, LogFileMode.ReadExisting);
-        var (end, position) = (file.LengthBytes, 0L);
+        var end = file.LengthBytes;
+        var position = 0L;
         var start = new byte[RecordBatchHeader.SizeBytes];
         while (position < end)
         {

@@ -48,8 +48,10 @@ internal readonly record struct WalkBounds(Offset BaseOffset, long SizeBytes)
     public long? NeededEnd { get; init; }
 }
 
-/// <summary>Walks over the intact batches of a segment, and steps over corrupt bytes. Recovery, reads, the scrubber and repair all decide
-/// by this class what is intact.</summary>
+/// <summary>
+/// Iterates over the intact batches of a segment, skipping corrupt bytes. Recovery, reads, scrubbing and repair all rely on this class to
+/// determine what is intact.
+/// </summary>
 /// <remarks>A batch's CRC covers neither its offset nor its leader epoch. So these are checked against the batches on both sides, the end
 /// of the segment, and the log's leader epochs.</remarks>
 internal sealed class BatchWalk(ILogFile file, WalkBounds bounds) : IDisposable

@@ -5,7 +5,7 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Journal.Integrity;
 
 /// <summary>Verifies the checksums, offsets and indexes of a log as the disk has them, in steps. What it finds goes to the log's
-/// <see cref="LogDamage"/>, and a wrong index is marked for rebuilding.</summary>
+/// <see cref="LogCorruption"/>, and a wrong index is marked for rebuilding.</summary>
 /// <remarks>Any thread may run a step, but only one at a time. The log's owner goes on meanwhile.</remarks>
 /// <param name="offsets">The offsets to verify.</param>
 internal sealed class LogScrub(PartitionLog log, OffsetRange offsets) : IDisposable

@@ -14,7 +14,7 @@ internal static class ReadVerification
         || (!range.HasDoubtfulOffsets && range.Segment!.IsTrusted(range.Position, range.Position + range.LengthBytes) && range.IsInMemory);
 
     /// <summary>Verifies the batches from an offset on, which also loads them into the page cache. Corruption is added to the log's
-    /// <see cref="LogDamage"/>, so the next read ends before it.</summary>
+    /// <see cref="LogCorruption"/>, so the next read ends before it.</summary>
     /// <param name="bytes">At least this many bytes are verified, unless the segment ends before.</param>
     /// <exception cref="WouldWaitException"><see cref="DiskWaits"/> are refused.</exception>
     /// <exception cref="IOException">The disk has failed.</exception>

@@ -5,7 +5,7 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Journal.Integrity;
 
 /// <summary>A <see cref="BatchWalk"/> over one segment of an open log, on any thread. It adds the corruption that it finds to the log's
-/// <see cref="LogDamage"/>.</summary>
+/// <see cref="LogCorruption"/>.</summary>
 internal sealed class SegmentWalk : IDisposable
 {
     private readonly PartitionLog _log;

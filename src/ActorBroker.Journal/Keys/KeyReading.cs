@@ -63,7 +63,8 @@ internal static class KeyReading
     private static T? UnlessChanged<T>(PartitionLog log, Func<SegmentList, T?> read)
         where T : class
     {
-        var (truncations, segments) = (log.Truncations, log.Segments);
+        var truncations = log.Truncations;
+        var segments = log.Segments;
         try
         {
             return read(segments);

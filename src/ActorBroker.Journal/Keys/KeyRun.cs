@@ -30,7 +30,11 @@ internal sealed class KeyRun
     private readonly byte[] _head;
     private readonly long _pagesAt;
 
-    private KeyRun(byte[] head, long position) => (_head, _pagesAt) = (head, position + head.Length);
+    private KeyRun(byte[] head, long position)
+    {
+        _head = head;
+        _pagesAt = position + head.Length;
+    }
 
     public RunEnd End => new(
         Int32At(16), Int32At(20), new(BinaryPrimitives.ReadInt64BigEndian(_head.AsSpan(24))), new(Int32At(32)), (uint)Int32At(36));
@@ -47,7 +51,8 @@ internal sealed class KeyRun
     {
         Span<byte> start = stackalloc byte[FixedBytes];
         if (!TryFill(file, start, position) || BinaryPrimitives.ReadInt32BigEndian(start[4..]) != Version) return null;
-        var (count, filterBytes) = (BinaryPrimitives.ReadInt32BigEndian(start[8..]), BinaryPrimitives.ReadInt32BigEndian(start[12..]));
+        var count = BinaryPrimitives.ReadInt32BigEndian(start[8..]);
+        var filterBytes = BinaryPrimitives.ReadInt32BigEndian(start[12..]);
         if (count < 0 || count > (file.LengthBytes - position) / KeyEntry.SizeBytes) return null;
         if (filterBytes <= 0 || filterBytes > KeyFilter.SizeBytes(count)) return null;
         var run = new KeyRun(new byte[HeadBytes(count, filterBytes)], position);
@@ -90,10 +95,12 @@ internal sealed class KeyRun
     public KeyEntries Find(UInt128 key, Func<ILogFile> file)
     {
         if (!KeyFilter.MayContain(Filter, key)) return KeyEntries.None;
-        var (bytes, loaded) = (new byte[PageBytes], -1);
+        var bytes = new byte[PageBytes];
+        var loaded = -1;
         var pages = new KeyEntries(
             PagesOf(Count), page => default(KeyEntry) with { Key = BinaryPrimitives.ReadUInt64BigEndian(FirstKeyOf(page)) });
-        var (from, to) = (pages.First(page => page.Key >= key >> 64) - 1, pages.First(page => page.Key > key >> 64));
+        var from = pages.First(page => page.Key >= key >> 64) - 1;
+        var to = pages.First(page => page.Key > key >> 64);
         var near = new KeyEntries(Count, EntryAt).Slice(Math.Max(from, 0) * PageEntries, Math.Min(to * PageEntries, Count));
         return near.Slice(near.First(entry => entry.Key >= key), near.First(entry => entry.Key > key));
 

@@ -78,7 +78,8 @@ internal sealed class KeySearch(SegmentList segments, UInt128 key, Offset start,
     private static KeyEntries Within(LogSegment segment, KeyEntries entries, Offset from, Offset to)
     {
         if (entries.Count == 0) return entries;
-        var (low, high) = (from - segment.BaseOffset, to - segment.BaseOffset);
+        var low = from - segment.BaseOffset;
+        var high = to - segment.BaseOffset;
         return entries.Slice(
             low <= 0 ? 0 : entries.First(entry => entry.OffsetDelta >= low),
             entries.At(entries.Count - 1).OffsetDelta < high ? entries.Count : entries.First(entry => entry.OffsetDelta >= high));

@@ -96,7 +96,8 @@ internal sealed class SegmentKeys(LogSegment segment, ILogFileSystem files, stri
         lock (_gate)
         {
             _runs.RemoveAll(run => run.End.Position > position);
-            (_table, _end) = (new(), _runs.Count > 0 ? _runs[^1].End : default);
+            _table = new();
+            _end = _runs.Count > 0 ? _runs[^1].End : default;
         }
     }
 

@@ -4,9 +4,11 @@ using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Journal.Producers;
 
-/// <summary>The idempotent producers of a log (KIP-98, KIP-447): their epochs and last batches, which decide whether a client's next batch
-/// is appended, refused or a duplicate, and their open transactions. The class does no I/O. The log passes every batch to
-/// <see cref="Update"/>, in order, at appends and at recovery.</summary>
+/// <summary>
+/// Tracks a log's idempotent producers (KIP-98, KIP-447): their epochs and last batches, which decide whether a client's next batch is
+/// appended, rejected or a duplicate, and their open transactions. The class does no I/O. The log passes every batch to
+/// <see cref="Update"/>, in order, during both appends and recovery.
+/// </summary>
 internal sealed class ProducerStates
 {
     private Dictionary<long, Producer>? _producers; // Most logs have no producers.

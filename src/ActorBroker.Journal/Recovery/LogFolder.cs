@@ -21,7 +21,9 @@ internal sealed class LogFolder
 
     public LogFolder(ILogFileSystem files, string directory, ILogger logger)
     {
-        (_files, _directory, _logger) = (files, directory, logger);
+        _files = files;
+        _directory = directory;
+        _logger = logger;
         foreach (var file in files.List(directory))
         {
             if (DirectoryOwnership.IsOfLog(file)) _names[file.Name] = file;

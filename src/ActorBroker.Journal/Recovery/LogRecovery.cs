@@ -11,11 +11,11 @@ using Microsoft.Extensions.Logging;
 namespace ActorBroker.Journal.Recovery;
 
 /// <summary>
-/// Recovers a partition's log when it is opened. After a clean stop this reads only the folder and the end of the last segment.
-/// Otherwise it reads all batches from the recovery point on.
+/// Recovers a partition's log when it is opened. After a clean shutdown, it reads only the directory listing and the tail of the last
+/// segment. Otherwise, it reads every batch after the recovery point.
 /// </summary>
 /// <remarks>Invalid bytes after the last flush are a torn write, and the log is truncated there. Invalid bytes before it are corruption:
-/// the batches after them stay, and the offsets are reported in <see cref="LogDamage"/>, as is a log that ends too early. By default only
+/// the batches after them stay, and the offsets are reported in <see cref="LogCorruption"/>, as is a log that ends too early. By default only
 /// closed segments are flushed, so there are two more signs of corruption: <see cref="KeepsAllBatches"/> and
 /// <see cref="IsCommittedCorruption"/>.</remarks>
 internal sealed class LogRecovery(LogPlace place, LogConfig config, CheckpointedOffsets checkpoint, long nowMs, ILogger logger)
@@ -24,7 +24,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
     private readonly List<LogSegment> _segments = [];
     private readonly List<LogSegment> _dropped = [];
     private readonly LeaderEpochCache _savedEpochs = new(place.Files, place.Directory);
-    private readonly LogDamage _damage = new();
+    private readonly LogCorruption _damage = new();
     private LeaderEpochs _epochs = LeaderEpochs.Empty;
     private Offset _logEnd;
     private Offset _logStart;
@@ -289,7 +289,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
     }
 
     /// <summary>If the last batch before a lost tail begins a leader epoch that the epoch file does not confirm, that epoch may be corrupt.
-    /// The batch then does not count as committed, so that a follower may replace it. <see cref="LogDamage.LostTail"/> still has the
+    /// The batch then does not count as committed, so that a follower may replace it. <see cref="LogCorruption.LostTail"/> still has the
     /// committed end.</summary>
     private Offset FindHighWatermark()
     {
@@ -351,7 +351,7 @@ internal sealed record RecoveredLog(
     Offset LogStart, Offset LogEnd, Offset RecoveryPoint, Offset HighWatermark,
     LeaderEpochCache Epochs, ProducerStates Producers, ProducerSnapshots Snapshots, long OpenedMs)
 {
-    public required LogDamage Damage { get; init; }
+    public required LogCorruption Damage { get; init; }
 
     public required FlushedMark Mark { get; init; }
 

@@ -20,7 +20,7 @@ internal sealed class ProducerReplay(ProducerStates into, Offset from, Offset? u
     /// <param name="unindexedFrom">The segments from this offset on have lost their index of aborted transactions, which is built
     /// again.</param>
     public static void Run(
-        ProducerSnapshots snapshots, SegmentList segments, Offset logEnd, ProducerStates into, LogDamage damage,
+        ProducerSnapshots snapshots, SegmentList segments, Offset logEnd, ProducerStates into, LogCorruption damage,
         Offset? unindexedFrom = null)
     {
         var from = snapshots.LoadNewest(unindexedFrom ?? logEnd, into);
@@ -31,7 +31,7 @@ internal sealed class ProducerReplay(ProducerStates into, Offset from, Offset? u
         if (damage.FirstFrom(from) is { } skipped && skipped.From < logEnd) damage.MarkStale(skipped.From);
     }
 
-    private void Run(LogSegment segment, Offset end, LogDamage damage)
+    private void Run(LogSegment segment, Offset end, LogCorruption damage)
     {
         _next = Offset.Max(_next, segment.BaseOffset);
         var file = segment.Acquire();
@@ -64,7 +64,7 @@ internal sealed class ProducerReplay(ProducerStates into, Offset from, Offset? u
         }
     }
 
-    private void ReadIntact(LogSegment segment, ILogFile file, Offset end, LogDamage damage)
+    private void ReadIntact(LogSegment segment, ILogFile file, Offset end, LogCorruption damage)
     {
         using var batches = new BatchWalk(file, new(segment.BaseOffset, segment.SizeBytes) { EndOffset = end, IsClosed = true });
         while (batches.MoveNext())

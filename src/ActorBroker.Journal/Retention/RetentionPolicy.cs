@@ -55,14 +55,19 @@ internal static class RetentionPolicy
         while (belowStart < Math.Min(deletable, segments.Count - 1) && End(segments, belowStart, logEnd) <= logStart)
             belowStart++;
         if (config.DeletesConsumed && logEnd <= logStart && segments[^1].SizeBytes >= MinDrainedBytes) belowStart = deletable;
-        var (count, reason) = (belowStart, belowStart > 0 ? RetentionReason.BelowLogStart : RetentionReason.None);
+        var count = belowStart;
+        var reason = belowStart > 0 ? RetentionReason.BelowLogStart : RetentionReason.None;
         if (!config.CleanupDelete) return (count, reason);
 
         if (config.RetentionMs >= 0)
         {
             var old = 0;
             while (old < deletable && nowMs - segments[old].AgeTimestampMs > config.RetentionMs) old++;
-            if (old > count) (count, reason) = (old, RetentionReason.Age);
+            if (old > count)
+            {
+                count = old;
+                reason = RetentionReason.Age;
+            }
         }
         if (config.RetentionBytes >= 0)
         {
@@ -71,7 +76,11 @@ internal static class RetentionPolicy
             var superfluous = 0;
             while (superfluous < deletable && excess >= segments[superfluous].SizeBytes)
                 excess -= segments[superfluous++].SizeBytes;
-            if (superfluous > count) (count, reason) = (superfluous, RetentionReason.Size);
+            if (superfluous > count)
+            {
+                count = superfluous;
+                reason = RetentionReason.Size;
+            }
         }
         return (count, reason);
     }

@@ -21,7 +21,8 @@ internal sealed class LogRange : IDisposable
         File = file;
         Position = position;
         LengthBytes = lengthBytes;
-        (FirstOffset, EndOffset) = (firstOffset, endOffset);
+        FirstOffset = firstOffset;
+        EndOffset = endOffset;
         SegmentOffset = segment.BaseOffset;
     }
 

@@ -2,9 +2,10 @@ using ActorBroker.Journal.Files;
 
 namespace ActorBroker.Journal.Segments;
 
-/// <summary>The log files that are open. Above a maximum, files that were not used lately are closed, and opened again at their
-/// next use. So idle partitions need no file handles, and the process's limit of open files does not limit the number of
-/// partitions.</summary>
+/// <summary>
+/// A cache of open log files. When it exceeds its limit, files that have not been used recently are closed, and reopened on demand. Idle
+/// partitions therefore hold no file handles, and the open file limit does not cap the number of partitions.
+/// </summary>
 internal sealed class OpenFiles(int maxIdle)
 {
     /// <summary>Limits the search for a file to close when most are in use.</summary>

@@ -23,7 +23,9 @@ internal sealed class SharedFile : IDisposable
 
     public SharedFile(ILogFileSystem files, string path, OpenFiles? openFiles = null)
     {
-        (_files, _path, _openFiles) = (files, path, openFiles ?? OpenFiles.OfProcess);
+        _files = files;
+        _path = path;
+        _openFiles = openFiles ?? OpenFiles.OfProcess;
         _place = new(this);
     }
 

@@ -44,10 +44,12 @@ internal static class MessageCodec
     /// <exception cref="GatewayException">The request is damaged, too large or unknown.</exception>
     public static Request ReadRequest(string manifest, byte[] bytes, out int frameBytes)
     {
-        var (reader, id) = (new MessageReader(bytes), Guid.Empty);
+        var reader = new MessageReader(bytes);
+        var id = Guid.Empty;
         try
         {
-            (id, frameBytes) = (reader.Id(), Frames.Limit(reader.Int32()));
+            id = reader.Id();
+            frameBytes = Frames.Limit(reader.Int32());
             if (reader.Int32() is not 0 and var size)
                 throw new GatewayException(
                     id, GatewayError.MessageTooLarge,

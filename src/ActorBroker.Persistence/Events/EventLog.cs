@@ -48,7 +48,8 @@ internal sealed class EventLog(KeyedTopic topic)
     /// <exception cref="ConcurrentWriterException">Another writer has stored a higher sequence number.</exception>
     public async Task AppendAsync(List<StoredEvent> events, long expected, Action<long> isBehind, CancellationToken cancellation)
     {
-        var (first, key) = (events[0], KeyOf(events[0].PersistenceId));
+        var first = events[0];
+        var key = KeyOf(events[0].PersistenceId);
         var writer = (await topic.OpenAsync(cancellation).ConfigureAwait(false)).Writers[topic.PartitionOf(key)];
         while (await writer.AppendAsync(BatchOf(key, events, expected), cancellation).ConfigureAwait(false) is { } refusal)
         {

@@ -38,7 +38,9 @@ internal sealed record StoredEvent(
     public static StoredEvent? Read(in RecordView record)
     {
         if (!record.HasKey || !KeyHeaders.TryRead(record, out var known) || known.Sequence == 0) return null;
-        var (writer, manifest, tags) = ("", "", default(List<string>));
+        var writer = "";
+        var manifest = "";
+        var tags = default(List<string>);
         var timestamp = 0L;
         foreach (var header in record.Headers)
         {

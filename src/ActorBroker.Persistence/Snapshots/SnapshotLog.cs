@@ -96,7 +96,8 @@ internal sealed class SnapshotLog(KeyedTopic topic)
                     [Payload.Header(KeyHeaders.SequenceName, version + 1), Payload.Header(KeyHeaders.ExpectedSequenceName, version)]);
                 AddTombstones(batch, tombstones[0]);
             });
-            (refusedAt, refusal) = (version, await open.Writers[topic.PartitionOf(key)].AppendAsync(catalog, cancellation));
+            refusedAt = version;
+            refusal = await open.Writers[topic.PartitionOf(key)].AppendAsync(catalog, cancellation);
             if (refusal is not null) continue;
             foreach (var rest in tombstones.Skip(1)) await AppendAsync(key, Batch(batch => AddTombstones(batch, rest)), cancellation);
             return after;
@@ -125,7 +126,8 @@ internal sealed class SnapshotLog(KeyedTopic topic)
     /// <returns>The snapshot's payload, or null if a part is deleted.</returns>
     private async Task<Payload?> ReadPartsAsync(CatalogEntry entry, int partition, CancellationToken cancellation)
     {
-        var (whole, last) = (new MemoryStream(), default(Payload));
+        var whole = new MemoryStream();
+        var last = default(Payload);
         for (var part = 0; part < entry.Parts; part++)
         {
             (last, _) = await ReadLastAsync(topic.Request(entry.KeyOf(part), partition), cancellation);

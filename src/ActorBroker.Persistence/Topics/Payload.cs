@@ -37,7 +37,8 @@ internal sealed record Payload(byte[] Bytes, int SerializerId, string Manifest)
     public static Payload Read(in RecordView record)
     {
         const int ByteArraySerializer = 4;
-        var (serializer, manifest) = (ByteArraySerializer, "");
+        var serializer = ByteArraySerializer;
+        var manifest = "";
         foreach (var header in record.Headers)
         {
             if (header.Key.SequenceEqual("akka-manifest"u8)) manifest = Encoding.UTF8.GetString(header.Value);

@@ -22,7 +22,8 @@ internal sealed class BalancedShares
 
     public BalancedShares(StickyInput input, bool keepsFar)
     {
-        (_input, _keepsFar) = (input, keepsFar);
+        _input = input;
+        _keepsFar = keepsFar;
         _owners = new int[input.Partitions];
         Array.Fill(_owners, StickyInput.None);
         _counts = new int[input.Members];
@@ -70,10 +71,16 @@ internal sealed class BalancedShares
         do
         {
             hasMoved = false;
-            var (topic, least) = (-1, StickyInput.None);
+            var topic = -1;
+            var least = StickyInput.None;
             foreach (var partition in partitions)
             {
-                if (_input.TopicOf[partition] != topic) (topic, least) = (_input.TopicOf[partition], FindLeast(partition));
+                if (_input.TopicOf[partition] != topic)
+                {
+                    topic = _input.TopicOf[partition];
+                    least = FindLeast(partition);
+                }
+
                 if (_counts[_owners[partition]] <= _counts[least] + 1) continue;
                 Move(partition, least);
                 hasMoved = true;

@@ -21,7 +21,8 @@ internal sealed class EqualShares
 
     public EqualShares(StickyInput input, bool keepsFar)
     {
-        (_input, _keepsFar) = (input, keepsFar);
+        _input = input;
+        _keepsFar = keepsFar;
         _owners = new int[input.Partitions];
         Array.Fill(_owners, StickyInput.None);
         _counts = new int[input.Members];

@@ -120,7 +120,10 @@ internal sealed class StickyInput
                 var partition = _firstPartitions[topic] + index;
                 if (owners[partition] == member) continue;
                 if (owners[partition] == None || generation > generations[partition])
-                    (owners[partition], generations[partition]) = (member, generation);
+                {
+                    owners[partition] = member;
+                    generations[partition] = generation;
+                }
                 else if (generation == generations[partition]) owners[partition] = Contested;
             }
         }

@@ -19,8 +19,10 @@ internal sealed class InProcessStream : DuplexStream, IValueTaskSource
     public static (DuplexStream Client, DuplexStream Broker) Create()
     {
         // The broker works on another thread than the client, which meanwhile prepares its next request.
-        var (client, broker) = (new InProcessStream(continuesOnPool: false), new InProcessStream(continuesOnPool: true));
-        (client._other, broker._other) = (broker, client);
+        var client = new InProcessStream(continuesOnPool: false);
+        var broker = new InProcessStream(continuesOnPool: true);
+        client._other = broker;
+        broker._other = client;
         return (client, broker);
     }
 

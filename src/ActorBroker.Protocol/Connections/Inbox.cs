@@ -27,7 +27,8 @@ internal sealed class Inbox(Action<int> read, bool continuesOnPool) : IValueTask
             {
                 if (_isComplete) return new(0);
                 _waiting.Reset();
-                (_isWaiting, _buffer) = (true, buffer);
+                _isWaiting = true;
+                _buffer = buffer;
                 return new(this, _waiting.Version);
             }
             count = Take(buffer.Span);
@@ -52,7 +53,8 @@ internal sealed class Inbox(Action<int> read, bool continuesOnPool) : IValueTask
             count = Math.Min(chunk.Length, _buffer.Length);
             chunk.Span[..count].CopyTo(_buffer.Span);
             if (count < chunk.Length) Keep(chunk[count..]);
-            (_isWaiting, _buffer) = (false, default);
+            _isWaiting = false;
+            _buffer = default;
         }
         read(count);
         _waiting.SetResult(count);
@@ -66,7 +68,8 @@ internal sealed class Inbox(Action<int> read, bool continuesOnPool) : IValueTask
             if (_failure is not null) return;
             _isComplete = true;
             if (!_isWaiting) return;
-            (_isWaiting, _buffer) = (false, default);
+            _isWaiting = false;
+            _buffer = default;
         }
         _waiting.SetResult(0);
     }
@@ -81,7 +84,8 @@ internal sealed class Inbox(Action<int> read, bool continuesOnPool) : IValueTask
             _first = default;
             _chunks.Clear();
             if (!_isWaiting) return;
-            (_isWaiting, _buffer) = (false, default);
+            _isWaiting = false;
+            _buffer = default;
         }
         _waiting.SetException(failure);
     }

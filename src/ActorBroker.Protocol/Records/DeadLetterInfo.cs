@@ -23,8 +23,10 @@ internal enum DeadLetterReason
     TimerFailed,
 }
 
-/// <summary>The one header format of dead letters: where a record came from, and why it failed. Share groups, sinks, queues, workers and
-/// streams all write their letters through this type. A null property means that the header is absent.</summary>
+/// <summary>
+/// The common header format for dead letters, which records where a record came from and why it failed. Share groups, sinks, queues,
+/// workers and streams all write dead letters through this type. A null property means that the header is absent.
+/// </summary>
 /// <param name="Message">A description of the failure for people.</param>
 internal sealed record DeadLetterInfo(DeadLetterReason Reason, string? Message)
 {

@@ -41,8 +41,16 @@ internal readonly record struct KeyHeaders(long Sequence, long DeleteTo, long Ex
             if (!header.Key.StartsWith("ab-"u8)) continue;
             var number = Utf8Parser.TryParse(header.Value, out long parsed, out var length) && length == header.Value.Length ? parsed : -1;
             var lowest = 0;
-            if (header.Key.SequenceEqual("ab-sequence"u8)) (headers, lowest) = (headers with { Sequence = number }, 1);
-            else if (header.Key.SequenceEqual("ab-delete-to"u8)) (headers, lowest) = (headers with { DeleteTo = number }, 1);
+            if (header.Key.SequenceEqual("ab-sequence"u8))
+            {
+                headers = headers with { Sequence = number };
+                lowest = 1;
+            }
+            else if (header.Key.SequenceEqual("ab-delete-to"u8))
+            {
+                headers = headers with { DeleteTo = number };
+                lowest = 1;
+            }
             else if (header.Key.SequenceEqual("ab-expected-sequence"u8)) headers = headers with { ExpectedSequence = number };
             else if (header.Key.SequenceEqual("ab-expected-offset"u8)) headers = headers with { ExpectedOffset = number };
             else continue;

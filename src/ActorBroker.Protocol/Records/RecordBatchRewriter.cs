@@ -31,7 +31,8 @@ internal sealed class RecordBatchRewriter : IDisposable
     {
         // The horizon replaces the base timestamp, so the differences to it change.
         var timestampDeltaMs = unchecked(record.TimestampDeltaMs + _original.BaseTimestampMs - _baseTimestampMs);
-        var (keyLength, valueLength) = (record.HasKey ? record.Key.Length : -1, record.HasValue ? record.Value.Length : -1);
+        var keyLength = record.HasKey ? record.Key.Length : -1;
+        var valueLength = record.HasValue ? record.Value.Length : -1;
         WriteVarint(
             1 + ZigZag.SizeOf(timestampDeltaMs) + ZigZag.SizeOf(record.OffsetDelta) + ZigZag.SizeOf(keyLength) + record.Key.Length
             + ZigZag.SizeOf(valueLength) + record.Value.Length + ZigZag.SizeOf(record.HeaderCount) + record.HeaderBytes.Length);

@@ -10,8 +10,13 @@ internal sealed class RecordCopy
     private readonly RecordLayout _layout;
     private readonly long _timestampMs;
 
-    internal RecordCopy(byte[] bytes, in RecordLayout layout, Offset offset, long timestampMs) =>
-        (_bytes, _layout, Offset, _timestampMs) = (bytes, layout, offset, timestampMs);
+    internal RecordCopy(byte[] bytes, in RecordLayout layout, Offset offset, long timestampMs)
+    {
+        _bytes = bytes;
+        _layout = layout;
+        Offset = offset;
+        _timestampMs = timestampMs;
+    }
 
     /// <summary>The offset that the record had in its batch.</summary>
     public Offset Offset { get; }

@@ -63,7 +63,8 @@ internal struct RecordLayout
             throw new RecordFormatException(ErrorCode.InvalidRecord, $"Record {index} of {batch.RecordCount} is malformed");
         if (next.OffsetDelta <= (index == 0 ? -1 : OffsetDelta) || next.OffsetDelta > batch.LastOffsetDelta)
             throw new RecordFormatException(ErrorCode.InvalidRecord, $"Record {index} has offset delta {next.OffsetDelta}");
-        (this, position) = (next, at);
+        this = next;
+        position = at;
     }
 
     /// <summary>Reads a length, which is -1 for null, and skips that many bytes.</summary>

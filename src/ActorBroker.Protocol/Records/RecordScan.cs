@@ -92,7 +92,8 @@ internal sealed class RecordScan(RecordBatchHeader header, TopicRecordRules rule
         for (var at = 0; at < bytes.Length;)
         {
             var skipped = Math.Min(_skip, bytes.Length - at);
-            (at, _skip) = (at + skipped, _skip - skipped);
+            at = at + skipped;
+            _skip = _skip - skipped;
             if (at == bytes.Length) break;
             var octet = bytes[at++];
             _raw |= (ulong)(octet & 0x7F) << _shift;
@@ -100,7 +101,8 @@ internal sealed class RecordScan(RecordBatchHeader header, TopicRecordRules rule
             if (_shift > (_field is Field.TimestampDelta ? 70 : 35) || (_shift == 70 && octet > 1)) throw Malformed();
             if (octet >= 0x80) continue;
             var number = (long)(_raw >> 1) ^ -(long)(_raw & 1);
-            (_raw, _shift) = (0, 0);
+            _raw = 0;
+            _shift = 0;
             Read(number, position: Length + at);
         }
         Length += bytes.Length;
@@ -139,7 +141,8 @@ internal sealed class RecordScan(RecordBatchHeader header, TopicRecordRules rule
             case Field.Length:
                 if (_index == header.RecordCount) throw new RecordFormatException(ErrorCode.InvalidRecord,
                     "Found unexpected bytes after the last record");
-                (_recordEnd, _skip) = (position + number, 1); // The skipped byte has the record's attributes, of which none is defined.
+                _recordEnd = position + number;
+                _skip = 1; // The skipped byte has the record's attributes, of which none is defined.
                 break;
             case Field.TimestampDelta: _timestampMs = unchecked(header.BaseTimestampMs + number); break;
             case Field.OffsetDelta when number != _index:
@@ -156,7 +159,11 @@ internal sealed class RecordScan(RecordBatchHeader header, TopicRecordRules rule
         if (_field is not (Field.HeaderCount or Field.HeaderValueLength)) _field++;
         else if (_headersLeft > 0) _field = Field.HeaderKeyLength;
         else if ((long)position + _skip != _recordEnd) throw Malformed();
-        else (_field, _index) = (Field.Length, _index + 1);
+        else
+        {
+            _field = Field.Length;
+            _index = _index + 1;
+        }
     }
 
     private void CheckRules(bool hasKey)

@@ -19,7 +19,9 @@ internal readonly ref struct RecordView
     internal RecordView(ReadOnlySpan<byte> records, scoped in RecordLayout layout, Offset offset, long timestampMs)
     {
         _records = records;
-        (_layout, Offset, TimestampMs) = (layout, offset, timestampMs);
+        _layout = layout;
+        Offset = offset;
+        TimestampMs = timestampMs;
     }
 
     public Offset Offset { get; }

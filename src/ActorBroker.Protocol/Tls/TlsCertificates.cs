@@ -27,10 +27,13 @@ internal sealed class TlsCertificates
     /// <exception cref="IOException">A file can't be read.</exception>
     public TlsCertificates(TlsSettings settings, TimeProvider time, Action<Exception> failed)
     {
-        (_settings, _time, _failed) = (settings, time, failed);
+        _settings = settings;
+        _time = time;
+        _failed = failed;
         _files = [.. new[] { settings.Own?.Certificates, settings.Own?.Key, settings.Trusted?.Certificates }
             .OfType<string>().Where(CertificateFiles.IsPath)];
-        (_loaded, _checked) = (StateOfFiles(), time.GetTimestamp());
+        _loaded = StateOfFiles();
+        _checked = time.GetTimestamp();
         _current = Load();
     }
 

@@ -11,14 +11,17 @@ internal sealed record TlsSettings(TlsStore? Own, TlsStore? Trusted, SslProtocol
     /// <exception cref="FormatException">Keys are missing or contradict each other.</exception>
     public static TlsSettings From(Func<string, string?> valueOf)
     {
-        var (chain, key) = (valueOf("ssl.keystore.certificate.chain"), valueOf("ssl.keystore.key"));
+        var chain = valueOf("ssl.keystore.certificate.chain");
+        var key = valueOf("ssl.keystore.key");
         if (chain is null != key is null) throw new FormatException(
             "ssl.keystore.key and ssl.keystore.certificate.chain must be set together");
-        var (own, ownPassword, keyPassword) =
-            (valueOf("ssl.keystore.location"), valueOf("ssl.keystore.password"), valueOf("ssl.key.password"));
+        var own = valueOf("ssl.keystore.location");
+        var ownPassword = valueOf("ssl.keystore.password");
+        var keyPassword = valueOf("ssl.key.password");
         if (chain is not null && own is not null) throw new FormatException(
             "set either ssl.keystore.location or ssl.keystore.key, but not both");
-        var (inline, file) = (valueOf("ssl.truststore.certificates"), valueOf("ssl.truststore.location"));
+        var inline = valueOf("ssl.truststore.certificates");
+        var file = valueOf("ssl.truststore.location");
         // Otherwise a common value would silently win over the other key of a single listener.
         if (inline is not null && file is not null) throw new FormatException(
             "set either ssl.truststore.location or ssl.truststore.certificates, but not both");

@@ -90,21 +90,21 @@ internal static class Cli
         ProduceCommand.Create(io),
         ConsumeCommand.Create(io),
         SearchCommand.Create(io),
-        new("groups", "List, describe, alter, reset and delete consumer groups and share groups, show why they rebalanced")
+        new("groups", "Manage consumer groups and share groups, and show their rebalance history")
         {
             GroupsList.Create(io), GroupsDescribe.Create(io), GroupsCommands.History(io), GroupsCommands.Alter(io),
             GroupsResetOffsets.Create(io), GroupsDeleteOffsets.Create(io), GroupsCommands.Delete(io),
         },
-        new("dlq", "Inspect dead letters, and send them back to their topics or queues, or discard them")
+        new("dlq", "Inspect, redrive and discard dead letters")
         {
             DlqList.Create(io), DlqSummary.Create(io), DlqShow.Create(io), DlqRedrive.Create(io), DlqDiscard.Create(io),
         },
-        new("exchanges", "Create, list, bind and delete exchanges, which send records on to topics")
+        new("exchanges", "Create, list, bind and delete exchanges, which route records to topics")
         {
             ExchangesCommands.Create(io), ExchangesCommands.List(io), ExchangesCommands.Bind(io), ExchangesCommands.Unbind(io),
             ExchangesCommands.ResetOffsets(io), ExchangesCommands.Delete(io),
         },
-        new("queues", "Declare, list, describe, purge and delete AMQP queues, and publish, peek at and move their messages")
+        new("queues", "Manage AMQP queues, and publish, inspect and move messages")
         {
             QueuesCommands.Declare(io), QueuesCommands.List(io), QueuesCommands.Describe(io), MessageCommands.Publish(io),
             MessageCommands.Peek(io), MessageCommands.Move(io), QueuesCommands.Purge(io), QueuesCommands.Delete(io),
@@ -113,12 +113,12 @@ internal static class Cli
         {
             PoliciesCommands.List(io), PoliciesCommands.Set(io), PoliciesCommands.Delete(io),
         },
-        new("connections", "List and close connections of clients") { ConnectionsCommands.List(io), ConnectionsCommands.Close(io) },
+        new("connections", "List and close client connections") { ConnectionsCommands.List(io), ConnectionsCommands.Close(io) },
         new("definitions", "Export and import queues, exchanges, bindings and policies in RabbitMQ's format")
         {
             DefinitionsCommands.Export(io), DefinitionsCommands.Import(io),
         },
-        new("sinks", "Create, list, describe, alter and delete sinks, which send records to HTTP servers or into files")
+        new("sinks", "Manage sinks, which export records to HTTP endpoints or files")
         {
             SinksCommands.Create(io), SinksCommands.List(io), SinksCommands.Describe(io), SinksCommands.Alter(io),
             SinksCommands.ResetOffsets(io), SinksCommands.Delete(io),
@@ -127,24 +127,24 @@ internal static class Cli
         {
             StreamsCommands.List(io), StreamsCommands.Describe(io), StreamsCommands.Reset(io),
         },
-        new("positions", "Show how far queues, exchanges and sinks have consumed their topics") { PositionsCommands.List(io) },
+        new("positions", "Show the read positions of queues, exchanges and sinks") { PositionsCommands.List(io) },
         new("configs",
-            "Describe and alter the configs of topics, brokers and groups") { ConfigsDescribe.Create(io), ConfigsAlter.Create(io) },
+            "Describe and alter topic, broker and group configs") { ConfigsDescribe.Create(io), ConfigsAlter.Create(io) },
         new("acls", "List, add and remove ACLs, and explain why a request was denied")
         {
             AclsCommands.List(io), AclsCommands.Add(io), AclsCommands.Remove(io), AclsExplain.Check(io), AclsExplain.Denials(io),
         },
-        new("quotas", "Describe and alter the quotas of clients") { QuotasCommands.Describe(io), QuotasCommands.Alter(io) },
-        new("transactions", "List and describe transactions, find and abort those that never end")
+        new("quotas", "Describe and alter client quotas") { QuotasCommands.Describe(io), QuotasCommands.Alter(io) },
+        new("transactions", "Inspect transactions, and find and abort hanging ones")
         {
             TransactionsList.Create(io), TransactionsDescribe.Create(io), TransactionsDescribe.Producers(io), TransactionsHanging.Find(io),
             TransactionsHanging.Abort(io),
         },
-        new("users", "List, create and delete users who log in by a password")
+        new("users", "List, create and delete users that authenticate with a password")
         {
             UsersCommands.List(io), UsersCommands.Set(io), UsersCommands.Delete(io), UsersCommands.Configs(io),
         },
-        new("cluster", "Show the state of the cluster and its brokers, balance replicas, remove a broker")
+        new("cluster", "Check cluster health, rebalance replicas and manage brokers")
         {
             ClusterStatus.Create(io), BrokerCommands.List(io), BrokerCommands.Ids(io), BrokerCommands.Decommission(io),
             ClusterFeatures.Describe(io), ClusterFeatures.Upgrade(io),
@@ -156,7 +156,7 @@ internal static class Cli
         HistoryCommand.Create(io),
         LogDirsCommand.Create(io),
         LogCommand.Create(io),
-        new("profiles", "Store the addresses and credentials of clusters under names")
+        new("profiles", "Save cluster addresses and credentials as named profiles")
         {
             ProfilesCommands.Set(io), ProfilesCommands.List(io), ProfilesCommands.Use(io), ProfilesCommands.Delete(io),
         },
@@ -164,7 +164,7 @@ internal static class Cli
 
     private static RootCommand Root(params Command[] commands)
     {
-        var root = new RootCommand("ActorBroker: a distributed log broker that speaks Kafka's protocol");
+        var root = new RootCommand("ActorBroker: a distributed log broker that speaks the Kafka protocol");
         foreach (var command in commands) root.Add(command);
         // Shell completion would offer these aliases.
         foreach (var alias in (string[])["-?", "/?", "/h"]) root.Options.OfType<HelpOption>().Single().Aliases.Remove(alias);
@@ -179,7 +179,7 @@ internal static class Cli
         var known = isOption
             ? command.Options.SelectMany(o => o.Aliases.Prepend(o.Name)).Where(n => n.StartsWith("--", StringComparison.Ordinal))
             : command.Subcommands.Select(c => c.Name);
-        var error = $"There is no {(isOption ? "option" : "command")} {name}";
+        var error = $"Unknown {(isOption ? "option" : "command")} '{name}'";
         return SimilarNames.Suggest(name, known) is { } suggestion ? $"{error}. {suggestion}" : error;
     }
 

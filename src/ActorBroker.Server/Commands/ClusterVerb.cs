@@ -46,14 +46,15 @@ internal sealed class ClusterVerb(CommandIo io, string name, string description)
         });
         _bootstrap = Flag<string?>(
             "--bootstrap-server, --broker-list, --bootstrap-servers, -b",
-            $"Brokers to connect to first, separated by commas; default: {DefaultServers}, or 127.0.0.1:{HostAndPort.DefaultPort}",
+            $"Comma-separated list of bootstrap brokers; default: {DefaultServers}, or 127.0.0.1:{HostAndPort.DefaultPort}",
             "HOST:PORT,...");
         _zookeeper = Flag<string?>(
-            "--zookeeper", "Deprecated: there is no ZooKeeper; the command connects to a broker on the same host", hidden: true);
-        _config = Flag<string?>("--command-config, --consumer.config, --producer.config", "A file of client properties, key=value", "FILE");
+            "--zookeeper", "Deprecated. ActorBroker does not use ZooKeeper; the command connects to a broker on the specified host "
+                + "instead", hidden: true);
+        _config = Flag<string?>("--command-config, --consumer.config, --producer.config", "Client properties file (key=value)", "FILE");
         _profile = Flag<string?>(
-            "--profile", $"A stored connection profile; default: {ProfileChoice.Variable}, or the one set by profiles use", "NAME");
-        _json = Switch("--json", "Write JSON, for programs");
+            "--profile", $"Saved connection profile; default: {ProfileChoice.Variable}, or the one selected with 'profiles use'", "NAME");
+        _json = Switch("--json", "Print output as JSON");
         return base.Runs(run);
     }
 
@@ -89,7 +90,7 @@ internal sealed class ClusterVerb(CommandIo io, string name, string description)
         if ((_bootstrap.Value ?? FromZooKeeper(warnings)) is { } servers)
             settings["bootstrap.servers"] = HostAndPort.TryParseList(servers, out _)
                 ? servers
-                : throw new UsageException($"{_bootstrap.Name}: '{servers}' is not a list of HOST:PORT, separated by commas");
+                : throw new UsageException($"{_bootstrap.Name}: invalid value '{servers}'. Expected a comma-separated list of HOST:PORT");
         var options = new ClientOptions(settings) { Time = io.Time, IsCommand = true };
         if (io.Broker is not { } broker) return new(options);
         return new(options with { BootstrapServers = broker.BootstrapServers, Connect = broker.Connect, Login = broker.Login });
@@ -108,8 +109,8 @@ internal sealed class ClusterVerb(CommandIo io, string name, string description)
     {
         if (_zookeeper.Value is not { } text) return null;
         var broker = ServersOfEnvironment ?? ZooKeeperLookup.Find(text, Serving.LocalBrokers.OfUser(io.Variables)?.Running() ?? []);
-        warnings.Warn($"--zookeeper is deprecated, as there is no ZooKeeper. Connecting to the broker {broker}; "
-            + $"use --bootstrap-server {broker} instead.");
+        warnings.Warn($"--zookeeper is deprecated because ActorBroker does not use ZooKeeper. Connecting to the broker at {broker}; use "
+            + $"--bootstrap-server {broker} instead.");
         return broker;
     }
 }

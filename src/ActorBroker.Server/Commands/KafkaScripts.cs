@@ -35,13 +35,14 @@ internal static class KafkaScripts
         ["list", "describe", "describe-producers", "find-hanging", "abort", "forceTerminateTransaction"];
 
     /// <summary>The hidden flag of <c>describe</c> for programs that read the output of Kafka's scripts.</summary>
-    public static Flag<bool> Lines(Verb command) => command.Switch("--kafka-lines", "Write the lines of Kafka's script", hidden: true);
+    public static Flag<bool> Lines(Verb command) => command.Switch("--kafka-lines",
+        "Use the output format of Kafka's script", hidden: true);
 
     /// <summary>The hidden flag by which kafka-share-groups leaves other groups alone.</summary>
     public static Flag<bool> OnlyShare(Verb command) => command.Switch("--share", "Only share groups", hidden: true);
 
     /// <summary>The hidden flag by which kafka-consumer-groups omits share groups.</summary>
-    public static Flag<bool> NoShare(Verb command) => command.Switch("--no-share", "No share groups", hidden: true);
+    public static Flag<bool> NoShare(Verb command) => command.Switch("--no-share", "Exclude share groups", hidden: true);
 
     public static string[] Normalize(string[] args)
     {
@@ -132,7 +133,8 @@ internal static class KafkaScripts
         if (!args.Where((arg, i) => args[Math.Max(0, i - 1)] == "--entity-type"
             ? arg is "users" or "clients" or "ips"
             : arg is "--user" or "--client" or "--ip" or "--user-defaults" or "--client-defaults" or "--ip-defaults").Any()) return args;
-        var (quotas, types) = (new List<string> { "quotas" }, new Queue<string>());
+        var quotas = new List<string> { "quotas" };
+        var types = new Queue<string>();
         for (var i = 1; i < args.Length; i++)
         {
             if (args[i] == "--entity-type" && i + 1 < args.Length) types.Enqueue(args[++i].TrimEnd('s'));

@@ -10,7 +10,8 @@ internal class Verb(string name, string description) : Command(name, description
 {
     /// <exception cref="InvalidOperationException">A flag was read before the verb runs.</exception>
     [field: MaybeNull]
-    public ParseResult Parsed { get => field ?? throw new InvalidOperationException($"{Name} does not run yet"); protected set; }
+    public ParseResult Parsed { get => field ?? throw new InvalidOperationException(
+        $"Command '{Name}' is not running yet"); protected set; }
 
     /// <param name="names">The name and its aliases, as the help shows them: <c>--topic, -t</c>.</param>
     /// <param name="valueName">The word for the value in the help, such as <c>FILE</c>.</param>

@@ -18,7 +18,7 @@ internal static class ZooKeeperLookup
     public static string Find(string zooKeeper, IReadOnlyList<LocalBroker> running)
     {
         var wanted = Parse(zooKeeper);
-        if (wanted.Count == 0) throw new UsageException($"--zookeeper: '{zooKeeper}' is not HOST:PORT");
+        if (wanted.Count == 0) throw new UsageException($"--zookeeper: invalid address '{zooKeeper}'. Expected HOST:PORT");
         var normalized = wanted.ConvertAll(Normalize);
         var brokers = running.Where(broker => Parse(broker.ZooKeeper).Select(Normalize).Intersect(normalized).Any()).ToList();
         if (brokers.Count == 0 && normalized.Exists(server => server.Address.Host == ThisMachine))

@@ -113,12 +113,13 @@ internal sealed class DefinitionsImport(JsonInput definitions, string? host)
         (bool IsError, string Reason)? problem = section switch
         {
             "vhosts" when defaultType is "quorum" or "stream" =>
-                (true, "A virtual host has no default queue type. Clients must declare its queues with x-queue-type."),
+                (true, "Default queue types for virtual hosts are not supported. Clients must declare queues with x-queue-type."),
             "vhosts" => null, // A virtual host exists as soon as it is used.
             "global_parameters" when name is "internal_cluster_id" or "cluster_name" or "cluster_tags" => null,
             "users" => (false, "RabbitMQ's password hashes can't be converted. Create the user with 'actorbroker users set'."),
-            "permissions" or "topic_permissions" => (false, "ACLs have no regular expressions. Grant access with 'actorbroker acls add'."),
-            "parameters" => (true, "Runtime parameters are not supported, such as shovels, federation, limits and operator policies."),
+            "permissions" or "topic_permissions" => (false,
+                "ACLs do not support regular expressions. Grant access with 'actorbroker acls add'."),
+            "parameters" => (true, "Runtime parameters, such as shovels, federation, limits and operator policies, are not supported."),
             _ => (false, "This section is not supported."),
         };
         if (problem is var (isError, reason)) _report.Add(isError, section, item.Text("vhost") ?? host, name, reason);

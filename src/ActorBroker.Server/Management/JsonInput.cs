@@ -108,7 +108,7 @@ internal readonly struct JsonInput
         }
     }
 
-    private static FormatException InvalidName() => new("The name of a field is not valid Unicode.");
+    private static FormatException InvalidName() => new("A field name is not valid Unicode.");
 
     private JsonElement? Find(string field)
     {

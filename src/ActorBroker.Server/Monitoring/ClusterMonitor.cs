@@ -119,7 +119,7 @@ internal sealed class ClusterMonitor : IAsyncDisposable
     }
 
     private Problem Unreadable(string failure) =>
-        new(ClusterProblems.UnreadableKind, $"{_broker.Id}", $"Broker {_broker.Id} can't read the state of the cluster: {failure}");
+        new(ClusterProblems.UnreadableKind, $"{_broker.Id}", $"Broker {_broker.Id} cannot read the cluster state: {failure}");
 
     private async Task<Status> AnnounceAsync(ClusterHistory history, AlarmTable alarms, long nowMs)
     {

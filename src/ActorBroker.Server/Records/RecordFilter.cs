@@ -53,7 +53,7 @@ internal sealed class RecordFilter
         bool ignoresCase = false)
     {
         if (Math.Max(text.Length, jsonPath?.Length ?? 0) > MaxTextLength)
-            throw new FormatException($"A search may have at most {MaxTextLength} characters.");
+            throw new FormatException($"The search text must not exceed {MaxTextLength} characters.");
         _text = text;
         _bytes = Encoding.UTF8.GetBytes(text);
         _mode = mode;

@@ -102,7 +102,7 @@ internal sealed class RecordSearch
                 .Select(start => new PartitionScan(client, start.Key, start.Value, ends[start.Key]) { IndexedKey = query.Filter.OnlyKey }),
         ];
         var search = new RecordSearch(query, scans, expectedEnds, [.. offsets.InTransaction.Where(id => ends[id] == offsets.Ends[id])]);
-        foreach (var partition in offsets.Unavailable) search.Warn($"{partition} was not searched, because it has no available leader.");
+        foreach (var partition in offsets.Unavailable) search.Warn($"{partition} was not searched because it has no available leader.");
         foreach (var scan in scans.Where(scan => scan.IsDone)) search.WarnIfAtTransaction(scan);
         return search;
     }
@@ -130,7 +130,7 @@ internal sealed class RecordSearch
         }
         catch (KafkaException e) when (e.IsRetriable || e.Code is ErrorCode.CorruptMessage)
         {
-            Warn($"{scan.Partition} was not searched from offset {scan.Position} on: {e.Message}");
+            Warn($"{scan.Partition} was not searched from offset {scan.Position} onward: {e.Message}");
             isReadable = false;
         }
         _unfinished.Dequeue();
@@ -160,12 +160,12 @@ internal sealed class RecordSearch
     private void WarnIfAtTransaction(PartitionScan scan)
     {
         if (_inTransaction.Contains(scan.Partition))
-            Warn($"{scan.Partition} was not searched from offset {scan.End} on, because a transaction is still open there.");
+            Warn($"{scan.Partition} was not searched from offset {scan.End} onward, because a transaction is still open there.");
     }
 
     private void Warn(string text)
     {
         if (Warnings.Count < MaxWarnings) Warnings.Add(text);
-        else if (Warnings.Count == MaxWarnings) Warnings.Add("More records could not be searched.");
+        else if (Warnings.Count == MaxWarnings) Warnings.Add("Some additional records could not be searched.");
     }
 }

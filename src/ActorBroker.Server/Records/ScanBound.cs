@@ -31,7 +31,8 @@ internal sealed record ScanBound(long? Timestamp = null, long? Offset = null, Di
             new(timeMs, Offsets: offsets),
         _ when OffsetTarget.TryParseTime(text, out var time) => new(Math.Max(0, time.ToUnixTimeMilliseconds())),
         _ => throw new UsageException(
-            $"{name}: '{text}' is not earliest, latest, an offset, a time such as 2026-01-31T12:00, or offsets such as 0:15,1:7."),
+            $"{name}: invalid position '{text}'. Expected earliest, latest, an offset, a time such as 2026-01-31T12:00, or per-partition "
+            + "offsets such as 0:15,1:7."),
     };
 
     /// <summary>Returns the text that <see cref="Parse"/> reads as these offsets.</summary>

@@ -29,7 +29,8 @@ internal sealed class OtlpExport : IAsyncDisposable
 
     private OtlpExport(EmbeddedBroker broker, GroupMetrics groups, ILogger log)
     {
-        (_groups, _failures) = (groups, new Failures(log));
+        _groups = groups;
+        _failures = new Failures(log);
         var interval = TimeSpan.FromMinutes(1);
         _provider = Sdk.CreateMeterProviderBuilder()
             .ConfigureResource(resource => resource.Clear()

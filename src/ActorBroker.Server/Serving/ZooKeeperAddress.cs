@@ -24,7 +24,7 @@ internal static class ZooKeeperAddress
         // This broker can't see brokers on other machines. But one of three brokers has an id above 1, and a cluster has replicas.
         if (!isLocal && options.Id.Value > 1) throw Refusal(options, isLocal, $"broker {options.Id} seems to be one of several brokers");
         if (!isLocal && options.Settings.Given.Any(IsReplicated))
-            throw Refusal(options, isLocal, "a replication factor needs several brokers");
+            throw Refusal(options, isLocal, "a configured replication factor requires multiple brokers");
         var name = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(address.Replace("localhost", "127.0.0.1"))))[..16];
         var path = Path.Combine(Path.GetTempPath(), $"actorbroker-zookeeper-{name}.lock");
         try
@@ -34,7 +34,7 @@ internal static class ZooKeeperAddress
         }
         catch (IOException) when (File.Exists(path))
         {
-            throw Refusal(options, isLocal, "another broker on this machine runs with the same address");
+            throw Refusal(options, isLocal, "another broker on this machine is using the same address");
         }
     }
 
@@ -49,11 +49,11 @@ internal static class ZooKeeperAddress
             .Select((id, i) => isLocal ? $"{id}@127.0.0.1:{VoterPort + i}" : $"{id}@HOST{id}:{VoterPort}");
         return new BrokerConfigException(
         [
-            $"{Key} = {options.Settings[Key]}: {reason}, but there is no ZooKeeper by which they could form one cluster.",
-            "Add this line to the file of each broker, with the ids and hosts of your brokers "
-            + "(in a container: KAFKA_CONTROLLER_QUORUM_VOTERS):",
+            $"{Key} = {options.Settings[Key]}: {reason}, but ActorBroker does not use ZooKeeper to form a cluster.",
+            "Add this line to each broker's configuration file, substituting your broker IDs and hosts (in a container, set "
+            + "KAFKA_CONTROLLER_QUORUM_VOTERS):",
             $"    {KafkaCluster.VotersKey}={string.Join(',', voters)}",
-            $"Then start all of them with empty data directories. If this broker is meant to run alone, remove {Key} instead.",
+            $"Then start all the brokers with empty data directories. If this broker is meant to run standalone, remove {Key} instead.",
         ]);
     }
 }

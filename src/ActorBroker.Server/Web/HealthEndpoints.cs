@@ -17,11 +17,12 @@ internal static class HealthEndpoints
     public static void MapHealth(this IEndpointRouteBuilder app, EmbeddedBroker broker)
     {
         var health = app.MapGroup("/healthz");
-        health.MapMethods("/live", _methods, () => Results.Text("The process runs."));
+        health.MapMethods("/live", _methods, () => Results.Text("The process is running."));
         health.MapMethods("/ready", _methods, async (IServiceProvider services, CancellationToken cancellation) =>
             await WhyNotReadyAsync(broker, services, cancellation) is { } why
                 ? NotNow(why)
-                : Results.Text(broker.Host.Options.IsOnlyController ? "The node has a controller." : "The broker serves clients."));
+                : Results.Text(broker.Host.Options.IsOnlyController ? "The node is connected to a "
+                    + "controller." : "The broker is serving clients."));
         // The requests share one check, because they need no login, and a check reads the metadata of all topics.
         var checks = new SharedResult<StopCheck>(app.ServiceProvider.GetRequiredService<TimeProvider>());
         health.MapMethods("/can-stop", _methods, async (IServiceProvider services, CancellationToken cancellation) =>
@@ -32,8 +33,8 @@ internal static class HealthEndpoints
         health.MapMethods("/can-continue", _methods, async (IServiceProvider services, CancellationToken cancellation) =>
         {
             var check = await CheckAsync(services, cancellation);
-            return check.Behind > 0 ? NotNow($"Replicas on this broker that are not in sync: {check.Behind}")
-                : check.LacksVote ? NotNow("The vote of this broker does not count yet.")
+            return check.Behind > 0 ? NotNow($"Out-of-sync replicas on this broker: {check.Behind}")
+                : check.LacksVote ? NotNow("This broker does not count toward the quorum yet.")
                 : check.TemporaryHarm is { } harm ? NotNow(harm)
                 : Results.Text("A rolling update can continue with the next broker.");
         });
@@ -49,8 +50,8 @@ internal static class HealthEndpoints
     }
 
     /// <returns>Null if all disks work.</returns>
-    public static string? DiskProblemOf(EmbeddedBroker broker) => broker.Host.HasFullDisk ? "A disk of the broker is full."
-        : broker.Host.HasStalledDisk ? "A disk of the broker has stalled: writes or flushes do not complete in time."
+    public static string? DiskProblemOf(EmbeddedBroker broker) => broker.Host.HasFullDisk ? "A disk on this broker is full."
+        : broker.Host.HasStalledDisk ? "A disk on this broker has stalled: writes or flushes are taking too long."
         : null;
 
     /// <returns>Null if the broker is ready.</returns>

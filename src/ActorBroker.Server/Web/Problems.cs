@@ -37,7 +37,7 @@ internal static class Problems
         }
         catch (OperationCanceledException) when (either.IsCancellationRequested)
         {
-            problem = Of(StatusCodes.Status503ServiceUnavailable, "The broker stops.");
+            problem = Of(StatusCodes.Status503ServiceUnavailable, "The broker is shutting down.");
         }
         finally
         {

@@ -15,7 +15,11 @@ internal sealed class SharedResult<T>(TimeProvider time)
         lock (_lock)
         {
             if (_last is null || (_last.IsCompleted && time.GetElapsedTime(_startedAt) >= MaxAge))
-                (_last, _startedAt) = (Task.Run(read), time.GetTimestamp());
+            {
+                _last = Task.Run(read);
+                _startedAt = time.GetTimestamp();
+            }
+
             return _last;
         }
     }

@@ -20,8 +20,8 @@ internal sealed class WebAccess(
         var request = context.Request;
         if (login is null)
             return Refuse(request) ?? (whyLogin is not null && !IsMonitoring(request)
-                ? Problems.Of(StatusCodes.Status403Forbidden, $"{whyLogin}, so HTTP needs a login: listener.security.protocol.map = "
-                    + $"\"HTTP:SASL_SSL\", or HTTP:SASL_PLAINTEXT without TLS.")
+                ? Problems.Of(StatusCodes.Status403Forbidden, $"{whyLogin}, so HTTP requires authentication. Set "
+                    + "listener.security.protocol.map = \"HTTP:SASL_SSL\", or HTTP:SASL_PLAINTEXT without TLS.")
                 : null);
         // Load balancers ask for the health without a login.
         if (request.Path.StartsWithSegments("/healthz")) return null;
@@ -31,7 +31,7 @@ internal sealed class WebAccess(
     /// <summary>Returns why the sender of this request may change nothing, or null if it may.</summary>
     public string? WhyReadOnly(HttpRequest request) =>
         isReadOnly ? "This broker's HTTP port is read-only (http.read.only)."
-        : login is null && !IsLocal(request) ? "Without authentication, only clients on the broker's machine may make changes."
+        : login is null && !IsLocal(request) ? "Without authentication, changes are allowed only from the broker's host."
         : null;
 
     /// <summary>Returns null if the request is allowed.</summary>
@@ -41,7 +41,7 @@ internal sealed class WebAccess(
         if (!IsAddress(request.Host.Host) && !(names ?? []).Append(host).Contains(request.Host.Host, StringComparer.OrdinalIgnoreCase)
             && !(IsMonitoring(request) && ServesOtherMachines))
             return Problems.Of(StatusCodes.Status403Forbidden,
-                $"This server has no name '{request.Host.Host}'. Use its IP address, or add the name to advertised.listeners.");
+                $"Unrecognized hostname '{request.Host.Host}'. Use the server's IP address, or add the hostname to advertised.listeners.");
         return RefuseChange(request);
     }
 
@@ -55,7 +55,7 @@ internal sealed class WebAccess(
         if (HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method)) return null;
         if (WhyReadOnly(request) is { } why) return Problems.Of(StatusCodes.Status403Forbidden, why);
         return request.Headers.Origin is [{ } origin] && origin != $"{request.Scheme}://{request.Host}"
-            ? Problems.Of(StatusCodes.Status403Forbidden, $"A page of {origin} may not change this cluster.")
+            ? Problems.Of(StatusCodes.Status403Forbidden, $"Cross-origin changes from {origin} are not allowed.")
             : null;
     }
 

@@ -43,6 +43,6 @@ internal static class WebClients
     private static Task<Protocol.Connections.DuplexStream> Refuse(HostAndPort address, CancellationToken cancellation) =>
         throw new KafkaException(
         ErrorCode.SecurityDisabled,
-        $"The broker at {address} can't be asked for a user of HTTP, because the listener between brokers has no login by password (SASL). "
-        + "Use super.users.");
+        $"Cannot query the broker at {address} on behalf of an HTTP user, because the inter-broker listener does not use password "
+        + "authentication (SASL). Add the user to super.users.");
 }

@@ -16,7 +16,7 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Server.Web;
 
-/// <summary>Checks the user and password of each request (Basic, RFC 7617). Its users are those of SASL.</summary>
+/// <summary>Authenticates each request against the SASL users, using HTTP Basic authentication (RFC 7617).</summary>
 internal sealed class WebLogin(SaslOptions options, UserDirectory users, AclPolicy? acls, TimeProvider time, ILogger audit)
 {
     private const string Scheme = "Basic ";
@@ -42,7 +42,8 @@ internal sealed class WebLogin(SaslOptions options, UserDirectory users, AclPoli
     /// <see cref="WebUser"/>.</summary>
     public async Task<ProblemHttpResult?> RefuseAsync(HttpContext context)
     {
-        var (isKnown, address) = (false, AddressText.Of(context.Connection.RemoteIpAddress ?? IPAddress.None));
+        var isKnown = false;
+        var address = AddressText.Of(context.Connection.RemoteIpAddress ?? IPAddress.None);
         if (Parse(context.Request.Headers.Authorization.ToString()) is var (user, password))
         {
             isKnown = users.IsVerified(user, password) || await CheckAsync(user, password, context.RequestAborted);
@@ -68,7 +69,7 @@ internal sealed class WebLogin(SaslOptions options, UserDirectory users, AclPoli
             return null;
         }
         context.Response.Headers.WWWAuthenticate = "Basic realm=\"ActorBroker\", charset=\"UTF-8\"";
-        return Problems.Of(StatusCodes.Status401Unauthorized, "Log in as a user of the cluster.");
+        return Problems.Of(StatusCodes.Status401Unauthorized, "Authentication required. Sign in with your cluster username and password.");
     }
 
     private async Task<bool> CheckAsync(string user, string password, CancellationToken cancellation)

@@ -149,7 +149,7 @@ internal sealed class WebServer : IAsyncDisposable
     private static string? WhyLogin(BrokerOptions options) =>
         AclConfigs.PolicyOf(options.Settings) is not null ? "ACLs are in use"
         : options.Http.Tls is { NeedsClient: true } ? null
-        : options.Listeners.Any(listener => listener.NeedsLogin) ? "Kafka clients must log in"
+        : options.Listeners.Any(listener => listener.NeedsLogin) ? "Kafka clients must authenticate"
         : null;
 
     /// <summary>Writes the log of ASP.NET Core to that of the broker.</summary>

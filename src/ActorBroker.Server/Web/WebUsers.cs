@@ -10,8 +10,10 @@ internal sealed record WebUser(string Name, string Password, string Address)
     public override string ToString() => $"{Name} at {Address}"; // The text omits the password.
 }
 
-/// <summary>Gives each user a scope of services: a client that acts as this user, and all services that use it. So the broker decides by
-/// ACLs what the user sees and changes, as it does for Kafka clients. Users with all rights share a scope.</summary>
+/// <summary>
+/// Gives each user a service scope that contains a client acting as that user and the services that depend on it. The broker therefore
+/// enforces the same ACLs as for Kafka clients. Users with full permissions share a scope.
+/// </summary>
 internal sealed class WebUsers : IAsyncDisposable
 {
     private const int MaxUsers = 100;
@@ -31,7 +33,8 @@ internal sealed class WebUsers : IAsyncDisposable
 
     public WebUsers(IServiceScopeFactory scopes, TimeProvider time)
     {
-        (_scopes, _time) = (scopes, time);
+        _scopes = scopes;
+        _time = time;
         _shared = new(scopes.CreateAsyncScope());
         _timer = time.CreateTimer(_ => RemoveIdle(), null, IdleTimeout / 10, IdleTimeout / 10);
     }
@@ -43,7 +46,8 @@ internal sealed class WebUsers : IAsyncDisposable
         if (session is null)
         {
             await Problems.Of(
-                StatusCodes.Status503ServiceUnavailable, $"{MaxUsers} users, or {MaxRequests} requests of this user, are in progress.")
+                StatusCodes.Status503ServiceUnavailable,
+                $"The limit of {MaxUsers} concurrent users or {MaxRequests} concurrent requests per user has been reached.")
                     .ExecuteAsync(context);
             return;
         }
@@ -54,7 +58,11 @@ internal sealed class WebUsers : IAsyncDisposable
         }
         finally
         {
-            lock (_sessions) (session.Requests, session.UsedAt) = (session.Requests - 1, _time.GetTimestamp());
+            lock (_sessions)
+            {
+                session.Requests = session.Requests - 1;
+                session.UsedAt = _time.GetTimestamp();
+            }
         }
     }
 

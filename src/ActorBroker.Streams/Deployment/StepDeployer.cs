@@ -46,7 +46,7 @@ internal sealed class StepDeployer(KafkaClient client, IReadOnlyList<Step> steps
         {
             return await request.ConfigureAwait(false);
         }
-        catch (KafkaException e) when (StepRights.Explain(step, e) is { } refused)
+        catch (KafkaException e) when (StepPermissions.Explain(step, e) is { } refused)
         {
             throw refused;
         }

@@ -11,9 +11,15 @@ namespace ActorBroker.Streams;
 public sealed class SessionStream<T>
 {
     private readonly TopicStream<T> _stream;
-    private readonly long _gapMs, _graceMs;
+    private readonly long _gapMs;
+    private readonly long _graceMs;
 
-    internal SessionStream(TopicStream<T> stream, long gapMs, long graceMs) => (_stream, _gapMs, _graceMs) = (stream, gapMs, graceMs);
+    internal SessionStream(TopicStream<T> stream, long gapMs, long graceMs)
+    {
+        _stream = stream;
+        _gapMs = gapMs;
+        _graceMs = graceMs;
+    }
 
     /// <summary>Adds a step that counts records per key and session.</summary>
     /// <inheritdoc cref="TimeWindowedStream{T}.Count" path="/param"/>
@@ -36,20 +42,26 @@ public sealed class SessionStream<T>
         TopicStream<T> stream, string output, Func<TState> initial, Func<TState, Record<T>, TState> add, Func<TState, TState, TState> merge,
         bool finalOnly, IAsyncSerializer<Windowed<TState>>? serializer, ISerializer<TState> aggregates)
     {
-        var (gap, states) = (_gapMs, new NumberedSerializer<TState>(aggregates));
+        var gap = _gapMs;
+        var states = new NumberedSerializer<TState>(aggregates);
         var openMs = gap + _graceMs + 1;
         var results = stream.Add<(long End, TState Value), Windowed<TState>, IReadOnlyList<Windowed<TState>>>(
             output, Windowing.OperatorOf(stream.IsCounted, $"sessions with a gap of {Spans.Text(gap)}", _graceMs, finalOnly),
             (key, record) =>
             {
                 var at = key.Changes.TimestampMs;
-                var (start, end, isNew, value) = (at, at, true, initial());
+                var start = at;
+                var end = at;
+                var isNew = true;
+                var value = initial();
                 foreach (var slot in key.Slots(to: at + gap))
                 {
                     var near = key.Get(slot);
                     if (near.End < at - gap) continue;
                     value = isNew ? near.Value : merge(value, near.Value);
-                    (start, end, isNew) = (Math.Min(start, slot), Math.Max(end, near.End), false);
+                    start = Math.Min(start, slot);
+                    end = Math.Max(end, near.End);
+                    isNew = false;
                     key.Remove(slot);
                 }
                 if (isNew && end + openMs <= key.Changes.TimeMs)

@@ -15,7 +15,8 @@ internal sealed class StreamJoin<TLeft, TRight, TOut>(
 
     private static readonly NumberedSerializer<byte[]> States = new(Serializers.Default<byte[]>());
 
-    private readonly long _withinMs = Spans.Checked(within, minMs: 0).Ms(), _graceMs = Spans.Checked(grace, minMs: 0).Ms();
+    private readonly long _withinMs = Spans.Checked(within, minMs: 0).Ms();
+    private readonly long _graceMs = Spans.Checked(grace, minMs: 0).Ms();
 
     public TopicStream<TOut> AddTo(string output, IAsyncSerializer<TOut>? serializer)
     {
@@ -38,8 +39,10 @@ internal sealed class StreamJoin<TLeft, TRight, TOut>(
             key.MarkLate();
             return;
         }
-        var (isMatched, own) = (0, checked(at * (1 << TimeShift)));
-        var (fromMs, toMs) = (Math.Max(0, at - _withinMs), Math.Min(at + _withinMs, MaxTimeMs));
+        var isMatched = 0;
+        var own = checked(at * (1 << TimeShift));
+        var fromMs = Math.Max(0, at - _withinMs);
+        var toMs = Math.Min(at + _withinMs, MaxTimeMs);
         foreach (var slot in key.Slots(fromMs << TimeShift, (toMs << TimeShift) | LowBits))
         {
             var otherAt = slot >> TimeShift;

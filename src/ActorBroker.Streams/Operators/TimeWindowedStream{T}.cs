@@ -10,8 +10,11 @@ public sealed class TimeWindowedStream<T>
     private readonly TopicStream<T> _stream;
     private readonly (long SizeMs, long AdvanceMs, long GraceMs) _windows;
 
-    internal TimeWindowedStream(TopicStream<T> stream, long sizeMs, long advanceMs, long graceMs) =>
-        (_stream, _windows) = (stream, (sizeMs, advanceMs, graceMs));
+    internal TimeWindowedStream(TopicStream<T> stream, long sizeMs, long advanceMs, long graceMs)
+    {
+        _stream = stream;
+        _windows = (sizeMs, advanceMs, graceMs);
+    }
 
     /// <summary>Adds a step that counts records per key and window.</summary>
     /// <param name="output">The output topic, which is also the step's name. It is created if it does not exist.</param>

@@ -19,7 +19,8 @@ public static class Windowing
     /// <inheritdoc cref="Tumbling"/>
     public static TimeWindowedStream<T> Hopping<T>(this TopicStream<T> stream, TimeSpan size, TimeSpan advance, TimeSpan grace)
     {
-        var (sizeMs, advanceMs) = (Spans.Checked(size, minMs: 1).Ms(), Spans.Checked(advance, minMs: 1).Ms());
+        var sizeMs = Spans.Checked(size, minMs: 1).Ms();
+        var advanceMs = Spans.Checked(advance, minMs: 1).Ms();
         return advanceMs <= sizeMs && sizeMs <= advanceMs * MaxOverlap
             ? new(stream, sizeMs, advanceMs, Spans.Checked(grace, minMs: 0).Ms())
             : throw new ArgumentOutOfRangeException(nameof(advance), advance,

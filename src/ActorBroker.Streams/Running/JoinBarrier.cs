@@ -10,7 +10,8 @@ namespace ActorBroker.Streams.Running;
 /// <param name="onPassed">Is called on any thread when a pass has ended.</param>
 internal sealed class JoinBarrier(StepContext context, Action onPassed) : IAsyncDisposable
 {
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20), LongestPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
 
     /// <summary>The connections are separate, because a request must not wait behind the JoinGroup of the run.</summary>
     private readonly KafkaClient _client = new(context.Client.Options);
@@ -48,7 +49,8 @@ internal sealed class JoinBarrier(StepContext context, Action onPassed) : IAsync
     /// <summary>Waits until a step has committed all records that its inputs have now.</summary>
     private async Task AwaitAsync(Step step, CancellationToken stop)
     {
-        var (group, wanted) = (new GroupCoordinator(_client, step.Group), await EndsAsync(step, stop).ConfigureAwait(false));
+        var group = new GroupCoordinator(_client, step.Group);
+        var wanted = await EndsAsync(step, stop).ConfigureAwait(false);
         var warnedAt = context.Time.GetTimestamp();
         for (var pause = FirstPause; ; pause = pause * 1.5 < LongestPause ? pause * 1.5 : LongestPause)
         {

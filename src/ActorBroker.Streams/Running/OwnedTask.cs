@@ -29,7 +29,10 @@ internal sealed class OwnedTask : IAsyncDisposable
     /// <summary>The group assigns only the first input. The other input of a join follows it, whatever assignor the group has.</summary>
     public OwnedTask(StepContext context, RecordConsumer consumer, int partition)
     {
-        (_context, _partitions, Partition, _waitsSince) = (context, consumer.Partitions, partition, context.Time.GetTimestamp());
+        _context = context;
+        _partitions = consumer.Partitions;
+        Partition = partition;
+        _waitsSince = context.Time.GetTimestamp();
         var inputs = Array.ConvertAll(context.Step.Inputs, input => new TopicPartition(input.Topic, partition));
         _partitions.Add(inputs, areStarting: true);
         foreach (var input in inputs) _partitions.Change(input, p => p.Pause(true));
@@ -68,10 +71,15 @@ internal sealed class OwnedTask : IAsyncDisposable
     {
         for (var i = 0; i < Task?.Inputs.Length; i++)
         {
-            var (input, partner) = (Task.Inputs[i], Task.PartnerOf(Task.Inputs[i]));
+            var input = Task.Inputs[i];
+            var partner = Task.PartnerOf(Task.Inputs[i]);
             if (_passes[i] is { IsCompleted: true } ended && ended.GetAwaiter().GetResult() is var pass
                 && partner.Next >= pass.After[partner.Partition])
-                (input.Barrier, _passes[i]) = (pass.Before[input.Partition], null);
+            {
+                input.Barrier = pass.Before[input.Partition];
+                _passes[i] = null;
+            }
+
             if (input.IsAtBarrier) _passes[i] ??= barrier.PassAsync();
         }
     }
@@ -100,12 +108,13 @@ internal sealed class OwnedTask : IAsyncDisposable
     }
 
     /// <summary>Logs why the task makes no progress.</summary>
-    public void Warn(TimeSpan patience)
+    public void Warn(TimeSpan warnAfter)
     {
-        var (group, waited) = (_context.Step.Group, _context.Time.GetElapsedTime(_waitsSince));
+        var group = _context.Step.Group;
+        var waited = _context.Time.GetElapsedTime(_waitsSince);
         var awaited = Task is null ? "its state" : Array.Find(Task.Inputs, input => input.IsEmpty && !input.IsCaughtUp)?.Partition.Topic;
-        if (awaited is not null && waited > patience) Log.Waits(_context.Log, Partition, group, waited, awaited);
-        if (awaited is null || waited > patience) _waitsSince = _context.Time.GetTimestamp();
+        if (awaited is not null && waited > warnAfter) Log.Waits(_context.Log, Partition, group, waited, awaited);
+        if (awaited is null || waited > warnAfter) _waitsSince = _context.Time.GetTimestamp();
         if (Task is null) return;
         Report(Task.Blocking);
         var holdsTimers = Task.HoldsTimers(_context.NowMs);
@@ -148,6 +157,7 @@ internal sealed class OwnedTask : IAsyncDisposable
             if (task.Inputs.Length > 1 && task.PartnerOf(input).Input.Writer is not null) input.Barrier = Offset.Zero;
         _partitions.Start(task.Inputs.Select(input => input.Partition));
         // The first commit gives the group its offsets again, if they have expired.
-        (Task, _committed) = (task, Array.ConvertAll(task.Inputs, _ => Offset.None));
+        Task = task;
+        _committed = Array.ConvertAll(task.Inputs, _ => Offset.None);
     }
 }

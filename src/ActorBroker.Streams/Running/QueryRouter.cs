@@ -21,7 +21,8 @@ internal sealed class QueryRouter(ActorSystem system, ActorBrokerClient client, 
     /// <exception cref="TimeoutException">No owner has answered in time.</exception>
     public async Task<StoredSlot[]> AskAsync(StepRunner runner, RecordKey key, CancellationToken cancellation)
     {
-        var (partition, why) = (Murmur2.PartitionOf(key.Bytes.Span, runner.Partitions), "the step is busy with a commit.");
+        var partition = Murmur2.PartitionOf(key.Bytes.Span, runner.Partitions);
+        var why = "the step is busy with a commit.";
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         limit.CancelAfter((int)Math.Min(timeout.Ms(), int.MaxValue));
         try

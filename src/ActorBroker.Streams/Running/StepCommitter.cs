@@ -17,7 +17,8 @@ internal sealed class StepCommitter(StepContext context, RecordConsumer consumer
     private static readonly TimeSpan UnmatchedWarnInterval = TimeSpan.FromMinutes(10);
 
     private readonly TransactionalProducer _producer = new(context.Client, context.Producing);
-    private long _late, _deadLetters;
+    private long _late;
+    private long _deadLetters;
     private long _skipped;
     private long _unmatched;
 
@@ -48,7 +49,9 @@ internal sealed class StepCommitter(StepContext context, RecordConsumer consumer
         {
             foreach (var owned in tasks)
             {
-                var (task, changes, last) = (owned.Task!, owned.TakeChanges(offsets), default(Delivery));
+                var task = owned.Task!;
+                var changes = owned.TakeChanges(offsets);
+                var last = default(Delivery);
                 foreach (var result in task.Results.Records) await transaction.SendAsync(result).ConfigureAwait(false);
                 foreach (var (key, value) in changes.Records)
                     last = await transaction.SendAsync(new(context.Step.Changelog, key, ConsumedRecord.Optional(value), task.Partition))
@@ -72,11 +75,14 @@ internal sealed class StepCommitter(StepContext context, RecordConsumer consumer
     /// <summary>Logs the late records and dead letters since the last call, so that a flood of them is no flood of lines.</summary>
     public void Warn()
     {
-        var (group, topology) = (context.Step.Group, context.Step.Topology);
+        var group = context.Step.Group;
+        var topology = context.Step.Topology;
         if (_late > 0) Log.Late(context.Log, group, _late, topology.LateTopic);
         if (_deadLetters > 0) Log.DeadLetters(context.Log, _firstError, group, _deadLetters, context.Options.FailurePolicy.DeadLetterTopic);
         if (_skipped > 0) Log.Skipped(context.Log, _firstError, group, _skipped);
-        (_late, _deadLetters, _firstError) = (0, 0, null);
+        _late = 0;
+        _deadLetters = 0;
+        _firstError = null;
         _skipped = 0;
         if (_unmatched == 0 || (_unmatchedWarnedAt is { } at && context.Time.GetElapsedTime(at) < UnmatchedWarnInterval)) return;
         Log.Unmatched(context.Log, group, _unmatched);
@@ -101,7 +107,9 @@ internal sealed class StepCommitter(StepContext context, RecordConsumer consumer
     {
         var results = task.Results;
         HasCommitted |= results.Records.Count > 0;
-        (_late, _deadLetters, _firstError) = (_late + results.Late, _deadLetters + results.DeadLetters, _firstError ?? results.FirstError);
+        _late = _late + results.Late;
+        _deadLetters = _deadLetters + results.DeadLetters;
+        _firstError = _firstError ?? results.FirstError;
         _skipped += results.Skipped;
         _unmatched += results.Unmatched;
         StreamsMetrics.Committed(context.Step.Group, results);

@@ -12,8 +12,10 @@ namespace ActorBroker.Streams.Running;
 /// <remarks>The loop, the group's callbacks and queries take turns. Nothing is committed after a failure.</remarks>
 internal sealed class StepRun : IAsyncDisposable
 {
-    private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(100), WarnInterval = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1), StopTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan WarnInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan WarnAfter = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(10);
 
     private readonly StepContext _context;
     private readonly RecordConsumer _consumer;
@@ -26,15 +28,18 @@ internal sealed class StepRun : IAsyncDisposable
     /// <summary>The tasks, of which the first is the next to work.</summary>
     private readonly Queue<OwnedTask> _tasks = new();
     private volatile Exception? _failure;
-    private long _committedAt, _warnedAt;
-    private bool _isFull, _lacksInput;
+    private long _committedAt;
+    private long _warnedAt;
+    private bool _isFull;
+    private bool _lacksInput;
 
     public StepRun(StepContext context)
     {
         var options = CommittedReader.OptionsOf(context.Client.Options.Settings, context.Step.Group);
         // A resumed partition is fetched only after the broker has answered the request for the other partitions.
         _consumer = new(context.Client, options with { FetchMaxWait = options.FetchMaxWait < MaxWait ? options.FetchMaxWait : MaxWait });
-        (_context, _committer) = (context, new(context, _consumer));
+        _context = context;
+        _committer = new(context, _consumer);
         if (context.Step.Inputs.Length > 1 && context.Step.Earlier().Any()) _barrier = new(context, _consumer.Partitions.IsReadable.Set);
         _consumer.OnAssigned = assigned => InTurnAsync(() => AssignAsync(assigned));
         _consumer.OnRevoked = revoked => _failure is null ? InTurnAsync(() => RevokeAsync(revoked)) : Task.CompletedTask;
@@ -98,7 +103,8 @@ internal sealed class StepRun : IAsyncDisposable
     {
         await _turn.WaitAsync().ConfigureAwait(false);
         _failure ??= new ObjectDisposedException(nameof(StepRun));
-        (_consumer.OnAssigned, _consumer.OnRevoked) = (null, null);
+        _consumer.OnAssigned = null;
+        _consumer.OnRevoked = null;
         try
         {
             await Task.WhenAll(_tasks.Select(task => task.DisposeAsync().AsTask())).ConfigureAwait(false);
@@ -158,9 +164,15 @@ internal sealed class StepRun : IAsyncDisposable
         {
             if (isBusy = _consumer.TryNext(out var records)) Find(records!.Partition.Partition)!.Receive(records);
             _consumer.Partitions.PassTurn(_context.Time);
-            var (nowMs, cached, uncommitted) = (_context.NowMs, 0L, 0L);
+            var nowMs = _context.NowMs;
+            var cached = 0L;
+            var uncommitted = 0L;
             foreach (var owned in _tasks)
-                (cached, uncommitted) = (cached + (owned.Task?.CacheBytes ?? 0), uncommitted + (owned.Task?.UncommittedBytes ?? 0));
+            {
+                cached = cached + (owned.Task?.CacheBytes ?? 0);
+                uncommitted = uncommitted + (owned.Task?.UncommittedBytes ?? 0);
+            }
+
             for (var left = _tasks.Count; left > 0; left--)
             {
                 var owned = _tasks.Dequeue();
@@ -168,7 +180,8 @@ internal sealed class StepRun : IAsyncDisposable
                 owned.Refresh();
                 if (owned.Task is not { } task) continue;
                 if (_barrier is not null) owned.MoveBarriers(_barrier);
-                (cached, uncommitted) = (cached - task.CacheBytes, uncommitted - task.UncommittedBytes);
+                cached = cached - task.CacheBytes;
+                uncommitted = uncommitted - task.UncommittedBytes;
                 while (task.TryStep(nowMs))
                 {
                     isBusy = true;
@@ -176,7 +189,8 @@ internal sealed class StepRun : IAsyncDisposable
                         || uncommitted + task.UncommittedBytes > _committer.MaxBytes;
                     if (_isFull || _context.Time.GetTimestamp() >= until) return true;
                 }
-                (cached, uncommitted) = (cached + task.CacheBytes, uncommitted + task.UncommittedBytes);
+                cached = cached + task.CacheBytes;
+                uncommitted = uncommitted + task.UncommittedBytes;
             }
             if (_context.Time.GetTimestamp() >= until) return isBusy;
         }
@@ -201,7 +215,7 @@ internal sealed class StepRun : IAsyncDisposable
         if (_context.Time.GetElapsedTime(_warnedAt) < WarnInterval) return;
         _warnedAt = _context.Time.GetTimestamp();
         _committer.Warn();
-        foreach (var task in _tasks) task.Warn(Patience);
+        foreach (var task in _tasks) task.Warn(WarnAfter);
         var deleted = Array.Find(
             _context.Step.Inputs, input => _context.Client.Metadata.Topic(input.Topic)?.ErrorCode == ErrorCode.UnknownTopicOrPartition);
         if (deleted is not null && !_lacksInput) Log.InputDeleted(_context.Log, deleted.Topic, _context.Step.Group);

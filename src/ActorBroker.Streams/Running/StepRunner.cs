@@ -9,12 +9,13 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Streams.Running;
 
-/// <summary>Runs a step on this instance, and starts a new run after each failure that time can mend.</summary>
+/// <summary>Runs a step on this instance, and starts a new run after each transient failure.</summary>
 /// <param name="client">The options of the step's connections, whose client id for coordinators names the instance.</param>
 /// <param name="deployed">What the start of the topology has prepared.</param>
 internal sealed class StepRunner(Step step, StreamsOptions options, ClientOptions client, DeployedStep deployed, ILogger log)
 {
-    private static readonly TimeSpan MinBackoff = TimeSpan.FromMilliseconds(200), MaxBackoff = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MinBackoff = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan MaxBackoff = TimeSpan.FromSeconds(30);
 
     /// <summary>The open transaction of a crashed instance delays all readers of its topics for this long, as in Kafka Streams.</summary>
     private static readonly TimeSpan TransactionTimeout = TimeSpan.FromSeconds(10);
@@ -42,7 +43,7 @@ internal sealed class StepRunner(Step step, StreamsOptions options, ClientOption
                 _run = null;
                 await RunOnceAsync(prepared, stop).ConfigureAwait(false);
             }
-            catch (Exception e) when (StepRights.Explain(step, e) is { } refused)
+            catch (Exception e) when (StepPermissions.Explain(step, e) is { } refused)
             {
                 throw refused;
             }

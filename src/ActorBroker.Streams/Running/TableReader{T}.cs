@@ -30,8 +30,13 @@ internal sealed class TableReader<T> : IAsyncDisposable
     /// <summary>This task completes when the reader has made progress, and a new one replaces it.</summary>
     private TaskCompletionSource _progress = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    private TableReader(ClientOptions options, string topic, ValueCodec<T> serializer) =>
-        (_client, _topic, _serializer, _log) = (new(options), topic, serializer, options.Logging.CreateLogger<Table<T>>());
+    private TableReader(ClientOptions options, string topic, ValueCodec<T> serializer)
+    {
+        _client = new(options);
+        _topic = topic;
+        _serializer = serializer;
+        _log = options.Logging.CreateLogger<Table<T>>();
+    }
 
     public TableRows<T> Rows =>
         _stop.IsCancellationRequested ? throw new ObjectDisposedException($"Table '{_topic}'") : _content.Rows;
@@ -66,16 +71,23 @@ internal sealed class TableReader<T> : IAsyncDisposable
     /// <param name="id">The id that the topic must have, or None for any.</param>
     public async Task WaitAsync(Dictionary<TopicPartition, Offset> ends, CancellationToken cancellation, TopicId id = default)
     {
-        var (time, since, last) = (_client.Options.Time, _client.Options.Time.GetTimestamp(), -1L);
+        var time = _client.Options.Time;
+        var since = _client.Options.Time.GetTimestamp();
+        var last = -1L;
         while (true)
         {
-            var (progress, content) = (Volatile.Read(ref _progress).Task, _content);
+            var progress = Volatile.Read(ref _progress).Task;
+            var content = _content;
             ObjectDisposedException.ThrowIf(_stop.IsCancellationRequested, this);
             if ((id.IsNone || id == content.Id) && content.Has(ends)) return;
             if (_failure is KafkaException { IsRetriable: false } refused) throw new KafkaException(refused.Code, cause: refused);
             // Records of other partitions are no progress for this caller, unless the table is being loaded.
             var reached = Volatile.Read(ref _loaded) + ends.Keys.Sum(partition => content.Positions.GetValueOrDefault(partition).Value);
-            if (reached != last) (since, last) = (time.GetTimestamp(), reached);
+            if (reached != last)
+            {
+                since = time.GetTimestamp();
+                last = reached;
+            }
             else if (time.GetElapsedTime(since) >= _client.Options.RetryTimeout)
                 throw new TimeoutException($"Table '{_topic}' is not making progress. An open transaction may be blocking it.", _failure);
             // A timeout only repeats the checks above.
@@ -127,7 +139,12 @@ internal sealed class TableReader<T> : IAsyncDisposable
         var ends = reader.Ends;
         for (var checkedAt = time.GetTimestamp(); ; _stop.Token.ThrowIfCancellationRequested())
         {
-            if (_content != content && content.Has(reader.Ends)) (_content, _failure) = (content, null);
+            if (_content != content && content.Has(reader.Ends))
+            {
+                _content = content;
+                _failure = null;
+            }
+
             Pulse();
             if (time.GetElapsedTime(checkedAt) >= CheckInterval)
             {

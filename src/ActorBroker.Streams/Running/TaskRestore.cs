@@ -78,7 +78,8 @@ internal sealed class TaskRestore(StepContext context, RecordConsumer member, in
 
     private async Task ReadAsync(StateTable state, Offset from, Offset end, CancellationToken cancellation)
     {
-        var (started, count) = (context.Time.GetTimestamp(), 0L);
+        var started = context.Time.GetTimestamp();
+        var count = 0L;
         if (from < end)
         {
             var range = new ReadRange(_changelog.Topic, new Dictionary<TopicPartition, Offset> { [_changelog] = from })

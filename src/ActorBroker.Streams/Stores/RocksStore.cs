@@ -33,7 +33,8 @@ internal sealed class RocksStore : IStateStore, IDisposable
     {
         Directory.CreateDirectory(folder);
         // RocksDB's own lock ends when the store is closed, which is before a damaged folder is deleted.
-        (_folder, _lock) = (folder, new($"{folder}.lock", FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None));
+        _folder = folder;
+        _lock = new($"{folder}.lock", FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
     }
 
     private RocksDb Db => _db ??= RocksDb.Open(Options.Value, _folder);
@@ -83,7 +84,8 @@ internal sealed class RocksStore : IStateStore, IDisposable
     public void Clear()
     {
         _db?.Dispose();
-        (_db, _isDamaged) = (null, false);
+        _db = null;
+        _isDamaged = false;
         if (Directory.Exists(_folder)) Directory.Delete(_folder, recursive: true);
     }
 

@@ -39,8 +39,11 @@ internal static class StateLayout
 {
     public const int Number = sizeof(long);
 
-    public static readonly byte[] ProgressKey = [.. "task"u8], StoredProgressKey = [.. "p"u8], CheckpointKey = [.. "c"u8];
-    public static readonly byte[] FirstTimer = [.. "t"u8], AfterTimers = [.. "u"u8];
+    public static readonly byte[] ProgressKey = [.. "task"u8];
+    public static readonly byte[] StoredProgressKey = [.. "p"u8];
+    public static readonly byte[] CheckpointKey = [.. "c"u8];
+    public static readonly byte[] FirstTimer = [.. "t"u8];
+    public static readonly byte[] AfterTimers = [.. "u"u8];
     public static readonly byte[] FirstSlot = [.. "v"u8];
     public static readonly byte[] AfterSlots = [.. "w"u8];
 

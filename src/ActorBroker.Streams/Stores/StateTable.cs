@@ -33,7 +33,8 @@ internal sealed class StateTable(IStateStore store)
 
     public SortedList<long, Cell> Load(RecordKey key)
     {
-        var (first, last) = (StateLayout.SlotKeyOf(key.Bytes.Span, long.MinValue), StateLayout.SlotKeyOf(key.Bytes.Span, long.MaxValue));
+        var first = StateLayout.SlotKeyOf(key.Bytes.Span, long.MinValue);
+        var last = StateLayout.SlotKeyOf(key.Bytes.Span, long.MaxValue);
         var found = store.Scan(first, [.. last, 0], int.MaxValue);
         var cells = new SortedList<long, Cell>(Math.Max(1, found.Count));
         foreach (var (slotKey, value) in found) cells.Add(StateLayout.SlotOf(slotKey), StateLayout.CellOf(value));

@@ -5,7 +5,8 @@ namespace ActorBroker.Streams.Tasks;
 /// <remarks>Origins are read at different speeds, so the newest timestamp of all would make the records of slower origins late.</remarks>
 internal sealed class EventClock
 {
-    private readonly long[] _newestMs, _seenAtMs;
+    private readonly long[] _newestMs;
+    private readonly long[] _seenAtMs;
 
     /// <summary>For each origin, the task has handled all records that were stored at this time of the clock. Only the silence until then
     /// counts, because newer records may wait behind those of other origins.</summary>
@@ -17,12 +18,18 @@ internal sealed class EventClock
     /// <param name="stored">The progress of the last commit, or null for a new task.</param>
     public EventClock(int origins, StreamsOptions options, Stores.Progress? stored, long nowMs)
     {
-        (_newestMs, _seenAtMs, _readUntilMs) = (new long[origins], new long[origins], new long[origins]);
+        _newestMs = new long[origins];
+        _seenAtMs = new long[origins];
+        _readUntilMs = new long[origins];
         Array.Fill(_readUntilMs, long.MaxValue);
-        (_idleMs, _advancesWhenIdle, _lastRecordAtMs) = (options.IdleTimeout.Ms(), options.AdvancesWhenIdle, nowMs);
+        _idleMs = options.IdleTimeout.Ms();
+        _advancesWhenIdle = options.AdvancesWhenIdle;
+        _lastRecordAtMs = nowMs;
         Array.Fill(_seenAtMs, nowMs);
         if (stored is null) return;
-        (TimeMs, LatestMs, SilentSinceMs) = (stored.TimeMs, stored.LatestMs, stored.SilentSinceMs);
+        TimeMs = stored.TimeMs;
+        LatestMs = stored.LatestMs;
+        SilentSinceMs = stored.SilentSinceMs;
         Array.Copy(stored.NewestMs, _newestMs, Math.Min(origins, stored.NewestMs.Length));
     }
 
@@ -49,7 +56,8 @@ internal sealed class EventClock
         // A silence of all origins may be an outage of this task, so it says nothing about any one of them.
         if (IsIdle(nowMs)) Array.Fill(_seenAtMs, nowMs);
         SilentSinceMs = _seenAtMs[origin] = _lastRecordAtMs = nowMs;
-        (LatestMs, timestampMs) = (Math.Max(LatestMs, timestampMs), Math.Min(timestampMs, writerTimeMs));
+        LatestMs = Math.Max(LatestMs, timestampMs);
+        timestampMs = Math.Min(timestampMs, writerTimeMs);
         if (timestampMs <= _newestMs[origin]) return;
         _newestMs[origin] = timestampMs;
         Tick(nowMs);
@@ -61,7 +69,8 @@ internal sealed class EventClock
     /// <summary>Lets the clock take effect. The task must have a record or have read all its inputs to their ends.</summary>
     public void Tick(long nowMs)
     {
-        var (slowest, newest) = (long.MaxValue, LatestMs);
+        var slowest = long.MaxValue;
+        var newest = LatestMs;
         for (var origin = 0; origin < _newestMs.Length; origin++)
         {
             if (Math.Min(nowMs, _readUntilMs[origin]) - _seenAtMs[origin] < _idleMs) slowest = Math.Min(slowest, _newestMs[origin]);

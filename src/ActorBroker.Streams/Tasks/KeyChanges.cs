@@ -35,7 +35,12 @@ internal sealed class KeyChanges(Step step, StateCache cache, TaskResults result
     /// <param name="key">The slots of the key, or null in a step that repartitions.</param>
     public void Begin(KeySlots? key, ConsumedRecord? record, long timestampMs, long timeMs)
     {
-        (_key, Record, TimestampMs, TimeMs, IsLate, _firstResult) = (key, record, timestampMs, timeMs, false, results.Records.Count);
+        _key = key;
+        Record = record;
+        TimestampMs = timestampMs;
+        TimeMs = timeMs;
+        IsLate = false;
+        _firstResult = results.Records.Count;
         IsUnmatched = false;
         _changes.Clear();
     }
@@ -146,7 +151,8 @@ internal sealed class KeyChanges(Step step, StateCache cache, TaskResults result
     /// <summary>Counts the slots below a limit by binary search, which <see cref="SortedList{TKey, TValue}"/> does not offer.</summary>
     private int CountWhile(long limit, bool orEqual)
     {
-        var (low, high) = (0, _key!.Cells.Count);
+        var low = 0;
+        var high = _key!.Cells.Count;
         while (low < high)
         {
             var middle = (low + high) / 2;

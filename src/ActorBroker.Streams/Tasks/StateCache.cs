@@ -82,7 +82,8 @@ internal sealed class StateCache(StateTable state, long maxKeyBytes)
     private void Count(KeySlots key, long bytes)
     {
         var counted = Math.Min(bytes, maxKeyBytes - key.CountedBytes);
-        (key.CountedBytes, SizeBytes) = (key.CountedBytes + counted, SizeBytes + counted);
+        key.CountedBytes = key.CountedBytes + counted;
+        SizeBytes = SizeBytes + counted;
     }
 
     private static long SizeOf(Cell? cell) => cell is { } some ? SlotBytes + some.Value.Length : 0;

@@ -17,8 +17,10 @@ internal sealed record TaskSettings(StreamsOptions Options, int Partitions, int[
     public ValueShape[] States { get; init; } = [];
 }
 
-/// <summary>Runs a step for one partition number. It handles records and timers in the order of event time, and collects their results
-/// and changes until the caller commits them. It has no clock and sends nothing.</summary>
+/// <summary>
+/// Runs a step for one partition number. It handles records and timers in event-time order, and collects their results and changes until
+/// the caller commits them. It has no clock and sends nothing.
+/// </summary>
 /// <remarks>All timers up to the event time have fired before a record is handled. A commit is possible after each step.</remarks>
 internal sealed class StreamTask
 {
@@ -34,8 +36,13 @@ internal sealed class StreamTask
 
     public StreamTask(Step step, int partition, TaskSettings settings, StateTable state, long nowMs)
     {
-        (_step, Partition, _settings, State, _maxAheadMs) = (step, partition, settings, state, settings.Options.MaxTimestampAhead.Ms());
-        (_cache, Results) = (new(state, Math.Max(1, settings.Options.CacheBytes / 4)), new(step, partition, settings.MaxRequestBytes));
+        _step = step;
+        Partition = partition;
+        _settings = settings;
+        State = state;
+        _maxAheadMs = settings.Options.MaxTimestampAhead.Ms();
+        _cache = new(state, Math.Max(1, settings.Options.CacheBytes / 4));
+        Results = new(step, partition, settings.MaxRequestBytes);
         _changes = new(step, _cache, Results);
         _feedsTable = step.FeedsTable;
         // The streams that are not repartitioned share origin 0, because the task itself merges them by time.
@@ -174,7 +181,8 @@ internal sealed class StreamTask
 
     private void Handle(TaskInput input, long nowMs)
     {
-        var (raw, (record, atMs)) = (input.First, input.Read!.Value);
+        var raw = input.First;
+        var (record, atMs) = input.Read!.Value;
         KeySlots? key = null;
         if (!_step.Repartitions)
         {

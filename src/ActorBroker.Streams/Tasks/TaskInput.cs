@@ -14,7 +14,8 @@ internal sealed class TaskInput(StepInput input, int partition, int firstOrigin,
 
     private readonly bool _tracksOrigins = input is { IsTable: false, Writer.Repartitions: true };
     private readonly Queue<ConsumedRecord> _records = new();
-    private long _bytes, _readUntilMs;
+    private long _bytes;
+    private long _readUntilMs;
 
     /// <summary>An end of the partition that the task has not reached yet, and the clock's time at which that end was seen.</summary>
     private (Offset End, long AtMs)? _ahead;
@@ -57,7 +58,12 @@ internal sealed class TaskInput(StepInput input, int partition, int firstOrigin,
     public long ReadUntil(Offset? end, long nowMs)
     {
         if (end is { } known) _ahead ??= (known, nowMs);
-        if (_ahead is { } ahead && Next >= ahead.End) (_readUntilMs, _ahead) = (ahead.AtMs, null);
+        if (_ahead is { } ahead && Next >= ahead.End)
+        {
+            _readUntilMs = ahead.AtMs;
+            _ahead = null;
+        }
+
         return _readUntilMs;
     }
 
@@ -73,7 +79,9 @@ internal sealed class TaskInput(StepInput input, int partition, int firstOrigin,
     public void RemoveFirst()
     {
         var record = _records.Dequeue();
-        (_bytes, Next, Read) = (_bytes - SizeOf(record), record.Offset + 1, null);
+        _bytes = _bytes - SizeOf(record);
+        Next = record.Offset + 1;
+        Read = null;
     }
 
     private static long SizeOf(ConsumedRecord record)

@@ -113,7 +113,10 @@ internal sealed class TaskResults(Step step, int partition, int maxRequestBytes)
     public void Clear()
     {
         Records.Clear();
-        (SizeBytes, Late, DeadLetters, FirstError) = (0, 0, 0, null);
+        SizeBytes = 0;
+        Late = 0;
+        DeadLetters = 0;
+        FirstError = null;
         Skipped = 0;
         Unmatched = 0;
     }

@@ -12,7 +12,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActorBroker.Hosting;
 
-/// <summary>All that a broker takes from the outside: what the kernel needs, and what only features and front ends need.</summary>
+/// <summary>The broker's external dependencies: those of the kernel, plus those used only by features and front ends.</summary>
 internal sealed record BrokerEnvironment(ILogFileSystem Files, TimeProvider Time, ILoggerFactory Logging, Func<UInt128> NewId)
     : KernelEnvironment(Files, Time, Logging, NewId)
 {

@@ -18,8 +18,8 @@ using Microsoft.Extensions.Logging;
 namespace ActorBroker.Hosting;
 
 /// <summary>
-/// <c>/user/broker</c>: starts the actors of the kernel and of all modules. The broker can't serve without any of them, so when one of them
-/// stops, the broker stops too. A restart recovers it from its logs.
+/// <c>/user/broker</c>: starts the actors of the kernel and of all modules. All of them are essential, so if one stops, the broker stops
+/// too. A restart recovers it from its logs.
 /// </summary>
 internal sealed class BrokerGuardian : ReceiveActor, IBrokerActors
 {
@@ -217,7 +217,8 @@ internal sealed class BrokerGuardian : ReceiveActor, IBrokerActors
     /// <summary>No voters are stored if the journal's folder may be in a failed directory: a new folder would hide that loss.</summary>
     private static Props VotersFileOf(BrokerParts parts)
     {
-        var (files, directories) = (parts.Environment.Files, parts.Directories);
+        var files = parts.Environment.Files;
+        var directories = parts.Directories;
         var folder = ControllerStorage.FolderIn(files, directories);
         return VotersFile.Props(
             parts.Voters, files.MakePrivate(Path.Combine(folder, VotersFile.FileName)),

@@ -220,7 +220,8 @@ internal sealed class BrokerHost : IAsyncDisposable
         catch (Exception e) when (options.Cluster.IsClustered && SocketErrorIn(e) is { } error)
         {
             const string tcp = "akka.remote.dot-netty.tcp";
-            var (host, port) = (options.Config.GetString($"{tcp}.hostname"), options.Config.GetString($"{tcp}.port"));
+            var host = options.Config.GetString($"{tcp}.hostname");
+            var port = options.Config.GetString($"{tcp}.port");
             throw new IOException($"{tcp}: failed to listen for other brokers on {host}:{port}: {error.Message}.", e);
         }
     }

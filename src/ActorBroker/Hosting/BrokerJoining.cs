@@ -68,7 +68,8 @@ internal sealed class BrokerJoining(
     {
         var time = parts.Environment.Time;
         var started = time.GetTimestamp();
-        var (limit, hasLogged) = (2 * _options.Cluster.SessionTimeout, false);
+        var limit = 2 * _options.Cluster.SessionTimeout;
+        var hasLogged = false;
         while (true)
         {
             var command = new ControllerCommand.RegisterBroker(
@@ -78,14 +79,14 @@ internal sealed class BrokerJoining(
             // AskAsync would also wait for the metadata, which this broker never gets if the registration is refused.
             var response = await UnlessStopped(controller.SendAsync(command, Forever, stopped), stopped).ConfigureAwait(false);
             var answer = (ControllerCommand.RegisterBroker.Answer)response.Answer;
-            if (answer.Verdict.IsOk)
+            if (answer.Result.IsOk)
             {
                 registered(answer.BrokerEpoch);
                 return answer;
             }
-            if (answer.Verdict.Error != ErrorCode.DuplicateBrokerRegistration
+            if (answer.Result.Error != ErrorCode.DuplicateBrokerRegistration
                 || time.GetElapsedTime(started) > limit)
-                throw new BrokerConfigException([$"broker.id = {_options.Id}: {answer.Verdict.Message}"]);
+                throw new BrokerConfigException([$"broker.id = {_options.Id}: {answer.Result.Message}"]);
             // The other process may be the previous process of this broker, whose end the controller has not detected yet.
             if (!hasLogged) Log.WaitsForOtherProcess(_log, _options.Id, limit);
             hasLogged = true;

@@ -25,8 +25,8 @@ internal sealed class ControlledShutdown(BrokerParts parts, IController controll
             try
             {
                 var answer = await asked.ConfigureAwait(false);
-                if (!answer.Verdict.IsOk) Log.StopsAsLeader(log, id, answer.Verdict.Message ?? "");
-                if (!answer.Verdict.IsOk || answer.Leads == 0) return;
+                if (!answer.Result.IsOk) Log.StopsAsLeader(log, id, answer.Result.Message ?? "");
+                if (!answer.Result.IsOk || answer.Leads == 0) return;
                 Log.StillLeads(log, id, answer.Leads);
             }
             catch (TimeoutException e)

@@ -36,7 +36,9 @@ internal static class ControllerStart
     /// <returns>The actor that forwards messages to the controller.</returns>
     public static IActorRef Start(BrokerParts parts, string metadataFolder)
     {
-        var (options, environment, system) = (parts.Options, parts.Environment, parts.System.ActorSystem);
+        var options = parts.Options;
+        var environment = parts.Environment;
+        var system = parts.System.ActorSystem;
         var cluster = options.Cluster;
         var ownVoter = StartVoter(parts, metadataFolder);
         var controller = ControllerActor.Props(new ControllerParts(
@@ -66,7 +68,9 @@ internal static class ControllerStart
 
     private static ControllerCluster ClusterOf(BrokerParts parts)
     {
-        var (options, environment, system) = (parts.Options.Cluster, parts.Environment, parts.System.ActorSystem);
+        var options = parts.Options.Cluster;
+        var environment = parts.Environment;
+        var system = parts.System.ActorSystem;
         var self = Cluster.Get(system).SelfAddress;
         parts.System.Start(LastRelease.Props(parts.Options.Id), LastRelease.Name);
         var member = ClusterMember.Props(new ClusterMemberParts(
@@ -94,7 +98,9 @@ internal static class ControllerStart
     /// <returns>Null if the disk with this broker's journal may have failed.</returns>
     private static IActorRef? StartVoter(BrokerParts parts, string metadataFolder)
     {
-        var (id, cluster, environment) = (parts.Options.Id, parts.Options.Cluster, parts.Environment);
+        var id = parts.Options.Id;
+        var cluster = parts.Options.Cluster;
+        var environment = parts.Environment;
         var log = environment.Logging.CreateLogger<QuorumVoterActor>();
         if (cluster.IsClustered) parts.Voters.Recorded = VotersFile.Read(environment.Files, metadataFolder, log);
         if (cluster.IsClustered && ControllerStorage.MayBeLost(environment.Files, metadataFolder, parts.Directories))

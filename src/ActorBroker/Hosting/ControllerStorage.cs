@@ -33,7 +33,8 @@ internal static class ControllerStorage
     public static void Prepare(ILogFileSystem files, string folder, DataDirectories directories, BrokerOptions options)
     {
         var isClustered = options.Cluster.IsClustered;
-        var (single, quorum) = (Path.Combine(folder, Journal), Path.Combine(folder, Quorum));
+        var single = Path.Combine(folder, Journal);
+        var quorum = Path.Combine(folder, Quorum);
         if (!isClustered && files.DirectoryExists(quorum))
             throw new LogStorageException(LogStorageFailure.Directory, folder,
                 $"{folder} contains metadata for a cluster (akka.actor.provider = cluster), which does not match this broker's "

@@ -40,7 +40,7 @@ internal static class KafkaHandlers
             ])
         {
             Authorizer = Authorizer.From(parts.Options.Settings, parts.Metadata, environment.Time),
-            Refusals = new RefusalLines(environment.ClientTime),
+            Rejections = new DenialLogLimiter(environment.ClientTime),
             Audit = environment.Logging.CreateLogger(AuditLog.Category),
             Quotas = parts.ClientQuotas,
             Memory = parts.Memory,

@@ -37,8 +37,14 @@ internal sealed class KafkaListeners : IKafkaListeners
 
     private KafkaListeners(
         ImmutableArray<(ListenerOptions, IClientListener)> all, int between, BrokerSystem system, ClientConnections inProcess,
-        MetadataAnnouncer announcer) =>
-        (_all, _between, _system, _inProcess, _announcer) = (all, between, system, inProcess, announcer);
+        MetadataAnnouncer announcer)
+    {
+        _all = all;
+        _between = between;
+        _system = system;
+        _inProcess = inProcess;
+        _announcer = announcer;
+    }
 
     public ImmutableArray<BrokerEndpoint> Endpoints => [.. _all.Select(l => l.Options.Advertised is var (host, port)
         ? new BrokerEndpoint(l.Options.Name, host, port)
@@ -48,7 +54,8 @@ internal sealed class KafkaListeners : IKafkaListeners
     {
         get
         {
-            var (host, port) = (LocalHost, _all[0].Listener.Address.Port);
+            var host = LocalHost;
+            var port = _all[0].Listener.Address.Port;
             return host.Contains(':', StringComparison.Ordinal) ? $"[{host}]:{port}" : $"{host}:{port}";
         }
     }
@@ -69,7 +76,8 @@ internal sealed class KafkaListeners : IKafkaListeners
         var bound = ImmutableArray.CreateBuilder<(ListenerOptions, IClientListener)>();
         var log = environment.Logging.CreateLogger<KafkaListener>();
         KafkaListeners? all = null;
-        var (peerClients, outcomes) = (new PeerClients(options, () => all!.Gateway), new ProduceOutcomes(environment.ClientTime));
+        var peerClients = new PeerClients(options, () => all!.Gateway);
+        var outcomes = new ProduceOutcomes(environment.ClientTime);
         var readers = new ReaderSlots(options.MaxGatewayReaders);
         try
         {

@@ -14,8 +14,13 @@ internal sealed class OfflineJournal : IDisposable
 {
     private readonly VoterStore _store;
 
-    private OfflineJournal(VoterStore store, BrokerId broker, QuorumVoter voter, JournalRecovery recovery) =>
-        (_store, Broker, Voter, Recovery) = (store, broker, voter, recovery);
+    private OfflineJournal(VoterStore store, BrokerId broker, QuorumVoter voter, JournalRecovery recovery)
+    {
+        _store = store;
+        Broker = broker;
+        Voter = voter;
+        Recovery = recovery;
+    }
 
     /// <summary>The owner of the disk.</summary>
     public BrokerId Broker { get; }

@@ -27,7 +27,11 @@ internal sealed class SharedSystem : BrokerSystem
     private int _isStopping;
 
     private SharedSystem(ActorSystem system, SharedSystemBroker slot, string name)
-        : base(system) => (_slot, _name) = (slot, name);
+        : base(system)
+    {
+        _slot = slot;
+        _name = name;
+    }
 
     public override Task Stopped => _stopped.Task;
 

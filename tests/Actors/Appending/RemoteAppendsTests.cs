@@ -34,7 +34,8 @@ public sealed class RemoteAppendsTests() : TestKit("akka.test.single-expect-defa
     [Fact]
     public async Task A_broker_that_confirms_nothing_gets_only_a_window_of_bytes()
     {
-        var (silent, working) = (CreateTestProbe(), TestActor);
+        var silent = CreateTestProbe();
+        var working = TestActor;
         var sender = Sys.ActorOf(
             RemoteAppends.Props(TestAppender.Of(), broker => broker.Value == 2 ? silent.Ref : working, TimeProvider.System));
         sender.Tell(new Forward(TestAppend.Of(20, valueBytes: 1 << 20), Partition, new(2)));

@@ -82,7 +82,7 @@ public class ControllerActorTests : ControllerKit
             Assert.Contains("metadata.version", response.Refusal);
         }
         controller.Tell(Ask(1, _register with { Broker = new BrokerId(1) }, incarnation: 7), TestActor);
-        Assert.Equal(ErrorCode.UnsupportedVersion, ((ControllerCommand.RegisterBroker.Answer)ExpectMsg<Response>().Answer).Verdict.Error);
+        Assert.Equal(ErrorCode.UnsupportedVersion, ((ControllerCommand.RegisterBroker.Answer)ExpectMsg<Response>().Answer).Result.Error);
     }
 
     [Fact]
@@ -95,7 +95,7 @@ public class ControllerActorTests : ControllerKit
         Assert.Equal(0, response.Version);
         Assert.Equal(
             ErrorCode.UnknownTopicOrPartition,
-            Assert.IsType<ControllerCommand.DeleteTopics.Answer>(response.Answer).Topics[0].Verdict.Error);
+            Assert.IsType<ControllerCommand.DeleteTopics.Answer>(response.Answer).Topics[0].Result.Error);
         ExpectNoMsg(TimeSpan.FromMilliseconds(50));
     }
 
@@ -106,7 +106,7 @@ public class ControllerActorTests : ControllerKit
         controller.Tell(Ask(0, _register), ActorRefs.NoSender);
         for (var i = 0; i < 5; i++) controller.Tell(Ask(i + 1, Create("same", (UInt128)(i + 2))), TestActor);
         var errors = ReceiveN(5).Cast<Response>()
-            .Select(d => ((ControllerCommand.CreateTopics.Answer)d.Answer).Topics[0].Verdict.Error);
+            .Select(d => ((ControllerCommand.CreateTopics.Answer)d.Answer).Topics[0].Result.Error);
         Assert.Equal([ErrorCode.None, .. Enumerable.Repeat(ErrorCode.TopicAlreadyExists, 4)], errors);
     }
 
@@ -138,7 +138,7 @@ public class ControllerActorTests : ControllerKit
         var responses = ReceiveN(4).Cast<Response>().ToList();
         Assert.Equal([10, 11, 12, 10], responses.Select(response => response.Number));
         Assert.Equal(responses[0], responses[3]);
-        Assert.Equal(ErrorCode.TopicAlreadyExists, ((ControllerCommand.CreateTopics.Answer)responses[2].Answer).Topics[0].Verdict.Error);
+        Assert.Equal(ErrorCode.TopicAlreadyExists, ((ControllerCommand.CreateTopics.Answer)responses[2].Answer).Topics[0].Result.Error);
     }
 
     [Fact]
@@ -343,7 +343,8 @@ public class ControllerActorTests : ControllerKit
     [Fact]
     public void A_request_that_was_not_repeated_in_time_is_not_carried_out()
     {
-        var (controller, broker) = (Start(out _), CreateTestProbe());
+        var controller = Start(out _);
+        var broker = CreateTestProbe();
         controller.Tell(Ask(1, _register), TestActor);
         ExpectMsg<Response>();
         IsVoterCutOff = true;
@@ -388,12 +389,12 @@ public class ControllerActorTests : ControllerKit
         controller.Tell(Ask(1, _register with { Incarnation = 5 }), At(There));
         controller.Tell(Ask(1, _register with { Incarnation = 6 }, incarnation: 2), TestActor);
         var answer = (ControllerCommand.RegisterBroker.Answer)ExpectMsg<Response>().Answer;
-        Assert.Equal(ErrorCode.DuplicateBrokerRegistration, answer.Verdict.Error);
+        Assert.Equal(ErrorCode.DuplicateBrokerRegistration, answer.Result.Error);
 
         controller.Tell(new ControllerActor.Absent([Self], There));
         controller.Tell(Ask(2, _register with { Incarnation = 6 }, incarnation: 2), TestActor);
         answer = (ControllerCommand.RegisterBroker.Answer)ExpectMsg<Response>().Answer;
-        Assert.Equal((ErrorCode.None, 2), (answer.Verdict.Error, answer.BrokerEpoch));
+        Assert.Equal((ErrorCode.None, 2), (answer.Result.Error, answer.BrokerEpoch));
     }
 
     /// <summary>A process repeats its registration twice a second until its start fails.</summary>

@@ -24,7 +24,7 @@ public class ControllerJournalTests : TestKit
 
     private static readonly ImmutableArray<BrokerId> Voters = [new(1), new(2), new(3)];
     private static readonly TimeSpan Soon = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
 
     /// <summary>Between two checks of a condition; the TestKit's default is a tenth of the patience.</summary>
     private static readonly TimeSpan Often = TimeSpan.FromMilliseconds(20);
@@ -121,7 +121,7 @@ public class ControllerJournalTests : TestKit
         Allocate(Start(1));
         var second = Start(2);
         Allocate(second);
-        AwaitCondition(() => _log.Has("Broker 2 has become controller"), Patience, Often);
+        AwaitCondition(() => _log.Has("Broker 2 has become controller"), MaxWait, Often);
         Allocate(second);
     }
 
@@ -164,7 +164,7 @@ public class ControllerJournalTests : TestKit
         _files.MakeUnreadable("3/quorum-state", 0..1);
         StartVoter(Voters[2]);
         Allocate(controller);
-        AwaitCondition(() => _log.Has("it will be replicated from the other voters"), Patience, Often);
+        AwaitCondition(() => _log.Has("it will be replicated from the other voters"), MaxWait, Often);
     }
 
     [Fact]
@@ -182,11 +182,11 @@ public class ControllerJournalTests : TestKit
         StartVoter(Voters[2]);
         StopVoter(Voters[0]);
         controller = Start(2);
-        AwaitCondition(() => _log.Has("No controller was elected"), Patience, Often);
-        AwaitCondition(() => _log.Has("was flushed up to"), Patience, Often);
+        AwaitCondition(() => _log.Has("No controller was elected"), MaxWait, Often);
+        AwaitCondition(() => _log.Has("was flushed up to"), MaxWait, Often);
         StartVoter(Voters[0]);
         Allocate(controller, 2);
-        AwaitCondition(() => _log.Count(VotesOf(2)) > votes, Patience, Often);
+        AwaitCondition(() => _log.Count(VotesOf(2)) > votes, MaxWait, Often);
         StopVoter(Voters[0]);
         Allocate(controller);
         Stop(controller);
@@ -217,7 +217,7 @@ public class ControllerJournalTests : TestKit
         }
         StartVoter(Voters[2]);
         Allocate(controller);
-        AwaitCondition(() => _log.Count(VotesOf(3)) > votes, Patience, Often);
+        AwaitCondition(() => _log.Count(VotesOf(3)) > votes, MaxWait, Often);
         Assert.True(_log.Has("is unreadable and was renamed"));
         StopVoter(Voters[1]);
         Allocate(controller);
@@ -238,7 +238,7 @@ public class ControllerJournalTests : TestKit
             StartVoter(voter);
         }
         controller = Start(1);
-        AwaitCondition(() => _log.Has("3 has quarantined its corrupt journal"), Patience, Often);
+        AwaitCondition(() => _log.Has("3 has quarantined its corrupt journal"), MaxWait, Often);
         Stop(controller);
 
         var warnings = _log.Count("No controller was elected");
@@ -248,7 +248,7 @@ public class ControllerJournalTests : TestKit
             StartVoter(voter);
         }
         Start(1);
-        AwaitCondition(() => _log.Count("No controller was elected") > warnings, Patience, Often);
+        AwaitCondition(() => _log.Count("No controller was elected") > warnings, MaxWait, Often);
     }
 
     [Fact]
@@ -277,7 +277,7 @@ public class ControllerJournalTests : TestKit
         StartVoter(Voters[2], disk);
         var controller = Start(1);
         Allocate(controller);
-        AwaitCondition(() => _log.Has(VotesOf(3)), Patience, Often);
+        AwaitCondition(() => _log.Has(VotesOf(3)), MaxWait, Often);
         disk.FailWrite = _ =>
         {
             writes++;
@@ -285,12 +285,12 @@ public class ControllerJournalTests : TestKit
         };
         disk.FreeBytes = 10;
         Allocate(controller, 2);
-        AwaitCondition(() => writes >= 3, Patience, Often);
+        AwaitCondition(() => writes >= 3, MaxWait, Often);
         Assert.Equal(1, _log.Count("No space left for the controller journal in 3")); // Not at each attempt.
         Assert.False(_log.Has("   at ") || _log.Has("recovered"));
 
         disk.FreeBytes = long.MaxValue;
-        AwaitCondition(() => _log.Has(VotesAgain), Patience, Often);
+        AwaitCondition(() => _log.Has(VotesAgain), MaxWait, Often);
         StopVoter(Voters[0]);
         Allocate(controller);
     }
@@ -306,14 +306,14 @@ public class ControllerJournalTests : TestKit
         StartVoter(Voters[2], disk);
         var controller = Start(1);
         Allocate(controller);
-        AwaitCondition(() => _log.Has(VotesOf(3)), Patience, Often);
+        AwaitCondition(() => _log.Has(VotesOf(3)), MaxWait, Often);
         disk.FailFlush = path => path.Contains("entries", StringComparison.Ordinal) && ++flushes > 0;
         Allocate(controller, 2);
-        AwaitCondition(() => flushes >= 4, Patience, Often);
+        AwaitCondition(() => flushes >= 4, MaxWait, Often);
         Assert.False(_log.Has(VotesAgain));
 
         disk.FailFlush = null;
-        AwaitCondition(() => _log.Has(VotesAgain), Patience, Often);
+        AwaitCondition(() => _log.Has(VotesAgain), MaxWait, Often);
         StopVoter(Voters[0]);
         Allocate(controller);
     }
@@ -328,7 +328,7 @@ public class ControllerJournalTests : TestKit
         StartVoter(Voters[2], disk);
         var controller = Start(1);
         Allocate(controller);
-        AwaitCondition(() => _log.Has(VotesOf(3)), Patience, Often);
+        AwaitCondition(() => _log.Has(VotesOf(3)), MaxWait, Often);
         StopVoter(Voters[1]); // Now the third voter is needed for a majority.
         disk.FailFlush = path => path.Contains("entries", StringComparison.Ordinal) && failures++ == 0;
         Allocate(controller);
@@ -358,7 +358,7 @@ public class ControllerJournalTests : TestKit
         _files.RenameDirectory("other-2", "2");
         StartVoter(Voters[1]);
         Allocate(controller);
-        AwaitCondition(() => _log.Has("Ignoring voter 2 because its controller journal belongs to another cluster"), Patience, Often);
+        AwaitCondition(() => _log.Has("Ignoring voter 2 because its controller journal belongs to another cluster"), MaxWait, Often);
         Stop(controller);
         Allocate(Start(3));
     }
@@ -382,9 +382,9 @@ public class ControllerJournalTests : TestKit
         new BrokerId(broker), ControllerActor.Props(new ControllerParts(
             new BrokerId(broker), ControllerPolicy.From(Reference.Settings), () => Interlocked.Increment(ref _unique),
             () => [.. Voters.Select(v => new VoterAddress(v, "host", 1))],
-            v => (link ?? (direct => direct))(Sys.ActorSelection($"/user/voter-{v.Id}-*")), Patience, Soon, 5 * Soon,
+            v => (link ?? (direct => direct))(Sys.ActorSelection($"/user/voter-{v.Id}-*")), MaxWait, Soon, 5 * Soon,
             QuorumLimits.Default with { LargestEntryBytes = MaxEntryBytes }, TimeProvider.System, _ => { }, _log)),
-        RestartDelay: TimeSpan.FromHours(1), Cluster: null, Patience, static _ => { }, TimeProvider.System, _log)));
+        RestartDelay: TimeSpan.FromHours(1), Cluster: null, MaxWait, static _ => { }, TimeProvider.System, _log)));
 
     private void Allocate(IActorRef controller, int times = 1)
     {

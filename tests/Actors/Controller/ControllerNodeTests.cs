@@ -34,19 +34,22 @@ public sealed class ControllerNodeTests : TestKit
     private volatile string _clusterId = "";
 
     public ControllerNodeTests() : base(
-        ConfigurationFactory.ParseString("akka.test.single-expect-default = 30s").WithFallback(Reference.Document.Akka)) =>
-        (_others, _member) = (CreateTestProbe(), CreateTestProbe());
+        ConfigurationFactory.ParseString("akka.test.single-expect-default = 30s").WithFallback(Reference.Document.Akka))
+    {
+        _others = CreateTestProbe();
+        _member = CreateTestProbe();
+    }
 
     [Fact]
     public void A_voter_campaigns_only_when_a_majority_has_no_controller()
     {
         var node = StartNode();
-        Assert.Equal(new FindController(Self, ControllerSight.Seeks), _others.ExpectMsg<FindController>());
-        node.Tell(new FoundController(new(2), ControllerSight.Follows, $"{NodeOf(3)}"), At(2));
-        Assert.Equal(ControllerSight.Seeks, SightOf(node));
-        node.Tell(new FoundController(new(2), ControllerSight.Seeks, null), At(2));
+        Assert.Equal(new FindController(Self, ControllerVisibility.Seeks), _others.ExpectMsg<FindController>());
+        node.Tell(new FoundController(new(2), ControllerVisibility.Follows, $"{NodeOf(3)}"), At(2));
+        Assert.Equal(ControllerVisibility.Seeks, SightOf(node));
+        node.Tell(new FoundController(new(2), ControllerVisibility.Seeks, null), At(2));
         ExpectMsg("started");
-        Assert.Equal(ControllerSight.Campaigns, SightOf(node));
+        Assert.Equal(ControllerVisibility.Campaigns, SightOf(node));
     }
 
     [Fact]
@@ -55,11 +58,11 @@ public sealed class ControllerNodeTests : TestKit
         var node = StartCandidate();
         node.Tell(new PortWatch.Ended(NodeOf(2)));
         ExpectMsg("stopped");
-        node.Tell(new FindController(new(3), ControllerSight.Seeks), At(3));
+        node.Tell(new FindController(new(3), ControllerVisibility.Seeks), At(3));
         ExpectMsg("started");
         node.Tell(Elected(3, by: 2), At(2));
         ExpectMsg("stopped");
-        Assert.Equal(ControllerSight.Follows, SightOf(node));
+        Assert.Equal(ControllerVisibility.Follows, SightOf(node));
     }
 
     [Fact]
@@ -69,18 +72,18 @@ public sealed class ControllerNodeTests : TestKit
         var node = StartNode();
         node.Tell(Elected(9, by: 2) with { ClusterId = "theirs" }, At(2));
         node.Tell(Elected(9, by: 2), At(2)); // Of a cluster that is just beginning.
-        node.Tell(new FindController(new(2), ControllerSight.Seeks, "theirs"), At(2));
-        node.Tell(new FoundController(new(3), ControllerSight.Seeks, null, "theirs"), At(3));
-        Assert.Equal(ControllerSight.Seeks, SightOf(node));
+        node.Tell(new FindController(new(2), ControllerVisibility.Seeks, "theirs"), At(2));
+        node.Tell(new FoundController(new(3), ControllerVisibility.Seeks, null, "theirs"), At(3));
+        Assert.Equal(ControllerVisibility.Seeks, SightOf(node));
         node.Tell(Elected(1, by: 3) with { ClusterId = "ours" }, At(3));
-        Assert.Equal(ControllerSight.Follows, SightOf(node));
+        Assert.Equal(ControllerVisibility.Follows, SightOf(node));
     }
 
     [Fact]
     public void The_only_voter_first_asks_the_other_nodes_of_its_configuration()
     {
         var node = StartNode(voterCount: 1);
-        Assert.Equal(ControllerSight.Seeks, SightOf(node));
+        Assert.Equal(ControllerVisibility.Seeks, SightOf(node));
         _time.Advance(Timeout);
         ExpectMsg("started");
     }
@@ -108,7 +111,9 @@ public sealed class ControllerNodeTests : TestKit
     [Fact]
     public void Requests_wait_for_a_controller_and_go_to_the_one_with_the_highest_epoch()
     {
-        var (node, first, second) = (StartNode(), CreateTestProbe(), CreateTestProbe());
+        var node = StartNode();
+        var first = CreateTestProbe();
+        var second = CreateTestProbe();
         node.Tell(Heartbeat(1), TestActor);
         node.Tell(Ask(1), TestActor);
         node.Tell(Elected(3, by: 2), first);
@@ -128,7 +133,8 @@ public sealed class ControllerNodeTests : TestKit
     [Fact]
     public void A_request_that_was_not_repeated_in_time_is_dropped()
     {
-        var (node, controller) = (StartNode(), CreateTestProbe());
+        var node = StartNode();
+        var controller = CreateTestProbe();
         node.Tell(Ask(1), TestActor);
         SightOf(node); // The request has arrived.
         _time.Advance(Retry);
@@ -146,17 +152,18 @@ public sealed class ControllerNodeTests : TestKit
         var node = StartNode();
         node.Tell(Elected(3, by: 2), At(2));
         node.Tell(new PortWatch.Ended(NodeOf(3)));
-        Assert.Equal(ControllerSight.Follows, SightOf(node));
+        Assert.Equal(ControllerVisibility.Follows, SightOf(node));
         if (what == "it is silent") _time.Advance(2 * Timeout);
         else node.Tell(
-            what == "its node seeks" ? new FindController(new(2), ControllerSight.Seeks) : new PortWatch.Ended(NodeOf(2)), At(2));
-        AwaitAssert(() => Assert.NotEqual(ControllerSight.Follows, SightOf(node)), TimeSpan.FromSeconds(30));
+            what == "its node seeks" ? new FindController(new(2), ControllerVisibility.Seeks) : new PortWatch.Ended(NodeOf(2)), At(2));
+        AwaitAssert(() => Assert.NotEqual(ControllerVisibility.Follows, SightOf(node)), TimeSpan.FromSeconds(30));
     }
 
     [Fact]
     public void The_member_gets_the_orders_of_the_controller_only_and_heartbeats_have_its_report()
     {
-        var (node, controller) = (StartNode(), CreateTestProbe());
+        var node = StartNode();
+        var controller = CreateTestProbe();
         node.Tell(Elected(3, by: 2), controller);
         node.Tell(new BrokerHeartbeatResponse(1) { Orders = new(NodeStep.Rejoin, [], [], IsAnyoneWaiting: false) }, At(3));
         node.Tell(new BrokerHeartbeatResponse(1) { Orders = new(NodeStep.Found, [], [], IsAnyoneWaiting: true) }, controller);
@@ -170,15 +177,16 @@ public sealed class ControllerNodeTests : TestKit
     [Fact]
     public void An_elected_controller_is_announced_and_gets_the_requests_until_there_is_a_newer_one()
     {
-        var (controller, next) = (CreateTestProbe(), CreateTestProbe());
+        var controller = CreateTestProbe();
+        var next = CreateTestProbe();
         var node = StartNode(Props.Create(() => new ElectedController(controller, new Epoch(5))));
         node.Tell(new PortWatch.Ended(NodeOf(3)));
-        node.Tell(new FindController(new(2), ControllerSight.Seeks), At(2));
+        node.Tell(new FindController(new(2), ControllerVisibility.Seeks), At(2));
         Assert.Equal(Elected(5, by: 1), _others.FishForMessage(message => message is ControllerElected));
         Assert.Equal(new BrokerId(3), Assert.Single(controller.ExpectMsg<ControllerActor.Absent>().Brokers));
         node.Tell(Ask(1), TestActor);
         Assert.Equal(1, controller.ExpectMsg<Request>().Number);
-        node.Tell(new FindController(new(3), ControllerSight.Seeks), At(3, TestActor));
+        node.Tell(new FindController(new(3), ControllerVisibility.Seeks), At(3, TestActor));
         ExpectMsg(Elected(5, by: 1));
 
         node.Tell(Elected(6, by: 2), next);
@@ -190,7 +198,8 @@ public sealed class ControllerNodeTests : TestKit
     [Fact]
     public void Younger_brokers_of_the_last_release_count_in_the_pre_vote_and_hear_of_the_election()
     {
-        var (controller, old) = (CreateTestProbe(), new LastRelease.Node(new(2), NodeOf(2), IsYounger: true));
+        var controller = CreateTestProbe();
+        var old = new LastRelease.Node(new(2), NodeOf(2), IsYounger: true);
         var node = StartNode(Props.Create(() => new ElectedController(controller, new Epoch(5))));
         node.Tell(new ClusterMember.Changed(7, NodeStatus.Up, [7, 8], [old]));
         _others.FishForMessage(message => message is ControllerElected { Broker.IsNone: true });
@@ -199,7 +208,7 @@ public sealed class ControllerNodeTests : TestKit
     private IActorRef StartCandidate()
     {
         var node = StartNode();
-        node.Tell(new FindController(new(2), ControllerSight.Seeks), At(2));
+        node.Tell(new FindController(new(2), ControllerVisibility.Seeks), At(2));
         ExpectMsg("started");
         return node;
     }
@@ -218,10 +227,10 @@ public sealed class ControllerNodeTests : TestKit
     }
 
     /// <summary>Asks as a broker that is no voter.</summary>
-    private ControllerSight SightOf(IActorRef node)
+    private ControllerVisibility SightOf(IActorRef node)
     {
         var probe = CreateTestProbe();
-        node.Tell(new FindController(new(4), ControllerSight.Seeks), At(4, probe));
+        node.Tell(new FindController(new(4), ControllerVisibility.Seeks), At(4, probe));
         return probe.ExpectMsg<FoundController>().Sight;
     }
 

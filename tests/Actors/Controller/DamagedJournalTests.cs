@@ -206,7 +206,7 @@ public sealed class DamagedJournalTests() : TestKit(
     private static IEnumerable<string> FilesIn(InMemoryFileSystem files, string folder) => files.List(folder)
         .SelectMany(entry => entry.IsDirectory ? FilesIn(files, $"{folder}/{entry.Name}") : [$"{folder}/{entry.Name}"]);
 
-    private QuorumAnswer.Voted Vote(ILogFileSystem files, string fault)
+    private QuorumResponse.Voted Vote(ILogFileSystem files, string fault)
     {
         var voter = StartVoter(files, TimeProvider.System, new LogLines());
         var vote = RequestVote(voter);
@@ -219,11 +219,11 @@ public sealed class DamagedJournalTests() : TestKit(
         Sys.ActorOf(QuorumVoterActor.Props(new VoterParts(Id, files, Folder, () => NewDisk, QuorumLimits.Default, time, log)));
 
     /// <returns>Null if the voter ignores the request.</returns>
-    private QuorumAnswer.Voted? RequestVote(IActorRef voter)
+    private QuorumResponse.Voted? RequestVote(IActorRef voter)
     {
         voter.Tell(new QuorumRequest.Vote(Leader, NextEpoch, 1), TestActor);
         voter.Tell(new Identify(0), TestActor); // Its response comes first if the voter ignores the request.
-        if (ExpectMsg<object>() is not QuorumAnswer.Voted vote) return null;
+        if (ExpectMsg<object>() is not QuorumResponse.Voted vote) return null;
         ExpectMsg<ActorIdentity>();
         return vote;
     }

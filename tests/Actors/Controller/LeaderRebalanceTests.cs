@@ -38,7 +38,7 @@ public sealed class LeaderRebalanceTests() : ControllerKit(
         var controller = Start(("auto.leader.rebalance.enable", "false"), ("leader.imbalance.check.interval.seconds", "60"));
         Scheduler.Advance(TimeSpan.FromDays(1));
         var elected = Ask<ControllerCommand.ElectLeaders.Answer>(controller, new ControllerCommand.ElectLeaders(ElectionType.Preferred));
-        Assert.Equal(new PartitionResult(Partition, Verdict.Ok), elected.Partitions.Single());
+        Assert.Equal(new PartitionResult(Partition, ApiResult.Ok), elected.Partitions.Single());
         Assert.Equal((Preferred, 2), (Led.Leader, Led.Isr.Length));
     }
 
@@ -67,8 +67,8 @@ public sealed class LeaderRebalanceTests() : ControllerKit(
         return controller;
     }
 
-    private TAnswer Ask<TAnswer>(IActorRef controller, ControllerCommand command)
-        where TAnswer : ControllerAnswer
+    private TResponse Ask<TResponse>(IActorRef controller, ControllerCommand command)
+        where TResponse : ControllerResponse
     {
         controller.Tell(new Request(9, ++_requests, command), TestActor);
         while (true)
@@ -76,7 +76,7 @@ public sealed class LeaderRebalanceTests() : ControllerKit(
             switch (ExpectMsg<object>())
             {
                 case MetadataDelta delta: Load(delta); break;
-                case Response response: return Assert.IsType<TAnswer>(response.Answer);
+                case Response response: return Assert.IsType<TResponse>(response.Answer);
                 case var other: throw new InvalidOperationException($"{other}");
             }
         }

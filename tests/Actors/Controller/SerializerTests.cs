@@ -54,8 +54,8 @@ public class SerializerTests() : TestKit(Reference.Document.Akka)
         object[] plain =
         [
             new ControllerElected(new Epoch(8)) { Broker = new(2), ClusterId = "c" },
-            new FindController(new(3), ControllerSight.Campaigns, "c"),
-            new FoundController(new(3), ControllerSight.Follows, "a", "c"), new LastRelease.FindCluster(new(3)),
+            new FindController(new(3), ControllerVisibility.Campaigns, "c"),
+            new FoundController(new(3), ControllerVisibility.Follows, "a", "c"), new LastRelease.FindCluster(new(3)),
             new LastRelease.FoundBroker(new(3), IsInCluster: true),
         ];
         Assert.All(plain, message => Assert.Equal(message, Again<ControllerSerializer>(message)));
@@ -81,7 +81,7 @@ public class SerializerTests() : TestKit(Reference.Document.Akka)
         var entry = Assert.IsType<QuorumRequest.Append>(Again<QuorumSerializer>(append)).Entries.Single();
         Assert.Equal((new Epoch(2), "0102"), (entry.Epoch, Convert.ToHexString(entry.Events.Span)));
         var voter = new VoterInfo(new BrokerId(2), 5, 7, true, new Offset(9));
-        var refused = new QuorumAnswer.Refused(voter, new Epoch(3), 4, new Epoch(8), from);
+        var refused = new QuorumResponse.Refused(voter, new Epoch(3), 4, new Epoch(8), from);
         Assert.Equal(refused, Again<QuorumSerializer>(refused));
     }
 
@@ -92,7 +92,7 @@ public class SerializerTests() : TestKit(Reference.Document.Akka)
         var serializer = (SerializerWithStringManifest)Sys.Serialization.FindSerializerForType(typeof(BrokerHeartbeatResponse));
         Assert.Throws<SerializationException>(() => serializer.FromBinary([0, 0], "gossip"));
         Assert.Throws<SerializationException>(() => serializer.FromBinary([0, 1, 0, 0, 0, 0, 0, 0, 0, 0, 0], "heartbeat-response"));
-        serializer = (SerializerWithStringManifest)Sys.Serialization.FindSerializerForType(typeof(QuorumAnswer.Refused));
+        serializer = (SerializerWithStringManifest)Sys.Serialization.FindSerializerForType(typeof(QuorumResponse.Refused));
         Assert.Throws<SerializationException>(() => serializer.FromBinary([0, 0], "gossip"));
     }
 

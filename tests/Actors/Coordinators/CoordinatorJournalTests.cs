@@ -53,7 +53,8 @@ public sealed class CoordinatorJournalTests : TestKit
         var (words, replica) = Recovered();
         words.Tell(new Store("a"));
         words.Tell(new Store("b"));
-        var (a, b) = (replica.ExpectMsg<AppendRequest>(), replica.ExpectMsg<AppendRequest>());
+        var a = replica.ExpectMsg<AppendRequest>();
+        var b = replica.ExpectMsg<AppendRequest>();
         Assert.Equal((-1, new Epoch(3)), (a.Acks, a.KnownEpoch));
         b.Appended(Offset.Zero, Offset.Zero);
         ExpectMsg(("b", ErrorCode.None));
@@ -267,13 +268,15 @@ public sealed class CoordinatorJournalTests : TestKit
     {
         private readonly Action _block;
 
-        public Blocking(IActorRef observer, SemaphoreSlim blocked) =>
-            (SnapshotPluginId, _block) = ("akka.persistence.no-snapshot-store", () =>
+        public Blocking(IActorRef observer, SemaphoreSlim blocked)
+        {
+            SnapshotPluginId = "akka.persistence.no-snapshot-store";
+            _block = () =>
             {
                 observer.Tell(RecoveryCompleted.Instance);
                 blocked.Wait();
-            }
-        );
+            };
+        }
 
         public override string PersistenceId => "blocking";
 

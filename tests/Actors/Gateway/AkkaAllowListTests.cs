@@ -33,7 +33,8 @@ public sealed class AkkaAllowListTests
         var cases = Environment.GetEnvironmentVariable("ACTORBROKER_LONG_TESTS") == "1" ? 1_000_000 : 10_000;
         for (var i = 0; i < cases; i++)
         {
-            var (frame, passed) = (Damaged(random.GetItems(frames, 1)[0], random.GetItems(frames, 1)[0], random), (byte[]?)null);
+            var frame = Damaged(random.GetItems(frames, 1)[0], random.GetItems(frames, 1)[0], random);
+            var passed = (byte[]?)null;
             if (Record.Exception(() => passed = _list.Admit(frame).ToAkka) is { } refusal) Assert.IsType<WireException>(refusal);
             if (passed is null) continue;
             var envelope = EnvelopeOf(passed);

@@ -138,7 +138,7 @@ public sealed class AkkaListenerTests(GatewayFixture fixture)
     {
         await using var broker = await StartAsync(
             "AKKA://127.0.0.1:0", "akka-gateway.remote.gateway-tcp.transport-class", "No.Such.Transport");
-        await broker.Stopped.WaitAsync(StockPeer.Patience);
+        await broker.Stopped.WaitAsync(StockPeer.MaxWait);
     }
 
     private static Task<EmbeddedBroker> StartAsync(string listener, string key, string value) =>

@@ -18,13 +18,13 @@ public sealed class BeforeLoginTests(GatewayFixture fixture)
         var identify = Tell(AkkaFrames.MiscSerializer, "ID", AkkaFrames.Field(1, new byte[1000])); // Its answer is as large.
         using var stream = new UnreadStream([.. Hello, .. Enumerable.Repeat(identify, 1000).SelectMany(frame => frame)]);
         using var memory = new ClientMemory(MemoryBudget.Unlimited(), "/127.0.0.1", PeerConnection.ConnectionBytes);
-        using var connection = new PeerConnection(stream, new(0, 1), 1, StockPeer.Patience, TimeProvider.System, memory);
+        using var connection = new PeerConnection(stream, new(0, 1), 1, StockPeer.MaxWait, TimeProvider.System, memory);
         var actor = fixture.Peer.Sys.ActorOf(Props.Empty);
         fixture.Peer.Sys.Stop(actor);
         var running = connection.RunAsync(new DeafAkka(), _ => actor);
         Assert.InRange(stream.Position, 1, 32 << 10); // Nothing but a full output makes the connection wait here.
         connection.ConfirmLogin("alice");
-        Assert.Null(await running.WaitAsync(StockPeer.Patience));
+        Assert.Null(await running.WaitAsync(StockPeer.MaxWait));
         Assert.Equal(stream.Length, stream.Position);
     }
 

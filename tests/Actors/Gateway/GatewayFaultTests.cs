@@ -21,8 +21,9 @@ public sealed class GatewayFaultTests
         var sockets = new ConcurrentQueue<TcpClient>();
         _ = ForwardAsync(relay, sockets);
         using var peer = new StockPeer(((IPEndPoint)relay.LocalEndpoint).Port);
-        var gateway = await peer.WatchAsync(await peer.Gateway.ResolveOne(StockPeer.Patience));
-        var (subscriber, subscriptions) = (peer.CreateTestProbe(), new HashSet<Guid>());
+        var gateway = await peer.WatchAsync(await peer.Gateway.ResolveOne(StockPeer.MaxWait));
+        var subscriber = peer.CreateTestProbe();
+        var subscriptions = new HashSet<Guid>();
         for (var round = 0; round < 3; round++)
         {
             var request = new Produce("t", null, $"{round}");
@@ -189,7 +190,8 @@ public sealed class GatewayFaultTests
     {
         while (true)
         {
-            var (from, to) = (await relay.AcceptTcpClientAsync(), new TcpClient());
+            var from = await relay.AcceptTcpClientAsync();
+            var to = new TcpClient();
             sockets.Enqueue(from);
             sockets.Enqueue(to);
             await to.ConnectAsync(IPAddress.Loopback, _port);

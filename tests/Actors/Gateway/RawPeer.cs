@@ -46,7 +46,8 @@ internal static class RawPeer
     /// <summary>Changes, inserts or removes bytes, or puts a part of other bytes in their place.</summary>
     public static byte[] Damaged(byte[] bytes, byte[] other, Random random)
     {
-        var (at, from) = (random.Next(bytes.Length + 1), random.Next(other.Length + 1));
+        var at = random.Next(bytes.Length + 1);
+        var from = random.Next(other.Length + 1);
         var after = bytes[Math.Min(at + 1, bytes.Length)..];
         byte[] damaged = random.Next(5) switch
         {
@@ -71,15 +72,15 @@ internal static class RawPeer
     /// <returns><c>false</c>: the broker has closed the connection before.</returns>
     public static async Task<bool> ReceivesAsync(NetworkStream connection, string text)
     {
-        using var patience = new CancellationTokenSource(StockPeer.Patience);
+        using var timeout = new CancellationTokenSource(StockPeer.MaxWait);
         var size = new byte[SizeBytes];
         try
         {
             while (true)
             {
-                await connection.ReadExactlyAsync(size, patience.Token);
+                await connection.ReadExactlyAsync(size, timeout.Token);
                 var frame = new byte[BitConverter.ToInt32(size)];
-                await connection.ReadExactlyAsync(frame, patience.Token);
+                await connection.ReadExactlyAsync(frame, timeout.Token);
                 if (frame.AsSpan().IndexOf(Utf8(text)) >= 0) return true;
             }
         }

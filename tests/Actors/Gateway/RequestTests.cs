@@ -13,8 +13,8 @@ public sealed class RequestTests(GatewayFixture fixture)
     [Fact]
     public async Task A_record_is_fetched_as_it_was_produced()
     {
-        var (topic, time) =
-            (await fixture.TopicAsync(), DateTimeOffset.FromUnixTimeSeconds(DateTimeOffset.UtcNow.ToUnixTimeSeconds() - 60));
+        var topic = await fixture.TopicAsync();
+        var time = DateTimeOffset.FromUnixTimeSeconds(DateTimeOffset.UtcNow.ToUnixTimeSeconds() - 60);
         Header[] headers = [new("a", "1"), new("a", null)];
         var probe = _peer.CreateTestProbe();
         var produce = new Produce(
@@ -50,7 +50,7 @@ public sealed class RequestTests(GatewayFixture fixture)
         var probe = _peer.CreateTestProbe();
         var requests = Enumerable.Range(0, Count).Select(i => new Produce("created-by-use", "key", $"{i}")).ToList();
         foreach (var request in requests) _peer.Gateway.Tell(request, probe);
-        var offsets = (await probe.ReceiveNAsync(Count, StockPeer.Patience).ToListAsync()).Cast<Produced>()
+        var offsets = (await probe.ReceiveNAsync(Count, StockPeer.MaxWait).ToListAsync()).Cast<Produced>()
             .ToDictionary(answer => answer.RequestId, answer => answer.Offset);
         Assert.Equal(Enumerable.Range(0, Count), requests.Select(request => (int)offsets[request.Id]));
     }
@@ -222,7 +222,7 @@ public sealed class RequestTests(GatewayFixture fixture)
     [Fact]
     public async Task Any_other_message_gets_a_failure_and_creates_no_object()
     {
-        var gateway = await _peer.Gateway.ResolveOne(StockPeer.Patience);
+        var gateway = await _peer.Gateway.ResolveOne(StockPeer.MaxWait);
         var probe = _peer.CreateTestProbe();
         foreach (var message in new object[] { "text", new Marker(), Kill.Instance, PoisonPill.Instance, new Confirmed(Guid.NewGuid()) })
         {
@@ -231,10 +231,10 @@ public sealed class RequestTests(GatewayFixture fixture)
         }
         Assert.Equal(0, Marker.Deserialized);
         var other = _peer.Sys.ActorSelection(gateway.Path.Parent / "peer-1");
-        await Assert.ThrowsAsync<InvalidOperationException>(() => other.Ask(new InitProducer(), StockPeer.Patience));
-        await Assert.ThrowsAsync<ActorNotFoundException>(() => other.ResolveOne(StockPeer.Patience));
+        await Assert.ThrowsAsync<InvalidOperationException>(() => other.Ask(new InitProducer(), StockPeer.MaxWait));
+        await Assert.ThrowsAsync<ActorNotFoundException>(() => other.ResolveOne(StockPeer.MaxWait));
         _peer.Sys.Stop(gateway);
-        await gateway.Ask<ProducerInitialized>(new InitProducer(), StockPeer.Patience);
+        await gateway.Ask<ProducerInitialized>(new InitProducer(), StockPeer.MaxWait);
     }
 
     /// <summary>Only a deserializer calls the setter.</summary>

@@ -11,7 +11,7 @@ namespace ActorBroker.Tests.Actors.Gateway;
 /// <summary>A program with stock Akka.Remote. Its own address leads nowhere, as behind a NAT.</summary>
 public sealed class StockPeer : TestKit
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
     /// <param name="hocon">Settings within <c>akka.remote.dot-netty.tcp</c>.</param>
     public StockPeer(int port, string hocon = "", DotNettySslSetup? tls = null, bool hasSerializer = true)
@@ -20,7 +20,7 @@ public sealed class StockPeer : TestKit
 
     public ActorSelection Gateway { get; }
 
-    public Task<T> AskAsync<T>(Request request) => Gateway.Ask<T>(request, Patience);
+    public Task<T> AskAsync<T>(Request request) => Gateway.Ask<T>(request, MaxWait);
 
     /// <summary>Sends a request that must fail with this error.</summary>
     public async Task<GatewayException> RefusedAsync(Request request, GatewayError error)

@@ -21,7 +21,7 @@ public class GroupActorTests() : TestKit(
     ConfigurationFactory.ParseString("""akka.scheduler.implementation = "Akka.TestKit.TestScheduler, Akka.TestKit" """)
         .WithFallback(TestDispatchers.Config))
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
     private static readonly GroupsEnvironment Environment =
         GroupsEnvironment.From(OptionsLoader.Load(), new MetadataCache(), TestAppender.Of(), TimeProvider.System, NullLogger.Instance);
 
@@ -39,14 +39,14 @@ public class GroupActorTests() : TestKit(
     private async Task<GroupReply> Ask(IActorRef group, GroupCall call)
     {
         group.Tell(call);
-        return await call.Reply.WaitAsync(Patience);
+        return await call.Reply.WaitAsync(MaxWait);
     }
 
     private async Task<GroupDescription?> Describe(IActorRef group)
     {
         var query = new GroupQuery<GroupDescription?>("g", it => it?.Describe());
         group.Tell(query);
-        return (await query.Answer.WaitAsync(Patience)).Value;
+        return (await query.Answer.WaitAsync(MaxWait)).Value;
     }
 
     /// <summary>In a later epoch, another coordinator may have changed the group meanwhile.</summary>
@@ -58,10 +58,10 @@ public class GroupActorTests() : TestKit(
         var commit = new GroupCall(
             "g", ticket => new GroupInput.CommitOffsets(ticket, "", null, -1, null, [new(new("t", 0), new(1), Epoch.None, null)]));
         group.Tell(commit);
-        var append = await ExpectMsgAsync<AppendRequest>(Patience);
+        var append = await ExpectMsgAsync<AppendRequest>(MaxWait);
         Assert.Equal(new Epoch(7), append.KnownEpoch);
         append.Refused(ErrorCode.FencedLeaderEpoch);
-        Assert.Equal(ErrorCode.NotCoordinator, (await commit.Reply.WaitAsync(Patience)).Error);
+        Assert.Equal(ErrorCode.NotCoordinator, (await commit.Reply.WaitAsync(MaxWait)).Error);
     }
 
     /// <summary>The later request is in the coordinator's mailbox when the load ends.</summary>
@@ -69,7 +69,7 @@ public class GroupActorTests() : TestKit(
     public async Task Requests_that_waited_for_the_load_come_before_later_ones()
     {
         var coordinator = (ActorRefWithCell)CreateTestProbe().ChildActorOf(OffsetsCoordinator.Props(new(Epoch.Zero, Replica), Environment));
-        await ExpectMsgAsync<ReadRequest>(Patience);
+        await ExpectMsgAsync<ReadRequest>(MaxWait);
         var served = 0;
         GroupQuery<int> early = new("g", _ => ++served), late = new("g", _ => ++served);
         coordinator.Suspend();
@@ -77,7 +77,7 @@ public class GroupActorTests() : TestKit(
         coordinator.Tell(new RecoverySuccess(0));
         coordinator.Tell(late);
         coordinator.Resume();
-        Assert.Equal((1, 2), ((await early.Answer.WaitAsync(Patience)).Value, (await late.Answer.WaitAsync(Patience)).Value));
+        Assert.Equal((1, 2), ((await early.Answer.WaitAsync(MaxWait)).Value, (await late.Answer.WaitAsync(MaxWait)).Value));
     }
 
     [Fact]
@@ -90,7 +90,7 @@ public class GroupActorTests() : TestKit(
         Scheduler.Advance(TimeSpan.FromSeconds(2.9));
         Assert.Equal(GroupState.PreparingRebalance, (await Describe(group))!.State);
         Scheduler.Advance(TimeSpan.FromSeconds(0.2));
-        Assert.Equal(1, Assert.IsType<GroupReply.Joined>(await join.Reply.WaitAsync(Patience)).Generation);
+        Assert.Equal(1, Assert.IsType<GroupReply.Joined>(await join.Reply.WaitAsync(MaxWait)).Generation);
     }
 
     [Fact]
@@ -100,7 +100,7 @@ public class GroupActorTests() : TestKit(
         var commit = new GroupCall("g", ticket => new GroupInput.CommitOffsets(ticket, "", null, -1, null,
             [new(new("t", 0), new(1), Epoch.None, null), new(new("t", 1), new(2), Epoch.None, null)]));
         group.Tell(commit);
-        var append = await ExpectMsgAsync<AppendRequest>(Patience);
+        var append = await ExpectMsgAsync<AppendRequest>(MaxWait);
         Assert.Equal((-1, 2, TimeSpan.FromSeconds(5)), (append.Acks, append.Header.RecordCount, append.Timeout));
         Assert.Equal([new OffsetsRecord.OffsetCommitted("g", new("t", 0), new(new(1), Epoch.None, "", default)),
             new OffsetsRecord.OffsetCommitted("g", new("t", 1), new(new(2), Epoch.None, "", default))], RecordsOf(append));
@@ -108,7 +108,7 @@ public class GroupActorTests() : TestKit(
         await Describe(group);
         Assert.False(commit.Reply.IsCompleted);
         append.Appended(Protocol.Offset.Zero, Protocol.Offset.Zero);
-        var committed = Assert.IsType<GroupReply.Committed>(await commit.Reply.WaitAsync(Patience));
+        var committed = Assert.IsType<GroupReply.Committed>(await commit.Reply.WaitAsync(MaxWait));
         Assert.Equal([ErrorCode.None, ErrorCode.None], committed.Results.ToArray());
     }
 
@@ -130,11 +130,11 @@ public class GroupActorTests() : TestKit(
         var parent = CreateTestProbe();
         var group = NewGroup(parent);
         group.Tell(Join());
-        Assert.Equal(GroupState.PreparingRebalance, (await parent.ExpectMsgAsync<GroupActor.Changed>(Patience)).Listing.State);
+        Assert.Equal(GroupState.PreparingRebalance, (await parent.ExpectMsgAsync<GroupActor.Changed>(MaxWait)).Listing.State);
 
         var other = NewGroup(parent);
         await Ask(other, new GroupCall("g", ticket => new GroupInput.Delete(ticket)));
-        Assert.Equal("g", (await parent.ExpectMsgAsync<GroupActor.Removed>(Patience)).Group);
+        Assert.Equal("g", (await parent.ExpectMsgAsync<GroupActor.Removed>(MaxWait)).Group);
         Assert.Null(await Describe(other));
     }
 
@@ -146,14 +146,15 @@ public class GroupActorTests() : TestKit(
         group.Tell(join);
         await Describe(group);
         group.Tell(PoisonPill.Instance);
-        Assert.Equal(ErrorCode.NotCoordinator, (await join.Reply.WaitAsync(Patience)).Error);
+        Assert.Equal(ErrorCode.NotCoordinator, (await join.Reply.WaitAsync(MaxWait)).Error);
     }
 
     [Fact]
     public async Task A_restored_member_that_sends_no_request_is_removed_after_one_session_timeout()
     {
         var stored = new StoredGroup("g");
-        var (rebalance, session) = (TimeSpan.FromSeconds(60), TimeSpan.FromSeconds(10));
+        var rebalance = TimeSpan.FromSeconds(60);
+        var session = TimeSpan.FromSeconds(10);
         var member = new StoredMember("m", null, "client", "/h", rebalance, session, default, default);
         stored.Apply(new OffsetsRecord.GroupStored("g", new GroupMetadata("consumer", 4, "range", "m", default, [member])));
         var (restored, start) = Group.Restore(
@@ -161,7 +162,7 @@ public class GroupActorTests() : TestKit(
         var group = CreateTestProbe().ChildActorOf(GroupActor.Props(restored, start, new(Epoch.Zero, Replica), Environment));
         Assert.Equal(GroupState.Stable, (await Describe(group))!.State);
         Scheduler.Advance(TimeSpan.FromSeconds(10.1));
-        var append = await ExpectMsgAsync<AppendRequest>(Patience);
+        var append = await ExpectMsgAsync<AppendRequest>(MaxWait);
         Assert.Empty(Assert.Single(RecordsOf(append).OfType<OffsetsRecord.GroupStored>()).Metadata.Members);
     }
 

@@ -47,20 +47,20 @@ public class GroupApiTests : GroupsTestKit
     /// <summary>Repeats the request while the coordinator loads, as clients do.</summary>
     private async Task<OffsetFetchResponse.Group> Fetch(string group, short version = 9)
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(MaxWait);
         while (true)
         {
             var response = await Ask(new OffsetFetchRequest([new(group, [new("t", [0])])]), version);
             var found = response.Groups[0];
             if (found.ErrorCode is not (ErrorCode.CoordinatorLoadInProgress or ErrorCode.NotCoordinator)) return found;
-            await Task.Delay(1, patience.Token);
+            await Task.Delay(1, timeout.Token);
         }
     }
 
     private async Task<long> Offset(string group) => (await Fetch(group)).Topics[0].Partitions[0].CommittedOffset.Value;
 
     /// <summary>The number of reads of the group's partition: a coordinator reads it only to load the groups.</summary>
-    private Task<int> Reads(string group) => ReplicaOf(group).Ask<int>(new FakeReplica.CountReads(), Patience);
+    private Task<int> Reads(string group) => ReplicaOf(group).Ask<int>(new FakeReplica.CountReads(), MaxWait);
 
     /// <summary>Makes a group with one member that has all partitions.</summary>
     private async Task<JoinGroupResponse> StableMember(string group)
@@ -235,7 +235,8 @@ public class GroupApiTests : GroupsTestKit
     public async Task In_version_10_topics_have_ids()
     {
         await Ready("g");
-        var (known, unknown) = (IdOf("t"), new TopicId(7));
+        var known = IdOf("t");
+        var unknown = new TopicId(7);
         OffsetCommitRequest.Partition Of(int index) => new(index, new(42), Epoch.None, null);
         var commit = Commit("g", 42) with { Topics = [new("", [Of(0)], unknown), new("", [Of(7), Of(1)], known), new("", [Of(0)])] };
         var committed = await Ask(commit, 10);

@@ -32,7 +32,7 @@ public abstract class GroupsTestKit : TestKit, IDisposable
 {
     protected const int Partitions = 3;
     private protected static readonly BrokerId Self = new(1);
-    protected static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    protected static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
     private readonly List<MetadataEvent> _events = [];
     private readonly CancellationTokenSource _closed = new();
@@ -57,7 +57,7 @@ public abstract class GroupsTestKit : TestKit, IDisposable
             new BrokerImage(Self, 1, [new BrokerEndpoint("PLAINTEXT", "broker.test", 9092)], null)));
         Publish(NewTopic("t", 2));
         Sys.ActorOf(UndeliveredRequests.Props()).Tell(new Identify(null));
-        ExpectMsg<ActorIdentity>(Patience); // When it answers, it also receives dead letters.
+        ExpectMsg<ActorIdentity>(MaxWait); // When it answers, it also receives dead letters.
         StartGroups();
     }
 
@@ -159,7 +159,7 @@ public abstract class GroupsTestKit : TestKit, IDisposable
     {
         Watch(_groups!);
         Sys.Stop(_groups!);
-        ExpectTerminated(_groups!, Patience);
+        ExpectTerminated(_groups!, MaxWait);
         StartGroups();
     }
 
@@ -172,7 +172,7 @@ public abstract class GroupsTestKit : TestKit, IDisposable
         var frame = FrameOf(request, version);
         var header = new WireReader(frame);
         context.Start(RequestHeader.Read(ref header), frame);
-        await _handlers[TRequest.Key].HandleAsync(context).AsTask().WaitAsync(Patience);
+        await _handlers[TRequest.Key].HandleAsync(context).AsTask().WaitAsync(MaxWait);
         var wire = new WireReader(context.Output.WrittenSpan[sizeof(int)..]);
         ResponseHeader.Read(ref wire, TRequest.Key, version);
         var response = TResponse.Read(ref wire, version);
@@ -227,12 +227,12 @@ public abstract class GroupsTestKit : TestKit, IDisposable
 
     private sealed class FakeController(GroupsTestKit kit) : IController
     {
-        public Task<ControllerAnswer> AskAsync(ControllerCommand command, TimeSpan timeout)
+        public Task<ControllerResponse> AskAsync(ControllerCommand command, TimeSpan timeout)
         {
             var topics = Assert.IsType<ControllerCommand.CreateTopics>(command).Topics;
             Assert.Equal(TopicImage.ConsumerOffsets, Assert.Single(topics).Name);
             kit.CreateOffsetsTopic();
-            return Task.FromResult<ControllerAnswer>(new ControllerCommand.CreateTopics.Answer(ImmutableArray<TopicResult>.Empty));
+            return Task.FromResult<ControllerResponse>(new ControllerCommand.CreateTopics.Answer(ImmutableArray<TopicResult>.Empty));
         }
     }
 }

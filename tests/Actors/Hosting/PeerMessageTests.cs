@@ -27,7 +27,8 @@ public class PeerMessageTests() : Akka.TestKit.Xunit2.TestKit(Reference.Document
     [Fact]
     public void The_bytes_of_earlier_releases_have_the_same_values_and_are_written_again_unchanged() => Assert.All(Lines, line =>
     {
-        var (expected, actual) = (line.Split(' ', 4), LineOf(Read(line)).Split(' ', 4));
+        var expected = line.Split(' ', 4);
+        var actual = LineOf(Read(line)).Split(' ', 4);
         Assert.Equal(expected[..3], actual[..3]);
         var rest = actual[3].Split('(', ',', ')').AsSpan();
         foreach (var field in expected[3].Split('(', ',', ')'))
@@ -85,9 +86,9 @@ public class PeerMessageTests() : Akka.TestKit.Xunit2.TestKit(Reference.Document
     private static object InMessage(object part) => part switch
     {
         ControllerCommand command => new ControllerMessages.Request(1, 2, command),
-        ControllerAnswer answer => new ControllerMessages.Response(1, answer, 2),
+        ControllerResponse answer => new ControllerMessages.Response(1, answer, 2),
         MetadataEvent change => new MetadataDelta(1, [change]),
-        QueueMessage message => new Letter(new(new(1), new(2)), new(new(3), new(4)), message),
+        QueueMessage message => new QueueEnvelope(new(new(1), new(2)), new(new(3), new(4)), message),
         _ => part,
     };
 
@@ -96,7 +97,7 @@ public class PeerMessageTests() : Akka.TestKit.Xunit2.TestKit(Reference.Document
         ControllerMessages.Request request => [request, request.Command],
         ControllerMessages.Response response => [response, response.Answer],
         MetadataDelta delta => [delta, .. delta.Events],
-        Letter letter => [letter, letter.Message],
+        QueueEnvelope letter => [letter, letter.Message],
         _ => [message],
     };
 }

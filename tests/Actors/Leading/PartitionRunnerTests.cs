@@ -21,7 +21,8 @@ public sealed class PartitionRunnerTests : TestKit
     public PartitionRunnerTests()
         : base("akka.test.single-expect-default = 60s")
     {
-        var (replicas, test) = (_replicas, TestActor);
+        var replicas = _replicas;
+        var test = TestActor;
         _runner = Sys.ActorOf(Props.Create(() => new Runner(replicas, test)));
     }
 

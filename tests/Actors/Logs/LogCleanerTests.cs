@@ -35,16 +35,17 @@ public sealed class LogCleanerTests : ReplicaTest
     {
         var replica = await AssignAsync(Assignment(Compacted));
         await FillAsync(replica, batches: 100);
-        var (begins, mayEnd) = (new TaskCompletionSource(), new ManualResetEventSlim());
+        var begins = new TaskCompletionSource();
+        var mayEnd = new ManualResetEventSlim();
         Logs.Disk.FailFlush = path =>
         {
             if (!path.EndsWith(".log.cleaned", StringComparison.Ordinal)) return false;
             begins.TrySetResult();
-            mayEnd.Wait(Patience);
+            mayEnd.Wait(MaxWait);
             return false;
         };
         StartCleaner();
-        await begins.Task.WaitAsync(Patience);
+        await begins.Task.WaitAsync(MaxWait);
         await FillAsync(replica, batches: 100);
         var read = await Read(replica, TestRead.At(0));
         Assert.Equal((ErrorCode.None, new Offset(0)), (read.Error, read.Range!.FirstOffset));
@@ -137,7 +138,8 @@ public sealed class LogCleanerTests : ReplicaTest
         var replica = await AssignAsync(Assignment(Compacted));
         await FillAsync(replica, batches: 100);
         Logs.Disk.Fault = path => path.EndsWith(".cleaned", StringComparison.Ordinal) ? new IOException("Too many open files", 24) : null;
-        var (clock, lines) = (new TestClock(), new LogLines());
+        var clock = new TestClock();
+        var lines = new LogLines();
         StartCleaner(Parts with { Time = clock, Log = lines });
         foreach (var minutes in new[] { 5, 10, 20, 40, 80, 160, 320, 640, 1280, 1440 })
         {

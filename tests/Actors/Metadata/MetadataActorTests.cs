@@ -103,7 +103,8 @@ public class MetadataActorTests() : TestKit(
         var metadata = Start(maxWait: TimeSpan.FromMilliseconds(20));
         for (var i = 0; i < 2; i++) _replicas.Add(new LocalReplica(new("t", i), new TopicId(1), TestActor, TopicRecordRules.Default));
         Begin(metadata, With(Topic("t", 1, 2)));
-        var (stuck, other) = (ExpectMsg<Replica.Assign>(), ExpectMsg<Replica.Assign>());
+        var stuck = ExpectMsg<Replica.Assign>();
+        var other = ExpectMsg<Replica.Assign>();
         metadata.Tell(new Replica.Assigned(other.Id));
         await _cache.WhenAtLeastAsync(2).WaitAsync(TimeSpan.FromSeconds(30));
         // The other one may have been late, too.
@@ -146,7 +147,8 @@ public class MetadataActorTests() : TestKit(
     [Fact]
     public void New_leaders_are_shown_before_the_replicas_get_them()
     {
-        var (t, other) = (Topic("t", 1, 2), new BrokerId(1));
+        var t = Topic("t", 1, 2);
+        var other = new BrokerId(1);
         var metadata = Start();
         Begin(metadata, With(t));
         foreach (var replica in Assigned(2)) metadata.Tell(new Replica.Assigned(replica.Id));

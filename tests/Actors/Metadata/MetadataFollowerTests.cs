@@ -21,8 +21,11 @@ public class MetadataFollowerTests : TestKit
     private readonly List<MetadataImage> _first = [];
     private readonly List<string> _refusals = [];
 
-    public MetadataFollowerTests() : base("akka.test.single-expect-default = 30s") =>
-        (_controller, _metadata) = (CreateTestProbe(), CreateTestProbe());
+    public MetadataFollowerTests() : base("akka.test.single-expect-default = 30s")
+    {
+        _controller = CreateTestProbe();
+        _metadata = CreateTestProbe();
+    }
 
     [Fact]
     public void A_broker_sends_heartbeats_from_the_start_and_forwards_each_image()

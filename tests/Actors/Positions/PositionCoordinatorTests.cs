@@ -22,7 +22,7 @@ namespace ActorBroker.Tests.Actors.Positions;
 
 public sealed class PositionCoordinatorTests() : TestKit(TestDispatchers.Config)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
     private static readonly PositionKey Key = new(OwnerKind.ShareGroup, "g", new TopicId(8), 0);
     private readonly PositionsEnvironment _environment = new(
         new BrokerId(1), OptionsLoader.Load().Settings, Metadata(), TestAppender.Of(), static _ => null, TimeProvider.System,
@@ -39,8 +39,8 @@ public sealed class PositionCoordinatorTests() : TestKit(TestDispatchers.Config)
         coordinator.Tell(new ReplaceGroupPositions("g", [new(Key.Topic, 0, new(3))]), TestActor);
         coordinator.Tell(new WriteGroupPosition("g", Key.Topic, 0, 1, StateOf(start: 7, leaderEpoch: 0), IsNew: false), TestActor);
         replica.Tell(new FakeReplica.Release());
-        Assert.Equal(ErrorCode.None, ExpectMsg<PositionWritten>(Patience).Error);
-        Assert.Equal(ErrorCode.FencedStateEpoch, ExpectMsg<PositionWritten>(Patience).Error);
+        Assert.Equal(ErrorCode.None, ExpectMsg<PositionWritten>(MaxWait).Error);
+        Assert.Equal(ErrorCode.FencedStateEpoch, ExpectMsg<PositionWritten>(MaxWait).Error);
         Assert.Equal(new(3), Read(coordinator, leaderEpoch: 0).Position!.State.Start);
     }
 
@@ -53,8 +53,8 @@ public sealed class PositionCoordinatorTests() : TestKit(TestDispatchers.Config)
         coordinator.Tell(new WriteGroupPosition("g", Key.Topic, 0, 1, StateOf(start: 9, leaderEpoch: 0), IsNew: false), TestActor);
         coordinator.Tell(new ReadPosition("g", Key.Topic, 0, new Epoch(1)), TestActor);
         replica.Tell(new FakeReplica.Release());
-        Assert.Equal(ErrorCode.None, ExpectMsg<PositionWritten>(Patience).Error);
-        Assert.Equal(new(9), ExpectMsg<PositionRead>(Patience).Position!.State.Start);
+        Assert.Equal(ErrorCode.None, ExpectMsg<PositionWritten>(MaxWait).Error);
+        Assert.Equal(new(9), ExpectMsg<PositionRead>(MaxWait).Position!.State.Start);
     }
 
     [Fact]
@@ -83,12 +83,12 @@ public sealed class PositionCoordinatorTests() : TestKit(TestDispatchers.Config)
         Eventually(() => Write(coordinator, isNew: true) is ErrorCode.None);
         replica.Tell(new FakeReplica.Refuse(ErrorCode.NotEnoughReplicas));
         coordinator.Tell(new ReplaceGroupPositions("g", [new(Key.Topic, 0, Offset.None)]), TestActor);
-        Assert.Equal(ErrorCode.CoordinatorNotAvailable, ExpectMsg<PositionWritten>(Patience).Error);
+        Assert.Equal(ErrorCode.CoordinatorNotAvailable, ExpectMsg<PositionWritten>(MaxWait).Error);
         Assert.Single(List(coordinator).Positions);
         replica.Tell(new FakeReplica.Refuse(ErrorCode.None));
         Assert.Equal(ErrorCode.None, Write(coordinator));
         coordinator.Tell(new ReplaceGroupPositions("g", [new(Key.Topic, 0, Offset.None)]), TestActor);
-        Assert.Equal(ErrorCode.None, ExpectMsg<PositionWritten>(Patience).Error);
+        Assert.Equal(ErrorCode.None, ExpectMsg<PositionWritten>(MaxWait).Error);
         Assert.Empty(List(coordinator).Positions);
     }
 
@@ -105,8 +105,8 @@ public sealed class PositionCoordinatorTests() : TestKit(TestDispatchers.Config)
         Assert.Equal(new(7), Assert.Single(List(coordinator).Positions).Start); // Only what the log has committed.
 
         replica.Tell(new FakeReplica.Release());
-        Assert.Equal(ErrorCode.None, ExpectMsg<PositionWritten>(Patience).Error);
-        Assert.Equal(ErrorCode.CoordinatorNotAvailable, ExpectMsg<PositionRead>(Patience).Error);
+        Assert.Equal(ErrorCode.None, ExpectMsg<PositionWritten>(MaxWait).Error);
+        Assert.Equal(ErrorCode.CoordinatorNotAvailable, ExpectMsg<PositionRead>(MaxWait).Error);
         Assert.Equal(ErrorCode.FencedStateEpoch, Write(coordinator));
     }
 
@@ -150,7 +150,7 @@ public sealed class PositionCoordinatorTests() : TestKit(TestDispatchers.Config)
         coordinator.Tell(
             new WriteGroupPosition("g", Key.Topic, 0, 1, new(0, Epoch.Zero, new PositionState(new(7), [waiting])), IsNew: false),
             TestActor);
-        Assert.Equal(ErrorCode.None, ExpectMsg<PositionWritten>(Patience).Error);
+        Assert.Equal(ErrorCode.None, ExpectMsg<PositionWritten>(MaxWait).Error);
         Assert.InRange(RestOf(Read(coordinator, leaderEpoch: 0)), 2.9, 3);
         var (next, _) = Lead(_environment with { Time = new FakeTimeProvider(DateTimeOffset.UtcNow.AddHours(2)) });
         PositionRead? read = null;
@@ -184,7 +184,7 @@ public sealed class PositionCoordinatorTests() : TestKit(TestDispatchers.Config)
 
         coordinator.Tell(new ReadPosition("", Key.Topic, 0, Epoch.Zero) { Kind = OwnerKind.Queue, InitialStart = Offset.Zero }, TestActor);
 
-        Assert.Equal(ErrorCode.UnknownTopicId, ExpectMsg<PositionRead>(Patience).Error);
+        Assert.Equal(ErrorCode.UnknownTopicId, ExpectMsg<PositionRead>(MaxWait).Error);
     }
 
     [Theory]
@@ -196,7 +196,7 @@ public sealed class PositionCoordinatorTests() : TestKit(TestDispatchers.Config)
         Eventually(() => Write(coordinator, isNew: true) is ErrorCode.None);
         var update = new PositionUpdate(0, Epoch.Zero, 1, new(new(9), []));
         coordinator.Tell(new UpdatePosition(Key, update, new("id", new(3, 0), AddsPartition: true)), TestActor);
-        Assert.Equal(ErrorCode.None, ExpectMsg<PositionWritten>(Patience).Error);
+        Assert.Equal(ErrorCode.None, ExpectMsg<PositionWritten>(MaxWait).Error);
 
         var (next, _) = Lead();
         Eventually(() => Read(next, leaderEpoch: 0).Error is ErrorCode.UnstableOffsetCommit);
@@ -205,7 +205,7 @@ public sealed class PositionCoordinatorTests() : TestKit(TestDispatchers.Config)
         Assert.Equal(new(start), Read(next, leaderEpoch: 0).Position!.State.Start);
     }
 
-    private void Eventually(Func<bool> condition) => AwaitCondition(condition, Patience, TimeSpan.FromMilliseconds(20));
+    private void Eventually(Func<bool> condition) => AwaitCondition(condition, MaxWait, TimeSpan.FromMilliseconds(20));
 
     private static MetadataCache Metadata()
     {
@@ -227,19 +227,19 @@ public sealed class PositionCoordinatorTests() : TestKit(TestDispatchers.Config)
     private GroupPositionsListed List(IActorRef coordinator)
     {
         coordinator.Tell(new ListGroupPositions("g"), TestActor);
-        return ExpectMsg<GroupPositionsListed>(Patience);
+        return ExpectMsg<GroupPositionsListed>(MaxWait);
     }
 
     private ErrorCode Write(IActorRef coordinator, bool isNew = false, int leaderEpoch = 0)
     {
         coordinator.Tell(new WriteGroupPosition("g", Key.Topic, 0, 1, StateOf(start: 7, leaderEpoch), isNew), TestActor);
-        return ExpectMsg<PositionWritten>(Patience).Error;
+        return ExpectMsg<PositionWritten>(MaxWait).Error;
     }
 
     private PositionRead Read(IActorRef coordinator, int leaderEpoch)
     {
         coordinator.Tell(new ReadPosition("g", Key.Topic, 0, new Epoch(leaderEpoch)), TestActor);
-        return ExpectMsg<PositionRead>(Patience);
+        return ExpectMsg<PositionRead>(MaxWait);
     }
 
     private static StoredPosition StateOf(long start, int leaderEpoch) => new(0, new Epoch(leaderEpoch), new PositionState(new(start), []));

@@ -21,7 +21,7 @@ public sealed class DurableQueueTests : TestKit, IAsyncLifetime
 {
     private const long Session = 1;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
     private static readonly QueueImage Queue = new("t", new(7), "/", "t", BrokerId.None, "alice", "", new(), "");
 
     private readonly LogLines _log = new();
@@ -139,7 +139,7 @@ public sealed class DurableQueueTests : TestKit, IAsyncLifetime
         var positions = TestPositions.StoreOf(_store, _log);
         _queue = Sys.ActorOf(
             QueueActor.Props(Queue, Queues, (backlog, self) => new LogStorage(Queue, backlog, leadership, positions, Memory, self, _log)));
-        var read = _store.ExpectMsg<ReadPosition>(Patience);
+        var read = _store.ExpectMsg<ReadPosition>(MaxWait);
         Assert.Equal((new PositionKey(OwnerKind.Queue, "", Queue.Id, 0), new(logStart)), (read.KeyOf(), read.InitialStart));
     }
 
@@ -151,7 +151,7 @@ public sealed class DurableQueueTests : TestKit, IAsyncLifetime
 
     private List<Delivered> Consume(params long[] offsets)
     {
-        AwaitCondition(IsConsuming, Patience, TimeSpan.FromMilliseconds(20));
+        AwaitCondition(IsConsuming, MaxWait, TimeSpan.FromMilliseconds(20));
         Send(new Flow(Session, _flows++, long.MaxValue, long.MaxValue, []));
         List<Delivered> delivered = [];
         while (delivered.Count < offsets.Length) delivered.AddRange(Expect<Deliveries>().Items);
@@ -170,12 +170,12 @@ public sealed class DurableQueueTests : TestKit, IAsyncLifetime
 
     private PositionUpdate ExpectUpdate(params StoredRange[] ranges)
     {
-        var update = _store.ExpectMsg<UpdatePosition>(Patience).Update;
+        var update = _store.ExpectMsg<UpdatePosition>(MaxWait).Update;
         Assert.Equal(ranges, update.Delta.Ranges);
         return update;
     }
 
-    private void Send(QueueMessage message) => _queue.Tell(new Letter(_client, new(Queues.Self, Queue.Id), message));
+    private void Send(QueueMessage message) => _queue.Tell(new QueueEnvelope(_client, new(Queues.Self, Queue.Id), message));
 
-    private T Expect<T>() => Assert.IsType<T>(ExpectMsg<Letter>(Patience).Message);
+    private T Expect<T>() => Assert.IsType<T>(ExpectMsg<QueueEnvelope>(MaxWait).Message);
 }

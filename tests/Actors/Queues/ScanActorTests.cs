@@ -30,7 +30,7 @@ public sealed class ScanActorTests() : TestKit("akka.test.single-expect-default 
             queues.Register(queue.Id, TestActor);
         }
 
-        var result = new Promise<ScanActor.Result>(parts.Environment.Pool);
+        var result = new Promise<ScanActor.Completed>(parts.Environment.Pool);
         var redrive = new QueueRedrive(new("parked", new(), ["jobs"], 1, 0, TimeoutMs: 500), obstacleOf: _ => null);
         var actor = Sys.ActorOf(ScanActor.Props(parked, redrive, TimeSpan.FromMilliseconds(500), queues, result));
         var (asked, get) = Expect<Request>();
@@ -44,15 +44,15 @@ public sealed class ScanActorTests() : TestKit("akka.test.single-expect-default 
         var (closed, detach) = Expect<Request>();
         Reply(closed, new Answer(detach.Id, new(QueueError.None)));
 
-        Assert.True((await result.Task.WaitAsync(TimeSpan.FromSeconds(60))).Verdict.IsOk);
+        Assert.True((await result.Task.WaitAsync(TimeSpan.FromSeconds(60))).Result.IsOk);
         Assert.Equal([new("jobs", Obstacle: null, IsMoved: true, Count: 1)], redrive.ToResponse().Outcomes);
 
-        void Reply(Letter to, QueueMessage message) => actor.Tell(new Letter(to.To, to.From, message));
+        void Reply(QueueEnvelope to, QueueMessage message) => actor.Tell(new QueueEnvelope(to.To, to.From, message));
     }
 
-    private (Letter Letter, T Message) Expect<T>() where T : QueueMessage
+    private (QueueEnvelope QueueEnvelope, T Message) Expect<T>() where T : QueueMessage
     {
-        var letter = FishForMessage<Letter>(each => each.Message is T);
+        var letter = FishForMessage<QueueEnvelope>(each => each.Message is T);
         return (letter, (T)letter.Message);
     }
 }

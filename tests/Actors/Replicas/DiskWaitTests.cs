@@ -50,13 +50,13 @@ public sealed class DiskWaitTests : ReplicaTest
         {
             DiskWaits.ThrowIfRefused();
             waits.TrySetResult();
-            mayRead.Wait(Patience);
+            mayRead.Wait(MaxWait);
         });
         var read = TestRead.At(0);
         read.KnownEpoch = Epoch.Zero;
         replica.Tell(read, ActorRefs.NoSender);
-        await waits.Task.WaitAsync(Patience);
-        await replica.Ask<Replica.Assigned>(Assignment(epoch: new Epoch(1)), Patience);
+        await waits.Task.WaitAsync(MaxWait);
+        await replica.Ask<Replica.Assigned>(Assignment(epoch: new Epoch(1)), MaxWait);
         mayRead.Set();
         Assert.Equal((ErrorCode.FencedLeaderEpoch, null), ((await read.Reply).Error, read.Range));
     }
@@ -79,7 +79,7 @@ public sealed class DiskWaitTests : ReplicaTest
         var writes = WatchWrites(static () => { });
         for (var epoch = 0; epoch < 2; epoch++)
         {
-            await replica.Ask<Replica.Assigned>(Assignment(epoch: new Epoch(epoch)), Patience);
+            await replica.Ask<Replica.Assigned>(Assignment(epoch: new Epoch(epoch)), MaxWait);
             for (var i = 0; i < 2; i++) await Append(replica, TestAppend.Of(1));
         }
         Assert.Equal([false, true, false, true], writes);
@@ -91,7 +91,7 @@ public sealed class DiskWaitTests : ReplicaTest
         var replica = await AssignAsync();
         await Append(replica, TestAppend.Of(1));
         using var mayWriteBack = new ManualResetEventSlim();
-        var writes = WatchWrites(() => mayWriteBack.Wait(Patience));
+        var writes = WatchWrites(() => mayWriteBack.Wait(MaxWait));
         const int Ahead = (WriteBack.MinStepBytes + WriteBack.BehindBytes) / BatchBytes;
         for (var i = 0; i < Ahead + 2; i++) await Append(replica, TestAppend.Of(1, valueBytes: BatchBytes));
         Assert.Equal([.. Enumerable.Repeat(true, Ahead), false, false], writes);
@@ -117,10 +117,11 @@ public sealed class DiskWaitTests : ReplicaTest
         using var bulk = Logs.Open(new("bulk", 0), new(8), Kept);
         using var quiet = Logs.Open(Orders0, Orders, Kept);
         var mayEnd = new ManualResetEventSlim();
-        Logs.Disk.FailFlush = path => path.Contains("bulk", StringComparison.Ordinal) && !mayEnd.Wait(Patience);
-        var (slow, fast) = (bulk.BeginFlush(), quiet.BeginFlush());
+        Logs.Disk.FailFlush = path => path.Contains("bulk", StringComparison.Ordinal) && !mayEnd.Wait(MaxWait);
+        var slow = bulk.BeginFlush();
+        var fast = quiet.BeginFlush();
 
-        queue.Schedule(() => mayEnd.Wait(Patience));
+        queue.Schedule(() => mayEnd.Wait(MaxWait));
         queue.BulkFlushes.Submit(slow, ActorRefs.Nobody);
         queue.Flushes.Submit(fast, ActorRefs.Nobody);
         await UntilAsync(() => fast.IsDone);
@@ -134,7 +135,7 @@ public sealed class DiskWaitTests : ReplicaTest
     {
         var queue = new DiskQueue(System.Dispatchers.Lookup(ReplicaDispatchers.Log), maxThreads: 1, TimeProvider.System);
         var mayEnd = new ManualResetEventSlim();
-        queue.Load(() => mayEnd.Wait(Patience));
+        queue.Load(() => mayEnd.Wait(MaxWait));
         await UntilAsync(() => queue.Sample().LongestRead > TimeSpan.Zero);
         mayEnd.Set();
         await UntilAsync(() => queue.Sample().LongestRead == TimeSpan.Zero);

@@ -45,7 +45,8 @@ public sealed class LeaderAppendsTests : TestKit
     public void Staged_appends_are_written_together_and_answered_after_the_write()
     {
         var appends = Lead();
-        var (first, second) = (TestAppend.Of(3), TestAppend.Of(2));
+        var first = TestAppend.Of(3);
+        var second = TestAppend.Of(2);
         appends.Add(first);
         appends.Add(second);
         ExpectMsg<LeaderAppends.WriteStaged>();
@@ -92,7 +93,9 @@ public sealed class LeaderAppendsTests : TestKit
     public void After_an_internal_error_an_answered_append_is_not_answered_again()
     {
         var appends = Lead();
-        var (first, second, third) = (new ReusedAppend(), new ReusedAppend { Fails = true }, new ReusedAppend());
+        var first = new ReusedAppend();
+        var second = new ReusedAppend { Fails = true };
+        var third = new ReusedAppend();
         foreach (var append in new[] { first, second, third }) appends.Add(append);
         Assert.Throws<InvalidOperationException>(() => Write(appends));
         RunEffects(appends);
@@ -147,7 +150,9 @@ public sealed class LeaderAppendsTests : TestKit
             : base(AppendOrigin.Producer)
         {
             var append = TestAppend.Of(1, acks: 1);
-            (Batch, Header, Acks) = (append.Batch, append.Header, append.Acks);
+            Batch = append.Batch;
+            Header = append.Header;
+            Acks = append.Acks;
         }
 
         public bool Fails { get; init; }
@@ -181,6 +186,6 @@ public sealed class LeaderAppendsTests : TestKit
         var opened = new OfflineState(Self, Offset.Zero, Offset.Zero, Offset.Zero);
         _leader = (LeaderState)opened.ChangeRole(PartitionImage.New(0, [Self]), Offset.Zero, minInSync: 1, TimeSpan.Zero);
         var conditions = new ConditionalAppends(_replica, _disk, new KeyLookup(_environment, _replica, _disk));
-        return new LeaderAppends(_environment, TestActor, _leader, _disk, new RefusedBatches(), conditions);
+        return new LeaderAppends(_environment, TestActor, _leader, _disk, new RejectedBatches(), conditions);
     }
 }

@@ -19,7 +19,7 @@ public sealed class LogSwitchTests : ReplicaTest
 
         replica.Tell(new Replica.SwitchLog(new LossyMove(log, Logs.Disk)), ActorRefs.Nobody);
 
-        await stopped.WaitAsync(Patience);
+        await stopped.WaitAsync(MaxWait);
         Assert.Equal(new Offset(3), Logs.Opened.ElementAt(1).Damage.LostTail?.Flushed);
     }
 

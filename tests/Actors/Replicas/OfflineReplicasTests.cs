@@ -67,11 +67,11 @@ public sealed class OfflineReplicasTests() : TestKit("akka.test.single-expect-de
     private static MetadataImage ImageOf(long epoch) =>
         MetadataImage.Empty.Apply(new MetadataEvent.BrokerRegistered(new BrokerImage(new BrokerId(1), epoch, [], null)));
 
-    private sealed record Sent(ControllerCommand.ReportReplicas Command, TaskCompletionSource<ControllerAnswer> Answer);
+    private sealed record Sent(ControllerCommand.ReportReplicas Command, TaskCompletionSource<ControllerResponse> Answer);
 
     private sealed class Controller(IActorRef test) : IController
     {
-        public Task<ControllerAnswer> AskAsync(ControllerCommand command, TimeSpan timeout)
+        public Task<ControllerResponse> AskAsync(ControllerCommand command, TimeSpan timeout)
         {
             var sent = new Sent((ControllerCommand.ReportReplicas)command, new());
             test.Tell(sent);

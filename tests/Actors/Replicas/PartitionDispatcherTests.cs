@@ -8,7 +8,7 @@ namespace ActorBroker.Tests.Actors.Replicas;
 
 public sealed class PartitionDispatcherTests : IAsyncLifetime
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
     private readonly ActorSystem _system = ActorSystem.Create("dispatcher", ConfigurationFactory.ParseString(
         $"slow-mailbox.mailbox-type = \"{typeof(SlowMailbox).AssemblyQualifiedName}\"").WithFallback(TestDispatchers.Config));
@@ -23,15 +23,15 @@ public sealed class PartitionDispatcherTests : IAsyncLifetime
     public async Task A_request_that_reaches_the_mailbox_after_the_actor_has_ended_is_answered()
     {
         // When it answers, it also receives dead letters.
-        await _system.ActorOf(UndeliveredRequests.Props()).Ask<ActorIdentity>(new Identify(null), Patience);
+        await _system.ActorOf(UndeliveredRequests.Props()).Ask<ActorIdentity>(new Identify(null), MaxWait);
         var actor = _system.ActorOf(
             Props.Create(() => new Idle()).WithDispatcher(ReplicaDispatchers.Partition).WithMailbox("slow-mailbox"));
         // Before the actor has started, Akka keeps its messages outside of the mailbox.
-        await actor.Ask<ActorIdentity>(new Identify(null), Patience);
+        await actor.Ask<ActorIdentity>(new Identify(null), MaxWait);
         var append = TestAppend.Of(1);
         var sending = Task.Run(() => actor.Tell(append, ActorRefs.NoSender));
-        Assert.True(SlowMailbox.IsReached.Wait(Patience));
-        await actor.GracefulStop(Patience);
+        Assert.True(SlowMailbox.IsReached.Wait(MaxWait));
+        await actor.GracefulStop(MaxWait);
         SlowMailbox.MayEnter.Set();
         await sending;
         Assert.Equal(Protocol.ErrorCode.NotLeaderOrFollower, (await append.Reply).Error);
@@ -41,7 +41,7 @@ public sealed class PartitionDispatcherTests : IAsyncLifetime
     public async Task Replicas_have_the_mailbox_with_reads_first()
     {
         var actor = _system.ActorOf(Props.Create(() => new Idle()).WithDispatcher(ReplicaDispatchers.Partition));
-        await actor.Ask<ActorIdentity>(new Identify(null), Patience);
+        await actor.Ask<ActorIdentity>(new Identify(null), MaxWait);
         var cell = (ActorCell)((ActorRefWithCell)actor).Underlying!;
         Assert.IsType<ReadsFirstMailbox.ReadsFirstQueue>(cell.Mailbox!.MessageQueue);
     }
@@ -73,7 +73,7 @@ public sealed class PartitionDispatcherTests : IAsyncLifetime
                 if (envelope.Message is AppendRequest)
                 {
                     IsReached.Set();
-                    MayEnter.Wait(Patience);
+                    MayEnter.Wait(MaxWait);
                 }
                 _queue.Enqueue(receiver, envelope);
             }

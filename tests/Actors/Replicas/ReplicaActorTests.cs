@@ -124,7 +124,8 @@ public sealed class ReplicaActorTests : ReplicaTest
     {
         Logs.MayOpen.Reset();
         var replica = await AssignAsync();
-        var (first, again) = (TestAppend.Of(4, producerId: 9, sequence: 0), TestAppend.Of(4, producerId: 9, sequence: 0));
+        var first = TestAppend.Of(4, producerId: 9, sequence: 0);
+        var again = TestAppend.Of(4, producerId: 9, sequence: 0);
         replica.Tell(first, ActorRefs.NoSender);
         replica.Tell(again, ActorRefs.NoSender);
         Logs.MayOpen.Set();
@@ -169,8 +170,10 @@ public sealed class ReplicaActorTests : ReplicaTest
         await Append(replica, TestAppend.Of(4));
         Assert.Equal(ErrorCode.OffsetOutOfRange, (await Read(replica, TestRead.At(5))).Error);
         Assert.Equal(ErrorCode.None, (await Read(replica, TestRead.At(4))).Error);
-        var (old, future) = (TestRead.At(0), TestRead.At(0));
-        (old.KnownEpoch, future.KnownEpoch) = (new(4), new(6));
+        var old = TestRead.At(0);
+        var future = TestRead.At(0);
+        old.KnownEpoch = new(4);
+        future.KnownEpoch = new(6);
         Assert.Equal((ErrorCode.FencedLeaderEpoch, ErrorCode.UnknownLeaderEpoch),
             ((await Read(replica, old)).Error, (await Read(replica, future)).Error));
     }
@@ -208,7 +211,7 @@ public sealed class ReplicaActorTests : ReplicaTest
         var read = await Read(replica, TestRead.At(0));
         replica.Tell(read.Delay, ActorRefs.NoSender);
         Logs.MayDelete.Reset();
-        var stopped = replica.Ask<Replica.Stopped>(new Replica.Stop(new(Orders, 0), Delete: true), Patience);
+        var stopped = replica.Ask<Replica.Stopped>(new Replica.Stop(new(Orders, 0), Delete: true), MaxWait);
         await UntilAsync(() => !Replicas.TryFind("orders", 0, out _)); // The replica stops.
         replica.Tell(read.EndDelay, ActorRefs.NoSender);
         Assert.Equal(long.MaxValue, await read.NextProgress);
@@ -306,7 +309,7 @@ public sealed class ReplicaActorTests : ReplicaTest
         using var mayFlush = new ManualResetEventSlim(initialState: true);
         Logs.Disk.FailFlush = path =>
         {
-            if (path.EndsWith(".log", StringComparison.Ordinal)) mayFlush.Wait(Patience);
+            if (path.EndsWith(".log", StringComparison.Ordinal)) mayFlush.Wait(MaxWait);
             return false;
         };
         for (var round = 0; round < 5; round++)
@@ -376,7 +379,7 @@ public sealed class ReplicaActorTests : ReplicaTest
         Assert.Equal(ErrorCode.KafkaStorageError, (await Append(replica, TestAppend.Of(2))).Error);
         Assert.Equal(ErrorCode.KafkaStorageError, (await Read(replica, TestRead.At(0))).Error);
         Assert.Equal(ErrorCode.KafkaStorageError,
-            (await replica.Ask<Replica.OffsetFound>(new Replica.FindOffset(-1, Epoch.None, false), Patience)).Error);
+            (await replica.Ask<Replica.OffsetFound>(new Replica.FindOffset(-1, Epoch.None, false), MaxWait)).Error);
     }
 
     [Fact]
@@ -385,7 +388,7 @@ public sealed class ReplicaActorTests : ReplicaTest
         var replica = await AssignAsync();
         await Append(replica, TestAppend.Of(5)); // Timestamps 1000 to 1004.
         Task<Replica.OffsetFound> Find(long timestamp) =>
-            replica.Ask<Replica.OffsetFound>(new Replica.FindOffset(timestamp, Epoch.None, OnlyCommitted: false), Patience);
+            replica.Ask<Replica.OffsetFound>(new Replica.FindOffset(timestamp, Epoch.None, OnlyCommitted: false), MaxWait);
         Assert.Equal(At(5), (await Find(-1)).Offset);
         Assert.Equal(At(0), (await Find(-2)).Offset);
         Assert.Equal((At(4), 1004L), ((await Find(-3)).Offset, (await Find(-3)).TimestampMs));
@@ -414,16 +417,17 @@ public sealed class ReplicaActorTests : ReplicaTest
     public async Task A_segment_that_is_closed_during_a_flush_is_flushed_next()
     {
         var replica = await AssignAsync(Assignment(Kept with { SegmentBytes = 100 })); // One batch per segment.
-        var (begins, mayEnd) = (new TaskCompletionSource(), new ManualResetEventSlim());
+        var begins = new TaskCompletionSource();
+        var mayEnd = new ManualResetEventSlim();
         Logs.Disk.FailFlush = path =>
         {
             if (!path.EndsWith(".log", StringComparison.Ordinal)) return false;
             begins.TrySetResult();
-            mayEnd.Wait(Patience);
+            mayEnd.Wait(MaxWait);
             return false;
         };
         for (var i = 0; i < 2; i++) await Append(replica, TestAppend.Of(1));
-        await begins.Task.WaitAsync(Patience);
+        await begins.Task.WaitAsync(MaxWait);
         await Append(replica, TestAppend.Of(1));
         mayEnd.Set();
         await UntilAsync(() => Logs.Opened.Single().UnflushedRecords == 0);
@@ -435,7 +439,7 @@ public sealed class ReplicaActorTests : ReplicaTest
         var replica = await AssignAsync();
         await Append(replica, TestAppend.Of(5));
         Assert.Equal(new ReplicaId(Orders, 0),
-            (await replica.Ask<Replica.Stopped>(new Replica.Stop(new(Orders, 0), Delete: false), Patience)).Replica);
+            (await replica.Ask<Replica.Stopped>(new Replica.Stop(new(Orders, 0), Delete: false), MaxWait)).Replica);
         Assert.False(Replicas.TryFind("orders", 0, out _));
         Assert.Equal(ErrorCode.NotLeaderOrFollower, (await Append(replica, TestAppend.Of(5))).Error);
         using var reopened = Logs.Open(Orders0, Orders, Kept);
@@ -446,10 +450,10 @@ public sealed class ReplicaActorTests : ReplicaTest
     public async Task Questions_to_a_stopped_replica_are_refused_at_once()
     {
         var replica = await AssignAsync();
-        await replica.Ask<Replica.Stopped>(new Replica.Stop(new(Orders, 0), Delete: false), Patience);
-        var offset = await replica.Ask<Replica.OffsetFound>(new Replica.FindOffset(-1, Epoch.None, OnlyCommitted: false), Patience);
-        var epoch = await replica.Ask<Replica.EpochEndFound>(new Replica.FindEpochEnd(Epoch.Zero, Epoch.None), Patience);
-        var deleted = await replica.Ask<Replica.RecordsDeleted>(new Replica.DeleteRecords(Offset.None), Patience);
+        await replica.Ask<Replica.Stopped>(new Replica.Stop(new(Orders, 0), Delete: false), MaxWait);
+        var offset = await replica.Ask<Replica.OffsetFound>(new Replica.FindOffset(-1, Epoch.None, OnlyCommitted: false), MaxWait);
+        var epoch = await replica.Ask<Replica.EpochEndFound>(new Replica.FindEpochEnd(Epoch.Zero, Epoch.None), MaxWait);
+        var deleted = await replica.Ask<Replica.RecordsDeleted>(new Replica.DeleteRecords(Offset.None), MaxWait);
         Assert.All([offset.Error, epoch.Error, deleted.Error], error => Assert.Equal(ErrorCode.NotLeaderOrFollower, error));
     }
 
@@ -458,7 +462,7 @@ public sealed class ReplicaActorTests : ReplicaTest
     {
         Logs.MayOpen.Reset();
         var replica = await AssignAsync();
-        var found = replica.Ask<Replica.OffsetFound>(new Replica.FindOffset(-1, Epoch.None, OnlyCommitted: false), Patience);
+        var found = replica.Ask<Replica.OffsetFound>(new Replica.FindOffset(-1, Epoch.None, OnlyCommitted: false), MaxWait);
         replica.Tell(PoisonPill.Instance, ActorRefs.NoSender);
         Assert.Equal(ErrorCode.NotLeaderOrFollower, (await found).Error);
         Logs.MayOpen.Set();
@@ -481,7 +485,7 @@ public sealed class ReplicaActorTests : ReplicaTest
     {
         var replica = await AssignAsync();
         await Append(replica, TestAppend.Of(5));
-        await replica.Ask<Replica.Stopped>(new Replica.Stop(new(Orders, 0), Delete: true), Patience);
+        await replica.Ask<Replica.Stopped>(new Replica.Stop(new(Orders, 0), Delete: true), MaxWait);
         Assert.False(Logs.Disk.DirectoryExists("/data/orders-0"));
     }
 
@@ -494,7 +498,7 @@ public sealed class ReplicaActorTests : ReplicaTest
         Logs.FailOpen = new LogStorageException(LogStorageFailure.DiskFull, "/data/orders-0", "no space left");
         var replica = await AssignAsync();
         Assert.Equal(new ReplicaId(Orders, 0),
-            (await replica.Ask<Replica.Stopped>(new Replica.Stop(new(Orders, 0), Delete: true), Patience)).Replica);
+            (await replica.Ask<Replica.Stopped>(new Replica.Stop(new(Orders, 0), Delete: true), MaxWait)).Replica);
         Assert.False(Logs.Disk.DirectoryExists("/data/orders-0"));
     }
 
@@ -531,10 +535,10 @@ public sealed class ReplicaActorTests : ReplicaTest
         {
             var stopped = new TaskCompletionSource<object>(TaskCreationOptions.RunContinuationsAsynchronously);
             Region.Tell(new ReplicaId(Orders, 0), new Replica.Stop(new(Orders, 0), Delete: false), ReceiverOf(stopped));
-            Assert.IsType<Replica.Stopped>(await stopped.Task.WaitAsync(Patience));
+            Assert.IsType<Replica.Stopped>(await stopped.Task.WaitAsync(MaxWait));
             var assigned = new TaskCompletionSource<object>(TaskCreationOptions.RunContinuationsAsynchronously);
             Region.Tell(new ReplicaId(Orders, 0), Assignment(), ReceiverOf(assigned));
-            Assert.IsType<Replica.Assigned>(await assigned.Task.WaitAsync(Patience));
+            Assert.IsType<Replica.Assigned>(await assigned.Task.WaitAsync(MaxWait));
         }
         Assert.Equal(At(5), (await Append(Replica0, TestAppend.Of(1))).BaseOffset);
     }

@@ -32,7 +32,8 @@ public sealed class ReplicaCountersTests : ReplicaTest
     [Fact]
     public async Task Changes_of_the_ISR_are_counted_but_not_replicas_that_move_to_other_brokers()
     {
-        var (three, changes) = (new BrokerId(3), Replicas.IsrChanges);
+        var three = new BrokerId(3);
+        var changes = Replicas.IsrChanges;
         var assign = Assignment(replicas: [One, Two]);
         await AssignAsync(assign);
         await ChangeAsync(image => image with { Isr = [One] });

@@ -212,7 +212,7 @@ public sealed class ReplicaFollowerTests : ReplicaTest
         Logs.Disk.FailFlush = path =>
         {
             // Only for records. The checkpoint of the leader epoch may be flushed at any time.
-            if (path.EndsWith(".log", StringComparison.Ordinal)) mayFlush.Wait(Patience);
+            if (path.EndsWith(".log", StringComparison.Ordinal)) mayFlush.Wait(MaxWait);
             return false;
         };
         var append = TestAppend.Of(3);
@@ -274,9 +274,9 @@ public sealed class ReplicaFollowerTests : ReplicaTest
 
     private static async Task<T> Received<T>(Channel<object> messages)
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(MaxWait);
         while (true)
-            if (await messages.Reader.ReadAsync(patience.Token) is T wanted) return wanted;
+            if (await messages.Reader.ReadAsync(timeout.Token) is T wanted) return wanted;
     }
 
     private static byte[] Batch(long offset, int epoch, int records, long producerId = -1, int sequence = -1)

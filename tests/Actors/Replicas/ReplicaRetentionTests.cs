@@ -16,7 +16,7 @@ public sealed class ReplicaRetentionTests : ReplicaTest
         await Append(replica, TestAppend.Of(5));
         await Append(replica, TestAppend.Of(5));
         Task<Replica.RecordsDeleted> Delete(long before) =>
-            replica.Ask<Replica.RecordsDeleted>(new Replica.DeleteRecords(At(before)), Patience);
+            replica.Ask<Replica.RecordsDeleted>(new Replica.DeleteRecords(At(before)), MaxWait);
         Assert.Equal(ErrorCode.OffsetOutOfRange, (await Delete(11)).Error);
         Assert.Equal((ErrorCode.None, At(5)), ((await Delete(5)).Error, (await Delete(5)).LogStart));
         Assert.Equal(ErrorCode.OffsetOutOfRange, (await Read(replica, TestRead.At(4))).Error);
@@ -32,7 +32,7 @@ public sealed class ReplicaRetentionTests : ReplicaTest
         await AssignAsync(Assignment(Kept, epoch: new Epoch(1)));
         await Append(replica, TestAppend.Of(5));
         async Task<Offset> DeleteAsync(int epoch) =>
-            (await replica.Ask<Replica.RecordsDeleted>(new Replica.DeleteRecords(At(10)) { LastEpoch = new(epoch) }, Patience)).LogStart;
+            (await replica.Ask<Replica.RecordsDeleted>(new Replica.DeleteRecords(At(10)) { LastEpoch = new(epoch) }, MaxWait)).LogStart;
         Assert.Equal(At(0), await DeleteAsync(epoch: 2));
         Assert.Equal(At(5), await DeleteAsync(epoch: 0));
         Assert.Equal(At(10), await DeleteAsync(epoch: 1));
@@ -51,7 +51,7 @@ public sealed class ReplicaRetentionTests : ReplicaTest
         replica.Tell(last, ActorRefs.NoSender);
         Logs.MayOpen.Set();
         Assert.Equal((ErrorCode.None, At(500)), ((await last.Reply).Error, last.BaseOffset));
-        var start = (await replica.Ask<Replica.OffsetFound>(new Replica.FindOffset(-2, Epoch.None, false), Patience)).Offset;
+        var start = (await replica.Ask<Replica.OffsetFound>(new Replica.FindOffset(-2, Epoch.None, false), MaxWait)).Offset;
         Assert.InRange(start.Value, 1, 500);
         Assert.Equal(ErrorCode.OffsetOutOfRange, (await Read(replica, TestRead.At(0))).Error);
     }
@@ -64,8 +64,9 @@ public sealed class ReplicaRetentionTests : ReplicaTest
     {
         Logs.MayOpen.Reset();
         var replica = await AssignAsync(Assignment(Kept with { RetentionMs = 1000 }));
-        var (reader, hasRun) = (TestRead.At(0), false);
-        reader.OnProgress = () => hasRun = SpinWait.SpinUntil(() => Logs.Opened.Single().LogStartOffset == At(5), Patience);
+        var reader = TestRead.At(0);
+        var hasRun = false;
+        reader.OnProgress = () => hasRun = SpinWait.SpinUntil(() => Logs.Opened.Single().LogStartOffset == At(5), MaxWait);
         foreach (var message in new object[] { reader, reader.Delay, TestAppend.Of(5), Replica.Maintain.Instance }) // With records of 1970.
             replica.Tell(message, ActorRefs.NoSender);
         Logs.MayOpen.Set(); // Now one message handles all deferred ones.

@@ -18,7 +18,7 @@ public abstract class ReplicaTest : IAsyncLifetime
     private protected static readonly TopicPartition Orders0 = new("orders", 0);
     private protected static readonly TopicId Orders = new(7);
     private protected static readonly BrokerId One = new(1), Two = new(2), Three = new(3);
-    private protected static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private protected static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
     /// <summary>Without retention, because the tests' records are from 1970.</summary>
     private protected static readonly LogConfig Kept = LogConfig.Default with { RetentionMs = -1 };
@@ -66,7 +66,7 @@ public abstract class ReplicaTest : IAsyncLifetime
             Offline = Offline,
         };
         // When it answers, it also receives dead letters.
-        await _system.ActorOf(UndeliveredRequests.Props(), "undelivered").Ask<ActorIdentity>(new Identify(null), Patience);
+        await _system.ActorOf(UndeliveredRequests.Props(), "undelivered").Ask<ActorIdentity>(new Identify(null), MaxWait);
         Region = new LocalReplicaRegion(_system.ActorOf(LocalReplicaRegion.Props(environment), "replicas"));
     }
 

@@ -13,9 +13,11 @@ public sealed class RestingReadTests : ReplicaTest
     [InlineData(3)]
     public async Task A_read_that_rests_without_a_mark_has_the_answer_of_a_new_read(int seed)
     {
-        var (random, assign) = (new Random(seed), Assignment(replicas: [One, Two, Three]));
+        var random = new Random(seed);
+        var assign = Assignment(replicas: [One, Two, Three]);
         var replica = await AssignAsync(assign);
-        var (end, unmarked) = (0L, 0);
+        var end = 0L;
+        var unmarked = 0;
         var resting = new Dictionary<BrokerId, TestRead>();
         for (var step = 0; step < 400; step++)
         {
@@ -30,18 +32,19 @@ public sealed class RestingReadTests : ReplicaTest
                     await ChangeAsync(assign.Image with { Isr = [One, .. new[] { Two, Three }.Where(_ => random.Next(4) > 0)] });
                     break;
                 case 2: await ChangeAsync(assign.Image with { LeaderEpoch = new(assign.Image.LeaderEpoch.Value + 1) }); break;
-                case 3: await replica.Ask<Replica.RecordsDeleted>(new Replica.DeleteRecords(Offset.None), Patience); break;
+                case 3: await replica.Ask<Replica.RecordsDeleted>(new Replica.DeleteRecords(Offset.None), MaxWait); break;
                 default:
                     var read = Fetch(reader, end);
-                    (read.Watches, read.Replaces) = (true, resting.GetValueOrDefault(reader));
+                    read.Watches = true;
+                    read.Replaces = resting.GetValueOrDefault(reader);
                     resting[reader] = await Read(replica, read);
                     break;
             }
             foreach (var (who, read) in resting)
             {
                 // Two messages, because the marks of one come after its answer.
-                await replica.Ask<Replica.ProducersDescribed>(Replica.DescribeProducers.Instance, Patience);
-                await replica.Ask<Replica.ProducersDescribed>(Replica.DescribeProducers.Instance, Patience);
+                await replica.Ask<Replica.ProducersDescribed>(Replica.DescribeProducers.Instance, MaxWait);
+                await replica.Ask<Replica.ProducersDescribed>(Replica.DescribeProducers.Instance, MaxWait);
                 if (!read.MayRest || read.HasProgress) continue;
                 var fresh = await Read(replica, Fetch(who, read.From.Value));
                 Assert.Equal(AnswerOf(fresh), AnswerOf(read));
@@ -51,7 +54,7 @@ public sealed class RestingReadTests : ReplicaTest
         Assert.True(unmarked > 50, $"Only {unmarked} reads have rested.");
 
         Task ChangeAsync(Core.Metadata.PartitionImage image) => replica.Ask<Replica.Assigned>(
-            assign = assign with { Image = image with { PartitionEpoch = image.PartitionEpoch + 1 } }, Patience);
+            assign = assign with { Image = image with { PartitionEpoch = image.PartitionEpoch + 1 } }, MaxWait);
 
         static object AnswerOf(TestRead read) =>
             (read.Error, read.Bytes, read.HighWatermark, read.LastStable, read.LogStart, read.Compaction, read.MayRest);
@@ -61,9 +64,11 @@ public sealed class RestingReadTests : ReplicaTest
     public async Task A_fetch_is_marked_before_the_producer_gets_its_answer()
     {
         var replica = await AssignAsync();
-        var (read, append) = (Fetch(BrokerId.None, 0), TestAppend.Of(1));
+        var read = Fetch(BrokerId.None, 0);
+        var append = TestAppend.Of(1);
         var wasAnswered = true;
-        (read.Watches, read.OnProgress) = (true, () => wasAnswered = append.IsAnswered);
+        read.Watches = true;
+        read.OnProgress = () => wasAnswered = append.IsAnswered;
         await Read(replica, read);
         await Append(replica, append);
         Assert.False(wasAnswered);

@@ -19,7 +19,7 @@ namespace ActorBroker.Tests.Actors.Scheduling;
 
 public sealed class PartitionSchedulerTests() : TestKit(TestDispatchers.Config)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
     private static readonly BrokerId Self = new(1);
     private static readonly TopicImage Target = new("t", new TopicId(8), [PartitionImage.New(0, [Self])]);
     private static readonly TopicPartition Waiting = new(ScheduledTopic.NameOf(Target.Id), 0);
@@ -62,16 +62,16 @@ public sealed class PartitionSchedulerTests() : TestKit(TestDispatchers.Config)
         replica.HighWatermark = new(3); // The scheduler's own first record has offset 1.
         replica.Actor.Tell(new FakeReplica.Uncommitted(-1)); // So the scheduler repeats its read of offset 2.
         Start(replica);
-        await AwaitConditionAsync(async () => await replica.Actor.Ask<int>(new FakeReplica.CountReads(), Patience) >= 4, Patience);
+        await AwaitConditionAsync(async () => await replica.Actor.Ask<int>(new FakeReplica.CountReads(), MaxWait) >= 4, MaxWait);
         replica.Actor.Tell(Due(dueMs: 10, "first"u8));
 
-        Assert.Equal(["first", "second"], ValuesOf(await ExpectMsgAsync<AppendRequest>(Patience)));
+        Assert.Equal(["first", "second"], ValuesOf(await ExpectMsgAsync<AppendRequest>(MaxWait)));
     }
 
     private void AssertDelivers(PartitionLog log, string value, short epoch)
     {
         Start(ReplicaOf(log));
-        var delivered = ExpectMsg<AppendRequest>(Patience);
+        var delivered = ExpectMsg<AppendRequest>(MaxWait);
         Assert.Equal([value], ValuesOf(delivered));
         Assert.Equal(epoch, delivered.Header.ProducerEpoch);
     }

@@ -17,7 +17,7 @@ namespace ActorBroker.Tests.Actors.Shares;
 
 public sealed class SharePartitionActorTests() : TestKit(TestDispatchers.Config)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
     private static readonly ShareKey Key = new("g", new TopicId(8), 0);
 
     private SharesEnvironment Environment => new(
@@ -31,9 +31,9 @@ public sealed class SharePartitionActorTests() : TestKit(TestDispatchers.Config)
         var partition = Sys.ActorOf(SharePartitionActor.Props(Key, new(Epoch.Zero, replica), Environment));
         var acquire = new AcquireRecords(Key, "a", maxRecords: 10, maxBytes: 1000);
         partition.Tell(acquire);
-        ExpectMsg<ReadPosition>(Patience);
+        ExpectMsg<ReadPosition>(MaxWait);
         partition.Tell(new PositionRead(ErrorCode.CoordinatorNotAvailable, null));
-        var answer = await acquire.Answer.WaitAsync(Patience);
+        var answer = await acquire.Answer.WaitAsync(MaxWait);
         Assert.Equal((ErrorCode.None, 0), (answer.Error, answer.Records.Length));
     }
 
@@ -43,16 +43,16 @@ public sealed class SharePartitionActorTests() : TestKit(TestDispatchers.Config)
         var replica = new LocalReplica(new("t", 0), Key.Topic, TestActor, TopicRecordRules.Default) { HighWatermark = new(9) };
         var partition = Sys.ActorOf(SharePartitionActor.Props(Key, new(Epoch.Zero, replica), Environment));
         partition.Tell(new AcquireRecords(Key, "a", maxRecords: 10, maxBytes: 1000));
-        ExpectMsg<ReadPosition>(Patience);
+        ExpectMsg<ReadPosition>(MaxWait);
         partition.Tell(new PositionRead(ErrorCode.None, null));
-        ExpectMsg<Replica.FindOffset>(Patience);
+        ExpectMsg<Replica.FindOffset>(MaxWait);
         partition.Tell(new Replica.OffsetFound(ErrorCode.None, new(5), 0, Epoch.Zero));
-        var written = ExpectMsg<WriteGroupPosition>(Patience);
+        var written = ExpectMsg<WriteGroupPosition>(MaxWait);
         Assert.Equal((new(5), true), (written.Position.State.Start, written.IsNew));
         partition.Tell(new PositionWritten(ErrorCode.None, written.Sequence));
-        ExpectMsg<ReadPosition>(Patience);
+        ExpectMsg<ReadPosition>(MaxWait);
         partition.Tell(new PositionRead(ErrorCode.None, written.Position));
-        Assert.Equal(new(5), ExpectMsg<ReadRequest>(Patience).From);
+        Assert.Equal(new(5), ExpectMsg<ReadRequest>(MaxWait).From);
     }
 
     /// <summary>The later request is in the mailbox when the state arrives.</summary>
@@ -61,14 +61,14 @@ public sealed class SharePartitionActorTests() : TestKit(TestDispatchers.Config)
     {
         var replica = new LocalReplica(new("t", 0), Key.Topic, TestActor, TopicRecordRules.Default) { HighWatermark = new(9) };
         var partition = Sys.ActorOf(SharePartitionActor.Props(Key, new(Epoch.Zero, replica), Environment));
-        ExpectMsg<ReadPosition>(Patience);
+        ExpectMsg<ReadPosition>(MaxWait);
         AcquireRecords early = new(Key, "a", maxRecords: 10, maxBytes: 1000), late = new(Key, "b", maxRecords: 10, maxBytes: 2000);
         ((IInternalActorRef)partition).Suspend();
         partition.Tell(early);
         partition.Tell(new PositionRead(ErrorCode.None, new(0, Epoch.Zero, new(Offset.Zero, []))));
         partition.Tell(late);
         ((IInternalActorRef)partition).Resume();
-        Assert.Equal(early.MaxBytes, (await ExpectMsgAsync<ReadRequest>(Patience)).MaxBytes);
+        Assert.Equal(early.MaxBytes, (await ExpectMsgAsync<ReadRequest>(MaxWait)).MaxBytes);
     }
 
     /// <summary>The group was read_uncommitted before, and a member has released a record of the transaction.</summary>
@@ -82,21 +82,21 @@ public sealed class SharePartitionActorTests() : TestKit(TestDispatchers.Config)
                 keys: new Dictionary<string, string?> { ["group.share.isolation.level"] = "read_committed" }).Settings,
         };
         var partition = Sys.ActorOf(SharePartitionActor.Props(Key, new(Epoch.Zero, replica), environment));
-        ExpectMsg<ReadPosition>(Patience);
+        ExpectMsg<ReadPosition>(MaxWait);
         partition.Tell(new PositionRead(ErrorCode.None,
             new(0, Epoch.Zero, new(Offset.Zero, [new(Offset.Zero, Offset.Zero, DeliveryState.Available, 1, default, default)]))));
         var wait = new ShareWait();
         partition.Tell(new AwaitRecords(Key, "a", wait));
-        var watch = ExpectMsg<ReadRequest>(Patience);
+        var watch = ExpectMsg<ReadRequest>(MaxWait);
         Assert.Equal((Offset.Zero, true, false), (watch.From, watch.OnlyCommitted, wait.IsOver));
         watch.Answer(ErrorCode.None, highWatermark: new(5), lastStable: Offset.Zero, Offset.Zero, seenUpTo: new(5));
-        ExpectMsg<ReadRequest.DelayFetch>(Patience);
+        ExpectMsg<ReadRequest.DelayFetch>(MaxWait);
         Assert.False(wait.IsOver);
 
         watch.Progress(1);
-        ExpectMsg<ReadRequest.EndFetchDelay>(Patience);
-        ExpectMsg<ReadRequest>(Patience).Answer(ErrorCode.None, highWatermark: new(6), lastStable: new(6), Offset.Zero, seenUpTo: new(6));
-        AwaitCondition(() => wait.IsOver, Patience, TimeSpan.FromMilliseconds(20));
+        ExpectMsg<ReadRequest.EndFetchDelay>(MaxWait);
+        ExpectMsg<ReadRequest>(MaxWait).Answer(ErrorCode.None, highWatermark: new(6), lastStable: new(6), Offset.Zero, seenUpTo: new(6));
+        AwaitCondition(() => wait.IsOver, MaxWait, TimeSpan.FromMilliseconds(20));
     }
 
     [Fact]
@@ -106,9 +106,9 @@ public sealed class SharePartitionActorTests() : TestKit(TestDispatchers.Config)
         replica.HighWatermark = new(1);
         Assert.Empty((await AcquireAsync(partition, "b")).Records);
         AnswerWithOneRecord(watch);
-        Assert.Equal(Key, await waits[0].Ended.WaitAsync(Patience));
+        Assert.Equal(Key, await waits[0].Ended.WaitAsync(MaxWait));
         partition.Tell(new AcquireRecords(Key, "a", maxRecords: 10, maxBytes: 1234) { CanWait = true });
-        Assert.Equal(1234, (await ExpectMsgAsync<ReadRequest>(Patience)).MaxBytes);
+        Assert.Equal(1234, (await ExpectMsgAsync<ReadRequest>(MaxWait)).MaxBytes);
     }
 
     [Fact]
@@ -117,7 +117,7 @@ public sealed class SharePartitionActorTests() : TestKit(TestDispatchers.Config)
         var (partition, replica, _, _) = WaitingInLine("a");
         replica.HighWatermark = new(1);
         partition.Tell(new AcquireRecords(Key, "b", maxRecords: 10, maxBytes: 1234));
-        Assert.Equal(1234, ExpectMsg<ReadRequest>(Patience).MaxBytes);
+        Assert.Equal(1234, ExpectMsg<ReadRequest>(MaxWait).MaxBytes);
     }
 
     /// <summary>The replica withholds records while it rebuilds a transaction index. The fetch would otherwise read in a loop.</summary>
@@ -128,10 +128,10 @@ public sealed class SharePartitionActorTests() : TestKit(TestDispatchers.Config)
         replica.HighWatermark = new(1);
         var acquire = new AcquireRecords(Key, "b", maxRecords: 10, maxBytes: 1000);
         partition.Tell(acquire);
-        var read = await ExpectMsgAsync<ReadRequest>(Patience);
+        var read = await ExpectMsgAsync<ReadRequest>(MaxWait);
         read.Found(null, endsEarly: false, null);
         AnswerWithOneRecord(read);
-        Assert.Equal(ErrorCode.KafkaStorageError, (await acquire.Answer.WaitAsync(Patience)).Error);
+        Assert.Equal(ErrorCode.KafkaStorageError, (await acquire.Answer.WaitAsync(MaxWait)).Error);
     }
 
     [Fact]
@@ -140,11 +140,11 @@ public sealed class SharePartitionActorTests() : TestKit(TestDispatchers.Config)
         var (_, replica, waits, watch) = WaitingInLine("a", "b");
         replica.HighWatermark = new(1);
         AnswerWithOneRecord(watch);
-        await waits[0].Ended.WaitAsync(Patience);
-        watch = await ExpectMsgAsync<ReadRequest>(Patience);
+        await waits[0].Ended.WaitAsync(MaxWait);
+        watch = await ExpectMsgAsync<ReadRequest>(MaxWait);
         Assert.False(waits[1].IsOver);
         AnswerWithOneRecord(watch);
-        Assert.Equal(Key, await waits[1].Ended.WaitAsync(Patience));
+        Assert.Equal(Key, await waits[1].Ended.WaitAsync(MaxWait));
     }
 
     private static void AnswerWithOneRecord(ReadRequest read) =>
@@ -154,7 +154,7 @@ public sealed class SharePartitionActorTests() : TestKit(TestDispatchers.Config)
     {
         var acquire = new AcquireRecords(Key, member, maxRecords: 10, maxBytes: 1000) { CanWait = true };
         partition.Tell(acquire);
-        return acquire.Answer.WaitAsync(Patience);
+        return acquire.Answer.WaitAsync(MaxWait);
     }
 
     /// <summary>The members wait in an empty partition, whose actor has asked the replica for new records.</summary>
@@ -162,10 +162,10 @@ public sealed class SharePartitionActorTests() : TestKit(TestDispatchers.Config)
     {
         var replica = new LocalReplica(new("t", 0), Key.Topic, TestActor, TopicRecordRules.Default) { HighWatermark = Offset.Zero };
         var partition = Sys.ActorOf(SharePartitionActor.Props(Key, new(Epoch.Zero, replica), Environment));
-        ExpectMsg<ReadPosition>(Patience);
+        ExpectMsg<ReadPosition>(MaxWait);
         partition.Tell(new PositionRead(ErrorCode.None, new(0, Epoch.Zero, new(Offset.Zero, []))));
         AwaitRecords[] requests = [.. members.Select(member => new AwaitRecords(Key, member, new()))];
         foreach (var request in requests) partition.Tell(request);
-        return (partition, replica, [.. requests.Select(request => request.Wait)], ExpectMsg<ReadRequest>(Patience));
+        return (partition, replica, [.. requests.Select(request => request.Wait)], ExpectMsg<ReadRequest>(MaxWait));
     }
 }

@@ -22,7 +22,7 @@ namespace ActorBroker.Tests.Actors.Sinks;
 /// <summary>The test actor is the position store, and probes are the sink's runner and its target.</summary>
 public sealed class PartitionSinkTests : TestKit
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
     private static readonly PositionKey Key = new(OwnerKind.Sink, "id", new(7), 0);
 
     private readonly LogLines _log = new();
@@ -50,7 +50,7 @@ public sealed class PartitionSinkTests : TestKit
         _sink.Tell(new PositionWritten(ErrorCode.None, planned.Sequence));
         ExpectBatch(0, 1).Result.SetResult(null);
 
-        _runner.ExpectMsg(SinkRunner.Turn.End, Patience);
+        _runner.ExpectMsg(SinkRunner.Turn.End, MaxWait);
         Assert.Equal(new(2), ExpectUpdate().Delta.Start);
     }
 
@@ -68,7 +68,7 @@ public sealed class PartitionSinkTests : TestKit
         Start(new(Offset.Zero, [StoredRange.Of(Offset.Zero, new(2), DeliveryState.Acquired)]));
 
         ExpectBatch(0, 1).Result.SetException(new IOException("the disk is full"));
-        _runner.ExpectMsg(SinkRunner.Turn.End, Patience);
+        _runner.ExpectMsg(SinkRunner.Turn.End, MaxWait);
         var failed = ExpectUpdate();
         Assert.Equal((Offset.Zero, "the disk is full"), (failed.Delta.Start, failed.Delta.Problem));
         _sink.Tell(new PositionWritten(ErrorCode.None, failed.Sequence));
@@ -104,7 +104,7 @@ public sealed class PartitionSinkTests : TestKit
 
         Watch(_sink).Tell(new PositionWritten(ErrorCode.FencedLeaderEpoch, update.Sequence));
 
-        ExpectTerminated(_sink, Patience);
+        ExpectTerminated(_sink, MaxWait);
         Assert.False(_target.HasMessages);
     }
 
@@ -119,17 +119,17 @@ public sealed class PartitionSinkTests : TestKit
             static () => 1, TimeProvider.System, TimeProvider.System, NullLogger.Instance);
         var props = PartitionSink.Props(sink!, Key, TestPositions.Lead(Sys, 5, logStart), new Target(_target), new(), environment);
         _sink = _runner.ChildActorOf(props.WithDispatcher(ReplicaDispatchers.Log));
-        Assert.Equal(Key, ExpectMsg<ReadPosition>(Patience).KeyOf());
+        Assert.Equal(Key, ExpectMsg<ReadPosition>(MaxWait).KeyOf());
         _sink.Tell(new PositionRead(ErrorCode.None, new(0, Epoch.Zero, stored)) { Last = new(0, Epoch.Zero, "") });
     }
 
-    private PositionUpdate ExpectUpdate() => ExpectMsg<UpdatePosition>(Patience).Update;
+    private PositionUpdate ExpectUpdate() => ExpectMsg<UpdatePosition>(MaxWait).Update;
 
     private Batch ExpectBatch(params long[] offsets)
     {
-        _runner.ExpectMsg<SinkRunner.AskForTurn>(Patience);
+        _runner.ExpectMsg<SinkRunner.AskForTurn>(MaxWait);
         _sink.Tell(SinkRunner.Turn.Begin);
-        var batch = _target.ExpectMsg<Batch>(Patience);
+        var batch = _target.ExpectMsg<Batch>(MaxWait);
         Assert.Equal(offsets, batch.Offsets);
         return batch;
     }

@@ -18,7 +18,7 @@ public sealed class BlockingDispatcherTests() : Akka.TestKit.Xunit2.TestKit($$""
     """)
 {
     private static readonly int Threads = (2 * Environment.ProcessorCount) + 2;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
 
     private MessageDispatcher Disk => Sys.Dispatchers.Lookup("disk");
 
@@ -33,27 +33,29 @@ public sealed class BlockingDispatcherTests() : Akka.TestKit.Xunit2.TestKit($$""
                 Disk.Schedule(() =>
                 {
                     started.Signal();
-                    started.Wait(Patience);
+                    started.Wait(MaxWait);
                 });
-            Assert.True(started.Wait(Patience), $"{started.CurrentCount} pieces of work have no thread.");
+            Assert.True(started.Wait(MaxWait), $"{started.CurrentCount} pieces of work have no thread.");
         }
     }
 
     [Fact]
     public void Work_waits_while_the_limit_of_threads_is_busy()
     {
-        var (started, mayEnd, ended) = (new CountdownEvent(Threads), new ManualResetEventSlim(), new CountdownEvent(3 * Threads));
+        var started = new CountdownEvent(Threads);
+        var mayEnd = new ManualResetEventSlim();
+        var ended = new CountdownEvent(3 * Threads);
         var threads = new ConcurrentDictionary<Thread, bool>();
         for (var i = 0; i < ended.InitialCount; i++)
             Disk.Schedule(() =>
             {
                 if (threads.TryAdd(Thread.CurrentThread, true)) started.Signal();
-                mayEnd.Wait(Patience);
+                mayEnd.Wait(MaxWait);
                 ended.Signal();
             });
-        Assert.True(started.Wait(Patience));
+        Assert.True(started.Wait(MaxWait));
         mayEnd.Set();
-        Assert.True(ended.Wait(Patience));
+        Assert.True(ended.Wait(MaxWait));
         Assert.Equal(Threads, threads.Count);
     }
 
@@ -64,11 +66,11 @@ public sealed class BlockingDispatcherTests() : Akka.TestKit.Xunit2.TestKit($$""
         {
             var thread = new TaskCompletionSource<Thread>(TaskCreationOptions.RunContinuationsAsynchronously);
             Sys.Dispatchers.Lookup("brief").Schedule(() => thread.SetResult(Thread.CurrentThread));
-            Assert.True((await thread.Task.WaitAsync(Patience)).Join(Patience));
+            Assert.True((await thread.Task.WaitAsync(MaxWait)).Join(MaxWait));
         }
     }
 
     [Fact]
     public void An_exception_is_logged_and_does_not_end_the_process() =>
-        EventFilter.Exception<IOException>().ExpectOne(Patience, () => Disk.Schedule(static () => throw new IOException("a bug")));
+        EventFilter.Exception<IOException>().ExpectOne(MaxWait, () => Disk.Schedule(static () => throw new IOException("a bug")));
 }

@@ -18,7 +18,7 @@ namespace ActorBroker.Tests.Actors.Transactions;
 
 public sealed class TransactionCoordinatorTests : TestKit
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
     private readonly PartitionLog _log = FakeReplica.NewLog(new(TopicImage.TransactionState, 0));
     private readonly IActorRef _replica;
@@ -28,14 +28,16 @@ public sealed class TransactionCoordinatorTests : TestKit
     public TransactionCoordinatorTests()
         : base(TestDispatchers.Config)
     {
-        var (log, minute, broker) = (_log, TimeSpan.FromMinutes(1), TestActor);
+        var log = _log;
+        var minute = TimeSpan.FromMinutes(1);
+        var broker = TestActor;
         _replica = Sys.ActorOf(Props.Create(() => new FakeReplica(log)));
         _coordinator = CreateTestProbe().ChildActorOf(TransactionCoordinator.Props(
             new Leadership(Epoch.Zero, new LocalReplica(_log.Partition, new TopicId(7), _replica, TopicRecordRules.Default)),
             new TransactionsEnvironment(
                 new BrokerId(1), new TransactionSettings(minute, minute), AppendTimeout: minute, LoadBufferBytes: 1000,
                 TimeoutCheckInterval: minute, _metadata, TestAppender.Of(), _ => broker, TimeProvider.System, NullLogger.Instance)));
-        AwaitCondition(() => Init().Result.Error == ErrorCode.None, Patience);
+        AwaitCondition(() => Init().Result.Error == ErrorCode.None, MaxWait);
     }
 
     [Fact]
@@ -43,7 +45,7 @@ public sealed class TransactionCoordinatorTests : TestKit
     {
         _replica.Tell(new FakeReplica.Hold());
         var waiting = Init();
-        AwaitCondition(() => _log.LogEndOffset == new Offset(2), Patience);
+        AwaitCondition(() => _log.LogEndOffset == new Offset(2), MaxWait);
         Sys.Stop(_coordinator);
         Assert.Equal(ErrorCode.NotCoordinator, (await waiting).Error);
     }
@@ -54,7 +56,7 @@ public sealed class TransactionCoordinatorTests : TestKit
     public void A_partition_that_the_coordinator_does_not_know_yet_is_not_added()
     {
         _coordinator.Tell(new TransactionMessages.VerifyPartition("id", new(1, 0), new("new", 0), Adds: true), TestActor);
-        Assert.Equal(ErrorCode.CoordinatorNotAvailable, ExpectMsg<TransactionMessages.PartitionVerified>(Patience).Error);
+        Assert.Equal(ErrorCode.CoordinatorNotAvailable, ExpectMsg<TransactionMessages.PartitionVerified>(MaxWait).Error);
     }
 
     /// <summary>The regular attempts would take a minute.</summary>
@@ -67,7 +69,7 @@ public sealed class TransactionCoordinatorTests : TestKit
         await Call(ticket => new TransactionInput.End(ticket, producer, Commits: true, ClientVersion: 0, NewProducerId: -1));
         for (var epoch = 0; epoch < 10; epoch++)
         {
-            FishForMessage<TransactionMessages.WriteMarkers>(write => write.Partitions[0].LeaderEpoch == new Epoch(epoch), Patience / 2);
+            FishForMessage<TransactionMessages.WriteMarkers>(write => write.Partitions[0].LeaderEpoch == new Epoch(epoch), MaxWait / 2);
             LeadInEpoch(epoch + 1);
         }
     }
@@ -87,6 +89,6 @@ public sealed class TransactionCoordinatorTests : TestKit
     {
         var call = new TransactionCall("id", input);
         _coordinator.Tell(call);
-        return call.Reply.WaitAsync(Patience);
+        return call.Reply.WaitAsync(MaxWait);
     }
 }

@@ -13,7 +13,7 @@ internal static class AgainstRabbit
 {
     private const int Window = 2000, PerSecond = 1000, WarmUp = 1000, Measured = 5000;
 
-    private static readonly TimeSpan _patience = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan _timeout = TimeSpan.FromMinutes(5);
     private static readonly BasicProperties _persistent = new() { Persistent = true };
 
     public static async Task RunAsync(TextWriter output, int rounds, int messages)
@@ -70,7 +70,8 @@ internal static class AgainstRabbit
 
     private static async Task<Percentiles> LatencyAsync(Uri broker)
     {
-        var (due, arrived) = (new long[WarmUp + Measured], new long[WarmUp + Measured]);
+        var due = new long[WarmUp + Measured];
+        var arrived = new long[WarmUp + Measured];
         await TransferAsync(broker, 1000, arrived, ackEach: 1, publish =>
             Latency.OnThread(() => Latency.SendOnTime(due, PerSecond, _ => publish().Wait())));
         return new([.. due.Zip(arrived, Stopwatch.GetElapsedTime).Skip(WarmUp).Select(time => time.TotalMicroseconds)]);
@@ -97,13 +98,14 @@ internal static class AgainstRabbit
             confirmed = ack.DeliveryTag;
             return Task.CompletedTask;
         };
-        var (body, started) = (new byte[bytes], Stopwatch.GetTimestamp());
+        var body = new byte[bytes];
+        var started = Stopwatch.GetTimestamp();
         await send(async () =>
         {
             await room.WaitAsync();
             await channel.BasicPublishAsync("", queue, mandatory: false, _persistent, body);
-        }).WaitAsync(_patience);
-        await consumed.WaitAsync(_patience);
+        }).WaitAsync(_timeout);
+        await consumed.WaitAsync(_timeout);
         await UntilAsync(() => room.CurrentCount == Window);
         var elapsed = Stopwatch.GetElapsedTime(started);
         await channel.QueueDeleteAsync(queue);
@@ -114,7 +116,8 @@ internal static class AgainstRabbit
     private static async Task<Task> ConsumeAsync(IChannel channel, string queue, long[] arrived, int ackEach)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var (consumer, count) = (new AsyncEventingBasicConsumer(channel), 0);
+        var consumer = new AsyncEventingBasicConsumer(channel);
+        var count = 0;
         consumer.ReceivedAsync += async (_, delivery) =>
         {
             arrived[count++] = Stopwatch.GetTimestamp();

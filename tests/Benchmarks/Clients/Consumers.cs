@@ -27,7 +27,8 @@ internal static class Consumers
 
     private static async Task<Sample> MeasuredAsync(Func<Task> read, int records)
     {
-        var (cpu, started) = (Environment.CpuUsage.TotalTime, Stopwatch.GetTimestamp());
+        var cpu = Environment.CpuUsage.TotalTime;
+        var started = Stopwatch.GetTimestamp();
         await read();
         return new(records / Stopwatch.GetElapsedTime(started).TotalSeconds,
             (Environment.CpuUsage.TotalTime - cpu).TotalSeconds / (records / 1e6));

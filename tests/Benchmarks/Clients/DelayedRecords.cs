@@ -74,7 +74,8 @@ internal static class DelayedRecords
 
         double Produce(string topic, int count, Func<int, Headers?> headers)
         {
-            var (started, value) = (Stopwatch.GetTimestamp(), new byte[100]);
+            var started = Stopwatch.GetTimestamp();
+            var value = new byte[100];
             for (var i = 0; i < count; i++)
             {
                 var message = new Message<Null, byte[]> { Value = value, Headers = headers(i) };

@@ -55,7 +55,8 @@ internal static class Exchanges
     /// <summary>Measures until each bound topic's consumer has read this many records after its committed offset.</summary>
     private static async Task<Sample> RouteAsync(ServerProcess broker, ActorBrokerClient client, int count, Func<Task> cause)
     {
-        var (cpu, started) = (broker.CpuSeconds, Stopwatch.GetTimestamp());
+        var cpu = broker.CpuSeconds;
+        var started = Stopwatch.GetTimestamp();
         await Task.WhenAll([Task.Run(cause), .. Bound.Select(topic => ReadAsync(client, topic, count))]);
         return new(Records / Stopwatch.GetElapsedTime(started).TotalSeconds, broker.CpuSeconds - cpu);
     }
@@ -85,7 +86,8 @@ internal static class Exchanges
         var id = Guid.NewGuid().ToByteArray();
         await producer.SendAsync(new(to, null, id));
         consumer.Subscribe(from);
-        var (times, started) = (new List<double>(), 0L);
+        var times = new List<double>();
+        var started = 0L;
         await foreach (var record in consumer.ReadAsync())
         {
             if (!record.Value!.AsSpan().SequenceEqual(id)) continue;

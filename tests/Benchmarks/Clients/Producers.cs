@@ -56,7 +56,9 @@ internal static class Producers
                 $"records of {bytes} B: thousands in a second; processor seconds for a million, of the client and of the broker");
             await CompareAsync(output, rounds, producers, async producer =>
             {
-                var (cpu, brokerCpu, started) = (Environment.CpuUsage.TotalTime, broker.CpuSeconds, Stopwatch.GetTimestamp());
+                var cpu = Environment.CpuUsage.TotalTime;
+                var brokerCpu = broker.CpuSeconds;
+                var started = Stopwatch.GetTimestamp();
                 await producer.SendAllAsync(new byte[bytes], records);
                 var seconds = Stopwatch.GetElapsedTime(started).TotalSeconds;
                 return [

@@ -27,7 +27,8 @@ internal static class ShareConsumers
 
     private static async Task<Sample> MeasuredAsync(ServerProcess broker, Action read)
     {
-        var (cpu, started) = (broker.CpuSeconds, Stopwatch.GetTimestamp());
+        var cpu = broker.CpuSeconds;
+        var started = Stopwatch.GetTimestamp();
         await Task.Run(read);
         return new(Records / Stopwatch.GetElapsedTime(started).TotalSeconds, (broker.CpuSeconds - cpu) / (Records / 1e6));
     }

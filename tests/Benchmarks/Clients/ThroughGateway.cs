@@ -15,7 +15,7 @@ internal static class ThroughGateway
     private const int PerBatch = 500, Credit = 2000;
 
     private static readonly NewRecord Record = new(null, new byte[100]);
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(5);
 
     public static async Task RunAsync(TextWriter output, int rounds)
     {
@@ -26,7 +26,7 @@ internal static class ThroughGateway
             "akka { loglevel = OFF, stdout-loglevel = OFF, "
             + "actor.provider = remote, remote.dot-netty.tcp { hostname = localhost, port = 0 } }")
             .WithFallback(GatewaySerializer.Config));
-        var gateway = await system.ActorSelection($"akka.tcp://actorbroker@127.0.0.1:{port}/user/gateway").ResolveOne(Patience);
+        var gateway = await system.ActorSelection($"akka.tcp://actorbroker@127.0.0.1:{port}/user/gateway").ResolveOne(MaxWait);
         var batch = Enumerable.Repeat(Record, PerBatch).ToArray();
         (string Name, int Records, Func<int, Task> Run)[] ways =
         [
@@ -47,7 +47,8 @@ internal static class ThroughGateway
             var results = new List<(double Rate, double Cpu)>();
             for (var round = 0; round <= rounds; round++) // The first round warms up.
             {
-                var (cpu, started) = (broker.CpuSeconds, Stopwatch.GetTimestamp());
+                var cpu = broker.CpuSeconds;
+                var started = Stopwatch.GetTimestamp();
                 await run(round);
                 if (round > 0)
                     results.Add((records / Stopwatch.GetElapsedTime(started).TotalMilliseconds, (broker.CpuSeconds - cpu) * 1e6 / records));
@@ -60,19 +61,19 @@ internal static class ThroughGateway
     private static Task ProduceAsync(IActorRef gateway, string topic, NewRecord[] records, int requests, int window) => Task.WhenAll(
         Enumerable.Range(0, window).Select(async _ =>
         {
-            for (var i = 0; i < requests / window; i++) await gateway.Ask<Produced>(new Produce(topic, records), Patience);
+            for (var i = 0; i < requests / window; i++) await gateway.Ask<Produced>(new Produce(topic, records), MaxWait);
         }));
 
     private static async Task FetchAsync(IActorRef gateway, string topic)
     {
-        for (var next = 0L; next < Batched;) next = (await gateway.Ask<Fetched>(new Fetch(topic, 0, next), Patience)).NextOffset;
+        for (var next = 0L; next < Batched;) next = (await gateway.Ask<Fetched>(new Fetch(topic, 0, next), MaxWait)).NextOffset;
     }
 
     private static async Task ReadAsync(ActorSystem system, IActorRef gateway, SubscribeRequest request)
     {
         var done = new TaskCompletionSource<Guid>(TaskCreationOptions.RunContinuationsAsynchronously);
         gateway.Tell(request, system.ActorOf(Props.Create(() => new Reader(done))));
-        await gateway.Ask<Committed>(new Commit(await done.Task.WaitAsync(Patience)), Patience);
+        await gateway.Ask<Committed>(new Commit(await done.Task.WaitAsync(MaxWait)), MaxWait);
         gateway.Tell(new Unsubscribe(await done.Task));
     }
 

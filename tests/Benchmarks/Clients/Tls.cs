@@ -32,7 +32,8 @@ internal static class Tls
 
         async Task<Sample> MeasuredAsync(IProducer producer, int bytes, int records)
         {
-            var (cpu, started) = (CpuSeconds(), Stopwatch.GetTimestamp());
+            var cpu = CpuSeconds();
+            var started = Stopwatch.GetTimestamp();
             await producer.SendAllAsync(new byte[bytes], records);
             return new(records / Stopwatch.GetElapsedTime(started).TotalSeconds, (CpuSeconds() - cpu) / (records / 1e6));
         }

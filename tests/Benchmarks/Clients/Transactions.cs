@@ -37,7 +37,8 @@ internal static class Transactions
 
     private static async Task<Sample> MeasuredAsync(int records, Func<Task> send)
     {
-        var (cpu, started) = (Environment.CpuUsage.TotalTime, Stopwatch.GetTimestamp());
+        var cpu = Environment.CpuUsage.TotalTime;
+        var started = Stopwatch.GetTimestamp();
         await send();
         return new(records / Stopwatch.GetElapsedTime(started).TotalSeconds,
             (Environment.CpuUsage.TotalTime - cpu).TotalSeconds / (records / 1e6));

@@ -17,7 +17,7 @@ internal static class Failover
     private const string Topic = "failover";
     private const string Group = "readers";
     private const int Partitions = 6;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(90);
     private static readonly string[] Roles = ["leader", "coordinator", "controller"];
 
     private sealed record Kill(string Role, Recovery Recovery);
@@ -48,13 +48,14 @@ internal static class Failover
     private static async Task<Kill> KillAsync(
         LocalCluster cluster, KafkaClient client, Traffic traffic, string role, TextWriter output)
     {
-        using var patience = new CancellationTokenSource(Patience);
-        await UntilWholeAsync(client, patience.Token);
+        using var timeout = new CancellationTokenSource(MaxWait);
+        await UntilWholeAsync(client, timeout.Token);
         var warmUp = new Recovery(0, Enumerable.Range(0, Partitions));
         traffic.Tell(warmUp);
-        await warmUp.Done.WaitAsync(patience.Token);
+        await warmUp.Done.WaitAsync(timeout.Token);
 
-        var (controller, coordinator) = (cluster.Controller(), await CoordinatorAsync(cluster, client, patience.Token));
+        var controller = cluster.Controller();
+        var coordinator = await CoordinatorAsync(cluster, client, timeout.Token);
         var victim = role switch
         {
             "controller" => controller,
@@ -64,7 +65,7 @@ internal static class Failover
         var led = client.Metadata.RequireTopic(Topic).Partitions.Where(p => p.LeaderId.Value == victim).Select(p => p.Index).ToList();
         var recovery = new Recovery(cluster.Kill(victim), led);
         traffic.Tell(recovery);
-        await recovery.Done.WaitAsync(patience.Token);
+        await recovery.Done.WaitAsync(timeout.Token);
         await cluster.RestartAsync(victim);
         output.WriteLine(string.Create(CultureInfo.InvariantCulture,
             $"  broker {victim}, {(victim == controller && victim == coordinator ? "controller and coordinator" : role),-26} "

@@ -69,7 +69,8 @@ internal static class Replication
         var frame = KafkaFrames.Produce(Led, 0, batchBytes, acks: -1);
         var count = (int)(RunBytes / frame.Length);
         var gigabytes = (double)count * frame.Length / 1e9;
-        var (leading, following) = (new List<double>(), new List<double>());
+        var leading = new List<double>();
+        var following = new List<double>();
         for (var round = -1; round < rounds; round++)
         {
             var before = cluster.Ids.ToDictionary(id => id, cluster.CpuSeconds);

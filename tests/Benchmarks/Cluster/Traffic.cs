@@ -25,7 +25,9 @@ internal sealed class Traffic : IAsyncDisposable
 
     private Traffic(string topic, string group, KafkaClient client, RecordProducer producer)
     {
-        (_topic, _client, _producer) = (topic, client, producer);
+        _topic = topic;
+        _client = client;
+        _producer = producer;
         _consumer = new RecordConsumer(client, new ConsumerOptions
         {
             GroupId = group,

@@ -25,11 +25,13 @@ internal static class QuietTopic
         using var consumer = new FrameSocket(port);
         KafkaFrames.CreateTopic(producer, topic, 1, configs);
         var frame = KafkaFrames.Produce(topic, 0, batchBytes: 1);
-        var (sent, arrived) = (new long[MaxRecords], new long[MaxRecords]);
+        var sent = new long[MaxRecords];
+        var arrived = new long[MaxRecords];
         producer.Send(frame); // The first record waits until the partition's log is open, so it is not measured.
         ProduceAgainstSocketToFile.Check(producer.Receive());
 
-        var (count, last) = (1, int.MaxValue);
+        var count = 1;
+        var last = int.MaxValue;
         var running = neighbour();
         var consuming = Latency.OnThread(() =>
         {

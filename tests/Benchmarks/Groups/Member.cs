@@ -167,7 +167,8 @@ internal sealed class ConsumerMember(int port, string group, string topic, Progr
             var hasNews = beat.Assignment is not null;
             if (hasNews) _assigned = beat.Assignment!.Sum(each => each.Partitions.Length);
             if (hasNews || epoch != beat.MemberEpoch) Has(beat.MemberEpoch, _assigned);
-            (epoch, owned) = (beat.MemberEpoch, beat.Assignment);
+            epoch = beat.MemberEpoch;
+            owned = beat.Assignment;
             if (!hasNews) await Task.Delay(beat.HeartbeatIntervalMs, stop); // Otherwise it acknowledges the assignment at once.
         }
     }

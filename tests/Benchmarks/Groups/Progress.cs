@@ -21,7 +21,10 @@ internal sealed class Progress(int partitions)
     {
         lock (_lock)
         {
-            (_expected, _isDone, _idleSeconds, _changedAt) = (members, new(), 0, Stopwatch.GetTimestamp());
+            _expected = members;
+            _isDone = new();
+            _idleSeconds = 0;
+            _changedAt = Stopwatch.GetTimestamp();
             return _isDone.Task;
         }
     }

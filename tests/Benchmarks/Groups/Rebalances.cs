@@ -37,7 +37,8 @@ internal static class Rebalances
         {
             Member[] next = [.. Enumerable.Range(0, joining).Select(_ => Create())];
             foreach (var member in next) await member.ConnectAsync(); // One by one, or the kernel would drop some connections.
-            var (began, cpu) = (Stopwatch.GetTimestamp(), broker.CpuSeconds);
+            var began = Stopwatch.GetTimestamp();
+            var cpu = broker.CpuSeconds;
             var done = progress.Expect(running.Count + joining);
             running.AddRange(next.Select(member => Task.Run(() => member.RunAsync(stop.Token))));
             var ended = await Task.WhenAny([done, .. running]).WaitAsync(TimeSpan.FromMinutes(2));

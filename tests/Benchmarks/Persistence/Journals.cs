@@ -24,7 +24,7 @@ namespace ActorBroker.Tests.Benchmarks.Persistence;
 internal static class Journals
 {
     private const int EventsOfEntity = 100;
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan RunTime = TimeSpan.FromSeconds(3);
 
     /// <param name="storedEvents">The size of the journals in which entities are recovered.</param>
@@ -77,7 +77,7 @@ internal static class Journals
     {
         var entities = await Task.WhenAll(Enumerable.Range(0, count).Select(_ => StartAsync(system, $"{Guid.NewGuid()}")));
         var started = Stopwatch.GetTimestamp();
-        var events = await Task.WhenAll(entities.Select(entity => entity.Ask<long>(RunTime, Patience)));
+        var events = await Task.WhenAll(entities.Select(entity => entity.Ask<long>(RunTime, MaxWait)));
         var rate = events.Sum() / Stopwatch.GetElapsedTime(started).TotalSeconds;
         foreach (var entity in entities) system.Stop(entity);
         return new(rate);
@@ -95,8 +95,8 @@ internal static class Journals
         for (var i = 0; i < count; i++)
         {
             var started = Stopwatch.GetTimestamp();
-            var stored = entity.Ask<long>(TimeSpan.FromTicks(1), Patience);
-            await seen.PullAsync().WaitAsync(Patience);
+            var stored = entity.Ask<long>(TimeSpan.FromTicks(1), MaxWait);
+            await seen.PullAsync().WaitAsync(MaxWait);
             delays[i] = Stopwatch.GetElapsedTime(started).TotalMicroseconds;
             await stored;
         }
@@ -135,7 +135,8 @@ internal static class Journals
 
     private static async Task<Percentiles> RecoverAsync(ActorSystem system, int entities)
     {
-        var (times, random) = (new double[1200], new Random(1));
+        var times = new double[1200];
+        var random = new Random(1);
         for (var i = 0; i < times.Length; i++)
         {
             var started = Stopwatch.GetTimestamp();
@@ -149,7 +150,7 @@ internal static class Journals
     private static async Task<IActorRef> StartAsync(ActorSystem system, string id, int expectedEvents = 0)
     {
         var entity = system.ActorOf(Props.Create(() => new Entity(id)));
-        var recovered = await entity.Ask<int>("recovered", Patience);
+        var recovered = await entity.Ask<int>("recovered", MaxWait);
         return recovered == expectedEvents ? entity : throw new InvalidOperationException($"{id} has recovered {recovered} events");
     }
 

@@ -14,7 +14,8 @@ internal static class ScalingPage
     /// <summary>The other sweeps keep their figures.</summary>
     public static void Replace(Sweep sweep, List<Point> points)
     {
-        var (csv, page) = (Repository.PathOf("docs", "images", "scaling.csv"), Repository.PathOf("docs", "explanation", "scaling.md"));
+        var csv = Repository.PathOf("docs", "images", "scaling.csv");
+        var page = Repository.PathOf("docs", "explanation", "scaling.md");
         var all = File.ReadLines(csv).Skip(1).Select(Point.Parse).Where(point => point.Sweep != sweep.Name).Concat(points)
             .ToLookup(point => point.Sweep);
         File.WriteAllLines(csv, [Point.Header, .. Sweep.All.SelectMany(each => all[each.Name], (_, point) => point.ToString())]);
@@ -50,10 +51,14 @@ internal static class ScalingPage
         foreach (var (index, series) in points.GroupBy(point => point.Series).Index())
         {
             var line = plot.Add.Scatter(series.Select(point => new Coordinates(Math.Log10(point.X), Y(point))).ToArray());
-            (line.LegendText, line.LineWidth, line.MarkerSize, line.MarkerShape) = (series.Key, 2, 8, Markers[index]);
+            line.LegendText = series.Key;
+            line.LineWidth = 2;
+            line.MarkerSize = 8;
+            line.MarkerShape = Markers[index];
         }
         // The legend needs the room above the lines.
-        var (low, high) = (points.Min(Y) - 0.3, Math.Max(points.Max(Y), points.Min(Y) + 0.5));
+        var low = points.Min(Y) - 0.3;
+        var high = Math.Max(points.Max(Y), points.Min(Y) + 0.5);
         plot.Axes.SetLimitsY(low, high + ((high - low) * 0.4));
         plot.Axes.Left.TickGenerator = Ticks(
             Enumerable.Range(-3, 12).SelectMany(_ => (int[])[1, 3], (power, n) => n * Math.Pow(10, power)));
@@ -62,7 +67,8 @@ internal static class ScalingPage
         plot.XLabel(sweep.Axis, 13);
         plot.YLabel(sweep.Shown.Unit, 13);
         plot.ShowLegend(Alignment.UpperLeft);
-        (plot.Legend.FontSize, plot.Legend.ShadowColor) = (11, Colors.Transparent);
+        plot.Legend.FontSize = 11;
+        plot.Legend.ShadowColor = Colors.Transparent;
         plot.Layout.Fixed(new PixelPadding(left: 80, right: 25, bottom: 55, top: 40));
     }
 

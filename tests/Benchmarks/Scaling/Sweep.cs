@@ -40,7 +40,8 @@ internal sealed record Sweep(string Name, string Title, string Axis, int Brokers
         output.WriteLine(Point.Header);
         foreach (var sweep in All.Where(sweep => names.Length == 0 || names.Contains(sweep.Name)))
         {
-            var (points, started) = (new List<Point>(), Stopwatch.GetTimestamp());
+            var points = new List<Point>();
+            var started = Stopwatch.GetTimestamp();
             await using (var brokers = await Testbed.StartAsync(sweep.Brokers))
                 await sweep.Run(new(brokers, largest, (series, x, cost) =>
                 {

@@ -66,7 +66,8 @@ internal sealed class Sweeps(Testbed brokers, int largest, Action<string, int, C
     public async Task ConnectionsAsync()
     {
         var partition = await brokers.CreateAsync(1, 1);
-        var (trickle, sockets) = (new Trickle(partition, partition), new List<FrameSocket>());
+        var trickle = new Trickle(partition, partition);
+        var sockets = new List<FrameSocket>();
         await WarmUpAsync(trickle);
         foreach (var count in Decades)
         {
@@ -113,7 +114,8 @@ internal sealed class Sweeps(Testbed brokers, int largest, Action<string, int, C
     public async Task OrderAsync()
     {
         ThreadPool.SetMinThreads(40, 1); // Each handler blocks a thread.
-        var (one, many) = (await brokers.CreateAsync(1, 1), await brokers.CreateAsync(1, 16));
+        var one = await brokers.CreateAsync(1, 1);
+        var many = await brokers.CreateAsync(1, 16);
         await brokers.SendAsync(new[] { one, many }.SelectMany(topic => Enumerable.Range(0, 160_000).Select(
             n => new ProducerRecord(topic[0].Topic, BitConverter.GetBytes(n % 1000), new byte[100], n % topic.Length))));
         foreach (var count in UpTo(1, 2, 4, 8, 16))
@@ -139,7 +141,8 @@ internal sealed class Sweeps(Testbed brokers, int largest, Action<string, int, C
 
     private async Task WarmUpAsync()
     {
-        var (partitions, started) = (await brokers.CreateAsync(1, 6, Count, Count), Stopwatch.GetTimestamp());
+        var partitions = await brokers.CreateAsync(1, 6, Count, Count);
+        var started = Stopwatch.GetTimestamp();
         while (Stopwatch.GetElapsedTime(started).TotalSeconds < 2 + (3 * Count)) await brokers.FloodAsync(partitions, 1, Requests);
     }
 
@@ -147,7 +150,8 @@ internal sealed class Sweeps(Testbed brokers, int largest, Action<string, int, C
     private Cost Read(Led partition, int kilobytes)
     {
         using var socket = new FrameSocket(partition.Port);
-        var (stop, next) = (brokers.Meter(), Offset.Zero);
+        var stop = brokers.Meter();
+        var next = Offset.Zero;
         while (true)
         {
             socket.Send(KafkaFrames.Fetch(partition.Topic, partition.Index, next, kilobytes << 10));

@@ -31,7 +31,8 @@ internal sealed class Testbed(LocalCluster cluster) : IAsyncDisposable
     public static byte[] Batch(int records)
     {
         using var batch = new RecordBatchBuilder();
-        var (now, value) = (DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), new byte[100]);
+        var now = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+        var value = new byte[100];
         for (var i = 0; i < records; i++) batch.Append(now, default, value);
         return batch.Build();
     }
@@ -66,7 +67,8 @@ internal sealed class Testbed(LocalCluster cluster) : IAsyncDisposable
     /// <returns>The median of three rounds after a first one.</returns>
     public async Task<Cost> FloodAsync(Led[] partitions, int batchRecords, int requests)
     {
-        var (batch, each) = (Batch(batchRecords), requests / FloodConnections);
+        var batch = Batch(batchRecords);
+        var each = requests / FloodConnections;
         var connections = Enumerable.Range(0, FloodConnections)
             .Select(n => partitions.Where((_, index) => index % FloodConnections == n % partitions.Length).ToArray())
             .Select(own => (own[0].Port, own.Select(led => KafkaFrames.Produce(led.Topic, led.Index, batch, acks: -1)).ToArray()))
@@ -85,7 +87,8 @@ internal sealed class Testbed(LocalCluster cluster) : IAsyncDisposable
     /// <returns>The function that ends the measurement. Its argument is the number of records.</returns>
     public Func<long, Cost> Meter()
     {
-        var (before, started) = (Array.ConvertAll(cluster.Ids, cluster.CpuSeconds), Stopwatch.GetTimestamp());
+        var before = Array.ConvertAll(cluster.Ids, cluster.CpuSeconds);
+        var started = Stopwatch.GetTimestamp();
         return records =>
         {
             var seconds = Stopwatch.GetElapsedTime(started).TotalSeconds;

@@ -34,7 +34,8 @@ internal sealed record Trickle(Led[] Assigned, Led[] Busy)
         var leaders = Assigned.GroupBy(led => led.Port).ToArray();
         Task[] consumers = [.. leaders.Select(own => Latency.OnThread(() => Consume(own.Key, [.. own], progress, stop.Token)))];
         var sockets = leaders.ToDictionary(own => own.Key, own => new FrameSocket(own.Key));
-        var (batch, sent) = (Testbed.Batch(1), 0);
+        var batch = Testbed.Batch(1);
+        var sent = 0;
         try
         {
             foreach (var _ in consumers) AwaitConsumer();
@@ -57,11 +58,13 @@ internal sealed record Trickle(Led[] Assigned, Led[] Busy)
 
         List<double> Send(TimeSpan duration)
         {
-            var (micros, started) = (new List<double>(), Stopwatch.GetTimestamp());
+            var micros = new List<double>();
+            var started = Stopwatch.GetTimestamp();
             for (; Stopwatch.GetElapsedTime(started) < duration; sent++)
             {
                 var led = Busy[sent % Busy.Length];
-                var (socket, sentAt) = (Producers?[sent % Producers.Length] ?? sockets[led.Port], Stopwatch.GetTimestamp());
+                var socket = Producers?[sent % Producers.Length] ?? sockets[led.Port];
+                var sentAt = Stopwatch.GetTimestamp();
                 socket.Send(KafkaFrames.Produce(led.Topic, led.Index, batch, acks: -1));
                 ProduceAgainstSocketToFile.Check(socket.Receive());
                 AwaitConsumer();

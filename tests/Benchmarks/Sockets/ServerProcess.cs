@@ -13,7 +13,9 @@ internal sealed class ServerProcess : IDisposable
     /// <param name="portIn">The port in a line that the process prints when it is ready; null: another line.</param>
     private ServerProcess(string program, IEnumerable<string> arguments, DirectoryInfo folder, Func<string, int?> portIn)
     {
-        (_command, _folder, _portIn) = (new(program, arguments) { RedirectStandardOutput = true }, folder, portIn);
+        _command = new(program, arguments) { RedirectStandardOutput = true };
+        _folder = folder;
+        _portIn = portIn;
         Start();
     }
 
@@ -89,7 +91,8 @@ internal sealed class ServerProcess : IDisposable
         while (_process.StandardOutput.ReadLine() is { } line)
         {
             if (_portIn(line) is not { } port) continue;
-            (Port, Started) = (port, Stopwatch.GetElapsedTime(started));
+            Port = port;
+            Started = Stopwatch.GetElapsedTime(started);
             return;
         }
         throw new InvalidOperationException($"{_command.FileName} ended before it served");

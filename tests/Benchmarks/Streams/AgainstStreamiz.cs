@@ -35,7 +35,8 @@ internal sealed class AgainstStreamiz(TextWriter output, ActorBrokerClient clien
         var windows = new List<(string, long)>();
         await SendAsync(Topic, Enumerable.Range(0, records).Select(number =>
         {
-            var (key, timeMs) = ($"user-{random.Next(10_000)}", startMs + number + random.Next(5000));
+            var key = $"user-{random.Next(10_000)}";
+            var timeMs = startMs + number + random.Next(5000);
             windows.Add((key, timeMs / WindowMs * WindowMs));
             return new Record<string>(Topic, key, "/products/apples") { Timestamp = DateTimeOffset.FromUnixTimeMilliseconds(timeMs) };
         }));
@@ -60,9 +61,9 @@ internal sealed class AgainstStreamiz(TextWriter output, ActorBrokerClient clien
 
                 await process.StopAsync();
                 var expected = windows.Take((int)await process.CommittedAsync(Topic, last)).CountBy(window => window).ToDictionary();
-                var verdict = Check(expected, await process.NumbersAsync(Topic, isWindowed: true));
+                var result = Check(expected, await process.NumbersAsync(Topic, isWindowed: true));
                 output.WriteLine($"  {engine,-15}{rates[engine],10:N0} records/s, peak {megabytes:F0} MB, "
-                    + $"CPU {cpu:F1} s for the start and {last:N0} records, {verdict}");
+                    + $"CPU {cpu:F1} s for the start and {last:N0} records, {result}");
             }
             var rival = Math.Max(rates[EngineProcess.Streamiz], rates[EngineProcess.StreamizWithCache]);
             output.WriteLine($"  against the faster row of Streamiz: {rates[EngineProcess.Ours] / rival:F1} (aim: 5)");
@@ -91,9 +92,10 @@ internal sealed class AgainstStreamiz(TextWriter output, ActorBrokerClient clien
             await using var process = await StartAsync(engine, Topic, engine, commitMs: 100);
             var started = Stopwatch.GetTimestamp();
             await process.CommittedAsync(Topic, keys + 1);
-            var (seconds, (megabytes, cpu)) = (Stopwatch.GetElapsedTime(started).TotalSeconds, process.Usage);
-            var verdict = Check(expected, await process.NumbersAsync(Topic, isWindowed: false));
-            output.WriteLine($"  {engine,-15}{seconds,10:F1} s, peak {megabytes:F0} MB, CPU {cpu:F1} s, {verdict}");
+            var seconds = Stopwatch.GetElapsedTime(started).TotalSeconds;
+            var (megabytes, cpu) = process.Usage;
+            var result = Check(expected, await process.NumbersAsync(Topic, isWindowed: false));
+            output.WriteLine($"  {engine,-15}{seconds,10:F1} s, peak {megabytes:F0} MB, CPU {cpu:F1} s, {result}");
         }
     }
 

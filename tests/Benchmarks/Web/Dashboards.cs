@@ -58,7 +58,8 @@ internal static class Dashboards
 
         async Task<double> CoresAsync()
         {
-            var (cpu, started) = (broker.CpuSeconds, Stopwatch.GetTimestamp());
+            var cpu = broker.CpuSeconds;
+            var started = Stopwatch.GetTimestamp();
             await Task.Delay(IdleTime);
             return (broker.CpuSeconds - cpu) / Stopwatch.GetElapsedTime(started).TotalSeconds;
         }

@@ -26,13 +26,15 @@ internal static class FirstScreen
         await browser.OpenAsync(); // The first requests of this process are slow.
         foreach (var (when, delay) in new[] { ("when its port opens", TimeSpan.Zero), ("5 s later", TimeSpan.FromSeconds(5)) })
         {
-            var (first, second) = (new double[rounds], new double[rounds]);
+            var first = new double[rounds];
+            var second = new double[rounds];
             for (var i = 0; i < rounds; i++)
             {
                 broker.Restart();
                 await browser.WaitAsync();
                 await Task.Delay(delay);
-                (first[i], second[i]) = ((await browser.OpenAsync()).TotalMilliseconds, (await browser.OpenAsync()).TotalMilliseconds);
+                first[i] = (await browser.OpenAsync()).TotalMilliseconds;
+                second[i] = (await browser.OpenAsync()).TotalMilliseconds;
             }
             output.WriteLine(string.Create(
                 CultureInfo.InvariantCulture,

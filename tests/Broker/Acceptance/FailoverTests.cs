@@ -47,7 +47,7 @@ public sealed class FailoverTests
         await cluster.UntilAsync(image => Part(image, "t").Isr.Length == 2);
         using (var client = await LeaderAsync(cluster, "t"))
             Assert.Equal(ErrorCode.NotEnoughReplicas, await client.ErrorOfProduceAsync("t", 0, TestBatch.Of("refused")));
-        await cluster.StartOneAsync(3).WaitAsync(BrokerCluster.Patience);
+        await cluster.StartOneAsync(3).WaitAsync(BrokerCluster.MaxWait);
         await cluster.UntilAsync(image => Part(image, "t").Isr.Length == 3);
         await ProduceAsync(cluster, "t", "5");
         // The new leader has all records. As in Kafka (KIP-966), its high watermark does not advance while fewer than
@@ -55,12 +55,12 @@ public sealed class FailoverTests
         await cluster.CrashAsync(1);
         await cluster.UntilAsync(image => Part(image, "t").Leader.Value is 2 or 3);
         using var next = await LeaderAsync(cluster, "t");
-        await cluster.StartOneAsync(1).WaitAsync(BrokerCluster.Patience);
-        using var patience = new CancellationTokenSource(BrokerCluster.Patience);
+        await cluster.StartOneAsync(1).WaitAsync(BrokerCluster.MaxWait);
+        using var timeout = new CancellationTokenSource(BrokerCluster.MaxWait);
         while (await next.ReadValuesAsync("t", 0) is var read && !read.SequenceEqual(["0", "1", "2", "3", "4", "5"]))
         {
             Assert.Equal(["0", "1", "2", "3", "4"], read);
-            await Task.Delay(20, patience.Token);
+            await Task.Delay(20, timeout.Token);
         }
     }
 
@@ -68,7 +68,7 @@ public sealed class FailoverTests
     public async Task No_produce_request_fails_while_a_broker_is_added_and_the_new_broker_gets_new_partitions()
     {
         await using var cluster = new BrokerCluster(4, voters: 3, BrokerCluster.NoBrokerCrashes);
-        await Task.WhenAll(ThreeBrokers.Ids.Select(id => cluster.StartOneAsync(id))).WaitAsync(BrokerCluster.Patience);
+        await Task.WhenAll(ThreeBrokers.Ids.Select(id => cluster.StartOneAsync(id))).WaitAsync(BrokerCluster.MaxWait);
         await CreateAsync(cluster, "t", 3, [1, 2, 3]);
         using var stop = new CancellationTokenSource();
         var load = Task.Run(async () =>
@@ -78,10 +78,10 @@ public sealed class FailoverTests
             for (; !stop.IsCancellationRequested; sent++) await client.ProduceAsync("t", 0, $"{sent}");
             return sent;
         });
-        await cluster.StartOneAsync(4).WaitAsync(BrokerCluster.Patience);
+        await cluster.StartOneAsync(4).WaitAsync(BrokerCluster.MaxWait);
         await cluster.UntilAsync(image => image.Brokers.Values.Count(b => b.IsActive) == 4);
         await stop.CancelAsync();
-        var sent = await load.WaitAsync(BrokerCluster.Patience);
+        var sent = await load.WaitAsync(BrokerCluster.MaxWait);
         Assert.NotEqual(0, sent);
         using var client = await LeaderAsync(cluster, "t");
         Assert.Equal(sent, (await client.BoundsAsync("t", 0)).End);
@@ -105,7 +105,7 @@ public sealed class FailoverTests
             Assert.Equal((ErrorCode.LeaderNotAvailable, BrokerId.None), (described.ErrorCode, described.LeaderId));
             Assert.Equal([new BrokerId(3)], described.OfflineReplicas);
         }
-        await cluster.StartOneAsync(3).WaitAsync(BrokerCluster.Patience);
+        await cluster.StartOneAsync(3).WaitAsync(BrokerCluster.MaxWait);
         await cluster.UntilAsync(image => Part(image, "t").Leader.Value == 3);
         using var again = await LeaderAsync(cluster, "t");
         Assert.Equal(["x"], await again.ReadValuesAsync("t", 0));
@@ -131,7 +131,7 @@ public sealed class FailoverTests
             }
             using (var client = await TestKafkaClient.ConnectAsync(cluster.Running.Last()))
                 await client.CreateAsync($"u{round}", 1);
-            await cluster.StartOneAsync(controller).WaitAsync(BrokerCluster.Patience);
+            await cluster.StartOneAsync(controller).WaitAsync(BrokerCluster.MaxWait);
             await cluster.UntilAsync(image => Part(image, "t").Isr.Length == 3);
             Assert.NotEqual(controller, cluster.ControllerId()); // It is the youngest broker now.
         }
@@ -145,7 +145,7 @@ public sealed class FailoverTests
         await using var cluster = new BrokerCluster(3, voters: 3);
         cluster.Configs["offsets.topic.num.partitions"] = "3";
         cluster.Configs["group.initial.rebalance.delay.ms"] = "0";
-        await Task.WhenAll(ThreeBrokers.Ids.Select(id => cluster.StartOneAsync(id))).WaitAsync(BrokerCluster.Patience);
+        await Task.WhenAll(ThreeBrokers.Ids.Select(id => cluster.StartOneAsync(id))).WaitAsync(BrokerCluster.MaxWait);
         await cluster.UntilAsync(image => image.Brokers.Values.Count(b => b.IsActive) == 3);
         await CreateAsync(cluster, "t", 3, [1, 2, 3]);
         var coordinator = await CoordinatorAsync(cluster, "g");
@@ -186,7 +186,7 @@ public sealed class FailoverTests
     /// <summary>Finds the coordinator as clients do, and waits until it has loaded the group.</summary>
     private static async Task<int> CoordinatorAsync(BrokerCluster cluster, string group)
     {
-        using var patience = new CancellationTokenSource(BrokerCluster.Patience);
+        using var timeout = new CancellationTokenSource(BrokerCluster.MaxWait);
         while (true)
         {
             using var any = await TestKafkaClient.ConnectAsync(cluster.Running.First());
@@ -204,7 +204,7 @@ public sealed class FailoverTests
             {
                 Assert.Contains(found.ErrorCode, new[] { ErrorCode.None, ErrorCode.CoordinatorNotAvailable });
             }
-            await Task.Delay(20, patience.Token);
+            await Task.Delay(20, timeout.Token);
         }
     }
 
@@ -237,9 +237,9 @@ public sealed class FailoverTests
     /// <summary>Waits until a follower has stored this high watermark, which it receives with the next fetch response.</summary>
     private static async Task UntilHighWatermarkAsync(BrokerCluster cluster, int broker, string topic, Offset highWatermark)
     {
-        using var patience = new CancellationTokenSource(BrokerCluster.Patience);
+        using var timeout = new CancellationTokenSource(BrokerCluster.MaxWait);
         var file = new OffsetCheckpoint(cluster.DiskOf(broker), $"data/{OffsetCheckpoint.Replication}");
-        while (file.Read(out _).GetValueOrDefault(new(topic, 0)) != highWatermark) await Task.Delay(20, patience.Token);
+        while (file.Read(out _).GetValueOrDefault(new(topic, 0)) != highWatermark) await Task.Delay(20, timeout.Token);
     }
 
     private static async Task ProduceAsync(BrokerCluster cluster, string topic, string value)

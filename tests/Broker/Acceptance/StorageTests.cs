@@ -112,7 +112,8 @@ public sealed class StorageTests : AcceptanceTest
         foreach (var topic in new[] { "wide", "narrow" })
             for (var i = 0; i < 400; i++) await Client.ProduceAsync(topic, 0, "x");
         await StopAsync();
-        var (wide, narrow) = (EntriesOf("wide-0"), EntriesOf("narrow-0"));
+        var wide = EntriesOf("wide-0");
+        var narrow = EntriesOf("narrow-0");
         Assert.InRange(wide, 5, 20);
         Assert.InRange(narrow, (2 * wide) - 2, (2 * wide) + 2);
     }

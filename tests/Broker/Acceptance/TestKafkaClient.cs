@@ -184,7 +184,7 @@ internal sealed class TestKafkaClient : IDisposable
     /// <summary>Creates the offsets topic, and waits until the coordinator has loaded the group.</summary>
     public async Task FindCoordinatorAsync(string group)
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(90));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(90));
         while (true)
         {
             var found = (await AskAsync(new FindCoordinatorRequest(CoordinatorType.Group, [group]))).Coordinators[0].ErrorCode;
@@ -198,7 +198,7 @@ internal sealed class TestKafkaClient : IDisposable
             {
                 Assert.Equal(ErrorCode.CoordinatorNotAvailable, found);
             }
-            await Task.Delay(10, patience.Token);
+            await Task.Delay(10, timeout.Token);
         }
     }
 
@@ -213,7 +213,8 @@ internal sealed class TestKafkaClient : IDisposable
             foreach (var record in batch)
             {
                 if (record.Offset.Value < from) continue; // The broker always sends complete batches.
-                var (key, value) = (Text(record.HasKey, record.Key), Text(record.HasValue, record.Value));
+                var key = Text(record.HasKey, record.Key);
+                var value = Text(record.HasValue, record.Value);
                 records.Add(new(record.Offset.Value, record.TimestampMs, key, value));
             }
         }

@@ -17,7 +17,7 @@ public sealed class ThreeBrokers : IAsyncLifetime
         Cluster.Configs["offsets.topic.num.partitions"] = "3";
         Cluster.Configs["group.initial.rebalance.delay.ms"] = "0";
         Cluster.Configs["replica.high.watermark.checkpoint.interval.ms"] = "100";
-        await Task.WhenAll(Ids.Select(id => Cluster.StartOneAsync(id))).WaitAsync(BrokerCluster.Patience);
+        await Task.WhenAll(Ids.Select(id => Cluster.StartOneAsync(id))).WaitAsync(BrokerCluster.MaxWait);
         await Cluster.UntilAsync(image => image.Brokers.Values.Count(b => b.IsActive) == 3);
     }
 

@@ -188,11 +188,11 @@ public sealed class ThreeBrokersTests(ThreeBrokers brokers) : IClassFixture<Thre
         var topic = await brokers.CreateAsync("marked", 1, 3);
         using var leader = await brokers.LeaderAsync(new("marked", 0));
         for (var i = 0; i < 7; i++) await leader.ProduceAsync("marked", 0, $"{i}");
-        using var patience = new CancellationTokenSource(BrokerCluster.Patience);
+        using var timeout = new CancellationTokenSource(BrokerCluster.MaxWait);
         foreach (var id in ThreeBrokers.Ids)
         {
             var file = new OffsetCheckpoint(brokers.Cluster.DiskOf(id), $"data/{OffsetCheckpoint.Replication}");
-            while (file.Read(out _).GetValueOrDefault(new(topic.Name, 0)) != new Offset(7)) await Task.Delay(20, patience.Token);
+            while (file.Read(out _).GetValueOrDefault(new(topic.Name, 0)) != new Offset(7)) await Task.Delay(20, timeout.Token);
         }
     }
 

@@ -25,7 +25,7 @@ public sealed class WaitingRequests : AcceptanceTest
         await Client.CreateAsync("t", 1);
         var waiting = await WaitAsync("t");
         // The client stays connected: otherwise its fetch would end before the broker stops.
-        await Broker.DisposeAsync().AsTask().WaitAsync(Hosting.BrokerCluster.Patience);
+        await Broker.DisposeAsync().AsTask().WaitAsync(Hosting.BrokerCluster.MaxWait);
         await Assert.ThrowsAnyAsync<Exception>(waiting);
     }
 

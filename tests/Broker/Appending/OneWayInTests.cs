@@ -209,7 +209,8 @@ public sealed class OneWayInTests : AcceptanceTest
 
     private async Task<List<RecordBatchHeader>> HeadersAsync(string topic)
     {
-        var (records, headers) = ((await Client.FetchAsync(topic, 0, from: 0)).Records, new List<RecordBatchHeader>());
+        var records = (await Client.FetchAsync(topic, 0, from: 0)).Records;
+        var headers = new List<RecordBatchHeader>();
         foreach (var batch in new RecordBatches(records.Span)) headers.Add(batch.Header);
         return headers;
     }

@@ -70,7 +70,8 @@ public sealed class AdminClientTests(ConsumerBroker broker) : IClassFixture<Cons
     [Fact]
     public async Task An_exchange_sends_records_to_the_topic_that_is_bound_to_it()
     {
-        var (exchange, binding) = ($"{_name}-events", new Binding(_name, "orders.*"));
+        var exchange = $"{_name}-events";
+        var binding = new Binding(_name, "orders.*");
         await Admin.CreateTopicAsync(_name);
         Assert.True(await Admin.CreateExchangeAsync(exchange, ExchangeType.Topic));
         Assert.False(await Admin.CreateExchangeAsync(exchange, ExchangeType.Topic));

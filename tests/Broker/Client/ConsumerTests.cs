@@ -14,7 +14,7 @@ public sealed class ConsumerTests : IAsyncLifetime
 {
     private static readonly CancellationToken None = CancellationToken.None;
     private static readonly TopicPartition T0 = new("t", 0);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
     private readonly FakeBroker _broker = new();
     private readonly KafkaClient _client;
@@ -103,7 +103,7 @@ public sealed class ConsumerTests : IAsyncLifetime
         Append("a", "b", "c");
         await using var consumer = await AssignedAsync(
             new() { GroupId = "g", OffsetReset = OffsetReset.Earliest, AutoCommit = false });
-        using var limit = new CancellationTokenSource(Patience);
+        using var limit = new CancellationTokenSource(MaxWait);
         IReadOnlyList<ConsumedRecord> records = [];
         while (records.Count == 0) records = await consumer.PollAsync(TimeSpan.FromSeconds(5), limit.Token, maxRecords: 2);
         await consumer.CommitAsync(None);
@@ -209,7 +209,7 @@ public sealed class ConsumerTests : IAsyncLifetime
         consumer.EndReading();
         var releasing = ((IAssignmentListener)consumer).ReleaseAsync([T0]);
         consumer.Partitions.EndTracking();
-        await releasing.WaitAsync(Patience);
+        await releasing.WaitAsync(MaxWait);
         Assert.Empty(consumer.Assigned);
     }
 
@@ -233,7 +233,7 @@ public sealed class ConsumerTests : IAsyncLifetime
         });
         Assert.Equal((1, 1), (epochs.Count(e => e == 0), epochs.Count(e => e == -1)));
         consumer.Partitions.Finish(T0, Offset.Zero);
-        await next.WaitAsync(Patience);
+        await next.WaitAsync(MaxWait);
         Assert.Equal((2, 1), (epochs.Count(e => e == 0), epochs.Count(e => e == -1)));
     }
 
@@ -247,7 +247,7 @@ public sealed class ConsumerTests : IAsyncLifetime
         var calls = 0;
         consumer.OnAssigned = _ => Interlocked.Increment(ref calls) == 1 ? Task.Delay(Timeout.Infinite) : Task.CompletedTask;
         consumer.Subscribe(["t"]);
-        await Assert.ThrowsAsync<TimeoutException>(() => consumer.NextAsync(None).AsTask().WaitAsync(Patience));
+        await Assert.ThrowsAsync<TimeoutException>(() => consumer.NextAsync(None).AsTask().WaitAsync(MaxWait));
         Assert.Equal(["a"], await ReadAsync(consumer, 1));
     }
 
@@ -266,8 +266,8 @@ public sealed class ConsumerTests : IAsyncLifetime
             return Task.CompletedTask;
         };
         consumer.Subscribe(["t"]);
-        await called.Task.WaitAsync(Patience);
-        await consumer.DisposeAsync().AsTask().WaitAsync(Patience);
+        await called.Task.WaitAsync(MaxWait);
+        await consumer.DisposeAsync().AsTask().WaitAsync(MaxWait);
         isClosed.Set();
     }
 
@@ -275,7 +275,9 @@ public sealed class ConsumerTests : IAsyncLifetime
     public async Task A_removed_member_also_loses_the_partitions_that_it_was_about_to_get()
     {
         Append("a");
-        var (joins, mustMove, hasMoved) = (0, false, false);
+        var joins = 0;
+        var mustMove = false;
+        var hasMoved = false;
         _broker.On<ConsumerGroupHeartbeatRequest, GroupHeartbeatResponse>(request =>
         {
             var response = new GroupHeartbeatResponse { MemberId = request.MemberId, MemberEpoch = 4, HeartbeatIntervalMs = 10 };
@@ -291,7 +293,7 @@ public sealed class ConsumerTests : IAsyncLifetime
         });
         await using var consumer = new RecordConsumer(_client, new() { GroupId = "g", OffsetReset = OffsetReset.Earliest });
         consumer.Subscribe(["t"]);
-        await consumer.NextAsync(None).AsTask().WaitAsync(Patience);
+        await consumer.NextAsync(None).AsTask().WaitAsync(MaxWait);
         mustMove = true;
         await UntilAsync(() => joins == 2 && consumer.Assigned.Contains(T0));
         Assert.Equal([T0], consumer.Assigned);
@@ -303,7 +305,7 @@ public sealed class ConsumerTests : IAsyncLifetime
         var consumer = await AssignedAsync(new());
         var reading = consumer.NextAsync(None).AsTask();
         await consumer.DisposeAsync();
-        await Assert.ThrowsAsync<ObjectDisposedException>(() => reading.WaitAsync(Patience));
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => reading.WaitAsync(MaxWait));
     }
 
     [Fact]
@@ -317,7 +319,7 @@ public sealed class ConsumerTests : IAsyncLifetime
             consumer.Partitions.Remove([T0]);
             return new([new("t", [new(0, ErrorCode.StaleMemberEpoch)])]);
         });
-        var error = await Assert.ThrowsAsync<KafkaException>(() => consumer.CommitAsync(None).WaitAsync(Patience));
+        var error = await Assert.ThrowsAsync<KafkaException>(() => consumer.CommitAsync(None).WaitAsync(MaxWait));
         Assert.Equal(ErrorCode.StaleMemberEpoch, error.Code);
         Assert.Single(_broker.Requests, request => request.Key == ApiKey.OffsetCommit);
     }
@@ -398,7 +400,7 @@ public sealed class ConsumerTests : IAsyncLifetime
     /// <summary>Receives the first record as one that is finished later.</summary>
     private static async Task TrackAsync(RecordConsumer consumer)
     {
-        var records = await consumer.NextAsync(None).AsTask().WaitAsync(Patience);
+        var records = await consumer.NextAsync(None).AsTask().WaitAsync(MaxWait);
         Assert.True(records.MoveNext());
         consumer.Partitions.Track(records, records.Current.Offset);
         records.Accept(records.Current.Offset);
@@ -406,7 +408,7 @@ public sealed class ConsumerTests : IAsyncLifetime
 
     private static async Task<List<string>> ReadAsync(RecordConsumer consumer, int count)
     {
-        using var limit = new CancellationTokenSource(Patience);
+        using var limit = new CancellationTokenSource(MaxWait);
         var values = new List<string>();
         while (values.Count < count)
             values.AddRange(

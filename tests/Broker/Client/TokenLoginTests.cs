@@ -51,7 +51,8 @@ public sealed class TokenLoginTests : IDisposable
     public async Task A_connection_gets_a_new_token_before_the_last_one_ends()
     {
         await using var broker = await StartAsync();
-        var (time, tokens) = (new FakeTimeProvider(), 0);
+        var time = new FakeTimeProvider();
+        var tokens = 0;
         var settings = SettingsOf(broker);
         settings.TokenProvider = _ =>
         {
@@ -73,7 +74,8 @@ public sealed class TokenLoginTests : IDisposable
     public async Task A_connection_stays_open_while_the_identity_provider_fails_and_the_last_token_is_valid()
     {
         await using var broker = await StartAsync();
-        var (time, calls) = (new FakeTimeProvider(), 0);
+        var time = new FakeTimeProvider();
+        var calls = 0;
         var settings = SettingsOf(broker);
         settings.TokenProvider = _ =>
             Interlocked.Increment(ref calls) == 2

@@ -13,7 +13,7 @@ namespace ActorBroker.Tests.Broker.Client;
 /// <summary>The actor of a topic, message by message. The test holds back or refuses what the broker gets.</summary>
 public sealed class TopicTests : Akka.TestKit.Xunit2.TestKit, IAsyncLifetime
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(1);
 
     private readonly FakeBroker _broker = new();
     private readonly ManualResetEventSlim _answers = new(initialState: true);
@@ -41,8 +41,8 @@ public sealed class TopicTests : Akka.TestKit.Xunit2.TestKit, IAsyncLifetime
     public async Task Ask_returns_where_the_value_is_stored()
     {
         var topic = await TopicAsync();
-        Assert.Equal(new Stored("orders", 0, 0), await topic.Ask<Stored>("a", Patience));
-        Assert.Equal(new Stored("orders", 0, 1), await topic.Ask<Stored>(new Record<string>("orders", null, "b"), Patience));
+        Assert.Equal(new Stored("orders", 0, 0), await topic.Ask<Stored>("a", MaxWait));
+        Assert.Equal(new Stored("orders", 0, 1), await topic.Ask<Stored>(new Record<string>("orders", null, "b"), MaxWait));
     }
 
     [Fact]
@@ -50,7 +50,7 @@ public sealed class TopicTests : Akka.TestKit.Xunit2.TestKit, IAsyncLifetime
     {
         _error = ErrorCode.MessageTooLarge;
         var topic = await TopicAsync();
-        Assert.Equal(ErrorCode.MessageTooLarge, (await Assert.ThrowsAsync<KafkaException>(() => topic.Ask<Stored>("a", Patience))).Code);
+        Assert.Equal(ErrorCode.MessageTooLarge, (await Assert.ThrowsAsync<KafkaException>(() => topic.Ask<Stored>("a", MaxWait))).Code);
     }
 
     [Fact]
@@ -60,14 +60,14 @@ public sealed class TopicTests : Akka.TestKit.Xunit2.TestKit, IAsyncLifetime
         await _broker.DisposeAsync();
         for (var i = 0; i < 2; i++) // First the topic's metadata are missing, then the answer of the leader.
             Assert.IsType<NoBrokerException>(
-                (await Assert.ThrowsAsync<KafkaException>(() => topic.Ask<Stored>("a", Patience))).InnerException);
+                (await Assert.ThrowsAsync<KafkaException>(() => topic.Ask<Stored>("a", MaxWait))).InnerException);
     }
 
     [Fact]
     public async Task An_exception_of_the_function_for_the_key_is_the_answer()
     {
         var topic = await TopicAsync(key: _ => throw new FormatException("no id"));
-        await Assert.ThrowsAsync<FormatException>(() => topic.Ask<Stored>("a", Patience));
+        await Assert.ThrowsAsync<FormatException>(() => topic.Ask<Stored>("a", MaxWait));
     }
 
     [Fact]
@@ -75,7 +75,7 @@ public sealed class TopicTests : Akka.TestKit.Xunit2.TestKit, IAsyncLifetime
     {
         _error = ErrorCode.MessageTooLarge;
         var topic = await TopicAsync();
-        await EventFilter.Exception<KafkaException>().ExpectOneAsync(Patience, () =>
+        await EventFilter.Exception<KafkaException>().ExpectOneAsync(MaxWait, () =>
         {
             topic.Tell("a", ActorRefs.NoSender);
             return Task.CompletedTask;
@@ -89,7 +89,7 @@ public sealed class TopicTests : Akka.TestKit.Xunit2.TestKit, IAsyncLifetime
         var topic = await TopicAsync(new() { ["buffer.memory"] = "1000" });
         topic.Tell(new ProducerController.Start<string>(TestActor));
         var sent = 0;
-        while (await ReceiveOneAsync(sent < 2 ? Patience : TimeSpan.FromSeconds(1)) is ProducerController.RequestNext<string> next)
+        while (await ReceiveOneAsync(sent < 2 ? MaxWait : TimeSpan.FromSeconds(1)) is ProducerController.RequestNext<string> next)
         {
             Assert.Equal(++sent, next.CurrentSeqNr);
             next.SendNextTo.Tell(new string('x', 100));
@@ -97,7 +97,7 @@ public sealed class TopicTests : Akka.TestKit.Xunit2.TestKit, IAsyncLifetime
         Assert.InRange(sent, 2, 12);
 
         _answers.Set();
-        await FishForMessageAsync<ProducerController.RequestNext<string>>(next => next.CurrentSeqNr == sent + 1, Patience);
+        await FishForMessageAsync<ProducerController.RequestNext<string>>(next => next.CurrentSeqNr == sent + 1, MaxWait);
     }
 
     [Fact]
@@ -105,24 +105,25 @@ public sealed class TopicTests : Akka.TestKit.Xunit2.TestKit, IAsyncLifetime
     {
         var topic = await TopicAsync();
         topic.Tell(new ProducerController.Start<string>(TestActor));
-        var next = await ExpectMsgAsync<ProducerController.RequestNext<string>>(Patience);
+        var next = await ExpectMsgAsync<ProducerController.RequestNext<string>>(MaxWait);
         Assert.Equal(1, await next.AskNextTo("a"));
-        next = await ExpectMsgAsync<ProducerController.RequestNext<string>>(Patience);
+        next = await ExpectMsgAsync<ProducerController.RequestNext<string>>(MaxWait);
         Assert.Equal(2, next.CurrentSeqNr);
         next.SendNextTo.Tell("b");
-        await ExpectMsgAsync<ProducerController.RequestNext<string>>(next => Assert.True(next.ConfirmedSeqNr >= 1), Patience);
+        await ExpectMsgAsync<ProducerController.RequestNext<string>>(next => Assert.True(next.ConfirmedSeqNr >= 1), MaxWait);
     }
 
     [Fact]
     public async Task Several_producers_send_at_once_and_one_that_stops_is_forgotten()
     {
         var topic = await TopicAsync();
-        var (one, other) = (CreateTestProbe(), CreateTestProbe());
+        var one = CreateTestProbe();
+        var other = CreateTestProbe();
         foreach (var producer in new[] { one, other }) topic.Tell(new ProducerController.Start<string>(producer));
-        var next = await one.ExpectMsgAsync<ProducerController.RequestNext<string>>(Patience);
+        var next = await one.ExpectMsgAsync<ProducerController.RequestNext<string>>(MaxWait);
         Sys.Stop(one);
-        (await other.ExpectMsgAsync<ProducerController.RequestNext<string>>(Patience)).SendNextTo.Tell("a");
-        await other.ExpectMsgAsync<ProducerController.RequestNext<string>>(Patience);
+        (await other.ExpectMsgAsync<ProducerController.RequestNext<string>>(MaxWait)).SendNextTo.Tell("a");
+        await other.ExpectMsgAsync<ProducerController.RequestNext<string>>(MaxWait);
         next.SendNextTo.Tell("late");
         await other.ExpectNoMsgAsync(TimeSpan.FromMilliseconds(50));
     }
@@ -133,8 +134,8 @@ public sealed class TopicTests : Akka.TestKit.Xunit2.TestKit, IAsyncLifetime
         _error = ErrorCode.MessageTooLarge;
         var topic = await TopicAsync();
         topic.Tell(new ProducerController.Start<string>(TestActor));
-        (await ExpectMsgAsync<ProducerController.RequestNext<string>>(Patience)).SendNextTo.Tell("a");
-        await FishForMessageAsync<Status.Failure>(failure => failure.Cause is KafkaException, Patience);
+        (await ExpectMsgAsync<ProducerController.RequestNext<string>>(MaxWait)).SendNextTo.Tell("a");
+        await FishForMessageAsync<Status.Failure>(failure => failure.Cause is KafkaException, MaxWait);
     }
 
     [Fact]
@@ -143,8 +144,8 @@ public sealed class TopicTests : Akka.TestKit.Xunit2.TestKit, IAsyncLifetime
         var topic = await TopicAsync();
         topic.Tell(new ProducerController.Start<string>(TestActor));
         topic.Tell(new ProducerController.Start<string>(TestActor));
-        await ExpectMsgAsync<ProducerController.RequestNext<string>>(Patience);
-        Assert.Equal(1, (await ExpectMsgAsync<ProducerController.RequestNext<string>>(Patience)).CurrentSeqNr);
+        await ExpectMsgAsync<ProducerController.RequestNext<string>>(MaxWait);
+        Assert.Equal(1, (await ExpectMsgAsync<ProducerController.RequestNext<string>>(MaxWait)).CurrentSeqNr);
     }
 
     [Fact]
@@ -154,11 +155,11 @@ public sealed class TopicTests : Akka.TestKit.Xunit2.TestKit, IAsyncLifetime
         var topic = await TopicAsync(new() { ["buffer.memory"] = "100000" });
         const int Sent = 30_000;
         for (var i = 0; i < Sent; i++) topic.Tell($"{i:D5}");
-        Assert.Equal(ErrorCode.RequestTimedOut, Assert.IsType<KafkaException>((await ExpectMsgAsync<Status.Failure>(Patience)).Cause).Code);
+        Assert.Equal(ErrorCode.RequestTimedOut, Assert.IsType<KafkaException>((await ExpectMsgAsync<Status.Failure>(MaxWait)).Cause).Code);
         _answers.Set();
         var stored = 0;
         for (var answers = 1; answers < Sent; answers++)
-            if (await ReceiveOneAsync(Patience) is Stored) stored++;
+            if (await ReceiveOneAsync(MaxWait) is Stored) stored++;
         Assert.True(stored >= 10_000);
         Assert.Equal(stored, _stored.Count);
         Assert.Equal(_stored.Distinct().Order(), _stored);

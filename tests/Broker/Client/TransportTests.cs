@@ -122,7 +122,8 @@ public sealed class TransportTests
     public async Task A_client_that_may_not_use_one_broker_asks_another()
     {
         await using var broker = await StartAsync();
-        var (options, forbidden) = (InProcessConnector.OptionsFor(broker.Gateway, new()), new HostAndPort("forbidden", 1));
+        var options = InProcessConnector.OptionsFor(broker.Gateway, new());
+        var forbidden = new HostAndPort("forbidden", 1);
         await using var client = new KafkaClient(options with
         {
             BootstrapServers = [forbidden, InProcessConnector.Address],

@@ -45,7 +45,7 @@ public sealed class QueueRedriveTests : IAsyncLifetime
         Assert.Contains("2 to mails", (await RunAsync("dlq redrive parked --dry-run")).Error, StringComparison.Ordinal);
         Assert.Equal(2u, await _user.Channel.MessageCountAsync("parked"));
 
-        Assert.Contains("2 records of parked were sent back", (await RunAsync("dlq redrive parked")).Error, StringComparison.Ordinal);
+        Assert.Contains("Sent back 2 records from 'parked'", (await RunAsync("dlq redrive parked")).Error, StringComparison.Ordinal);
         Assert.Equal(0u, await _user.Channel.MessageCountAsync("parked"));
         var first = await _user.Channel.BasicGetAsync("mails", autoAck: true);
         Assert.Equal(("amq.direct", "welcome"), (first!.Exchange, first.RoutingKey));
@@ -68,7 +68,7 @@ public sealed class QueueRedriveTests : IAsyncLifetime
         var missing = (await RunAsync("dlq redrive Shop:Error --vhost shop", exit: 1)).Error;
         Assert.Contains("Queue 'Shop:Error' does not exist in virtual host 'shop'", missing, StringComparison.Ordinal);
         var report = (await RunAsync("dlq redrive Shop:Error --to Shop:Shipping")).Error;
-        Assert.Matches(@"1 records of Shop:Error were sent back\s+1 to Shop:Shipping", report);
+        Assert.Matches(@"Sent back 1 record from 'Shop:Error'\s+1 to Shop:Shipping", report);
         Assert.Equal(["a"], await _user.DrainAsync("Shop:Shipping"));
 
         await RunAsync("queues declare Shop:Error --vhost shop");
@@ -91,12 +91,12 @@ public sealed class QueueRedriveTests : IAsyncLifetime
         await _user.PublishAsync("full", "new");
         await _user.Channel.QueueDeleteAsync("deleted");
         var refusal = (await RunAsync("dlq redrive parked --to open", exit: 1)).Error;
-        Assert.Contains("claim to come from kept", refusal, StringComparison.Ordinal);
+        Assert.Contains("claiming to come from 'kept'", refusal, StringComparison.Ordinal);
         Assert.Contains("0 records", (await RunAsync("dlq redrive parked --reason expired")).Error, StringComparison.Ordinal);
 
         var report = (await RunAsync("dlq redrive parked --to open --to full --skip-others")).Error;
         Assert.All(
-            ["1 to open", "came from deleted, which does not exist", "was not accepted by full", "is not a dead letter"],
+            ["1 to open", "came from 'deleted', which does not exist", "was rejected by 'full'", "is not a dead letter"],
             text => Assert.Contains(text, report, StringComparison.Ordinal));
         Assert.False((await _user.Channel.BasicGetAsync("parked", autoAck: true))!.Redelivered);
         Assert.Equal(["deleted", "full", "no letter"], await _user.DrainAsync("parked"));
@@ -109,7 +109,8 @@ public sealed class QueueRedriveTests : IAsyncLifetime
         await RunAsync("topics create events --config cleanup.policy=compact --config compaction.strategy=sequence");
         await _user.DeclareAsync("parked");
         await RunAsync("produce parked --property parse.headers=true", input: "__dlq.errors.topic:events\tforged\n");
-        Assert.Contains("can't be sent back (Topic 'events' is", (await RunAsync("dlq redrive parked")).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "could not be sent back (Topic 'events' is", (await RunAsync("dlq redrive parked")).Error, StringComparison.Ordinal);
         Assert.Equal(["forged"], await _user.DrainAsync("parked"));
     }
 
@@ -120,7 +121,7 @@ public sealed class QueueRedriveTests : IAsyncLifetime
         await _user.DeclareAsync("q", [.. ToParked, ("x-message-ttl", 0)]);
         await _user.PublishAsync("q", Numbers(50));
         await UntilParkedAsync(50);
-        Assert.Contains("50 records of parked were sent back", (await RunAsync("dlq redrive parked")).Error, StringComparison.Ordinal);
+        Assert.Contains("Sent back 50 records from 'parked'", (await RunAsync("dlq redrive parked")).Error, StringComparison.Ordinal);
         await UntilParkedAsync(50);
     }
 

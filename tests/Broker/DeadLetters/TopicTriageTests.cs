@@ -63,12 +63,12 @@ public sealed class TopicTriageTests(RunningBroker broker) : IClassFixture<Runni
     {
         await broker.RunAsync("topics create kept --partitions 1");
         await CreateAsync("dropped", Letter("kept", "a"), Letter("kept", "b"), Letter("kept", "c"));
-        Assert.Equal("Would discard 3 dead letters of 'dropped'.\n", (await broker.RunAsync("dlq discard dropped --all --dry-run")).Out);
+        Assert.Equal("Would discard 3 dead letters from 'dropped'.\n", (await broker.RunAsync("dlq discard dropped --all --dry-run")).Out);
         await broker.RunAsync("dlq discard dropped --offsets 0:1");
         Assert.Equal(["a", "c"], await PendingAsync("dropped"));
         Assert.Single(await JsonAsync("dlq show dropped --offsets 0:1"));
         foreach (var verb in (string[])["discard", "redrive", "show --pending"])
-            Assert.Contains("No matching letter", await broker.FailAsync($"dlq {verb} dropped --offsets 0:1,0:9,7:0"));
+            Assert.Contains("No matching dead letter", await broker.FailAsync($"dlq {verb} dropped --offsets 0:1,0:9,7:0"));
 
         Assert.Equal(2, (await broker.RunAsync("dlq redrive dropped --json")).Json.GetProperty("sent").GetInt32());
         Assert.Equal(["a", "c"], (await broker.RunAsync("consume kept --from-beginning --max-messages 2")).Lines);
@@ -80,7 +80,7 @@ public sealed class TopicTriageTests(RunningBroker broker) : IClassFixture<Runni
     {
         await CreateAsync("shared", Letter("t", "a"), Letter("t", "b"), Letter("t", "c"), Letter("t", "d"));
         await using var client = broker.Connect();
-        var slow = await TopicLetters.OpenAsync(client, "shared", default);
+        var slow = await TopicDeadLetters.OpenAsync(client, "shared", default);
         var planned = await slow.PlanAsync((record, _) => Task.FromResult(record.Offset.Value != 2), default);
 
         await broker.RunAsync("dlq discard shared --offsets 0:0");

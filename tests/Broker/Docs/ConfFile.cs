@@ -13,14 +13,19 @@ internal static partial class ConfFile
     /// <summary>Returns the keys of the file's first object in their order.</summary>
     public static List<Key> Read(string file)
     {
-        var (keys, comment, section, intro) = (new List<Key>(), new List<string>(), "", "");
+        var keys = new List<Key>();
+        var comment = new List<string>();
+        var section = "";
+        var intro = "";
         var isBelowHeading = false;
         var lines = File.ReadLines(Repository.PathOf("hocon", file)).SkipWhile(line => !line.EndsWith('{')).Skip(1);
         foreach (var line in lines.TakeWhile(line => line != "}").Select(line => line.Trim()))
         {
             if (Heading().Match(line) is { Success: true } heading)
             {
-                (section, intro, isBelowHeading) = (heading.Groups["name"].Value, "", line.StartsWith('#'));
+                section = heading.Groups["name"].Value;
+                intro = "";
+                isBelowHeading = line.StartsWith('#');
                 continue;
             }
             if (line.StartsWith('#'))

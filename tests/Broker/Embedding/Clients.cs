@@ -5,7 +5,7 @@ namespace ActorBroker.Tests.Broker.Embedding;
 /// <summary>Confluent's client.</summary>
 internal static class Clients
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
     /// <summary>Produces a record to partition 0.</summary>
     public static async Task<long> ProduceAsync(EmbeddedBroker broker, string topic, string value)
@@ -21,13 +21,13 @@ internal static class Clients
     {
         using var consumer = Consumer(broker);
         consumer.Assign(new TopicPartitionOffset(topic, 0, Offset.Beginning));
-        return consumer.Consume(Patience).Message.Value;
+        return consumer.Consume(MaxWait).Message.Value;
     }
 
     public static int CountPartitions(EmbeddedBroker broker, string topic)
     {
         using var admin = new AdminClientBuilder(new AdminClientConfig { BootstrapServers = broker.BootstrapServers }).Build();
-        return admin.GetMetadata(topic, Patience).Topics.Single().Partitions.Count;
+        return admin.GetMetadata(topic, MaxWait).Topics.Single().Partitions.Count;
     }
 
     public static IConsumer<Ignore, string> Consumer(EmbeddedBroker broker, string group = "g") =>

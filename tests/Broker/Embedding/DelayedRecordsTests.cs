@@ -28,17 +28,17 @@ public sealed class DelayedRecordsTests : IDisposable
         await producer.ProduceAsync(Topic, Message("k", "late", ("ab-deliver-after", "60000"), ("trace", "7")));
         await producer.ProduceAsync(Topic, Message("k", "soon", ("ab-deliver-at", AtMs(30))));
         await producer.ProduceAsync(Topic, Message("k", "now"));
-        Assert.Equal("now", consumer.Consume(Clients.Patience).Message.Value);
+        Assert.Equal("now", consumer.Consume(Clients.MaxWait).Message.Value);
 
         _time.Advance(TimeSpan.FromSeconds(30));
-        Assert.Equal("soon", consumer.Consume(Clients.Patience).Message.Value);
+        Assert.Equal("soon", consumer.Consume(Clients.MaxWait).Message.Value);
 
         _time.Advance(TimeSpan.FromSeconds(29.9));
         await producer.ProduceAsync(Topic, Message("k", "again"));
-        Assert.Equal("again", consumer.Consume(Clients.Patience).Message.Value);
+        Assert.Equal("again", consumer.Consume(Clients.MaxWait).Message.Value);
 
         _time.Advance(TimeSpan.FromSeconds(0.1));
-        var late = consumer.Consume(Clients.Patience).Message;
+        var late = consumer.Consume(Clients.MaxWait).Message;
         Assert.Equal(("k", "late"), (late.Key, late.Value));
         Assert.Equal(["ab-deliver-after", "trace"], late.Headers.Select(header => header.Key));
         Assert.Equal(_time.GetUtcNow().ToUnixTimeMilliseconds(), late.Timestamp.UnixTimestampMs);
@@ -54,7 +54,7 @@ public sealed class DelayedRecordsTests : IDisposable
         using var producer = Producer(broker);
         using var consumer = ConsumerOf(broker);
         await producer.ProduceAsync(Topic, Message("k", "due"));
-        Assert.Equal("due", consumer.Consume(Clients.Patience)?.Message.Value);
+        Assert.Equal("due", consumer.Consume(Clients.MaxWait)?.Message.Value);
     }
 
     [Fact]
@@ -71,8 +71,8 @@ public sealed class DelayedRecordsTests : IDisposable
         _time.Advance(TimeSpan.FromMinutes(29));
         Assert.Equal(0, High(consumer));
         _time.Advance(TimeSpan.FromMinutes(1));
-        Assert.Equal("not paid", consumer.Consume(Clients.Patience).Message.Value);
-        Assert.Equal("new order", consumer.Consume(Clients.Patience).Message.Value);
+        Assert.Equal("not paid", consumer.Consume(Clients.MaxWait).Message.Value);
+        Assert.Equal("new order", consumer.Consume(Clients.MaxWait).Message.Value);
     }
 
     [Fact]
@@ -104,7 +104,7 @@ public sealed class DelayedRecordsTests : IDisposable
         {
             using var consumer = ConsumerOf(broker);
             var seen = new List<Message<string, string>>();
-            while (seen.Count < Count) seen.Add(consumer.Consume(Clients.Patience).Message);
+            while (seen.Count < Count) seen.Add(consumer.Consume(Clients.MaxWait).Message);
             Assert.Equal(Count, seen.Select(message => message.Key).Distinct().Count());
             Assert.Equal(due.Order(), seen.Select(message => int.Parse(message.Value, CultureInfo.InvariantCulture)));
             Assert.Equal(Count, High(consumer));
@@ -123,7 +123,7 @@ public sealed class DelayedRecordsTests : IDisposable
         await UntilAsync(() =>
         {
             _time.Advance(TimeSpan.FromMinutes(1));
-            return consumer.QueryWatermarkOffsets(new TopicPartition(waiting, 0), Clients.Patience).Low > 0;
+            return consumer.QueryWatermarkOffsets(new TopicPartition(waiting, 0), Clients.MaxWait).Low > 0;
         });
     }
 
@@ -152,7 +152,7 @@ public sealed class DelayedRecordsTests : IDisposable
         {
             using var consumer = ConsumerOf(broker);
             var seen = new List<string>();
-            while (seen.LastOrDefault() != sent[^1]) seen.Add(consumer.Consume(Clients.Patience).Message.Value);
+            while (seen.LastOrDefault() != sent[^1]) seen.Add(consumer.Consume(Clients.MaxWait).Message.Value);
             var lost = sent.Length - seen.Count;
             Assert.InRange(lost, 1, maxLost);
             Assert.Equal([.. sent[..Damaged], .. sent[(Damaged + lost)..]], seen);
@@ -212,7 +212,7 @@ public sealed class DelayedRecordsTests : IDisposable
         });
         _time.Advance(TimeSpan.FromMinutes(1));
         using var consumer = ConsumerOf(broker);
-        consumer.Consume(Clients.Patience);
+        consumer.Consume(Clients.MaxWait);
     }
 
     private Task<EmbeddedBroker> StartAsync(params (string Key, string Value)[] configs) => EmbeddedBroker.StartAsync(new()
@@ -247,7 +247,7 @@ public sealed class DelayedRecordsTests : IDisposable
     }
 
     private static long High(IConsumer<string, string> consumer) =>
-        consumer.QueryWatermarkOffsets(new TopicPartition(Topic, 0), Clients.Patience).High;
+        consumer.QueryWatermarkOffsets(new TopicPartition(Topic, 0), Clients.MaxWait).High;
 
     private string AtMs(double seconds) =>
         _time.GetUtcNow().AddSeconds(seconds).ToUnixTimeMilliseconds().ToString(CultureInfo.InvariantCulture);

@@ -150,7 +150,8 @@ public sealed class ExchangeTests : IAsyncLifetime
         await ConfigureAsync("small", "compression.type", compression, AlterConfigOpType.Set);
         await ExchangeAsync("x", "fanout", "small,open");
         var sent = Enumerable.Range(0, 20).Select(i => $"{i}").ToArray();
-        var (large, compressible) = (Convert.ToHexString(RandomNumberGenerator.GetBytes(400)), new string('0', 800));
+        var large = Convert.ToHexString(RandomNumberGenerator.GetBytes(400));
+        var compressible = new string('0', 800);
         await Task.WhenAll(sent.Append(large).Append(compressible).Select(value => producer.ProduceAsync("x", new() { Value = value })));
         Assert.Equal(sent.Append(large).Append(compressible).Order(), Read("open", 22).Order());
         string[] fitting = compression == "uncompressed" ? sent : [.. sent, compressible];
@@ -215,7 +216,7 @@ public sealed class ExchangeTests : IAsyncLifetime
         Assert.Equal(sent, Read("a", sent.Length));
         using var consumer = Clients.Consumer(_broker);
         // The markers of the transactions.
-        Assert.InRange(consumer.QueryWatermarkOffsets(new("a", 0), Clients.Patience).High - sent.Length, 3, 20);
+        Assert.InRange(consumer.QueryWatermarkOffsets(new("a", 0), Clients.MaxWait).High - sent.Length, 3, 20);
     }
 
     /// <summary>Otherwise an exchange could not follow a producer that sends single records.</summary>
@@ -230,7 +231,7 @@ public sealed class ExchangeTests : IAsyncLifetime
         holding.CommitTransaction();
         Assert.Equal(Enumerable.Range(0, Count).Select(i => $"{i}"), Read("a", Count));
         using var consumer = Clients.Consumer(_broker, "g");
-        var transactions = consumer.QueryWatermarkOffsets(new("a", 0), Clients.Patience).High - Count; // The end of each has an offset too.
+        var transactions = consumer.QueryWatermarkOffsets(new("a", 0), Clients.MaxWait).High - Count; // The end of each has an offset too.
         Assert.InRange(transactions, 1, Count / 10);
     }
 
@@ -288,7 +289,7 @@ public sealed class ExchangeTests : IAsyncLifetime
     {
         var producer = new ProducerBuilder<byte[]?, string>(
             new ProducerConfig { BootstrapServers = _broker.BootstrapServers, TransactionalId = "holding" }).Build();
-        producer.InitTransactions(Clients.Patience);
+        producer.InitTransactions(Clients.MaxWait);
         producer.BeginTransaction();
         await producer.ProduceAsync(exchange, new() { Value = "unrouted" });
         return producer;
@@ -322,8 +323,8 @@ public sealed class ExchangeTests : IAsyncLifetime
         }).SetValueDeserializer(new Text()).Build();
         consumer.Assign(new TopicPartitionOffset(topic, 0, Offset.Beginning));
         var records = new List<Message<byte[]?, string>>();
-        using var patience = new CancellationTokenSource(Clients.Patience);
-        while (!patience.IsCancellationRequested)
+        using var timeout = new CancellationTokenSource(Clients.MaxWait);
+        while (!timeout.IsCancellationRequested)
             if (consumer.Consume(TimeSpan.FromSeconds(1)) is not { } result) continue;
             else if (!result.IsPartitionEOF) records.Add(result.Message);
             else if (records.Count >= count) return records;

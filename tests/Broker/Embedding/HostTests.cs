@@ -34,7 +34,7 @@ public sealed class HostTests
         using var host = builder.Build();
         await host.StartAsync();
         await host.Services.GetRequiredService<EmbeddedBroker>().System.Terminate();
-        await host.WaitForShutdownAsync().WaitAsync(Clients.Patience);
+        await host.WaitForShutdownAsync().WaitAsync(Clients.MaxWait);
     }
 
     [Fact]

@@ -31,7 +31,7 @@ public sealed class SharedActorSystemTests : IAsyncLifetime
         }
         Assert.Throws<InvalidOperationException>(() => EmbeddedBroker.Get(_system));
         await using (var second = await StartAsync()) Assert.Equal("hello", Clients.First(second, "t"));
-        Assert.Equal("x", await own.Ask<string>("x", Clients.Patience));
+        Assert.Equal("x", await own.Ask<string>("x", Clients.MaxWait));
     }
 
     [Fact]
@@ -40,7 +40,7 @@ public sealed class SharedActorSystemTests : IAsyncLifetime
         var broker = await StartAsync();
         await Clients.ProduceAsync(broker, "t", "hello");
         await _system.Terminate();
-        await broker.Stopped.WaitAsync(Clients.Patience);
+        await broker.Stopped.WaitAsync(Clients.MaxWait);
         Assert.True(File.Exists(Path.Combine(_folder, ".kafka_cleanshutdown")));
         await broker.DisposeAsync();
     }
@@ -58,7 +58,7 @@ public sealed class SharedActorSystemTests : IAsyncLifetime
     {
         await using var broker = await StartAsync();
         var counter = _system.ActorOf<Counter>();
-        Assert.Equal(1, await counter.Ask<int>("count", Clients.Patience));
+        Assert.Equal(1, await counter.Ask<int>("count", Clients.MaxWait));
         Assert.Equal("akka.persistence.journal.inmem", _system.Settings.Config.GetString("akka.persistence.journal.plugin"));
         // In the program's actor system, messages without a bound serializer are still written as JSON.
         Assert.NotEmpty(_system.Serialization.FindSerializerForType(typeof(Version)).ToBinary(new Version(1, 2)));

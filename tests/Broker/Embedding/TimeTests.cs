@@ -16,7 +16,7 @@ public sealed class TimeTests
         await Clients.ProduceAsync(broker, "t", "old");
         _time.Advance(TimeSpan.FromDays(8));
         using var consumer = Clients.Consumer(broker);
-        await UntilAsync(() => consumer.QueryWatermarkOffsets(new TopicPartition("t", 0), Clients.Patience).Low == 1);
+        await UntilAsync(() => consumer.QueryWatermarkOffsets(new TopicPartition("t", 0), Clients.MaxWait).Low == 1);
         Assert.Equal(1, await Clients.ProduceAsync(broker, "t", "new"));
     }
 
@@ -64,7 +64,7 @@ public sealed class TimeTests
             EnablePartitionEof = true,
         }).Build();
         consumer.Assign(new TopicPartitionOffset("t", 0, 1));
-        Assert.True(consumer.Consume(Clients.Patience / 2)?.IsPartitionEOF);
+        Assert.True(consumer.Consume(Clients.MaxWait / 2)?.IsPartitionEOF);
     }
 
     private Task<EmbeddedBroker> StartAsync() => EmbeddedBroker.StartAsync(new() { Time = _time });

@@ -7,7 +7,7 @@ namespace ActorBroker.Tests.Broker.Groups;
 /// <summary>A simple consumer of a group. As leader it assigns the partitions in turn.</summary>
 internal sealed class GroupMember(BrokerClient client, string group, int partitions) : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(90);
 
     private static readonly byte[] Subscription = [0, 0, 0, 0, 0, 1, 0, 1, (byte)'t', 255, 255, 255, 255];
 
@@ -29,10 +29,10 @@ internal sealed class GroupMember(BrokerClient client, string group, int partiti
     /// <summary>Joins and syncs until the member has an assignment.</summary>
     public async Task JoinAsync()
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(MaxWait);
         while (true)
         {
-            patience.Token.ThrowIfCancellationRequested();
+            timeout.Token.ThrowIfCancellationRequested();
             var joined = await client.AskAsync(new JoinGroupRequest
             {
                 GroupId = group,
@@ -62,10 +62,10 @@ internal sealed class GroupMember(BrokerClient client, string group, int partiti
     /// <summary>Stays a member until <paramref name="enough"/>, and joins each rebalance.</summary>
     public async Task StayAsync(Func<bool> enough)
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(MaxWait);
         while (!enough())
         {
-            await Task.Delay(20, patience.Token);
+            await Task.Delay(20, timeout.Token);
             if (await HeartbeatAsync() is not ErrorCode.None) await JoinAsync();
         }
     }

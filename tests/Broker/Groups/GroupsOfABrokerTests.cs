@@ -126,13 +126,13 @@ public sealed class GroupsOfABrokerTests : IDisposable
     /// <summary>Repeats the request until the coordinator has loaded the group.</summary>
     private static async Task<OffsetFetchResponse.Group> FetchGroupAsync(BrokerClient client)
     {
-        using var patience = new CancellationTokenSource(BrokerCluster.Patience);
+        using var timeout = new CancellationTokenSource(BrokerCluster.MaxWait);
         while (true)
         {
             var group = (await client.AskAsync(new OffsetFetchRequest([new("g", null)]))).Groups[0];
             if (group.ErrorCode is ErrorCode.None) return group;
             Assert.Equal(ErrorCode.CoordinatorLoadInProgress, group.ErrorCode);
-            await Task.Delay(20, patience.Token);
+            await Task.Delay(20, timeout.Token);
         }
     }
 }

@@ -16,13 +16,13 @@ public sealed class BalancingTests
         await using var cluster = new BrokerCluster(
             4, voters: 3, ("auto.replica.rebalance.enable", "true"), ("replica.rebalance.check.interval.ms", "100"),
             ("replica.rebalance.dead.broker.ms", "200"), ("replica.fetch.backoff.ms", "50"));
-        await Task.WhenAll(Enumerable.Range(1, 3).Select(cluster.StartOneAsync)).WaitAsync(BrokerCluster.Patience);
+        await Task.WhenAll(Enumerable.Range(1, 3).Select(cluster.StartOneAsync)).WaitAsync(BrokerCluster.MaxWait);
         await cluster.UntilAsync(image => Placement.UsableBrokers(image) == 3);
         await cluster[1].Host.Controller.AskAsync(
-            new ControllerCommand.CreateTopics([NewTopic.Named("t", new TopicId(77), 6, 2)]), BrokerCluster.Patience);
+            new ControllerCommand.CreateTopics([NewTopic.Named("t", new TopicId(77), 6, 2)]), BrokerCluster.MaxWait);
         using var client = await BrokerClient.ConnectAsync(cluster[1]);
 
-        await cluster.StartOneAsync(4).WaitAsync(BrokerCluster.Patience);
+        await cluster.StartOneAsync(4).WaitAsync(BrokerCluster.MaxWait);
         await cluster.UntilAsync(image => IsSettled(image, onFourth: 3));
         Assert.Equal(ErrorCode.InvalidRequest, (await client.AskAsync(new UnregisterBrokerRequest(Fourth))).ErrorCode);
 

@@ -13,7 +13,7 @@ namespace ActorBroker.Tests.Broker.Hosting;
 /// that restarts finds its data.</summary>
 internal sealed class BrokerCluster : IAsyncDisposable
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+    public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(90);
 
     /// <summary>For tests in which no broker crashes. A busy machine may delay heartbeats, and the cluster must not treat a slow broker as
     /// crashed.</summary>
@@ -34,12 +34,15 @@ internal sealed class BrokerCluster : IAsyncDisposable
     /// <param name="voters">The number of voters. The first start of the cluster needs all of them.</param>
     public BrokerCluster(int count, int voters, params (string Key, string Value)[] configs)
     {
-        (_count, _voters) = (count, voters);
+        _count = count;
+        _voters = voters;
         foreach (var (key, value) in configs) Configs[key] = value;
         for (var id = 1; id <= count; id++)
         {
-            (_ports[id], _disks[id]) = (Ports.Free(), new InMemoryFileSystem(TimeProvider.System));
-            (_logs[id], _times[id]) = (new LogLines(id), new JumpingTime());
+            _ports[id] = Ports.Free();
+            _disks[id] = new InMemoryFileSystem(TimeProvider.System);
+            _logs[id] = new LogLines(id);
+            _times[id] = new JumpingTime();
         }
     }
 
@@ -81,7 +84,7 @@ internal sealed class BrokerCluster : IAsyncDisposable
     public static async Task<BrokerCluster> StartAsync(int count, int voters, params (string Key, string Value)[] configs)
     {
         var cluster = new BrokerCluster(count, voters, configs);
-        await Task.WhenAll(Enumerable.Range(1, count).Select(id => cluster.StartOneAsync(id))).WaitAsync(Patience);
+        await Task.WhenAll(Enumerable.Range(1, count).Select(id => cluster.StartOneAsync(id))).WaitAsync(MaxWait);
         return cluster;
     }
 
@@ -107,14 +110,14 @@ internal sealed class BrokerCluster : IAsyncDisposable
         var broker = _running[id];
         _running.Remove(id);
         ((ExtendedActorSystem)broker.System).Abort();
-        await broker.Stopped.WaitAsync(Patience);
+        await broker.Stopped.WaitAsync(MaxWait);
     }
 
     public async Task StopAsync(int id)
     {
         var broker = _running[id];
         _running.Remove(id);
-        await broker.DisposeAsync().AsTask().WaitAsync(Patience);
+        await broker.DisposeAsync().AsTask().WaitAsync(MaxWait);
     }
 
     /// <summary>Removes a broker that has stopped by itself.</summary>
@@ -125,7 +128,7 @@ internal sealed class BrokerCluster : IAsyncDisposable
     {
         foreach (var broker in ids.Length == 0 ? [.. _running.Values] : ids.Select(id => _running[id]))
         {
-            using var timeout = new CancellationTokenSource(Patience);
+            using var timeout = new CancellationTokenSource(MaxWait);
             while (broker.Host.Metadata.Current is var image && !condition(image))
                 await broker.Host.Metadata.WhenAtLeastAsync(image.Version + 1).WaitAsync(timeout.Token);
         }
@@ -138,7 +141,7 @@ internal sealed class BrokerCluster : IAsyncDisposable
     {
         // All brokers stop at the same time.
         foreach (var broker in _running.Values) ((ExtendedActorSystem)broker.System).Abort();
-        await Task.WhenAll(_running.Values.Select(b => b.Stopped)).WaitAsync(Patience);
+        await Task.WhenAll(_running.Values.Select(b => b.Stopped)).WaitAsync(MaxWait);
     }
 
     private bool BlocksFetch(int follower, int port)

@@ -28,7 +28,7 @@ public sealed class BrokerClusterTests
         Assert.All(cluster.Running, broker => Assert.NotNull(broker.Host.Metadata.Current.Topic("first")));
 
         // The restarted broker gets the missing entries of the journal, and the controller unfences it.
-        await cluster.StartOneAsync(controller).WaitAsync(BrokerCluster.Patience);
+        await cluster.StartOneAsync(controller).WaitAsync(BrokerCluster.MaxWait);
         await cluster.UntilAsync(image => image.Brokers.Values.All(b => b.IsActive) && image.Topic("second") is not null);
         await CreateAsync(cluster, cluster[controller], "third");
     }
@@ -49,7 +49,7 @@ public sealed class BrokerClusterTests
             Assert.Equal(3, Akka.Cluster.Cluster.Get(cluster.Running.First().System).State.Members.Count);
             Assert.Single(cluster.Running.First().Host.Metadata.Current.Brokers.Values, broker => broker.IsFenced);
             // The cluster removes the old process when the new one joins.
-            await cluster.StartOneAsync(controller).WaitAsync(BrokerCluster.Patience);
+            await cluster.StartOneAsync(controller).WaitAsync(BrokerCluster.MaxWait);
             await cluster.UntilAsync(image => image.Brokers.Values.All(broker => broker.IsActive));
         }
     }
@@ -61,7 +61,7 @@ public sealed class BrokerClusterTests
         await CreateAsync(cluster, cluster[1], "t", replicas: 3);
         await cluster.StopAsync(2);
         await cluster.UntilAsync(image => image.Topic("t")!.Partitions.All(p => p.Leader != new BrokerId(2) && !p.Leader.IsNone));
-        await cluster.StartOneAsync(2).WaitAsync(BrokerCluster.Patience);
+        await cluster.StartOneAsync(2).WaitAsync(BrokerCluster.MaxWait);
         await cluster.UntilAsync(image => image.Brokers[new BrokerId(2)] is { IsActive: true, Epoch: 2 });
     }
 
@@ -85,10 +85,10 @@ public sealed class BrokerClusterTests
         await ProduceAsync(cluster, "before");
         for (var id = 1; id <= 3; id++) await cluster.StopAsync(id);
 
-        await Task.WhenAll(cluster.StartOneAsync(2), cluster.StartOneAsync(3)).WaitAsync(BrokerCluster.Patience);
+        await Task.WhenAll(cluster.StartOneAsync(2), cluster.StartOneAsync(3)).WaitAsync(BrokerCluster.MaxWait);
         await cluster.UntilAsync(image => image.Topic("t")!.Partitions[0].Leader is { Value: 2 or 3 });
         await ProduceAsync(cluster, "after");
-        await cluster.StartOneAsync(1).WaitAsync(BrokerCluster.Patience);
+        await cluster.StartOneAsync(1).WaitAsync(BrokerCluster.MaxWait);
         await cluster.UntilAsync(image => image.Brokers.Values.All(b => b.IsActive));
         using var client = await LeaderAsync(cluster);
         Assert.Equal(["before", "after"], await client.ReadValuesAsync("t", 0));
@@ -102,7 +102,7 @@ public sealed class BrokerClusterTests
         await CreateAsync(cluster, cluster[1], "t", replicas: 3);
         await cluster.StopAsync(2);
         await cluster.UntilAsync(image => image.Topic("t")!.Partitions.All(p => p.Leader != new BrokerId(2)));
-        await cluster.StartOneAsync(2).WaitAsync(BrokerCluster.Patience);
+        await cluster.StartOneAsync(2).WaitAsync(BrokerCluster.MaxWait);
         await cluster.UntilAsync(image => image.Topic("t")!.Partitions.All(p => p.Leader == p.Replicas[0] && p.Isr.Length == 3));
     }
 
@@ -114,7 +114,7 @@ public sealed class BrokerClusterTests
             ("leader.imbalance.check.interval.seconds", "1"));
         await CreateAsync(cluster, cluster[1], "t", replicas: 3);
         await cluster.StopAsync(2);
-        await cluster.StartOneAsync(2).WaitAsync(BrokerCluster.Patience);
+        await cluster.StartOneAsync(2).WaitAsync(BrokerCluster.MaxWait);
         await cluster.UntilAsync(image => image.Topic("t")!.Partitions.All(p => p.Isr.Length == 3));
         var before = cluster[2].Host.Metadata.Current.Topic("t")!.Partitions;
         Assert.DoesNotContain(before, p => p.Leader == new BrokerId(2));
@@ -139,7 +139,7 @@ public sealed class BrokerClusterTests
             await cluster.UntilAsync(
                 image => image.Brokers[new BrokerId(victim)].IsFenced && !image.Partition(partition)!.Leader.IsNone);
             await WriteAsync($"without {victim}");
-            await cluster.StartOneAsync(victim).WaitAsync(BrokerCluster.Patience);
+            await cluster.StartOneAsync(victim).WaitAsync(BrokerCluster.MaxWait);
             await cluster.UntilAsync(image => image.Partition(partition)!.Isr.Length == 3);
         }
 
@@ -165,7 +165,7 @@ public sealed class BrokerClusterTests
             await cluster.UntilAsync(image => image.Brokers.Values.Count(b => b.IsActive) == 3);
             var before = cluster[victim.Value].Host.Metadata.Current.Brokers[victim].Epoch;
             await cluster.CrashAsync(victim.Value);
-            await cluster.StartOneAsync(victim.Value).WaitAsync(BrokerCluster.Patience);
+            await cluster.StartOneAsync(victim.Value).WaitAsync(BrokerCluster.MaxWait);
             await cluster.UntilAsync(image => image.Brokers[victim] is { IsActive: true } b && b.Epoch > before);
             await UntilAsync(() => cluster.Running.All(
                 b => Akka.Cluster.Cluster.Get(b.System).State is { Members.Count: 3, Unreachable.Count: 0 }));
@@ -189,7 +189,7 @@ public sealed class BrokerClusterTests
         var id = new TopicId(UInt128.Parse(string.Concat(topic.Select(c => (int)c)), CultureInfo.InvariantCulture));
         var made = await broker.Host.Controller.AskAsync<ControllerCommand.CreateTopics.Answer>(
             new ControllerCommand.CreateTopics([NewTopic.Named(topic, id, 3, replicas, configs)]), Timeout);
-        Assert.Equal(ErrorCode.None, made.Topics[0].Verdict.Error);
+        Assert.Equal(ErrorCode.None, made.Topics[0].Result.Error);
         await cluster.UntilAsync(image => image.Topic(topic) is not null);
     }
 }

@@ -22,7 +22,7 @@ public sealed class BrokerLeaseTests
         // The response to a heartbeat would renew the lease, so the broker sends none before the requests.
         await cluster.TimeOf(leader).HoldTimersAsync();
         // The actor that sends them answers when it has handled the timers that have fired already.
-        await cluster[leader].System.ActorSelection("/user/broker/follower").ResolveOne(BrokerCluster.Patience);
+        await cluster[leader].System.ActorSelection("/user/broker/follower").ResolveOne(BrokerCluster.MaxWait);
         cluster.TimeOf(leader).Pause(TimeSpan.FromMinutes(1));
         Assert.Equal(ErrorCode.NotLeaderOrFollower, await client.ErrorOfProduceAsync("t", 0, TestBatch.Of("refused")));
         Assert.Equal(ErrorCode.NotLeaderOrFollower, (await client.FetchAsync("t", 0, 0)).Head.ErrorCode);
@@ -30,8 +30,8 @@ public sealed class BrokerLeaseTests
         Assert.Equal(ErrorCode.NotLeaderOrFollower, (await client.TryOffsetAsync("t", 0, -1)).ErrorCode);
         cluster.TimeOf(leader).ReleaseTimers();
 
-        using var patience = new CancellationTokenSource(BrokerCluster.Patience);
-        while (await client.ErrorOfProduceAsync("t", 0, TestBatch.Of("after")) != ErrorCode.None) await Task.Delay(20, patience.Token);
+        using var timeout = new CancellationTokenSource(BrokerCluster.MaxWait);
+        while (await client.ErrorOfProduceAsync("t", 0, TestBatch.Of("after")) != ErrorCode.None) await Task.Delay(20, timeout.Token);
         Assert.Equal("after", (await client.ReadValuesAsync("t", 0))[^1]);
     }
 

@@ -29,7 +29,7 @@ public sealed class ClusterConfTests : IAsyncLifetime
             ["akka.remote.dot-netty.tcp.port"] = node.Split(':')[1],
         });
         var environment = BrokerEnvironment.Real(new InMemoryFileSystem(TimeProvider.System));
-        _broker = await EmbeddedBroker.StartAsync(_options, environment).WaitAsync(BrokerCluster.Patience);
+        _broker = await EmbeddedBroker.StartAsync(_options, environment).WaitAsync(BrokerCluster.MaxWait);
     }
 
     public async Task DisposeAsync() => await _broker.DisposeAsync();

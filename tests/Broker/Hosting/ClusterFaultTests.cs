@@ -21,7 +21,7 @@ public sealed class ClusterFaultTests
     {
         await using var cluster = await BrokerCluster.StartAsync(1, ("broker.session.timeout.ms", "2000"));
         var refused = await Assert.ThrowsAsync<BrokerConfigException>(() => cluster.StartRivalAsync(1))
-            .WaitAsync(BrokerCluster.Patience);
+            .WaitAsync(BrokerCluster.MaxWait);
         Assert.Contains("broker.id = 1", refused.Message, StringComparison.Ordinal);
         Assert.Contains("Another process is already registered as broker 1", refused.Message, StringComparison.Ordinal);
         await cluster.LogOf(1).UntilAsync("the registration: DuplicateBrokerRegistration");
@@ -40,12 +40,13 @@ public sealed class ClusterFaultTests
         await foreign.StopAsync(3);
         var before = FilesIn(foreign.DiskOf(3), "data").ToList();
         await using var cluster = await BrokerCluster.StartAsync(3);
-        var (own, other) = (cluster[1].Host.Metadata.Current.ClusterId, foreign[1].Host.Metadata.Current.ClusterId);
+        var own = cluster[1].Host.Metadata.Current.ClusterId;
+        var other = foreign[1].Host.Metadata.Current.ClusterId;
         await cluster.CrashAsync(3);
         var disk = cluster.DiskOf(3);
         cluster.ReplaceDisk(3, foreign.DiskOf(3));
         var refused = await Assert.ThrowsAsync<LogStorageException>(() => cluster.StartOneAsync(3))
-            .WaitAsync(BrokerCluster.Patience);
+            .WaitAsync(BrokerCluster.MaxWait);
         Assert.Contains(own, refused.Message, StringComparison.Ordinal);
         Assert.Contains(other, refused.Message, StringComparison.Ordinal);
         Assert.Equal(before, FilesIn(foreign.DiskOf(3), "data"));
@@ -53,7 +54,7 @@ public sealed class ClusterFaultTests
         await client.CreateAsync("t", 1);
 
         cluster.ReplaceDisk(3, disk);
-        await cluster.StartOneAsync(3).WaitAsync(BrokerCluster.Patience);
+        await cluster.StartOneAsync(3).WaitAsync(BrokerCluster.MaxWait);
         await cluster.UntilAsync(image => image.Brokers.Values.All(b => b.IsActive) && image.Topic("t") is not null);
     }
 
@@ -64,7 +65,7 @@ public sealed class ClusterFaultTests
         await CreateAsync(cluster, "t", 1);
         await cluster.StopAsync(1);
         cluster.DiskOf(1).DeleteDirectory("data/__cluster_metadata");
-        var refused = await Assert.ThrowsAsync<LogStorageException>(() => cluster.StartOneAsync(1)).WaitAsync(BrokerCluster.Patience);
+        var refused = await Assert.ThrowsAsync<LogStorageException>(() => cluster.StartOneAsync(1)).WaitAsync(BrokerCluster.MaxWait);
         Assert.Contains("contains a partition", refused.Message, StringComparison.Ordinal);
         Assert.True(cluster.DiskOf(1).DirectoryExists("data/t-0"));
     }
@@ -78,7 +79,7 @@ public sealed class ClusterFaultTests
         await cluster.CrashAsync(3);
         cluster.ReplaceDisk(3, new InMemoryFileSystem(TimeProvider.System));
         cluster.LogOf(3).Clear(); // The first process began with an empty disk too.
-        await cluster.StartOneAsync(3).WaitAsync(BrokerCluster.Patience);
+        await cluster.StartOneAsync(3).WaitAsync(BrokerCluster.MaxWait);
         await cluster.LogOf(3).UntilAsync("Voter starting with an empty controller journal");
         // The broker serves without its vote. If another voter crashed before the new disk counts, no majority would be left.
         await cluster.LogOf(3).UntilAsync("is now eligible to vote");
@@ -152,7 +153,7 @@ public sealed class ClusterFaultTests
         Assert.Contains("Broker 9", moved.ErrorMessage, StringComparison.Ordinal);
         var stale = await AskAsync<ControllerCommand.ChangeBroker.Answer>(
             cluster, new ControllerCommand.ChangeBroker(dead.Id, dead.Epoch - 1, BrokerChange.Unfence));
-        Assert.Equal(ErrorCode.StaleBrokerEpoch, stale.Verdict.Error); // 77
+        Assert.Equal(ErrorCode.StaleBrokerEpoch, stale.Result.Error); // 77
         // A late request of the dead broker has an outdated broker epoch.
         var id = cluster[home.Leader.Value].Host.Metadata.Current.Topic("t")!.Id;
         var fromDead = await AskAsync<ControllerCommand.AlterPartition.Answer>(cluster, new ControllerCommand.AlterPartition(
@@ -160,7 +161,7 @@ public sealed class ClusterFaultTests
         Assert.Equal(ErrorCode.StaleBrokerEpoch, fromDead.Error);
         var unknown = await AskAsync<ControllerCommand.UnregisterBroker.Answer>(
             cluster, new ControllerCommand.UnregisterBroker(new(9)));
-        Assert.Equal(ErrorCode.BrokerIdNotRegistered, unknown.Verdict.Error);
+        Assert.Equal(ErrorCode.BrokerIdNotRegistered, unknown.Result.Error);
         var metadata = await client.AskAsync(new MetadataRequest());
         Assert.DoesNotContain(metadata.Brokers, b => b.NodeId.Value == spare);
         foreach (var line in new[]
@@ -172,7 +173,7 @@ public sealed class ClusterFaultTests
             "(removal of a broker): BrokerIdNotRegistered. Broker 9 does not exist",
         }) await LogLines.UntilAnyAsync(Enumerable.Range(1, 3).Select(cluster.LogOf), line);
 
-        await cluster.StartOneAsync(spare).WaitAsync(BrokerCluster.Patience);
+        await cluster.StartOneAsync(spare).WaitAsync(BrokerCluster.MaxWait);
         await cluster.UntilAsync(image => image.Brokers.Values.All(b => b.IsActive));
         Assert.Equal(ErrorCode.None, (await MoveAsync(client, "t", home.Leader, new(spare))).ErrorCode);
         await cluster.UntilAsync(image => image.Topic("t")!.Partitions[0] is { IsMoving: false, Isr.Length: 2 } p
@@ -214,7 +215,7 @@ public sealed class ClusterFaultTests
         await cluster.LogOf(1).UntilAsync("No controller was elected");
         await cluster.LogOf(1).UntilAsync("1 has an empty disk; 2 has an empty disk; 3 does not answer");
         Assert.False(one.IsCompleted || two.IsCompleted);
-        await Task.WhenAll(cluster.StartOneAsync(3), one, two).WaitAsync(BrokerCluster.Patience);
+        await Task.WhenAll(cluster.StartOneAsync(3), one, two).WaitAsync(BrokerCluster.MaxWait);
         await cluster.UntilAsync(image => image.Brokers.Values.Count(b => b.IsActive) == 3);
     }
 
@@ -223,7 +224,7 @@ public sealed class ClusterFaultTests
     public async Task Brokers_in_two_Akka_clusters_are_one_cluster_of_brokers()
     {
         await using var cluster = new BrokerCluster(3, voters: 3, ("akka.extensions", $"[\"{typeof(OwnCluster).AssemblyQualifiedName}\"]"));
-        await Task.WhenAll(ThreeBrokers.Ids.Select(cluster.StartOneAsync)).WaitAsync(BrokerCluster.Patience);
+        await Task.WhenAll(ThreeBrokers.Ids.Select(cluster.StartOneAsync)).WaitAsync(BrokerCluster.MaxWait);
         await cluster.UntilAsync(image => image.Brokers.Values.Count(b => b.IsActive) == 3);
         await CreateAsync(cluster, "t", 3);
         await ProduceAsync(cluster, "t", "one");
@@ -280,8 +281,8 @@ public sealed class ClusterFaultTests
         TestKafkaClient client, string topic, params BrokerId[] replicas) => (await client.AskAsync(
             new AlterPartitionReassignmentsRequest([new(topic, [new(0, replicas)])], TimeoutMs: 30_000))).Topics[0].Partitions[0];
 
-    private static Task<TAnswer> AskAsync<TAnswer>(BrokerCluster cluster, ControllerCommand command)
-        where TAnswer : ControllerAnswer => cluster.Running.First().Host.Controller.AskAsync<TAnswer>(command, Timeout);
+    private static Task<TResponse> AskAsync<TResponse>(BrokerCluster cluster, ControllerCommand command)
+        where TResponse : ControllerResponse => cluster.Running.First().Host.Controller.AskAsync<TResponse>(command, Timeout);
 
     private static IEnumerable<string> FilesIn(InMemoryFileSystem disk, string folder) =>
         disk.List(folder).OrderBy(entry => entry.Name, StringComparer.Ordinal).SelectMany(entry =>

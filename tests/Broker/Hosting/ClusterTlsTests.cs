@@ -28,7 +28,8 @@ public sealed class ClusterTlsTests : IDisposable
     [Fact]
     public async Task Brokers_connect_with_certificates_of_an_intermediate_issuer()
     {
-        var (one, two) = (Start("one.pem"), Start("two.pem"));
+        var one = Start("one.pem");
+        var two = Start("two.pem");
         var actor = two.ActorOf(Props.Empty, "actor");
         var address = ((ExtendedActorSystem)two).Provider.DefaultAddress;
         var found = await one.ActorSelection($"{address}/user/actor").ResolveOne(TimeSpan.FromSeconds(60));

@@ -9,7 +9,7 @@ namespace ActorBroker.Tests.Broker.Hosting;
 
 public sealed class EmbeddedBrokerTests : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(90);
     private readonly TempFolder _folder = new();
 
     public void Dispose() => _folder.Dispose();
@@ -55,7 +55,8 @@ public sealed class EmbeddedBrokerTests : IDisposable
     [Fact]
     public async Task New_partitions_are_created_in_the_directory_with_the_fewest()
     {
-        var (a, b) = (Path.Combine(_folder.Path, "a"), Path.Combine(_folder.Path, "b"));
+        var a = Path.Combine(_folder.Path, "a");
+        var b = Path.Combine(_folder.Path, "b");
         await using var broker = await EmbeddedBroker.StartAsync(new()
         {
             DataDirectory = _folder.Path,
@@ -107,7 +108,8 @@ public sealed class EmbeddedBrokerTests : IDisposable
     [Fact]
     public async Task The_metadata_can_be_in_any_directory()
     {
-        var (a, b) = (Path.Combine(_folder.Path, "a"), Path.Combine(_folder.Path, "b"));
+        var a = Path.Combine(_folder.Path, "a");
+        var b = Path.Combine(_folder.Path, "b");
         await using (var broker = await StartAsync(("log.dirs", a)))
         {
             using var client = await BrokerClient.ConnectAsync(broker);
@@ -168,7 +170,8 @@ public sealed class EmbeddedBrokerTests : IDisposable
     [Fact]
     public async Task Metadata_has_the_advertised_address_of_the_clients_listener()
     {
-        var (inner, outer) = (Ports.Free(), Ports.Free());
+        var inner = Ports.Free();
+        var outer = Ports.Free();
         await using var broker = await StartAsync(
             ("listeners", $"INNER://127.0.0.1:{inner},OUTER://127.0.0.1:{outer}"),
             ("advertised.listeners", "INNER://inner.example:1234,OUTER://outer.example:9"),
@@ -204,7 +207,7 @@ public sealed class EmbeddedBrokerTests : IDisposable
     {
         var broker = await StartAsync();
         broker.System.ActorSelection($"/user/broker/{part}").Tell(PoisonPill.Instance);
-        await broker.Stopped.WaitAsync(Patience);
+        await broker.Stopped.WaitAsync(MaxWait);
         await (await StartAsync()).DisposeAsync();
     }
 
@@ -215,7 +218,7 @@ public sealed class EmbeddedBrokerTests : IDisposable
         await Assert.ThrowsAsync<OperationCanceledException>(() => StartAsync(
             ("akka.actor.provider", "cluster"), ("akka.cluster.sharding.state-store-mode", "nonsense"),
             ("akka.remote.dot-netty.tcp.hostname", "\"127.0.0.1\""), ("akka.remote.dot-netty.tcp.port", port),
-            ("controller.quorum.voters", $"0@127.0.0.1:{port}")).WaitAsync(Patience));
+            ("controller.quorum.voters", $"0@127.0.0.1:{port}")).WaitAsync(MaxWait));
     }
 
     private Task<EmbeddedBroker> StartAsync(params (string Key, string Value)[] configs) => EmbeddedBroker.StartAsync(new()

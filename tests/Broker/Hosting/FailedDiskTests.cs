@@ -52,12 +52,12 @@ public sealed class FailedDiskTests
 
         // One restart with the failed directory, and one with the repaired directory.
         await cluster.StopAsync(victim);
-        await cluster.StartOneAsync(victim).WaitAsync(BrokerCluster.Patience);
+        await cluster.StartOneAsync(victim).WaitAsync(BrokerCluster.MaxWait);
         await cluster.UntilAsync(image => image.Topic(Topic)!.Partitions.All(p =>
             inIt.Contains(p.Index) ? p.Offline.SequenceEqual([self]) && p.Leader != self : p.Isr.Length == 3));
         await cluster.StopAsync(victim);
         cluster.RepairFolder(victim);
-        await cluster.StartOneAsync(victim).WaitAsync(BrokerCluster.Patience);
+        await cluster.StartOneAsync(victim).WaitAsync(BrokerCluster.MaxWait);
         await cluster.UntilAsync(image => image.Topic(Topic)!.Partitions.All(p => p.Isr.Length == 3 && p.Offline.IsEmpty));
         for (var i = 0; i < Partitions; i++)
         {
@@ -99,7 +99,7 @@ public sealed class FailedDiskTests
         await cluster.UntilAsync(image => image.Topic(Topic)!.Partitions.Any(p => p.Offline.Contains(victim)));
         Assert.False(broker.Stopped.IsCompleted);
         cluster.FailFolder(2, ""); // All directories.
-        await broker.Stopped.WaitAsync(BrokerCluster.Patience);
+        await broker.Stopped.WaitAsync(BrokerCluster.MaxWait);
         cluster.Forget(2);
         await cluster.UntilAsync(image => image.Topic(Topic)!.Partitions.All(p => p.Leader != victim && !p.Leader.IsNone));
     }
@@ -126,7 +126,7 @@ public sealed class FailedDiskTests
                 },
             ]),
             Timeout);
-        Assert.Equal(ErrorCode.None, made.Topics[0].Verdict.Error);
+        Assert.Equal(ErrorCode.None, made.Topics[0].Result.Error);
         await cluster.UntilAsync(image => image.Topic(topic) is not null);
     }
 

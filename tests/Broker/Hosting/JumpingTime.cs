@@ -35,7 +35,12 @@ internal sealed class JumpingTime : TimeProvider
     public void ReleaseTimers()
     {
         List<Action>? held;
-        lock (_gate) (held, _held) = (_held, null);
+        lock (_gate)
+        {
+            held = _held;
+            _held = null;
+        }
+
         foreach (var callback in held ?? []) callback();
     }
 

@@ -33,7 +33,7 @@ public sealed class LeaderProgressTests
             Assert.Contains(
                 Measured.Of(cluster[cluster.ControllerId()]).Where(each => each is { Name: "actorbroker_faulty_replicas", Value: 1 }),
                 each => each.Tags["broker_id"] is "3" && each.Tags["fault"] is "stalled");
-            await AssertStatusAsync(cluster, "The disk of broker 3 has stalled (");
+            await AssertStatusAsync(cluster, "The disk on broker 3 has stalled (");
             if (call == "Flush") Assert.Equal(ErrorCode.NotLeaderOrFollower, await waiting);
         }
         finally

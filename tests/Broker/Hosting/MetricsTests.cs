@@ -26,7 +26,7 @@ public sealed class MetricsTests
         var broker = await EmbeddedBroker.StartAsync();
         Assert.NotEmpty(Measured.Of(broker));
         ((ExtendedActorSystem)broker.System).Abort();
-        await broker.Stopped.WaitAsync(BrokerCluster.Patience);
+        await broker.Stopped.WaitAsync(BrokerCluster.MaxWait);
         Assert.Empty(Measured.Of(broker));
     }
 

@@ -266,7 +266,8 @@ public sealed class OptionsTests : IDisposable
             new("listener.name.inner.plain.sasl.jaas.config", "PlainLoginModule required user_x=y;"),
             new("listener.name.outer.ssl.keystore.location", "k"),
         ]);
-        var (inner, outer) = (options.Listeners[0], options.Listeners[1]);
+        var inner = options.Listeners[0];
+        var outer = options.Listeners[1];
         Assert.Null(inner.Tls);
         Assert.Equal(["PLAIN"], inner.Sasl!.Mechanisms.AsEnumerable());
         Assert.Equal([new("a.b", "c"), new("x", "y")], inner.Sasl.Passwords.OrderBy(user => user.Key));

@@ -19,7 +19,7 @@ public sealed class OwnAddressTests
         await cluster.LogOf(1).UntilAsync("Host name 'localhost' does not resolve");
         Assert.False(start.IsCompleted);
         _addresses = [IPAddress.Loopback];
-        await start.WaitAsync(BrokerCluster.Patience);
+        await start.WaitAsync(BrokerCluster.MaxWait);
     }
 
     [Fact]
@@ -32,7 +32,7 @@ public sealed class OwnAddressTests
         };
         var start = cluster.StartOneAsync(1);
         await cluster.LogOf(1).UntilAsync("its host name 'localhost' now resolves to 127.0.0.1");
-        await Task.WhenAll(start, cluster.StartOneAsync(2)).WaitAsync(BrokerCluster.Patience);
+        await Task.WhenAll(start, cluster.StartOneAsync(2)).WaitAsync(BrokerCluster.MaxWait);
     }
 
     [Fact]

@@ -39,7 +39,7 @@ public sealed class ReplicatedCompactionTests
             await MoveAsync(1, 2, 3);
         }
 
-        await cluster.StartOneAsync(3).WaitAsync(BrokerCluster.Patience);
+        await cluster.StartOneAsync(3).WaitAsync(BrokerCluster.MaxWait);
         await cluster.UntilAsync(image => image.Topic("t")?.Partitions[0].Isr.Length == 3);
         await UntilAsync(async () => await client.ReadValuesAsync("t", 0) is ["2"]);
         await MoveAsync(3);

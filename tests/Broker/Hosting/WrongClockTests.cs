@@ -25,7 +25,7 @@ public sealed class WrongClockTests
         await MaintenanceAsync(client);
         Assert.Equal(["kept"], await client.ReadValuesAsync("t", 0));
         var (exit, io) = await TestIo.RunAsync("", "cluster", "status", "-b", cluster[2].BootstrapServers);
-        Assert.Contains("Clock skew: the clock of broker 1 is", io.Out, StringComparison.Ordinal);
+        Assert.Contains("Clock skew: the clock on broker 1 is", io.Out, StringComparison.Ordinal);
         Assert.Equal(1, exit);
 
         await cluster.StopAsync(3);

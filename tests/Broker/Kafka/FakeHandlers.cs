@@ -26,7 +26,7 @@ internal sealed class FakeProduceHandler : IProduceHandler
 
     public ImmutableArray<Need> Needs => [];
 
-    public void Start(PendingProduce request, WireReader body, ClientRights? rights)
+    public void Start(PendingProduce request, WireReader body, ClientPermissions? rights)
     {
         if (Fails) throw new InvalidOperationException("The test lets the request fail.");
         var produce = new ProduceRequestReader(body, request.Version);

@@ -20,7 +20,8 @@ public sealed class FetchCostTests : IAsyncLifetime
     public async Task InitializeAsync()
     {
         await _broker.CreateAsync(Topic, new(42), Partitions, LogConfig.Default with { RetentionMs = -1 });
-        (_consumer, _producer) = (await ConnectAsync(), await ConnectAsync());
+        _consumer = await ConnectAsync();
+        _producer = await ConnectAsync();
     }
 
     public async Task DisposeAsync()

@@ -19,7 +19,7 @@ namespace ActorBroker.Tests.Broker.Kafka;
 
 public sealed class KafkaListenerTests : IAsyncLifetime
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
     private readonly FakeProduceHandler _produce = new();
     private readonly FakeHandler _other = new();
@@ -195,10 +195,12 @@ public sealed class KafkaListenerTests : IAsyncLifetime
     public async Task A_connection_is_not_idle_while_the_client_waits_for_a_response()
     {
         var answer = new TaskCompletionSource();
-        (_other.Until, _produce.Park) = (answer.Task, true);
+        _other.Until = answer.Task;
+        _produce.Park = true;
         var time = new FakeTimeProvider();
         Listen(o => o with { MaxIdle = TimeSpan.FromSeconds(3) }, time: time);
-        var (poller, producer) = (await ConnectAsync(), await ConnectAsync());
+        var poller = await ConnectAsync();
+        var producer = await ConnectAsync();
         await poller.SendAsync(RawClient.ApiVersions(1));
         await producer.SendAsync(RawClient.Produce(2));
         await UntilAsync(() => _other.Handled == 1 && _produce.Parked.Count == 1);

@@ -188,7 +188,8 @@ public sealed class ProduceAndFetchTests : IAsyncLifetime
     [Fact]
     public async Task A_fetch_waits_for_the_next_record()
     {
-        var (consumer, producer) = (await ConnectAsync(), await ConnectAsync());
+        var consumer = await ConnectAsync();
+        var producer = await ConnectAsync();
         await consumer.SendAsync(
             RawClient.Request(ApiKey.Fetch, 12, 1, ToFetch(12, TenMinutesMs, 1, int.MaxValue, (0, 0, 1 << 20), (1, 0, 1 << 20))));
         await ProduceAsync(producer, Batch("late"), partition: 1);
@@ -200,7 +201,8 @@ public sealed class ProduceAndFetchTests : IAsyncLifetime
     [Fact]
     public async Task A_fetch_waits_until_its_partitions_have_enough_bytes_in_total()
     {
-        var (consumer, producer) = (await ConnectAsync(), await ConnectAsync());
+        var consumer = await ConnectAsync();
+        var producer = await ConnectAsync();
         var batch = Batch("some");
         await consumer.SendAsync(RawClient.Request(
             ApiKey.Fetch, 12, 1, ToFetch(12, TenMinutesMs, 3 * batch.Length, int.MaxValue, (0, 0, 1 << 20), (1, 0, 1 << 20))));

@@ -9,7 +9,7 @@ namespace ActorBroker.Tests.Broker.Kafka;
 /// <summary>A Kafka client that can send anything.</summary>
 internal sealed class RawClient : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(90);
 
     public Socket Socket { get; } = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
 
@@ -48,11 +48,11 @@ internal sealed class RawClient : IDisposable
     /// <summary>The next response without its size; empty if the broker has closed the connection.</summary>
     public async Task<byte[]> ReceiveAsync()
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(MaxWait);
         var size = new byte[4];
-        if (!await FillAsync(size, patience.Token)) return [];
+        if (!await FillAsync(size, timeout.Token)) return [];
         var response = new byte[BinaryPrimitives.ReadInt32BigEndian(size)];
-        return await FillAsync(response, patience.Token) ? response : [];
+        return await FillAsync(response, timeout.Token) ? response : [];
     }
 
     public async Task<int> ReceiveCorrelationIdAsync() => BinaryPrimitives.ReadInt32BigEndian(await ReceiveAsync());
@@ -68,14 +68,14 @@ internal sealed class RawClient : IDisposable
 
     public void Dispose() => Socket.Dispose();
 
-    private async Task<bool> FillAsync(byte[] buffer, CancellationToken patience)
+    private async Task<bool> FillAsync(byte[] buffer, CancellationToken timeout)
     {
         for (var filled = 0; filled < buffer.Length;)
         {
             int received;
             try
             {
-                received = await Socket.ReceiveAsync(buffer.AsMemory(filled), patience);
+                received = await Socket.ReceiveAsync(buffer.AsMemory(filled), timeout);
             }
             catch (SocketException)
             {

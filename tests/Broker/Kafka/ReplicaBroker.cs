@@ -33,7 +33,8 @@ internal sealed class ReplicaBroker : IAsyncDisposable, IDataDirectories
 
     public ReplicaBroker(ILogFileSystem? disk = null, string folder = "/data")
     {
-        (_disk, _folder) = (disk ?? new InMemoryFileSystem(TimeProvider.System), folder);
+        _disk = disk ?? new InMemoryFileSystem(TimeProvider.System);
+        _folder = folder;
         _replicas.Lease.Publish(TimeSpan.MaxValue);
         var disks = new DiskQueues(_system.Dispatchers.Lookup(ReplicaDispatchers.Log), threadsPerDirectory: 4, TimeProvider.System);
         var home = new ReplicaEnvironment(Self, _replicas, this, disks, TimeProvider.System, NullLogger.Instance);

@@ -50,7 +50,9 @@ public sealed class TlsListenerTests : IDisposable
     [Fact]
     public void While_a_certificate_file_is_missing_the_earlier_one_stays_in_use()
     {
-        var (time, failures, file) = (new FakeTimeProvider(), new List<Exception>(), _certificates.Issue("broker.pem"));
+        var time = new FakeTimeProvider();
+        var failures = new List<Exception>();
+        var file = _certificates.Issue("broker.pem");
         var certificates = new TlsCertificates(new(new(file, null, null, null), null, default), time, failures.Add);
         File.Delete(file);
         time.Advance(TimeSpan.FromSeconds(2));
@@ -61,8 +63,9 @@ public sealed class TlsListenerTests : IDisposable
     [Fact]
     public void A_certificate_is_replaced_by_one_whose_file_is_older()
     {
-        var (time, file, other) =
-            (new FakeTimeProvider(), _certificates.Issue("broker.pem", "CN=first"), _certificates.Issue("other.pem", "CN=second"));
+        var time = new FakeTimeProvider();
+        var file = _certificates.Issue("broker.pem", "CN=first");
+        var other = _certificates.Issue("other.pem", "CN=second");
         var now = DateTime.UtcNow;
         File.SetLastWriteTimeUtc(other, now.AddHours(-2));
         File.SetLastWriteTimeUtc(file, now.AddHours(-1));

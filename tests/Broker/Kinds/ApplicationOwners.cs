@@ -96,5 +96,5 @@ internal sealed class TopologyOwner(KindsBroker broker, string topic) : Applicat
     private async Task SendAsync() => await Broker.Client.CreateProducer<string>().SendAsync(new(Input, Key, NextValue()));
 
     private Task<RunningTopology> StartAsync(Topology topology) => topology.StartAsync(
-        System, new(Broker.Folder($"state-{_runs++}")) { CommitInterval = TimeSpan.FromMilliseconds(10), QueryTimeout = Node.Patience });
+        System, new(Broker.Folder($"state-{_runs++}")) { CommitInterval = TimeSpan.FromMilliseconds(10), QueryTimeout = Node.MaxWait });
 }

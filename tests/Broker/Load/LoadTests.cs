@@ -15,7 +15,7 @@ public sealed class LoadTests : IDisposable
     private const int Partitions = 32;
 
     private static readonly TimeSpan RoundTime = TimeSpan.FromSeconds(4);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
     private readonly TempFolder _folder = new();
 
@@ -32,12 +32,13 @@ public sealed class LoadTests : IDisposable
         do await RunAsync(broker, client, ++round);
         while (DateTime.UtcNow < end);
         // A connection ends only when all its requests are answered, even if the client has closed it.
-        await broker.DisposeAsync().AsTask().WaitAsync(Patience);
+        await broker.DisposeAsync().AsTask().WaitAsync(MaxWait);
     }
 
     private static async Task RunAsync(EmbeddedBroker broker, TestKafkaClient client, int round)
     {
-        var (written, flushed) = ($"written-{round}", $"flushed-{round}");
+        var written = $"written-{round}";
+        var flushed = $"flushed-{round}";
         await client.CreateAsync(written, Partitions);
         await client.CreateAsync(flushed, Partitions, ("flush.messages", "1"));
         SteadyProducer[] producers =

@@ -23,7 +23,8 @@ public sealed class LogMoveTests
     {
         for (var seed = 0; seed < 10; seed++)
         {
-            var (random, directories) = (new Random(seed), Open());
+            var random = new Random(seed);
+            var directories = Open();
             var log = directories.Open(Orders, Topic, Config);
             Append(log, 200, $"{seed}"); // So many files need several steps.
             var move = Start(directories, log);
@@ -58,7 +59,9 @@ public sealed class LogMoveTests
         var directories = Open();
         var log = directories.Open(Orders, Topic, Config);
         Append(log, 400, "v");
-        var (move, started, waits) = (Start(directories, log), new HashSet<string>(), 0);
+        var move = Start(directories, log);
+        var started = new HashSet<string>();
+        var waits = 0;
         _files.BeforeStartFlush = path => started.Add(path);
         _files.Watch = call =>
         {
@@ -85,10 +88,12 @@ public sealed class LogMoveTests
             log.AdvanceLogStart(new(1), Now);
             Run(Start(directories, log));
             log = directories.Open(Orders, Topic, Config);
-            var (content, left) = (ContentOf(log), steps);
+            var content = ContentOf(log);
+            var left = steps;
             _files.PowerFails = () => left-- == 0;
             Run(Start(directories, log));
-            (hasFailed, _files.PowerFails) = (left < 0, null);
+            hasFailed = left < 0;
+            _files.PowerFails = null;
             _files.CutPower(steps % 2 == 0 ? null : new Random(steps));
 
             directories = Open();
@@ -107,7 +112,8 @@ public sealed class LogMoveTests
         var directories = Open();
         var log = directories.Open(Orders, Topic, Config);
         Append(log, 8, "v");
-        var (content, move) = (ContentOf(log), Start(directories, log));
+        var content = ContentOf(log);
+        var move = Start(directories, log);
         move.Continue();
         _files.Fault = path => log.IsClosedCleanly && path == "a/orders-0" && _files.List("b").Any(HasMark) ? Broken(path) : null;
         Assert.Throws<LogStorageException>(() => move.Switch());
@@ -131,7 +137,8 @@ public sealed class LogMoveTests
         var directories = Open();
         var log = directories.Open(Orders, Topic, Config);
         Append(log, 8, "v");
-        var (content, move) = (ContentOf(log), Start(directories, log));
+        var content = ContentOf(log);
+        var move = Start(directories, log);
         move.Continue();
         _files.FailWrite = path => path.StartsWith('b');
         Assert.Throws<LogStorageException>(() => move.Switch());

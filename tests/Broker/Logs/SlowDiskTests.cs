@@ -9,7 +9,7 @@ namespace ActorBroker.Tests.Broker.Logs;
 public sealed class SlowDiskTests
 {
     private const int Partitions = 20;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
     [Fact]
     public async Task A_slow_disk_does_not_delay_the_other_one()
@@ -41,15 +41,15 @@ public sealed class SlowDiskTests
         try
         {
             for (var round = 0; round < 3; round++)
-                foreach (var p in isSlow[false]) await client.ProduceAsync("t", p, "meanwhile").WaitAsync(Patience);
-            foreach (var p in isSlow[false]) await client.DeleteRecordsAsync("t", p, before: 3).WaitAsync(Patience);
+                foreach (var p in isSlow[false]) await client.ProduceAsync("t", p, "meanwhile").WaitAsync(MaxWait);
+            foreach (var p in isSlow[false]) await client.DeleteRecordsAsync("t", p, before: 3).WaitAsync(MaxWait);
             Assert.DoesNotContain(slow, task => task.IsCompleted);
         }
         finally
         {
             mayFlush.Set();
         }
-        await Task.WhenAll(slow).WaitAsync(Patience);
+        await Task.WhenAll(slow).WaitAsync(MaxWait);
     }
 
     private static async Task WithClientAsync(EmbeddedBroker broker, Func<TestKafkaClient, Task> act)

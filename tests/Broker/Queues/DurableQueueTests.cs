@@ -188,7 +188,7 @@ public sealed class DurableQueueTests : IDisposable
     {
         var producer = new ProducerBuilder<Null, string>(
             new ProducerConfig { BootstrapServers = broker.BootstrapServers, TransactionalId = "t" }).Build();
-        producer.InitTransactions(BrokerCluster.Patience);
+        producer.InitTransactions(BrokerCluster.MaxWait);
         return producer;
     }
 

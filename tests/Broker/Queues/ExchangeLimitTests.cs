@@ -73,7 +73,7 @@ public sealed class ExchangeLimitTests
         async Task MoveAsync(int broker)
         {
             await cluster[1].Host.Controller.AskAsync(
-                new ControllerCommand.AlterReassignments([new(new("x", 0), [new(broker)])]), BrokerCluster.Patience);
+                new ControllerCommand.AlterReassignments([new(new("x", 0), [new(broker)])]), BrokerCluster.MaxWait);
             await cluster.UntilAsync(image => image.Partition(new("x", 0))?.Leader.Value == broker);
         }
     }

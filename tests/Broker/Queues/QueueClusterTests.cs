@@ -165,7 +165,7 @@ public sealed class QueueClusterTests
         await using var user = await ConnectAsync(broker);
         await user.ConsumeAsync(await user.Channel.QueueDeclareAsync("mine"));
         var deletion = new ControllerCommand.DeleteQueue("mine", broker.Host.Metadata.Current.Queue("mine")!.Id);
-        await broker.Host.Controller.AskAsync(deletion, BrokerCluster.Patience);
+        await broker.Host.Controller.AskAsync(deletion, BrokerCluster.MaxWait);
         await UntilAsync(() => user.Channel.CloseReason?.ReplyCode == 320);
     }
 

@@ -64,7 +64,7 @@ public sealed class QueueIsolationTests
         var lost = cluster.ControllerId() == 3 ? 2 : 3;
         await cluster[1].Host.Controller.AskAsync(
             new ControllerCommand.AlterReassignments([new(new("down", 0), [new(lost)]), new(new("limited", 0), [new(lost)])]),
-            BrokerCluster.Patience);
+            BrokerCluster.MaxWait);
         await cluster.UntilAsync(image => image.Topic("down")!.ReplicationFactor + image.Topic("limited")!.ReplicationFactor == 2);
         await cluster.CrashAsync(lost);
         await cluster.UntilAsync(image => image.Partition(new("down", 0))!.Leader == BrokerId.None);

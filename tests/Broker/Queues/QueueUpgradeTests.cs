@@ -111,7 +111,7 @@ public sealed class QueueUpgradeTests
         Assert.Equal(MetadataVersion.V6, host.Metadata.Current.MetadataVersion);
         await UntilAsync(() => host.Metadata.Current.Brokers[host.Id].Versions.Contains(MetadataVersion.V7));
         var raise = new ControllerCommand.RaiseMetadataVersion(MetadataVersion.V7, ValidateOnly: false);
-        await host.Controller.AskAsync(raise, BrokerCluster.Patience);
+        await host.Controller.AskAsync(raise, BrokerCluster.MaxWait);
         Assert.Equal(MetadataVersion.V7, host.Metadata.Current.MetadataVersion);
     }
 

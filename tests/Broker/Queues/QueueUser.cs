@@ -26,7 +26,7 @@ internal sealed class QueueUser(IConnection connection, IChannel channel) : IAsy
         {
             Uri = broker.AmqpUri(),
             AutomaticRecoveryEnabled = false,
-            ContinuationTimeout = BrokerCluster.Patience,
+            ContinuationTimeout = BrokerCluster.MaxWait,
         }.CreateConnectionAsync();
         var user = new QueueUser(connection, await connection.CreateChannelAsync(new(confirms, confirms)));
         connection.ConnectionBlockedAsync += (_, _) => Task.FromResult(user._isBlocked = true);
@@ -43,12 +43,12 @@ internal sealed class QueueUser(IConnection connection, IChannel channel) : IAsy
     {
         foreach (var body in bodies)
             await channel.BasicPublishAsync("", queue, mandatory: true, Encoding.UTF8.GetBytes(body)).AsTask()
-                .WaitAsync(BrokerCluster.Patience);
+                .WaitAsync(BrokerCluster.MaxWait);
     }
 
     public Task PublishAsync(string queue, string body, byte priority) =>
         channel.BasicPublishAsync("", queue, mandatory: true, new BasicProperties { Priority = priority }, Encoding.UTF8.GetBytes(body))
-            .AsTask().WaitAsync(BrokerCluster.Patience);
+            .AsTask().WaitAsync(BrokerCluster.MaxWait);
 
     /// <summary>Ends the connection without closing the channel first.</summary>
     public Task DropAsync() => connection.AbortAsync();
@@ -64,7 +64,7 @@ internal sealed class QueueUser(IConnection connection, IChannel channel) : IAsy
 
     public async Task<List<Received>> ReceiveAsync(int count)
     {
-        using var timeout = new CancellationTokenSource(BrokerCluster.Patience);
+        using var timeout = new CancellationTokenSource(BrokerCluster.MaxWait);
         List<Received> all = [];
         while (all.Count < count) all.Add(await _received.Reader.ReadAsync(timeout.Token));
         return all;

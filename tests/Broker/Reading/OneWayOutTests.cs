@@ -71,7 +71,8 @@ public sealed class OneWayOutTests : AcceptanceTest
         await any.DescribeAsync("x", create: true);
         await cluster.UntilAsync(image => image.Topic("x")?.Partitions[0].Isr.Length == 3);
         var image = cluster[1].Host.Metadata.Current;
-        var (first, target) = (image.Topic("x")!.Partitions[0].Leader.Value, image.Topic("t")!.Partitions[0].Leader.Value);
+        var first = image.Topic("x")!.Partitions[0].Leader.Value;
+        var target = image.Topic("t")!.Partitions[0].Leader.Value;
         using (var leader = await TestKafkaClient.ConnectAsync(cluster[first])) await leader.ProduceAsync("x", 0, "saved");
         var path = Path.Combine(cluster[first].Host.Options.Logs.Directories[0], "x-0", FirstSegment);
         using (var file = cluster.DiskOf(first).Open(path, LogFileMode.OpenExisting)) file.Write("X"u8, file.LengthBytes - 2);

@@ -134,7 +134,7 @@ public sealed class StorageFaultTests
         string[] command = ["log", "accept-loss", Topic, "--execute", "-b", cluster[1].BootstrapServers];
         var (exit, io) = await TestIo.RunAsync("", command);
         Assert.Equal(1, exit);
-        Assert.Contains("broker 2 (down) may have intact copies", io.Error, StringComparison.Ordinal);
+        Assert.Contains("broker 2 (currently down) may have intact copies", io.Error, StringComparison.Ordinal);
         Assert.DoesNotContain(PartitionIn(cluster[1].Host.Metadata.Current).Health.Faults, fault => fault.IsAccepted);
 
         Assert.Equal(0, (await TestIo.RunAsync("", [.. command, "--allow-offline"])).Exit);

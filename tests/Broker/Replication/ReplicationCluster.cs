@@ -19,7 +19,7 @@ namespace ActorBroker.Tests.Broker.Replication;
 /// </summary>
 internal sealed class ReplicationCluster : IController, IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(90);
 
     private readonly Lock _gate = new();
     private readonly Dictionary<BrokerId, InMemoryFileSystem> _disks = [];
@@ -95,7 +95,7 @@ internal sealed class ReplicationCluster : IController, IAsyncDisposable
         }
         var previous = isClean ? Image.Brokers[id].Epoch : -1;
         Do(new ControllerCommand.RegisterBroker(id, [node.Endpoint], $"rack-{id}", "cluster", _incarnations, previous));
-        await node.Metadata.WhenAtLeastAsync(Image.Version).WaitAsync(Patience);
+        await node.Metadata.WhenAtLeastAsync(Image.Version).WaitAsync(MaxWait);
     }
 
     /// <summary>Stops a broker as <c>kill -9</c> does. The controller does not detect it.</summary>
@@ -147,7 +147,7 @@ internal sealed class ReplicationCluster : IController, IAsyncDisposable
     public async Task WhenMetadataIsAppliedAsync()
     {
         foreach (var node in Nodes)
-            if (!node.IsCutOff) await node.Metadata.WhenAtLeastAsync(Image.Version).WaitAsync(Patience);
+            if (!node.IsCutOff) await node.Metadata.WhenAtLeastAsync(Image.Version).WaitAsync(MaxWait);
     }
 
     /// <summary>Sends metadata to the broker again, beginning with the newest.</summary>
@@ -175,7 +175,7 @@ internal sealed class ReplicationCluster : IController, IAsyncDisposable
         foreach (var node in nodes) Assert.Equal(leader.BytesOf(topic), node.BytesOf(topic));
     }
 
-    public ControllerAnswer Do(ControllerCommand command)
+    public ControllerResponse Do(ControllerCommand command)
     {
         lock (_gate)
         {
@@ -188,8 +188,8 @@ internal sealed class ReplicationCluster : IController, IAsyncDisposable
         }
     }
 
-    public Task<ControllerAnswer> AskAsync(ControllerCommand command, TimeSpan timeout) => IsSilent
-        ? Task.FromException<ControllerAnswer>(new TimeoutException("The controller is silent."))
+    public Task<ControllerResponse> AskAsync(ControllerCommand command, TimeSpan timeout) => IsSilent
+        ? Task.FromException<ControllerResponse>(new TimeoutException("The controller is silent."))
         : Task.FromResult(Do(command));
 
     public async ValueTask DisposeAsync()

@@ -41,8 +41,10 @@ internal sealed class ReplicationNode : IAsyncDisposable, IDataDirectories
         BrokerId id, InMemoryFileSystem disk, BrokerOptions options, IController controller, UInt128 incarnation,
         ILoggerFactory logging)
     {
-        (Id, _disk) = (id, disk);
-        var (time, log) = (TimeProvider.System, logging.CreateLogger($"broker {id}"));
+        Id = id;
+        _disk = disk;
+        var time = TimeProvider.System;
+        var log = logging.CreateLogger($"broker {id}");
         _system = ActorSystem.Create($"broker-{id}", TestDispatchers.Config);
         var quotas = Quotas = new ReplicationQuotas(id, options.Settings);
         var fetch = FetchOptions.From(options.Settings, options.InterBroker);

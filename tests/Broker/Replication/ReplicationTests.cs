@@ -149,7 +149,8 @@ public sealed class ReplicationTests
     {
         await using var cluster = await ReplicationCluster.StartAsync(3);
         await cluster.CreateAsync(Topic, [1, 2, 3], ("min.insync.replicas", "2"));
-        var (id, sequence) = (77L, 0);
+        var id = 77L;
+        var sequence = 0;
         byte[] Batch(string value, int at) =>
             TestBatch.Of(new RecordBatchOptions { ProducerId = id, ProducerEpoch = 0, BaseSequence = at }, value);
         using (var client = await cluster.LeaderOfAsync(Topic))

@@ -12,7 +12,7 @@ namespace ActorBroker.Tests.Broker.Security;
 /// <summary>Each API without each of its rights: the client gets the error of the table, and nothing changes.</summary>
 public sealed class ApiRightsTests : IAsyncLifetime
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
     private EmbeddedBroker _broker = null!;
     private BrokerClient _client = null!;
@@ -117,7 +117,7 @@ public sealed class ApiRightsTests : IAsyncLifetime
     {
         await _client.AskAsync(new CreateExchangeRequest(new() { Name = "x" }, Type: default, Alternate: null, Bindings: []));
         await _broker.Host.Controller.AskAsync(
-            new ControllerCommand.DeclareQueue(new("q", new(10), "/", "q", BrokerId.None, "", "", new(), "")), Patience);
+            new ControllerCommand.DeclareQueue(new("q", new(10), "/", "q", BrokerId.None, "", "", new(), "")), MaxWait);
         await UntilAsync(async () => await _client.AskAsync(new DescribeExchangesRequest(null)) is { Exchanges: [_], Queues: [_] });
         await ChangeAsync(AclPermission.Deny, AclOperation.DescribeConfigs, AclResourceType.Topic, exists: true, "x");
         await ChangeAsync(AclPermission.Deny, AclOperation.Describe, AclResourceType.Topic, exists: true, "q");
@@ -198,7 +198,7 @@ public sealed class ApiRightsTests : IAsyncLifetime
             exists
                 ? new ControllerCommand.CreateAcls([acl])
                 : new ControllerCommand.DeleteAcls([new(type, name, AclPatternType.Literal, acl.Principal, null, operation, permission)]),
-            Patience);
-        Assert.Empty(Refusals.Of(answer));
+            MaxWait);
+        Assert.Empty(Rejections.Of(answer));
     }
 }

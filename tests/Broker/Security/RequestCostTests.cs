@@ -125,7 +125,8 @@ public sealed class RequestCostTests : IAsyncLifetime
     [InlineData("other")]
     public async Task Metadata_goes_by_the_id_whatever_name_is_beside_it(string? name)
     {
-        var (known, unknown) = (_broker.Host.Metadata.Current.Topic("t")!.Id, new TopicId(5));
+        var known = _broker.Host.Metadata.Current.Topic("t")!.Id;
+        var unknown = new TopicId(5);
         var topics = (await _client.AskAsync(new MetadataRequest { Topics = [new(name, known), new(name, unknown)] })).Topics;
         Assert.Equal(
             [(ErrorCode.None, known), (ErrorCode.UnknownTopicId, unknown)], topics.Select(topic => (topic.ErrorCode, topic.TopicId)));
@@ -162,7 +163,8 @@ public sealed class RequestCostTests : IAsyncLifetime
 
     private static async Task<(int Fetch, int Share)> OpenSessionsAsync(BrokerClient client, string member)
     {
-        var (fetch, share) = (0, 0);
+        var fetch = 0;
+        var share = 0;
         for (var i = 0; i < 6; i++)
         {
             if ((await client.AskAsync(new FetchRequest { SessionEpoch = 0 })).SessionId != 0) fetch++;

@@ -41,7 +41,8 @@ public sealed class TrustStoreTests
     [InlineData("alice", "made-by-alice", false)]
     public async Task A_peer_is_accepted_if_its_chain_has_a_trusted_certificate(string trusted, string sent, bool isAccepted)
     {
-        var (checking, peer) = (Load(own: "self", trusted), Load(own: sent, trusted: "self"));
+        var checking = Load(own: "self", trusted);
+        var peer = Load(own: sent, trusted: "self");
         Assert.Equal(isAccepted, await ConnectsAsync(server: checking, client: peer));
         Assert.Equal(isAccepted, await ConnectsAsync(server: peer, client: checking));
         Assert.Equal(isAccepted, Load(own: sent, trusted).Trusts(peer.Own!, sent: null));

@@ -40,10 +40,10 @@ public sealed class ShareFailoverTests
     /// <summary>The first member of the group creates the topic for its state.</summary>
     private static async Task JoinAsync(BrokerCluster cluster)
     {
-        using var patience = new CancellationTokenSource(BrokerCluster.Patience);
+        using var timeout = new CancellationTokenSource(BrokerCluster.MaxWait);
         while (true)
         {
-            Assert.False(patience.IsCancellationRequested);
+            Assert.False(timeout.IsCancellationRequested);
             using var any = await TestKafkaClient.ConnectAsync(cluster[1]);
             var found = (await any.AskAsync(new FindCoordinatorRequest(CoordinatorType.Group, ["g"]))).Coordinators[0];
             if (found.ErrorCode is not ErrorCode.None) continue;

@@ -287,7 +287,8 @@ public sealed class ShareGroupTests : AcceptanceTest
         await Client.ProduceAsync("t", 0, "3");
         await StopAsync();
         // An earlier version has stored such batches unread.
-        var (path, start) = (Path.Combine(Folder, "t-0", "00000000000000000000.log"), TestBatch.Of("1").Length);
+        var path = Path.Combine(Folder, "t-0", "00000000000000000000.log");
+        var start = TestBatch.Of("1").Length;
         var file = await File.ReadAllBytesAsync(path);
         var garbage = file[start..(start + zstd.Length)];
         garbage.AsSpan(RecordBatchHeader.SizeBytes).Fill(7);

@@ -19,10 +19,10 @@ internal sealed class ShareMember(TestKafkaClient client, string id, TopicId top
     {
         var topicId = (await client.DescribeAsync(topic)).TopicId;
         GroupHeartbeatResponse joined;
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         do
         {
-            Assert.False(patience.IsCancellationRequested);
+            Assert.False(timeout.IsCancellationRequested);
             await client.FindCoordinatorAsync(group);
             joined = await client.AskAsync(
                 new ShareGroupHeartbeatRequest { GroupId = group, MemberId = id, SubscribedTopicNames = [topic] });

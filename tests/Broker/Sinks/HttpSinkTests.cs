@@ -192,7 +192,8 @@ public sealed class HttpSinkTests : SinkTest
     [Fact]
     public async Task A_sink_that_hangs_has_few_requests_and_stops_no_other_sink()
     {
-        var (hanging, release) = (0, new TaskCompletionSource());
+        var hanging = 0;
+        var release = new TaskCompletionSource();
         Server.Answer = (context, _) => context.Request.Path == "/hangs" && Interlocked.Increment(ref hanging) > 0
             ? release.Task
             : Task.CompletedTask;
@@ -353,10 +354,10 @@ public sealed class HttpSinkTests : SinkTest
 
         async Task UntilShownAsync(string page, params string[] texts)
         {
-            using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(90));
-            using var events = new StreamReader(await http.GetStreamAsync($"/api/dashboard/live/{page}", patience.Token));
+            using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(90));
+            using var events = new StreamReader(await http.GetStreamAsync($"/api/dashboard/live/{page}", timeout.Token));
             for (var line = ""; !texts.All(text => line.Contains(text, StringComparison.Ordinal));)
-                line = await events.ReadLineAsync(patience.Token) ?? throw new EndOfStreamException();
+                line = await events.ReadLineAsync(timeout.Token) ?? throw new EndOfStreamException();
         }
     }
 

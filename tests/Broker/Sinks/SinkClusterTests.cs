@@ -29,7 +29,7 @@ public sealed class SinkClusterTests
                     : Task.CompletedTask;
                 await client.CreateSinkAsync("files", "t", new("format", "jsonl"), new("batch.records", "3"));
                 await client.CreateSinkAsync("web", "t", new("url", server.Origin), new("batch.records", "10"));
-                await asked.Task.WaitAsync(BrokerCluster.Patience);
+                await asked.Task.WaitAsync(BrokerCluster.MaxWait);
             }
             await cluster.CrashAsync(3);
             await UntilAsync(() => server.Values.Contains("299"));

@@ -2,7 +2,11 @@ namespace ActorBroker.Tests.Broker.Sinks;
 
 public sealed class SinkRightsTests : SinkTest
 {
-    public SinkRightsTests() => (Configs["authorizer.class.name"], Configs["allow.everyone.if.no.acl.found"]) = ("acls", "true");
+    public SinkRightsTests()
+    {
+        Configs["authorizer.class.name"] = "acls";
+        Configs["allow.everyone.if.no.acl.found"] = "true";
+    }
 
     [Theory]
     [InlineData("--operation read --topic t")]

@@ -15,7 +15,7 @@ public sealed class BacklogCollection;
 [Trait("Category", "Process")]
 public sealed class BacklogTests : StreamsKit
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(2);
 
     public BacklogTests() => BrokerConfigs["transaction.abort.timed.out.transaction.cleanup.interval.ms"] = "200";
 
@@ -65,6 +65,6 @@ public sealed class BacklogTests : StreamsKit
         await using var instance = await Topology.StartAsync(
             NewSystem(), OptionsIn("state") with { IdleTimeout = TimeSpan.FromSeconds(10) });
         var probe = Broker.CreateProbe<Windowed<long>>("windows");
-        for (var second = 0; second < 9; second++) Assert.Equal(100, (await probe.ExpectRecordAsync(Patience)).Value!.Value);
+        for (var second = 0; second < 9; second++) Assert.Equal(100, (await probe.ExpectRecordAsync(MaxWait)).Value!.Value);
     }
 }

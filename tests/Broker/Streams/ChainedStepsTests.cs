@@ -10,7 +10,7 @@ public sealed class ChainedStepsTests : StreamsKit
 {
     private const int Keys = 200;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2), Second = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(2), Second = TimeSpan.FromSeconds(1);
     private static readonly DateTimeOffset Start = DateTimeOffset.UtcNow.AddHours(-1);
 
     [Theory]
@@ -29,7 +29,7 @@ public sealed class ChainedStepsTests : StreamsKit
         {
             if (i >= Keys)
                 foreach (var topic in (string[])["users", "orders"]) await SendAsync([new Record<string>(topic, $"{i}", $"{i}")]);
-            var result = await probe.ExpectRecordAsync(Patience);
+            var result = await probe.ExpectRecordAsync(MaxWait);
             Assert.Equal($"{result.Key}", result.Value);
         }
     }
@@ -42,7 +42,7 @@ public sealed class ChainedStepsTests : StreamsKit
         await SendAsync([.. Backlog("payments"), .. Backlog("orders")]);
         await using var instance = await StartAsync("state");
         var probe = Broker.CreateProbe<string>("paid");
-        for (var i = 0; i < Keys; i++) Assert.Equal($"{i}", (await probe.ExpectRecordAsync(Patience)).Value);
+        for (var i = 0; i < Keys; i++) Assert.Equal($"{i}", (await probe.ExpectRecordAsync(MaxWait)).Value);
     }
 
     [Fact]
@@ -55,7 +55,7 @@ public sealed class ChainedStepsTests : StreamsKit
         await SendAsync([.. Backlog("payments"), .. Backlog("orders")]);
         await using var instance = await StartAsync("state");
         var probe = Broker.CreateProbe<string>("paid");
-        for (var i = 0; i < Keys; i++) Assert.NotEqual("unpaid", (await probe.ExpectRecordAsync(Patience)).Value);
+        for (var i = 0; i < Keys; i++) Assert.NotEqual("unpaid", (await probe.ExpectRecordAsync(MaxWait)).Value);
     }
 
     [Fact]
@@ -78,14 +78,14 @@ public sealed class ChainedStepsTests : StreamsKit
         });
         await using var instance = await Topology.StartAsync(NewSystem(), OptionsIn("state") with { Time = time });
         var probe = Broker.CreateProbe<bool>("in-time");
-        for (var i = 0; i < 2 * Keys; i++) Assert.True((await probe.ExpectRecordAsync(Patience)).Value, $"Record {i} is late.");
+        for (var i = 0; i < 2 * Keys; i++) Assert.True((await probe.ExpectRecordAsync(MaxWait)).Value, $"Record {i} is late.");
     }
 
     [Fact]
     public async Task Windows_that_are_added_later_do_not_take_the_results_of_a_slower_source_for_late()
     {
         var counts = (await CreateAsync<string>("views", 2)).Repartition("all", _ => "all", partitions: 1).Count("counts");
-        await using (var first = await Topology.StartAsync(NewSystem(), OptionsIn("state") with { IdleTimeout = Patience }))
+        await using (var first = await Topology.StartAsync(NewSystem(), OptionsIn("state") with { IdleTimeout = MaxWait }))
             for (var partition = 0; partition < 2; partition++)
             {
                 await SendAsync(Backlog("views").Select(view => view with { Partition = partition }));
@@ -102,7 +102,7 @@ public sealed class ChainedStepsTests : StreamsKit
     {
         var all = (await CreateAsync<string>("views", 1)).Repartition("all", _ => "all");
         all.Process<long, DateTimeOffset>("times", (key, _) => key.Emit(key.Time));
-        await using var instance = await Topology.StartAsync(NewSystem(), OptionsIn("state") with { IdleTimeout = Patience });
+        await using var instance = await Topology.StartAsync(NewSystem(), OptionsIn("state") with { IdleTimeout = MaxWait });
         var probe = Broker.CreateProbe<DateTimeOffset>("times");
         await SendAtAsync(partition: 0, Start);
         await Broker.Client.Admin.CreatePartitionsAsync("views", 2);
@@ -112,7 +112,7 @@ public sealed class ChainedStepsTests : StreamsKit
         async Task<DateTimeOffset> SendAtAsync(int partition, DateTimeOffset time)
         {
             await SendAsync([new Record<string>("views", null, "/") { Partition = partition, Timestamp = time }]);
-            return (await probe.ExpectRecordAsync(Patience)).Value;
+            return (await probe.ExpectRecordAsync(MaxWait)).Value;
         }
     }
 
@@ -128,7 +128,7 @@ public sealed class ChainedStepsTests : StreamsKit
         await using var instance = await Topology.StartAsync(NewSystem(), OptionsIn("state") with { IdleTimeout = Second / 10 });
         await LoggedAsync("'shop-joined' is waiting for step 'shop-by-id' to reach offset 1 of users-0");
         await transaction.AbortAsync();
-        Assert.Equal("no row", (await Broker.CreateProbe<string>("joined").ExpectRecordAsync(Patience)).Value);
+        Assert.Equal("no row", (await Broker.CreateProbe<string>("joined").ExpectRecordAsync(MaxWait)).Value);
     }
 
     [Fact]
@@ -139,7 +139,7 @@ public sealed class ChainedStepsTests : StreamsKit
         (await CreateAsync<string>("orders", 1)).LeftJoinTable("joined", users, (_, user) => user ?? "no row");
         await SendAsync([new Record<string>("users", "1", "1"), new Record<string>("orders", "1", "1")]);
         await using var instance = await StartAsync("state");
-        Assert.Equal("no row", (await Broker.CreateProbe<string>("joined").ExpectRecordAsync(Patience)).Value);
+        Assert.Equal("no row", (await Broker.CreateProbe<string>("joined").ExpectRecordAsync(MaxWait)).Value);
     }
 
     [Theory]
@@ -154,7 +154,7 @@ public sealed class ChainedStepsTests : StreamsKit
         Topology.Stream<string>("views", timestamp: _ => Start).Repartition("all", _ => "all").Tumbling(Second, Second).Count("windows");
         await SendAsync(Views(1));
         await using var instance = await StartAsync("state");
-        var window = Broker.CreateProbe<Windowed<long>>("windows").ExpectRecordAsync(Patience);
+        var window = Broker.CreateProbe<Windowed<long>>("windows").ExpectRecordAsync(MaxWait);
         await await Task.WhenAny(window, instance.Completion);
         Assert.InRange((await window).Value!.Start, Start - Second, Start);
     }

@@ -12,7 +12,7 @@ namespace ActorBroker.Tests.Broker.Streams;
 /// <summary>Changed topologies, resets and lost input, with a real broker.</summary>
 public sealed class RedeploymentTests : StreamsKit
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(2);
 
     private ActorSystem? _system;
 
@@ -137,7 +137,7 @@ public sealed class RedeploymentTests : StreamsKit
             await UntilAsync(async () =>
             {
                 await SendAsync([new Record<int>("orders", "0", 1)]);
-                return (await Broker.CreateProbe<long>("counts").ExpectRecordAsync(Patience)).Value > 1;
+                return (await Broker.CreateProbe<long>("counts").ExpectRecordAsync(MaxWait)).Value > 1;
             });
         var updates = Orders().Count("counts").Count("updates");
         Assert.Contains("compaction", await FailureAsync(updates));
@@ -161,7 +161,7 @@ public sealed class RedeploymentTests : StreamsKit
         await UntilAsync(async () =>
         {
             await SendAsync([new Record<int>("orders", "filler", 0)]);
-            return (await Broker.CreateProbe<int>("orders").ExpectRecordAsync(Patience)).Value == 2;
+            return (await Broker.CreateProbe<int>("orders").ExpectRecordAsync(MaxWait)).Value == 2;
         });
 
         Assert.Contains("If the step was renamed, restore its name", await FailureAsync(Orders().Count("renamed")));
@@ -252,7 +252,7 @@ public sealed class RedeploymentTests : StreamsKit
     private async Task<string> FailureAsync<T>(TopicStream<T> last)
     {
         await using var running = await StartAsync(last);
-        return (await Assert.ThrowsAsync<TopologyException>(() => running.Completion.WaitAsync(Patience))).Message;
+        return (await Assert.ThrowsAsync<TopologyException>(() => running.Completion.WaitAsync(MaxWait))).Message;
     }
 
     /// <summary>Runs a topology until it has processed all records, and checks one count.</summary>

@@ -14,7 +14,8 @@ public sealed class RepartitionPurgerTests : StreamsKit
     public async Task An_instance_deletes_the_records_that_two_steps_have_counted()
     {
         var all = (await CreateAsync<string>("views", 1)).Repartition("all", _ => "all");
-        var (first, second) = (all.Count("first"), all.Count("second"));
+        var first = all.Count("first");
+        var second = all.Count("second");
         await SendAsync(StreamFaultTests.Views(100));
         await using var instance = await Topology.StartAsync(
             NewSystem(), OptionsIn("state") with { PurgeInterval = TimeSpan.FromMilliseconds(50) });

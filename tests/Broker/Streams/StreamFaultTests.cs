@@ -9,11 +9,13 @@ namespace ActorBroker.Tests.Broker.Streams;
 /// <summary>Topologies under backlogs, outages and limits, and with other features of the broker.</summary>
 public sealed class StreamFaultTests : StreamsKit
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(2);
 
-    public StreamFaultTests() =>
-        (BrokerConfigs["transaction.abort.timed.out.transaction.cleanup.interval.ms"], BrokerConfigs["log.cleaner.backoff.ms"]) =
-            ("200", "100");
+    public StreamFaultTests()
+    {
+        BrokerConfigs["transaction.abort.timed.out.transaction.cleanup.interval.ms"] = "200";
+        BrokerConfigs["log.cleaner.backoff.ms"] = "100";
+    }
 
     private AdminClient Admin => Broker.Client.Admin;
 
@@ -67,13 +69,13 @@ public sealed class StreamFaultTests : StreamsKit
         (await CreateAsync<string>("views", 1)).Process<long, long>("held", (key, _) =>
         {
             entered.TrySetResult();
-            proceeds.Task.Wait(Patience);
+            proceeds.Task.Wait(MaxWait);
             key.Emit(1);
         });
         var instance = await Topology.StartAsync(
             NewSystem(settings: "transaction.timeout.ms = 2000, default.api.timeout.ms = 600000"), OptionsIn("state"));
         await SendAsync(Views(1));
-        await entered.Task.WaitAsync(Patience);
+        await entered.Task.WaitAsync(MaxWait);
         await Broker.DisposeAsync();
         proceeds.SetResult();
         await instance.DisposeAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(45));
@@ -108,7 +110,7 @@ public sealed class StreamFaultTests : StreamsKit
         await LoggedAsync("'views' was deleted; step");
         await CreateAsync<string>("views", 1);
         await SendAsync(Views(5, keys: 1));
-        if (failsOnDataLoss) await Assert.ThrowsAsync<TopologyException>(() => instance.Completion.WaitAsync(Patience));
+        if (failsOnDataLoss) await Assert.ThrowsAsync<TopologyException>(() => instance.Completion.WaitAsync(MaxWait));
         else await UntilAsync(async () => await instance.AskAsync(counts, "0") == 8);
     }
 
@@ -217,7 +219,7 @@ public sealed class StreamFaultTests : StreamsKit
             await UntilAsync(async () =>
             {
                 await SendAsync([new Record<string>("views", "other", "end")]);
-                var first = await Broker.CreateProbe<byte[]>("shop-sums-changelog").ExpectRecordAsync(Patience);
+                var first = await Broker.CreateProbe<byte[]>("shop-sums-changelog").ExpectRecordAsync(MaxWait);
                 return first.Key!.Bytes.Span[0] != '0' && first.Offset > 4;
             });
         }

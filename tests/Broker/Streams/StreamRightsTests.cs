@@ -31,8 +31,11 @@ public sealed class StreamRightsTests : StreamsKit
         Allow(AclResourceType.Topic, "counts", AclOperation.Read),
     ];
 
-    public StreamRightsTests() =>
-        (BrokerConfigs["authorizer.class.name"], BrokerConfigs["allow.everyone.if.no.acl.found"]) = ("acls", "true");
+    public StreamRightsTests()
+    {
+        BrokerConfigs["authorizer.class.name"] = "acls";
+        BrokerConfigs["allow.everyone.if.no.acl.found"] = "true";
+    }
 
     [Fact]
     public async Task These_rights_are_enough_and_each_missing_one_stops_the_instance_with_its_name()

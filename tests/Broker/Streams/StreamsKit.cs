@@ -25,8 +25,8 @@ public abstract class StreamsKit : IAsyncLifetime
 
     public async Task InitializeAsync() => Broker = await TestBroker.StartAsync(options =>
     {
-        (options.Configs["group.consumer.min.heartbeat.interval.ms"], options.Configs["group.consumer.heartbeat.interval.ms"]) =
-            ("100", "100");
+        options.Configs["group.consumer.min.heartbeat.interval.ms"] = "100";
+        options.Configs["group.consumer.heartbeat.interval.ms"] = "100";
         foreach (var (key, value) in BrokerConfigs) options.Configs[key] = value;
     });
 

@@ -9,7 +9,7 @@ namespace ActorBroker.Tests.Broker.Streams;
 /// <summary>Instances of topologies with a real broker and real stores.</summary>
 public sealed class TopologyTests : StreamsKit
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2), Second = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(2), Second = TimeSpan.FromSeconds(1);
 
     [Fact]
     public async Task State_moves_with_its_partition_and_any_instance_answers_for_any_key()
@@ -27,10 +27,11 @@ public sealed class TopologyTests : StreamsKit
         await CountAsync(second, 4);
         await Assert.ThrowsAsync<InvalidOperationException>(() => first.AskAsync(counts, keys[0]));
 
-        var (probe, seen) = (Broker.CreateProbe<long>("counts"), new Dictionary<RecordKey, long>());
+        var probe = Broker.CreateProbe<long>("counts");
+        var seen = new Dictionary<RecordKey, long>();
         for (var i = 0; i < 4 * keys.Count; i++)
         {
-            var result = await probe.ExpectRecordAsync(Patience);
+            var result = await probe.ExpectRecordAsync(MaxWait);
             Assert.Equal(seen[result.Key!] = seen.GetValueOrDefault(result.Key!) + 1, result.Value);
         }
         await probe.ExpectNoRecordAsync();
@@ -105,23 +106,25 @@ public sealed class TopologyTests : StreamsKit
             .Tumbling(100 * Second, TimeSpan.Zero).Count("counts", finalOnly: true);
         await SendAsync(Enumerable.Range(0, 3 * 3001).Select(n =>
             new Record<string>("views", null, "/") { Partition = n % 3, Timestamp = DateTimeOffset.UnixEpoch + (n / 3 * Second) }));
-        await using var instance = await Topology.StartAsync(NewSystem(), OptionsIn("state") with { IdleTimeout = Patience });
+        await using var instance = await Topology.StartAsync(NewSystem(), OptionsIn("state") with { IdleTimeout = MaxWait });
         var probe = Broker.CreateProbe<Windowed<long>>(counts.Topic);
-        for (var window = 0; window < 30; window++) Assert.Equal(300, (await probe.ExpectRecordAsync(Patience)).Value!.Value);
+        for (var window = 0; window < 30; window++) Assert.Equal(300, (await probe.ExpectRecordAsync(MaxWait)).Value!.Value);
         await Broker.CreateProbe<string>(Topology.LateTopic).ExpectNoRecordAsync();
     }
 
     [Fact]
     public async Task A_join_reads_its_table_before_the_newer_records_of_its_stream()
     {
-        var (orders, users) = (await CreateAsync<int>("orders", 2), await CreateAsync<string>("users", 2));
+        var orders = await CreateAsync<int>("orders", 2);
+        var users = await CreateAsync<string>("users", 2);
         var joined = orders.LeftJoinTable("joined", users, (order, user) => user is not null);
-        var (keys, start) = (Enumerable.Range(0, 5000).ToList(), DateTimeOffset.UtcNow - Patience);
+        var keys = Enumerable.Range(0, 5000).ToList();
+        var start = DateTimeOffset.UtcNow - MaxWait;
         await SendAsync(keys.Select(key => new Record<int>("orders", $"{4999 - key}", key) { Timestamp = start }));
         await SendAsync(keys.Select(key => new Record<string>("users", $"{key}", $"name {key}") { Timestamp = start }));
         await using var instance = await StartAsync("state");
         var probe = Broker.CreateProbe<bool>(joined.Topic);
-        foreach (var _ in keys) await probe.ExpectRecordAsync(true, Patience);
+        foreach (var _ in keys) await probe.ExpectRecordAsync(true, MaxWait);
         Assert.Equal("name 7", await instance.AskAsync(joined, "7"));
     }
 
@@ -137,7 +140,7 @@ public sealed class TopologyTests : StreamsKit
         await Broker.CreateProbe<string>("views").SendAsync("ada", "/");
         await ProcessedAsync("shop-counts", 1);
         Broker.Clock.Advance(120 * Second);
-        if (advances) Assert.Equal(1, (await Broker.CreateProbe<Windowed<long>>(counts.Topic).ExpectRecordAsync(Patience)).Value!.Value);
+        if (advances) Assert.Equal(1, (await Broker.CreateProbe<Windowed<long>>(counts.Topic).ExpectRecordAsync(MaxWait)).Value!.Value);
         else await LoggedAsync("AdvancesWhenIdle");
     }
 
@@ -155,7 +158,7 @@ public sealed class TopologyTests : StreamsKit
         }
         var policy = FailurePolicy.DeadLetter(Topology.DeadLetterTopic) with { Backoff = backoff };
         await using var instance = await Topology.StartAsync(NewSystem(), retrying with { FailurePolicy = policy });
-        await Broker.CreateProbe<string>(Topology.DeadLetterTopic).ExpectRecordAsync("one", Patience);
+        await Broker.CreateProbe<string>(Topology.DeadLetterTopic).ExpectRecordAsync("one", MaxWait);
         await LoggedAsync("1 dead letter(s)");
         await UntilAsync(async () => await instance.AskAsync(counts, "ada") == 1);
     }
@@ -208,7 +211,7 @@ public sealed class TopologyTests : StreamsKit
         await using var instance = await StartAsync("state");
         Assert.Equal(0, await instance.AskAsync(counts, "ada"));
         await Broker.Client.Admin.CreatePartitionsAsync("views", 2);
-        var error = await Assert.ThrowsAsync<TopologyException>(() => instance.Completion.WaitAsync(Patience));
+        var error = await Assert.ThrowsAsync<TopologyException>(() => instance.Completion.WaitAsync(MaxWait));
         Assert.Contains("divided into 1", error.Message, StringComparison.Ordinal);
     }
 

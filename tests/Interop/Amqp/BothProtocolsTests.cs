@@ -24,7 +24,8 @@ public sealed class BothProtocolsTests(AmqpBroker broker) : ClientTest(broker)
     [InlineData(CompressionType.Zstd)]
     public async Task A_Kafka_producer_writes_to_a_durable_queue(CompressionType codec)
     {
-        var (queue, body) = (await DurableQueueAsync(), new string('k', 1000));
+        var queue = await DurableQueueAsync();
+        var body = new string('k', 1000);
         var deliveries = await Receiver.ConsumeAsync(queue);
         await ProduceAsync(queue, new() { Key = "key", Value = body, Headers = [new Header("city", "Köln"u8.ToArray())] }, codec);
 
@@ -66,7 +67,7 @@ public sealed class BothProtocolsTests(AmqpBroker broker) : ClientTest(broker)
         var config = new ConsumerConfig { BootstrapServers = Broker.Process.Bootstrap, GroupId = "readers" };
         using var consumer = new ConsumerBuilder<string, string>(config).Build();
         consumer.Assign(new TopicPartitionOffset(topic, 0, Offset.Beginning));
-        using var patience = new CancellationTokenSource(ChildProcess.Patience);
-        return Enumerable.Range(0, count).Select(_ => consumer.Consume(patience.Token).Message).ToList();
+        using var timeout = new CancellationTokenSource(ChildProcess.MaxWait);
+        return Enumerable.Range(0, count).Select(_ => consumer.Consume(timeout.Token).Message).ToList();
     });
 }

@@ -54,7 +54,8 @@ internal static class TextMessages
 
     public static async Task<Inbox<Received>> ConsumeAsync(this IChannel channel, string queue, bool autoAck = true)
     {
-        var (inbox, consumer) = (new Inbox<Received>(), new AsyncEventingBasicConsumer(channel));
+        var inbox = new Inbox<Received>();
+        var consumer = new AsyncEventingBasicConsumer(channel);
         consumer.ReceivedAsync += (_, e) =>
             inbox.AddAsync(new(Encoding.UTF8.GetString(e.Body.Span), e.RoutingKey, e.DeliveryTag, e.Redelivered, e.BasicProperties));
         await channel.BasicConsumeAsync(queue, autoAck, consumer);

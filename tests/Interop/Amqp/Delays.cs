@@ -7,7 +7,8 @@ internal static class Delays
     /// <summary>Asserts that a delayed message does not arrive early. There is no upper limit, because the machine may be busy.</summary>
     public static async Task AssertAsync(Func<TimeSpan, Task> sendAndReceive)
     {
-        var (delay, rounding) = (TimeSpan.FromSeconds(2), TimeSpan.FromMilliseconds(50));
+        var delay = TimeSpan.FromSeconds(2);
+        var rounding = TimeSpan.FromMilliseconds(50);
         var started = Stopwatch.GetTimestamp();
         await sendAndReceive(delay);
         Assert.InRange(Stopwatch.GetElapsedTime(started), delay - rounding, TimeSpan.MaxValue);

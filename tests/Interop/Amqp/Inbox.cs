@@ -9,7 +9,7 @@ public sealed class Inbox<T>
 
     public Task AddAsync(T value) => _values.Writer.WriteAsync(value).AsTask();
 
-    public Task<T> NextAsync() => _values.Reader.ReadAsync().AsTask().WaitAsync(ChildProcess.Patience);
+    public Task<T> NextAsync() => _values.Reader.ReadAsync().AsTask().WaitAsync(ChildProcess.MaxWait);
 
     public async Task<List<T>> NextAsync(int count)
     {

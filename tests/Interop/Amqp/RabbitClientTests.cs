@@ -9,7 +9,8 @@ public sealed class RabbitClientTests(AmqpBroker broker) : ClientTest(broker)
     [Fact]
     public async Task Confirmed_messages_of_any_size_arrive_in_order()
     {
-        var (queue, channel) = (await DurableQueueAsync(), await ConnectAsync(confirms: true));
+        var queue = await DurableQueueAsync();
+        var channel = await ConnectAsync(confirms: true);
         string[] bodies = ["", "small", new('x', 5_000_000), "last"];
         foreach (var body in bodies) await channel.PublishAsync("", queue, body);
         await (await Receiver.ConsumeAsync(queue)).ExpectAsync(bodies);
@@ -76,15 +77,18 @@ public sealed class RabbitClientTests(AmqpBroker broker) : ClientTest(broker)
     [SkippableFact]
     public async Task After_a_kill_of_the_broker_the_client_recovers_its_queues_and_consumers()
     {
-        var (durable, exchange) = (await DurableQueueAsync(), await ExchangeAsync(ExchangeType.Fanout));
+        var durable = await DurableQueueAsync();
+        var exchange = await ExchangeAsync(ExchangeType.Fanout);
         await (await ConnectAsync(confirms: true)).PublishAsync("", durable, "kept");
         await using var connection = await Broker.ConnectAsync();
-        var (channel, recovered) = (await connection.CreateChannelAsync(), new Inbox<bool>());
+        var channel = await connection.CreateChannelAsync();
+        var recovered = new Inbox<bool>();
         connection.RecoverySucceededAsync += (_, _) => recovered.AddAsync(true);
         await channel.ExchangeDeclareAsync(exchange, ExchangeType.Fanout);
         string exclusive = await channel.QueueDeclareAsync(AmqpBroker.NewName("exclusive"));
         await channel.QueueBindAsync(exclusive, exchange, "");
-        var (news, work) = (await channel.ConsumeAsync(exclusive), await channel.ConsumeAsync(durable, autoAck: false));
+        var news = await channel.ConsumeAsync(exclusive);
+        var work = await channel.ConsumeAsync(durable, autoAck: false);
         await work.ExpectAsync("kept");
 
         await Broker.Process.KillAsync();

@@ -10,7 +10,8 @@ public sealed class TutorialTests(AmqpBroker broker) : ClientTest(broker)
     [InlineData(true, "quorum")]
     public async Task A_message_waits_in_a_queue_after_its_sender_has_left(bool durable, string type)
     {
-        var (queue, arguments) = (AmqpBroker.NewName("hello"), new Dictionary<string, object?> { ["x-queue-type"] = type });
+        var queue = AmqpBroker.NewName("hello");
+        var arguments = new Dictionary<string, object?> { ["x-queue-type"] = type };
         await Sender.QueueDeclareAsync(queue, durable, exclusive: false, autoDelete: false, arguments);
         await Sender.PublishAsync("", queue, "good morning");
         await Sender.CloseAsync();
@@ -23,7 +24,8 @@ public sealed class TutorialTests(AmqpBroker broker) : ClientTest(broker)
     public async Task Workers_get_tasks_in_turn()
     {
         var queue = await DurableQueueAsync();
-        var (first, second) = (await Receiver.ConsumeAsync(queue), await (await ConnectAsync()).ConsumeAsync(queue));
+        var first = await Receiver.ConsumeAsync(queue);
+        var second = await (await ConnectAsync()).ConsumeAsync(queue);
         for (var task = 1; task <= 6; task++) await Sender.PublishAsync("", queue, $"{task}", new() { Persistent = true });
 
         await first.ExpectAsync("1", "3", "5");
@@ -33,7 +35,8 @@ public sealed class TutorialTests(AmqpBroker broker) : ClientTest(broker)
     [Fact]
     public async Task A_busy_worker_gets_no_more_tasks_and_another_worker_gets_its_task_when_it_leaves()
     {
-        var (queue, busy) = (await DurableQueueAsync(), await ConnectAsync());
+        var queue = await DurableQueueAsync();
+        var busy = await ConnectAsync();
         for (var task = 1; task <= 3; task++) await Sender.PublishAsync("", queue, $"{task}", new() { Persistent = true });
         await busy.BasicQosAsync(0, prefetchCount: 1, global: false);
         await (await busy.ConsumeAsync(queue, autoAck: false)).ExpectAsync("1");
@@ -48,7 +51,8 @@ public sealed class TutorialTests(AmqpBroker broker) : ClientTest(broker)
     public async Task Each_subscriber_of_a_fanout_exchange_gets_each_message()
     {
         var exchange = await ExchangeAsync(ExchangeType.Fanout);
-        var (screen, file) = (await SubscribeAsync(exchange, ""), await SubscribeAsync(exchange, ""));
+        var screen = await SubscribeAsync(exchange, "");
+        var file = await SubscribeAsync(exchange, "");
         await PublishKeysAsync(exchange, "started", "stopped");
 
         await screen.ExpectAsync("started", "stopped");
@@ -59,7 +63,8 @@ public sealed class TutorialTests(AmqpBroker broker) : ClientTest(broker)
     public async Task A_direct_exchange_routes_by_the_whole_key()
     {
         var exchange = await ExchangeAsync(ExchangeType.Direct);
-        var (pager, file) = (await SubscribeAsync(exchange, "error"), await SubscribeAsync(exchange, "warning", "error"));
+        var pager = await SubscribeAsync(exchange, "error");
+        var file = await SubscribeAsync(exchange, "warning", "error");
         await PublishKeysAsync(exchange, "debug", "warning", "error");
 
         await pager.ExpectAsync("error");
@@ -70,7 +75,8 @@ public sealed class TutorialTests(AmqpBroker broker) : ClientTest(broker)
     public async Task A_topic_exchange_routes_by_patterns_and_to_each_queue_once()
     {
         var exchange = await ExchangeAsync(ExchangeType.Topic);
-        var (disks, urgent) = (await SubscribeAsync(exchange, "*.disk.*"), await SubscribeAsync(exchange, "*.*.full", "db.#"));
+        var disks = await SubscribeAsync(exchange, "*.disk.*");
+        var urgent = await SubscribeAsync(exchange, "*.*.full", "db.#");
         await PublishKeysAsync(exchange, "disk", "db.disk.full", "web.disk.slow", "web.disk.full.again", "db", "web.disk.full");
 
         await disks.ExpectAsync("db.disk.full", "web.disk.slow", "web.disk.full");

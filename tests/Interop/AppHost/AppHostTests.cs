@@ -11,9 +11,9 @@ public sealed class AppHostTests : IDisposable
         typeof(AppHostTests).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(each => each.Key == "Broker").Value!
         + (OperatingSystem.IsWindows() ? ".exe" : "");
 
-    private readonly CancellationTokenSource _patience = new(TimeSpan.FromMinutes(4));
+    private readonly CancellationTokenSource _timeout = new(TimeSpan.FromMinutes(4));
 
-    public void Dispose() => _patience.Dispose();
+    public void Dispose() => _timeout.Dispose();
 
     [Fact]
     public async Task A_broker_becomes_healthy_with_its_topics_and_its_dashboard_and_a_refused_topic_is_an_error()
@@ -25,11 +25,11 @@ public sealed class AppHostTests : IDisposable
             .WithTopic("orders", partitions: 3)
             .WithTopic("prices", configs: new Dictionary<string, string> { ["cleanup.policy"] = "compact" });
         builder.AddActorBroker("wrong", executable: Executable).WithTopic("no topic!");
-        await using var app = await builder.BuildAsync(_patience.Token);
-        await app.StartAsync(_patience.Token);
-        var healthy = await app.ResourceNotifications.WaitForResourceHealthyAsync("kafka", _patience.Token);
+        await using var app = await builder.BuildAsync(_timeout.Token);
+        await app.StartAsync(_timeout.Token);
+        var healthy = await app.ResourceNotifications.WaitForResourceHealthyAsync("kafka", _timeout.Token);
 
-        await using (var client = await ActorBrokerClient.ConnectAsync((await app.GetConnectionStringAsync("kafka", _patience.Token))!))
+        await using (var client = await ActorBrokerClient.ConnectAsync((await app.GetConnectionStringAsync("kafka", _timeout.Token))!))
         {
             var producer = client.CreateProducer<string>();
             Assert.Equal(0, (await producer.SendAsync(new("orders", null, "first") { Partition = 2 })).Offset);
@@ -38,23 +38,23 @@ public sealed class AppHostTests : IDisposable
         }
         using var http = new HttpClient();
         var dashboard = Assert.Single(healthy.Snapshot.Urls, url => url.DisplayProperties.DisplayName == "Dashboard");
-        Assert.Contains("ActorBroker", await http.GetStringAsync(dashboard.Url, _patience.Token), StringComparison.Ordinal);
+        Assert.Contains("ActorBroker", await http.GetStringAsync(dashboard.Url, _timeout.Token), StringComparison.Ordinal);
 
         // The gateway is the listener that sends Kafka clients away.
-        var gateway = new Uri((await kafka.Resource.GatewayPath.GetValueAsync(_patience.Token))!);
+        var gateway = new Uri((await kafka.Resource.GatewayPath.GetValueAsync(_timeout.Token))!);
         var stray = await Assert.ThrowsAnyAsync<IOException>(() => ActorBrokerClient.ConnectAsync($"{gateway.Host}:{gateway.Port}"));
         Assert.Contains("Akka.Remote", stray.Message, StringComparison.Ordinal);
 
-        var amqp = new Uri((await kafka.Resource.AmqpUri.GetValueAsync(_patience.Token))!);
+        var amqp = new Uri((await kafka.Resource.AmqpUri.GetValueAsync(_timeout.Token))!);
         using var socket = new System.Net.Sockets.TcpClient();
-        await socket.ConnectAsync(amqp.Host, amqp.Port, _patience.Token);
-        await socket.GetStream().WriteAsync("AMQP\0\0\x09\x01"u8.ToArray(), _patience.Token);
+        await socket.ConnectAsync(amqp.Host, amqp.Port, _timeout.Token);
+        await socket.GetStream().WriteAsync("AMQP\0\0\x09\x01"u8.ToArray(), _timeout.Token);
         var frameType = new byte[1];
-        await socket.GetStream().ReadExactlyAsync(frameType, _patience.Token);
+        await socket.GetStream().ReadExactlyAsync(frameType, _timeout.Token);
         Assert.Equal(1, frameType[0]); // The frame has the method connection.start.
 
         var failure = await Assert.ThrowsAsync<DistributedApplicationException>(
-            () => app.ResourceNotifications.WaitForResourceHealthyAsync("wrong", _patience.Token));
+            () => app.ResourceNotifications.WaitForResourceHealthyAsync("wrong", _timeout.Token));
         Assert.Contains("INVALID_TOPIC", failure.Message, StringComparison.Ordinal);
     }
 
@@ -66,10 +66,10 @@ public sealed class AppHostTests : IDisposable
         {
             await using var builder = DistributedApplicationTestingBuilder.Create();
             builder.AddActorBroker("kafka", executable: Executable).WithDataDirectory(folder.FullName).WithTopic("orders");
-            await using var app = await builder.BuildAsync(_patience.Token);
-            await app.StartAsync(_patience.Token);
-            await app.ResourceNotifications.WaitForResourceHealthyAsync("kafka", _patience.Token);
-            await using var client = await ActorBrokerClient.ConnectAsync((await app.GetConnectionStringAsync("kafka", _patience.Token))!);
+            await using var app = await builder.BuildAsync(_timeout.Token);
+            await app.StartAsync(_timeout.Token);
+            await app.ResourceNotifications.WaitForResourceHealthyAsync("kafka", _timeout.Token);
+            await using var client = await ActorBrokerClient.ConnectAsync((await app.GetConnectionStringAsync("kafka", _timeout.Token))!);
             Assert.Equal(run, (await client.CreateProducer<string>().SendAsync(new("orders", null, "v"))).Offset);
         }
         folder.Delete(recursive: true);

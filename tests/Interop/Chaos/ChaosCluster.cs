@@ -16,8 +16,12 @@ internal sealed class ChaosCluster : IAsyncDisposable
     private readonly BlockedLinks _blocked;
     private readonly Namespaces? _namespaces;
 
-    private ChaosCluster(IReadOnlyDictionary<int, ChaosNode> nodes, BlockedLinks blocked, Namespaces? namespaces) =>
-        (_nodes, _blocked, _namespaces) = (nodes, blocked, namespaces);
+    private ChaosCluster(IReadOnlyDictionary<int, ChaosNode> nodes, BlockedLinks blocked, Namespaces? namespaces)
+    {
+        _nodes = nodes;
+        _blocked = blocked;
+        _namespaces = namespaces;
+    }
 
     public string Bootstrap => string.Join(',', _nodes.Values.Select(node => node.Address));
 
@@ -60,13 +64,13 @@ internal sealed class ChaosCluster : IAsyncDisposable
     /// <summary>The broker that leads most partitions of the topic. Waits until the topic exists. All brokers must run.</summary>
     public async Task<int> LeaderAsync(string topic)
     {
-        using var patience = new CancellationTokenSource(ChildProcess.Patience);
+        using var timeout = new CancellationTokenSource(ChildProcess.MaxWait);
         while (true)
         {
             var led = (await _nodes.Values.First().Probe.DescribeAsync()).Where(p => p.Topic == topic && !p.Leader.IsNone)
                 .GroupBy(p => p.Leader.Value).MaxBy(led => led.Count());
             if (led is not null) return led.Key;
-            await Task.Delay(_interval, patience.Token);
+            await Task.Delay(_interval, timeout.Token);
         }
     }
 
@@ -80,9 +84,9 @@ internal sealed class ChaosCluster : IAsyncDisposable
     /// <summary>Asserts that no process has ended by itself, and waits until each partition has a leader and all replicas in sync. The
     /// metadata of all brokers must say so, as those of one may be old.</summary>
     /// <exception cref="TimeoutException">Some partitions have no leader or are under-replicated.</exception>
-    public async Task<IReadOnlyList<PartitionView>> HealAsync(TimeSpan patience)
+    public async Task<IReadOnlyList<PartitionView>> HealAsync(TimeSpan deadline)
     {
-        using var timeout = new CancellationTokenSource(patience);
+        using var timeout = new CancellationTokenSource(deadline);
         using var timer = new PeriodicTimer(_interval);
         var seen = "No broker has answered";
         while (true)
@@ -105,7 +109,7 @@ internal sealed class ChaosCluster : IAsyncDisposable
             }
             catch (OperationCanceledException)
             {
-                throw new TimeoutException($"Partitions are not in sync after {patience}. {seen}");
+                throw new TimeoutException($"Partitions are not in sync after {deadline}. {seen}");
             }
         }
     }

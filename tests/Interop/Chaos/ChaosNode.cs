@@ -10,15 +10,19 @@ internal sealed class ChaosNode : IAsyncDisposable
     /// <summary>The logs grow by about 3 MB a minute, and a long run must not fill the disk by itself.</summary>
     private static readonly int _diskMegabytes = 64 + (int)(6 * ChaosTests.Duration.TotalMinutes);
 
-    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(60);
 
     private readonly List<Relay> _relays = [];
 
     private ChaosNode(int id, SmallDisk? disk, string data, IPAddress host)
     {
-        (Id, Disk, Data) = (id, disk, data);
-        (Address, AkkaAddress, AmqpAddress) = (new(host, Ports.Free()), new(host, Ports.Free()), new(host, Ports.Free()));
-        Probe = new(Address, _patience);
+        Id = id;
+        Disk = disk;
+        Data = data;
+        Address = new(host, Ports.Free());
+        AkkaAddress = new(host, Ports.Free());
+        AmqpAddress = new(host, Ports.Free());
+        Probe = new(Address, _timeout);
     }
 
     public int Id { get; }
@@ -78,7 +82,8 @@ internal sealed class ChaosNode : IAsyncDisposable
     private async Task StartAsync(
         IReadOnlyCollection<ChaosNode> all, BlockedLinks blocked, Namespaces? namespaces, string? release, string[] settings)
     {
-        var (host, advertisedReplication) = (Address.Address, Ports.Free());
+        var host = Address.Address;
+        var advertisedReplication = Ports.Free();
         var (remote, replication) = namespaces is null ? (Ports.Free(), Ports.Free()) : (RemotePort, advertisedReplication);
         if (namespaces is null)
         {

@@ -107,7 +107,8 @@ internal sealed partial class FaultInjector(ChaosCluster cluster, Load load, str
 
     private async Task CutLinkAsync(Fault fault, int id, Random random)
     {
-        var (other, isOneWay) = (AnyOther(id, random), random.Next(2) == 0);
+        var other = AnyOther(id, random);
+        var isOneWay = random.Next(2) == 0;
         var led = await LogLeaderAsync(id, $"messages blocked to broker {other}{(isOneWay ? "" : " and back")}");
         cluster.Block(isOneWay ? [(id, other)] : [(id, other), (other, id)]);
         await load.UntilWrittenAsync(Begin(fault, led));

@@ -19,7 +19,8 @@ internal sealed class HistoryClient : IAsyncDisposable
 
     private HistoryClient(ChildProcess process, string name)
     {
-        (_process, Name) = (process, name);
+        _process = process;
+        Name = name;
         _reading = ReadAsync();
     }
 

@@ -24,7 +24,11 @@ internal sealed class Parcels : IAsyncDisposable
     private readonly Task _work;
     private int _sent;
 
-    private Parcels(IPEndPoint[] brokers) => (_brokers, _work) = (brokers, Task.WhenAll(brokers.Select(WorkAsync)));
+    private Parcels(IPEndPoint[] brokers)
+    {
+        _brokers = brokers;
+        _work = Task.WhenAll(brokers.Select(WorkAsync));
+    }
 
     public static async Task<Parcels> StartAsync(IPEndPoint[] brokers)
     {
@@ -98,7 +102,8 @@ internal sealed class Parcels : IAsyncDisposable
         var consumer = new AsyncEventingBasicConsumer(channel);
         consumer.ReceivedAsync += (_, delivery) =>
         {
-            var (parcel, tag) = (Encoding.UTF8.GetString(delivery.Body.Span), delivery.DeliveryTag);
+            var parcel = Encoding.UTF8.GetString(delivery.Body.Span);
+            var tag = delivery.DeliveryTag;
             if (queue == Live && tag % 5 == 0) return channel.BasicRejectAsync(tag, requeue: tag % 10 == 0).AsTask();
             accepted[parcel] = true;
             return channel.BasicAckAsync(tag, multiple: false).AsTask();

@@ -89,7 +89,9 @@ internal sealed class Reminders
             EnablePartitionEof = true,
         }).SetLogHandler(static (_, _) => { }).Build();
         consumer.Assign(Enumerable.Range(0, Partitions).Select(partition => new TopicPartitionOffset(Topic, partition, Offset.Beginning)));
-        var (delivered, missing, ended) = (new List<Message<Null, string>>(), _acknowledged.Keys.ToHashSet(), new HashSet<int>());
+        var delivered = new List<Message<Null, string>>();
+        var missing = _acknowledged.Keys.ToHashSet();
+        var ended = new HashSet<int>();
         while (missing.Count > 0 || ended.Count < Partitions)
         {
             var read = consumer.Consume(_timeout);

@@ -25,7 +25,8 @@ internal sealed class Workers
     /// <param name="bootstrap">Brokers with <see cref="Settings"/>.</param>
     public Workers(string bootstrap, string topic)
     {
-        (_bootstrap, _topic) = (bootstrap, topic);
+        _bootstrap = bootstrap;
+        _topic = topic;
         _work = Task.WhenAll(Enumerable.Range(0, Count).Select(seed => Task.Factory.StartNew(
             () => Work(new Random(seed)), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default)));
     }

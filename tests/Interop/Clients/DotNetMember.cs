@@ -34,7 +34,8 @@ internal sealed class DotNetMember : GroupMember
         else
         {
             if (assignor is not null) config.Set("partition.assignment.strategy", assignor);
-            (config.SessionTimeoutMs, config.HeartbeatIntervalMs) = (45000, 500);
+            config.SessionTimeoutMs = 45000;
+            config.HeartbeatIntervalMs = 500;
         }
         _reading = Task.Factory.StartNew(
             () => Read(config, topic), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
@@ -52,7 +53,7 @@ internal sealed class DotNetMember : GroupMember
     public override async Task LeaveAsync()
     {
         await _ended.CancelAsync();
-        await _reading.WaitAsync(ChildProcess.Patience);
+        await _reading.WaitAsync(ChildProcess.MaxWait);
     }
 
     public override async ValueTask DisposeAsync()

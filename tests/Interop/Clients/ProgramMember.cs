@@ -12,7 +12,8 @@ internal sealed class ProgramMember : GroupMember
 
     public ProgramMember(string name, ChildProcess process)
     {
-        (Name, _process) = (name, process);
+        Name = name;
+        _process = process;
         _reading = ReadAsync();
     }
 
@@ -41,7 +42,8 @@ internal sealed class ProgramMember : GroupMember
         await foreach (var line in _process.RestOfLinesAsync())
         {
             using var json = JsonDocument.Parse(line);
-            var (kind, at) = (json.RootElement.GetProperty("event").GetString(), json.RootElement.GetProperty("at").GetInt64());
+            var kind = json.RootElement.GetProperty("event").GetString();
+            var at = json.RootElement.GetProperty("at").GetInt64();
             if (kind == "assigned") Add(new(at, json.RootElement.GetProperty("partitions").Deserialize<int[]>(_json)!, null));
             else if (kind == "record") Add(new(at, null, json.RootElement.Deserialize<SeenRecord>(_json)!));
         }

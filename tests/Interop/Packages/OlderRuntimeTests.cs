@@ -138,7 +138,8 @@ public sealed class OlderRuntimeTests(Xunit.Abstractions.ITestOutputHelper outpu
         using var json = JsonDocument.Parse(File.ReadAllText(_feed.PathOf("bin/program.deps.json")));
         var libraries = json.RootElement.GetProperty("targets").EnumerateObject().Last().Value.EnumerateObject()
             .ToDictionary(library => library.Name.Split('/')[0], library => library.Value);
-        var (assemblies, seen) = (new SortedSet<string>(StringComparer.Ordinal), new HashSet<string>());
+        var assemblies = new SortedSet<string>(StringComparer.Ordinal);
+        var seen = new HashSet<string>();
         Add(package);
         return assemblies;
 

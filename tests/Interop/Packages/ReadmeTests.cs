@@ -40,7 +40,8 @@ public sealed partial class ReadmeTests : IDisposable
         Assert.True(programs.Count >= 16, $"The pages have only {programs.Count} programs.");
         (string Name, string Text)[] texts =
             [.. programs.Select((program, i) => ($"Program{i + 1}", program.Groups[1].Value)), ("Broker", Broker)];
-        var (address, akka) = ($"127.0.0.1:{Ports.Free()}", $"localhost:{Ports.Free()}");
+        var address = $"127.0.0.1:{Ports.Free()}";
+        var akka = $"localhost:{Ports.Free()}";
         foreach (var (name, text) in texts)
             _feed.Write(
                 $"{name}.cs",

@@ -8,7 +8,7 @@ namespace ActorBroker.Tests.Interop.Processes;
 internal sealed class ChildProcess : IAsyncDisposable
 {
     /// <summary>Time limit of each wait. Much longer than a busy machine needs.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(180);
+    public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(180);
 
     private readonly Process _process;
     private readonly Channel<string> _lines = Channel.CreateUnbounded<string>();
@@ -18,7 +18,8 @@ internal sealed class ChildProcess : IAsyncDisposable
 
     private ChildProcess(Process process)
     {
-        (_process, Id) = (process, process.Id);
+        _process = process;
+        Id = process.Id;
         _output = Task.WhenAll(ReadLinesAsync(), ReadErrorsAsync());
     }
 
@@ -67,7 +68,7 @@ internal sealed class ChildProcess : IAsyncDisposable
     {
         try
         {
-            foreach (var line in lines) await Input.WriteAsync(line + "\n").WaitAsync(Patience);
+            foreach (var line in lines) await Input.WriteAsync(line + "\n").WaitAsync(MaxWait);
             Input.Close();
         }
         catch (IOException)
@@ -79,15 +80,15 @@ internal sealed class ChildProcess : IAsyncDisposable
     /// <summary>The next line of standard output; null at its end.</summary>
     public async Task<string?> NextLineAsync()
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(MaxWait);
         try
         {
-            return await _lines.Reader.WaitToReadAsync(patience.Token) && _lines.Reader.TryRead(out var line) ? line : null;
+            return await _lines.Reader.WaitToReadAsync(timeout.Token) && _lines.Reader.TryRead(out var line) ? line : null;
         }
         catch (OperationCanceledException)
         {
             throw new ProcessFailedException(
-                $"{_process.StartInfo.FileName} printed nothing for {Patience.TotalSeconds} s: {Errors}");
+                $"{_process.StartInfo.FileName} printed nothing for {MaxWait.TotalSeconds} s: {Errors}");
         }
     }
 
@@ -100,14 +101,14 @@ internal sealed class ChildProcess : IAsyncDisposable
     }
 
     /// <summary>Waits until the process exits, and returns its exit code.</summary>
-    public Task<int> ExitAsync() => ExitAsync(Patience);
+    public Task<int> ExitAsync() => ExitAsync(MaxWait);
 
     public async Task<int> ExitAsync(TimeSpan atMost)
     {
-        using var patience = new CancellationTokenSource(atMost);
+        using var timeout = new CancellationTokenSource(atMost);
         try
         {
-            await _process.WaitForExitAsync(patience.Token);
+            await _process.WaitForExitAsync(timeout.Token);
         }
         catch (OperationCanceledException)
         {
@@ -134,7 +135,7 @@ internal sealed class ChildProcess : IAsyncDisposable
         if (_isDisposed) return;
         _isDisposed = true;
         if (!_process.HasExited) _process.Kill(entireProcessTree: true);
-        await _process.WaitForExitAsync().WaitAsync(Patience);
+        await _process.WaitForExitAsync().WaitAsync(MaxWait);
         await OutputAsync();
         _process.Dispose();
     }
@@ -144,7 +145,7 @@ internal sealed class ChildProcess : IAsyncDisposable
     {
         try
         {
-            await _output.WaitAsync(Patience);
+            await _output.WaitAsync(MaxWait);
         }
         catch (TimeoutException)
         {

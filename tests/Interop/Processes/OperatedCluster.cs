@@ -90,12 +90,12 @@ internal sealed class OperatedCluster : IAsyncDisposable
 
     public async Task<string> RepeatAsync(string line, int id = 0)
     {
-        using var patience = new CancellationTokenSource(ChildProcess.Patience);
+        using var timeout = new CancellationTokenSource(ChildProcess.MaxWait);
         while (true)
         {
             var (code, text) = await TryAsync(line, id);
             if (code == 0) return text;
-            Assert.False(patience.IsCancellationRequested || Ended.Any(), $"{line}: {text}");
+            Assert.False(timeout.IsCancellationRequested || Ended.Any(), $"{line}: {text}");
         }
     }
 

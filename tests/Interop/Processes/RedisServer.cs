@@ -7,7 +7,11 @@ internal sealed class RedisServer : IDisposable
 {
     private readonly Process _process;
 
-    private RedisServer(Process process, int port) => (_process, Address) = (process, $"127.0.0.1:{port}");
+    private RedisServer(Process process, int port)
+    {
+        _process = process;
+        Address = $"127.0.0.1:{port}";
+    }
 
     public static bool IsInstalled { get; } =
         (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)

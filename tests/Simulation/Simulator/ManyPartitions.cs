@@ -52,7 +52,8 @@ internal sealed class ManyPartitions(ClusterRun run)
 
     private bool Step(string what, Func<Link, Task>? ask, Func<bool> isDone, Action? act = null)
     {
-        var (began, clock) = (run.World.Now, Stopwatch.GetTimestamp());
+        var began = run.World.Now;
+        var clock = Stopwatch.GetTimestamp();
         act?.Invoke();
         Task? asked = null;
         if (ask is not null) run.World.StartProcess(what, node => asked = AskAsync(new ClusterClient(node, ClusterRun.Hosts), ask));

@@ -23,7 +23,8 @@ internal static partial class Regressions
     public static void A_broker_that_was_paused_or_cut_off_for_long_returns_with_its_actor_system()
     {
         using var cluster = new Voters(3);
-        var (broker, system) = (cluster.Controller, cluster.Controller.Node!.System);
+        var broker = cluster.Controller;
+        var system = cluster.Controller.Node!.System;
         cluster.World.Pause(broker.Node!);
         cluster.Pass(120);
         cluster.World.Resume(broker.Node!);
@@ -38,7 +39,8 @@ internal static partial class Regressions
     public static void A_broker_that_was_removed_while_it_was_away_joins_again_in_its_process()
     {
         using var cluster = new Voters(3);
-        var (process, system) = (cluster[3].Node!, cluster[3].Node!.System);
+        var process = cluster[3].Node!;
+        var system = cluster[3].Node!.System;
         cluster.World.Pause(process);
         cluster[2].Crash();
         cluster[2].Start();
@@ -59,8 +61,10 @@ internal static partial class Regressions
     private static void LearnsLastThatItWasDowned(int seed)
     {
         using var cluster = new Voters(3, seed);
-        var (process, system) = (cluster[3].Node!, cluster[3].Node!.System);
-        var (downed, other) = (Cluster.Get(system).SelfAddress, Cluster.Get(cluster[2].Node!.System));
+        var process = cluster[3].Node!;
+        var system = cluster[3].Node!.System;
+        var downed = Cluster.Get(system).SelfAddress;
+        var other = Cluster.Get(cluster[2].Node!.System);
         cluster.World.Network.Split([cluster[3].Host], ClusterRun.Hosts.Remove(cluster[3].Host));
         cluster[1].Crash(); // Without it, Akka can't agree to remove the node.
         cluster.Pass(10);
@@ -115,7 +119,8 @@ internal static partial class Regressions
     public static void A_broker_that_is_cut_off_from_the_controller_does_not_depose_it()
     {
         using var cluster = new Voters(3);
-        var (controller, other) = (cluster.Controller, cluster.All.First(broker => broker != cluster.Controller));
+        var controller = cluster.Controller;
+        var other = cluster.All.First(broker => broker != cluster.Controller);
         cluster.World.Network.Cut(controller.Host, other.Host);
         Assert.False(cluster.World.RunUntil(() => !controller.RunsController, Limit));
         Assert.False(other.IsServing);

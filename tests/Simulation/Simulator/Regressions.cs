@@ -20,7 +20,8 @@ internal static partial class Regressions
     {
         using var run = new ClusterRun(1, features: Features.None);
         Assert.Null(run.Begin());
-        var (watcher, broker) = (run.Brokers[0], run.Brokers[2]);
+        var watcher = run.Brokers[0];
+        var broker = run.Brokers[2];
         Stop();
         broker.Start();
         Assert.True(run.World.RunUntil(() => EpochAt(watcher, broker.Id) == 2, Limit));
@@ -60,7 +61,8 @@ internal static partial class Regressions
         var partition = new TopicPartition("t", 0);
         ClusterClient? client = null;
         run.World.StartProcess("c3", node => _ = RefreshAsync(client = new ClusterClient(node, ClusterRun.Hosts)));
-        var (leader, epoch) = (BrokerId.None, Epoch.None);
+        var leader = BrokerId.None;
+        var epoch = Epoch.None;
         Assert.True(run.World.RunUntil(() => client?.TryLeader(partition, out leader, out epoch) == true, Limit));
         client!.Heard(partition, new Epoch(epoch.Value + 1));
         Assert.False(client.TryLeader(partition, out _, out _));

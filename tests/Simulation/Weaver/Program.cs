@@ -53,14 +53,18 @@ foreach (var path in Directory.GetFiles(folder, "Akka*.dll").Order())
         {
             if (instruction.Operand is not MethodReference called) continue;
             if (table.TryGetValue(called.FullName, out var name))
-                (instruction.OpCode, instruction.Operand) = (OpCodes.Call, module.ImportReference(replacements[name]));
+            {
+                instruction.OpCode = OpCodes.Call;
+                instruction.Operand = module.ImportReference(replacements[name]);
+            }
             else if (called is { Name: "get_Result", DeclaringType: GenericInstanceType of }
                 && of.ElementType.FullName == "System.Threading.Tasks.Task`1")
             {
                 var result = new GenericInstanceMethod(module.ImportReference(
                     replacements.Values.Single(m => m is { Name: "Result", HasGenericParameters: true })));
                 result.GenericArguments.Add(of.GenericArguments[0]);
-                (instruction.OpCode, instruction.Operand) = (OpCodes.Call, result);
+                instruction.OpCode = OpCodes.Call;
+                instruction.Operand = result;
             }
         }
     }

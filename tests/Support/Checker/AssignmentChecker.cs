@@ -23,7 +23,8 @@ internal static class AssignmentChecker
     public static IEnumerable<Anomaly> Owners(ImmutableArray<OwnedPartition> owned) =>
         owned.GroupBy(each => (each.Group, each.Partition)).SelectMany(ofPartition =>
         {
-            var (anomalies, last) = (new List<Anomaly>(), (OwnedPartition?)null);
+            var anomalies = new List<Anomaly>();
+            var last = (OwnedPartition?)null;
             foreach (var next in ofPartition.OrderBy(each => each.StartNs))
             {
                 if (last is not null && next.Member != last.Member && next.StartNs < last.EndNs)

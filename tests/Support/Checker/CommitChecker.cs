@@ -15,7 +15,8 @@ internal static class CommitChecker
     private static IEnumerable<Anomaly> InOne(IEnumerable<OffsetEvent> events)
     {
         var byEnd = events.OrderBy(e => e.EndedNs).ToList();
-        var (ended, highest) = (0, Offset.None);
+        var ended = 0;
+        var highest = Offset.None;
         foreach (var later in byEnd.OrderBy(e => e.StartedNs))
         {
             for (; ended < byEnd.Count && byEnd[ended].EndedNs < later.StartedNs; ended++)

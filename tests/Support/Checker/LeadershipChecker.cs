@@ -17,7 +17,8 @@ internal static class LeadershipChecker
     public static IEnumerable<Anomaly> Ends(ImmutableArray<EndSeen> seen) =>
         seen.GroupBy(s => s.Partition).SelectMany(ofPartition =>
         {
-            var (anomalies, before) = (new List<Anomaly>(), Offset.None);
+            var anomalies = new List<Anomaly>();
+            var before = Offset.None;
             foreach (var epoch in ofPartition.GroupBy(s => s.Epoch).OrderBy(epoch => epoch.Key))
             {
                 anomalies.AddRange(InEpoch(epoch, before));
@@ -29,7 +30,8 @@ internal static class LeadershipChecker
     private static IEnumerable<Anomaly> InEpoch(IEnumerable<EndSeen> epoch, Offset before)
     {
         var byEnd = epoch.OrderBy(s => s.EndedNs).ToList();
-        var (ended, highest) = (0, before);
+        var ended = 0;
+        var highest = before;
         foreach (var later in byEnd.OrderBy(s => s.StartedNs))
         {
             for (; ended < byEnd.Count && byEnd[ended].EndedNs < later.StartedNs; ended++)

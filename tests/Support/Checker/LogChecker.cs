@@ -14,12 +14,14 @@ internal static class LogChecker
 
     private static IEnumerable<Anomaly> Shape(ReplicaLog log)
     {
-        var (next, epoch) = (log.Start, Epoch.None);
+        var next = log.Start;
+        var epoch = Epoch.None;
         foreach (var record in log.Records)
         {
             if (record.Offset != next) yield return new NotDense(log.Broker, log.Partition, next, record.Offset);
             if (record.Epoch < epoch) yield return new EpochWentBack(log.Broker, log.Partition, record.Offset);
-            (next, epoch) = (record.Offset + 1, record.Epoch);
+            next = record.Offset + 1;
+            epoch = record.Epoch;
         }
     }
 

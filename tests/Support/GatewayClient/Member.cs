@@ -16,14 +16,20 @@ internal sealed class Member : ReceiveActor, IWithTimers
     {
         Receive<Tick>(_ =>
         {
-            if (++_unanswered > MaxUnanswered) (_gateway, _unanswered) = ((_gateway + 1) % gateways.Length, 1);
+            if (++_unanswered > MaxUnanswered)
+            {
+                _gateway = (_gateway + 1) % gateways.Length;
+                _unanswered = 1;
+            }
+
             gateways[_gateway].Tell(new Subscribe(topic, group) { StartAt = StartAt.Earliest }, Self);
         });
         Receive<Subscribed>(_ => _unanswered = 0);
         Receive<Delivery>(delivery =>
         {
             var record = delivery.Record;
-            var (partition, offset) = (record.Partition, record.Offset);
+            var partition = record.Partition;
+            var offset = record.Offset;
             Events.Print(new { @event = "record", partition, offset, value = record.Value?.Text, at = Events.Now });
             Sender.Tell(delivery.Confirm());
         });

@@ -10,21 +10,24 @@ namespace ActorBroker.Tests.Support.GatewayClient;
 /// answers it, so each record must be stored exactly once.</summary>
 internal sealed class Producing(ActorSelection[] gateways, Dictionary<string, string> options)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3), Backoff = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(3), Backoff = TimeSpan.FromMilliseconds(100);
 
     /// <summary>The gateway that has answered last.</summary>
     private volatile int _gateway;
 
     public async Task RunAsync(Task ended)
     {
-        var (name, partitions) = (options["name"], int.Parse(options["partitions"], CultureInfo.InvariantCulture));
+        var name = options["name"];
+        var partitions = int.Parse(options["partitions"], CultureInfo.InvariantCulture);
         var producer = (await AskAsync<ProducerInitialized>(new InitProducer())).ProducerId;
         var queues = Enumerable.Range(0, partitions).Select(_ => Channel.CreateUnbounded<(NewRecord, long)>()).ToArray();
         var sending = Task.WhenAll(queues.Select((queue, partition) => SendAsync(producer, partition, queue.Reader)));
         using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1.0 / int.Parse(options["rate"], CultureInfo.InvariantCulture)));
         for (var number = 0; !ended.IsCompleted; number++)
         {
-            var (key, value, sentAt) = ($"{name}-{number % (2 * partitions)}", $"{name}:{number}", Events.Now);
+            var key = $"{name}-{number % (2 * partitions)}";
+            var value = $"{name}:{number}";
+            var sentAt = Events.Now;
             Events.Print(new { @event = "sent", key, value, at = sentAt });
             queues[number % partitions].Writer.TryWrite((new(key, value), sentAt));
             await timer.WaitForNextTickAsync();
@@ -56,7 +59,7 @@ internal sealed class Producing(ActorSelection[] gateways, Dictionary<string, st
         {
             try
             {
-                var answer = await gateways[gateway].Ask<T>(request, Patience);
+                var answer = await gateways[gateway].Ask<T>(request, MaxWait);
                 _gateway = gateway;
                 return answer;
             }

@@ -8,7 +8,8 @@ internal static class Producing
 {
     public static async Task RunAsync(Dictionary<string, string> options, Task ended)
     {
-        var (topic, name) = (options["topic"], options["name"]);
+        var topic = options["topic"];
+        var name = options["name"];
         var partitions = int.Parse(options["partitions"], CultureInfo.InvariantCulture);
         var rate = int.Parse(options["rate"], CultureInfo.InvariantCulture);
         await using var client = await ActorBrokerClient.ConnectAsync(

@@ -31,7 +31,8 @@ internal sealed partial class ShareConsumer : IDisposable
     /// <exception cref="InvalidOperationException">librdkafka refuses a setting.</exception>
     public ShareConsumer(IEnumerable<(string Name, string Value)> configs, IEnumerable<string> subscription)
     {
-        var (conf, error) = (ConfNew(), new byte[512]);
+        var conf = ConfNew();
+        var error = new byte[512];
         foreach (var (name, value) in configs)
             if (ConfSet(conf, name, value, error, error.Length) != 0) throw new InvalidOperationException(TextOf(error));
         _handle = ConsumerNew(conf, error, error.Length);

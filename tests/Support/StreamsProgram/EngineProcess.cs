@@ -16,7 +16,7 @@ internal sealed class EngineProcess : IAsyncDisposable
     public const string Streamiz = "streamiz";
     public const string StreamizWithCache = "streamiz-cache";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(3);
 
     private readonly DirectoryInfo _state = Directory.CreateTempSubdirectory("actorbroker-state-");
     private readonly ConcurrentQueue<string?> _errors = [];
@@ -28,7 +28,9 @@ internal sealed class EngineProcess : IAsyncDisposable
     /// <summary>Returns when the runtime of the process is loaded, and the engine begins its start.</summary>
     public EngineProcess(ActorBrokerClient client, string servers, string engine, string operators, string application, int commitMs)
     {
-        (_client, _engine, _application) = (client, engine, application);
+        _client = client;
+        _engine = engine;
+        _application = application;
         string[] arguments =
             [Repository.TestProgram("Support", "StreamsProgram"), engine, operators, servers, application, _state.FullName, $"{commitMs}"];
         _process = Process.Start(new ProcessStartInfo("dotnet", arguments)
@@ -63,8 +65,13 @@ internal sealed class EngineProcess : IAsyncDisposable
             var offsets = await _client.Admin.ListGroupOffsetsAsync(group);
             var committed = offsets.Where(offset => offset.Key.Topic == topic).Sum(offset => offset.Value);
             if (committed >= records) return committed;
-            if (committed > before) (before, progressed) = (committed, Stopwatch.GetTimestamp());
-            if (_process.HasExited || Stopwatch.GetElapsedTime(progressed) > Patience)
+            if (committed > before)
+            {
+                before = committed;
+                progressed = Stopwatch.GetTimestamp();
+            }
+
+            if (_process.HasExited || Stopwatch.GetElapsedTime(progressed) > MaxWait)
                 throw new InvalidOperationException(
                     $"{_engine} has committed only {committed} of {records} records of {topic}: {string.Join('\n', _errors)}");
         }
@@ -91,7 +98,7 @@ internal sealed class EngineProcess : IAsyncDisposable
     {
         _process.StandardInput.Close();
         var exit = _process.WaitForExitAsync();
-        if (await Task.WhenAny(exit, Task.Delay(Patience)) != exit) _process.Kill();
+        if (await Task.WhenAny(exit, Task.Delay(MaxWait)) != exit) _process.Kill();
         await exit;
     }
 
@@ -125,13 +132,13 @@ internal sealed class EngineProcess : IAsyncDisposable
     private async IAsyncEnumerable<Record<byte[]>> ReadAsync(string output)
     {
         var topic = $"{_application}-{output}";
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(MaxWait);
         foreach (var partition in (await _client.Admin.DescribeTopicAsync(topic)).Partitions.Select(info => info.Partition))
         {
             var end = await _client.CreateProducer<byte[]>().SendAsync(new(topic, "end", []) { Partition = partition });
             await using var consumer = _client.CreateConsumer<byte[]>(group: null);
             await consumer.AssignAsync([new TopicPartition(topic, partition)]);
-            await foreach (var record in consumer.ReadAsync(patience.Token).TakeWhile(record => record.Offset < end.Offset))
+            await foreach (var record in consumer.ReadAsync(timeout.Token).TakeWhile(record => record.Offset < end.Offset))
                 yield return record;
         }
     }

@@ -42,7 +42,8 @@ public class LedgerTests
     [Fact]
     public void A_stored_batch_needs_one_confirm()
     {
-        var (confirms, sent) = (new Confirms(), new List<Method>());
+        var confirms = new Confirms();
+        var sent = new List<Method>();
         for (var i = 0; i < 100; i++) confirms.End(confirms.Begin(), isStored: true);
         confirms.Flush(sent.Add);
         Assert.Equal([new BasicAck(100, Multiple: true)], sent);
@@ -51,12 +52,14 @@ public class LedgerTests
     [Fact]
     public void Deliveries_are_settled_like_the_items_of_a_list() => AnyAmqp.ForAll(100, random =>
     {
-        var (unsettled, model) = (new Unsettled<long>(), new List<long>());
+        var unsettled = new Unsettled<long>();
+        var model = new List<long>();
         for (var next = 1L; next < 60; next++)
         {
             if (random.Next(4) == 0) Assert.Equal(next, unsettled.Skip());
             else model.Add(unsettled.Add(next));
-            var (tag, multiple) = (random.NextInt64(-1, next + 2), random.Next(3) == 0);
+            var tag = random.NextInt64(-1, next + 2);
+            var multiple = random.Next(3) == 0;
             var expected = model.FindAll(each => each == tag || (multiple && (each < tag || tag == 0)));
             if (model.Contains(tag) || (multiple && tag == 0))
             {

@@ -13,8 +13,10 @@ public class MappingTests
     [Fact]
     public void A_message_returns_from_a_log_with_the_same_bytes() => AnyAmqp.ForAll(1000, random =>
     {
-        var (properties, body) = (AnyProperties(random), random.Bytes(random.Next(3)));
-        var (exchange, key) = (random.Pick("", "ü"), random.Pick("", "a.ö"));
+        var properties = AnyProperties(random);
+        var body = random.Bytes(random.Next(3));
+        var exchange = random.Pick("", "ü");
+        var key = random.Pick("", "a.ö");
         using var maker = new RecordMaker("7");
         var made = maker.Make(new(exchange, key), properties, body, 1, null);
         var stored = RecordCopy.Of(default, 1, made.View.Key, made.View.Value, HeadersOf(made));
@@ -101,10 +103,11 @@ public class MappingTests
     private static FieldTable TableOf(ReadOnlySpan<byte> properties)
     {
         var wire = new WireReader(properties);
-        var (flags, table) = (wire.UInt16(), default(FieldTable));
+        var flags = wire.UInt16();
+        var table = default(FieldTable);
         foreach (var property in Enum.GetValues<Property>().Where(each => (flags & each.Flag()) != 0))
             if (property == Property.Headers) table = wire.Table();
-            else wire.Take(property.Letter() == 'S' ? wire.UInt8() : Field.SizeOf(property.Letter()));
+            else wire.Take(property.TypeTag() == 'S' ? wire.UInt8() : Field.SizeOf(property.TypeTag()));
         Assert.Equal(0, wire.Remaining);
         return table;
     }
@@ -116,7 +119,7 @@ public class MappingTests
         foreach (var property in Enum.GetValues<Property>().Where(each => (flags & each.Flag()) != 0))
             if (property == Property.Headers) wire.LongString(random.Entries());
             else if (property is Property.Expiration or Property.UserId) wire.ShortString("7");
-            else if (property.Letter() == 'S') wire.ShortBytes(random.Bytes(random.Pick(0, 9, 255)));
-            else wire.Raw(random.Bytes(Field.SizeOf(property.Letter())));
+            else if (property.TypeTag() == 'S') wire.ShortBytes(random.Bytes(random.Pick(0, 9, 255)));
+            else wire.Raw(random.Bytes(Field.SizeOf(property.TypeTag())));
     });
 }

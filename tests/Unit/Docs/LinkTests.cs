@@ -39,7 +39,8 @@ public sealed partial class LinkTests
     [InlineData("samples")]
     public void Each_page_is_in_the_index_of_its_part_and_in_the_menu_of_the_site(string part)
     {
-        var (folder, index) = (Repository.PathOf("docs", part), Repository.PathOf("docs", part, "index.md"));
+        var folder = Repository.PathOf("docs", part);
+        var index = Repository.PathOf("docs", part, "index.md");
         var listed = LinksOf(index).Select(link => link.File).Append(index).ToHashSet();
         var menu = File.ReadAllText(Path.Combine(folder, "toc.yml"));
         AssertNone(

@@ -14,7 +14,7 @@ public class RightsTableTests
     [Fact]
     public void The_documentation_has_the_rights_of_each_api() => GeneratedText.Verify("permissions.md", ("rights", GeneratedText.Table(
         ["API", "Right", "For", "Without it"],
-        ApiRights.All.SelectMany(
+        ApiPermissions.All.SelectMany(
             api => api.Needs.Distinct(), (api, need) => (string[])[$"{api.Key}", $"{need.Operation}", $"{need.Type}", EffectOf(need)]))));
 
     [Theory]
@@ -24,8 +24,8 @@ public class RightsTableTests
     {
         var acls = AclSet.Empty.Add(new(
             AclResourceType.Topic, "later", AclPatternType.Literal, "User:ANONYMOUS", "*", AclOperation.Read, AclPermission.Allow));
-        var rights = new ClientRights(new(FrozenSet<string>.Empty, false), KafkaPrincipal.Anonymous, "10.0.0.1", () => acls);
-        var allowed = ApiRights.Of<MetadataHandler>().Check(
+        var rights = new ClientPermissions(new(FrozenSet<string>.Empty, false), KafkaPrincipal.Anonymous, "10.0.0.1", () => acls);
+        var allowed = ApiPermissions.Of<MetadataHandler>().Check(
             new() { Topics = [new("later")], AllowAutoTopicCreation = true }, new(rights, MetadataImage.Empty, createsTopics));
         Assert.Equal(served, allowed.Request.Topics!.Length);
     }
@@ -39,8 +39,8 @@ public class RightsTableTests
         var acls = new[] { ("payroll", AclOperation.AlterConfigs), ("payroll", allowed), ("own", AclOperation.Write) }.Aggregate(
             AclSet.Empty, (all, acl) => all.Add(new(
                 AclResourceType.Topic, acl.Item1, AclPatternType.Literal, "User:ANONYMOUS", "*", acl.Item2, AclPermission.Allow)));
-        var rights = new ClientRights(new(FrozenSet<string>.Empty, false), KafkaPrincipal.Anonymous, "10.0.0.1", () => acls);
-        var result = ApiRights.Of<AlterBindingHandler>().Check(
+        var rights = new ClientPermissions(new(FrozenSet<string>.Empty, false), KafkaPrincipal.Anonymous, "10.0.0.1", () => acls);
+        var result = ApiPermissions.Of<AlterBindingHandler>().Check(
             new("payroll", new("own"), IsBound: true), new(rights, MetadataImage.Empty, false));
         Assert.Equal(isServed, result.Answer is null);
     }

@@ -13,7 +13,8 @@ public sealed class WaitingMembersTests
     [Fact]
     public void A_called_member_is_ahead_of_all_others_until_its_turn_ends()
     {
-        var (a, b) = (Wait("a"), Wait("b"));
+        var a = Wait("a");
+        var b = Wait("b");
         _waiting.CallFirst(TimeSpan.Zero);
         Assert.Equal((true, false), (a.IsOver, b.IsOver));
         b.End();
@@ -25,7 +26,8 @@ public sealed class WaitingMembersTests
     [Fact]
     public void A_member_that_another_partition_has_called_gets_no_turn()
     {
-        var (a, b) = (Wait("a"), Wait("b"));
+        var a = Wait("a");
+        var b = Wait("b");
         a.End(Key with { Partition = 1 });
         _waiting.CallFirst(TimeSpan.Zero);
         Assert.Equal((true, true, false), (b.IsOver, _waiting.AreAheadOf("a"), _waiting.AreAheadOf("b")));

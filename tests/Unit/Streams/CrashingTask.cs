@@ -33,7 +33,8 @@ internal sealed class CrashingTask
 
     private CrashingTask(Topology topology, IReadOnlyList<Event> events, int seed)
     {
-        (_step, _random) = (topology.Steps.Single(), new(seed));
+        _step = topology.Steps.Single();
+        _random = new(seed);
         _inputs = [.. _step.Inputs.Select((input, number) => events.Where(each => each.Input == number)
             .Select((each, offset) => new ConsumedRecord(
                 new(input.Topic, 0), new(offset), each.AtMs, default, Bytes(each.Key),
@@ -94,7 +95,12 @@ internal sealed class CrashingTask
 
     private void Restart()
     {
-        if (_random.Next(2) == 0) (_store, _stored) = (new(), 0);
+        if (_random.Next(2) == 0)
+        {
+            _store = new();
+            _stored = 0;
+        }
+
         var missing = _changelog[_stored..];
         if (_random.Next(2) == 0) missing = [.. missing.AsEnumerable().Reverse().DistinctBy(change => Convert.ToHexString(change.Key))];
         var state = new StateTable(_store);

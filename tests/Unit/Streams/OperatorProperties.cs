@@ -36,12 +36,15 @@ public sealed class OperatorProperties
     [InlineData(true)]
     public void A_time_window_has_the_records_that_arrived_before_it_closed(bool finalOnly) => ForAll(test =>
     {
-        var (size, grace) = (test.Random.Next(1, 30), test.Random.Next(20));
+        var size = test.Random.Next(1, 30);
+        var grace = test.Random.Next(20);
         var advance = test.Random.Next(2) == 0 ? size : test.Random.Next(1, size + 1);
         test.Left.Hopping(Ms(size), Ms(advance), Ms(grace))
             .Aggregate("out", () => "", (all, n) => $"{all} {n}", finalOnly);
         var events = Events(test.Random, inputs: 1);
-        var (windows, updates, late) = (new Dictionary<(string Key, long Start), string>(), new List<string>(), new SortedSet<int>());
+        var windows = new Dictionary<(string Key, long Start), string>();
+        var updates = new List<string>();
+        var late = new SortedSet<int>();
         foreach (var (each, time) in WithTime(events))
             for (long start = 0; start <= each.AtMs; start += advance)
             {
@@ -61,11 +64,13 @@ public sealed class OperatorProperties
     [Fact]
     public void A_session_has_the_records_that_follow_each_other_within_the_gap() => ForAll(test =>
     {
-        var (gap, grace) = (test.Random.Next(1, 15), test.Random.Next(20));
+        var gap = test.Random.Next(1, 15);
+        var grace = test.Random.Next(20);
         test.Left.Sessions(Ms(gap), Ms(grace))
             .Aggregate<int[]>("out", () => [], (all, n) => [.. all, n], (a, b) => [.. a, .. b], finalOnly: true);
         var events = Events(test.Random, inputs: 1);
-        var (sessions, late) = (new List<List<Event>>(), new List<int>());
+        var sessions = new List<List<Event>>();
+        var late = new List<int>();
         foreach (var (each, time) in WithTime(events))
         {
             bool IsOpen(List<Event> session) => session.Max(e => e.AtMs) + gap + grace >= time;
@@ -91,7 +96,8 @@ public sealed class OperatorProperties
     [InlineData(true)]
     public void A_join_of_streams_has_each_near_pair_of_records_that_are_not_late(bool isLeft) => ForAll(test =>
     {
-        var (within, grace) = (test.Random.Next(15), test.Random.Next(20));
+        var within = test.Random.Next(15);
+        var grace = test.Random.Next(20);
         if (isLeft) test.Left.LeftJoin("out", test.Right, Ms(within), Ms(grace), (left, right) => $"{left} {right}");
         else test.Left.Join("out", test.Right, Ms(within), Ms(grace), (left, right) => $"{left} {right}");
         var events = Events(test.Random, inputs: 2);
@@ -114,7 +120,8 @@ public sealed class OperatorProperties
     {
         test.Left.LeftJoinTable("out", test.Right, (left, right) => $"{left} {right}");
         var events = Events(test.Random, inputs: 2).ConvertAll(e => e.Input == 1 && e.Number % 4 == 0 ? e with { Number = -1 } : e);
-        var (table, expected) = (new Dictionary<string, int>(), new List<(string, string)>());
+        var table = new Dictionary<string, int>();
+        var expected = new List<(string, string)>();
         foreach (var each in Merged(events, tiesTo: 1))
             if (each.Input == 0) expected.Add((each.Key, $"{each.Number} {table.GetValueOrDefault(each.Key)}"));
             else table[each.Key] = Math.Max(0, each.Number);
@@ -168,7 +175,8 @@ public sealed class OperatorProperties
     /// <summary>Time advances slowly, and some records are far behind.</summary>
     private static List<Event> Events(Random random, int inputs)
     {
-        var (events, time) = (new List<Event>(), 0);
+        var events = new List<Event>();
+        var time = 0;
         for (var count = random.Next(120); events.Count < count; time += random.Next(4))
         {
             var at = Math.Max(0, time - (random.Next(3) == 0 ? random.Next(50) : 0));

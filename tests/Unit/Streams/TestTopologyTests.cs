@@ -47,7 +47,8 @@ public sealed class TestTopologyTests
     [InlineData(true)]
     public void Windows_after_a_left_join_wait_for_its_results_without_a_partner(bool repartitions)
     {
-        var (orders, payments) = (_topology.Stream<string>("orders"), _topology.Stream<string>("payments"));
+        var orders = _topology.Stream<string>("orders");
+        var payments = _topology.Stream<string>("payments");
         var paid = orders.LeftJoin("paid", payments, within: 5 * Minute, grace: TimeSpan.Zero, (order, _) => order);
         var counts = (repartitions ? paid.Repartition("by-order", order => order) : paid)
             .Tumbling(Minute, grace: TimeSpan.Zero).Count("counts", finalOnly: true);
@@ -68,7 +69,8 @@ public sealed class TestTopologyTests
     [InlineData(true)]
     public void A_join_waits_for_the_final_results_of_windows(bool sessions)
     {
-        var (views, clicks) = (_topology.Stream<string>("views"), _topology.Stream<string>("clicks"));
+        var views = _topology.Stream<string>("views");
+        var clicks = _topology.Stream<string>("clicks");
         var visits = sessions
             ? views.Sessions(5 * Minute, TimeSpan.Zero).Count("visits", finalOnly: true)
             : views.Tumbling(Minute, grace: 5 * Minute).Count("visits", finalOnly: true);
@@ -87,8 +89,9 @@ public sealed class TestTopologyTests
     public void Records_without_a_value_count_even_if_their_type_has_no_null()
     {
         var readings = _topology.Stream<double>("readings");
-        var (all, windows, sessions) =
-            (readings.Count("all"), readings.Tumbling(Minute, Minute).Count("windows"), readings.Sessions(Minute, Minute).Count("visits"));
+        var all = readings.Count("all");
+        var windows = readings.Tumbling(Minute, Minute).Count("windows");
+        var sessions = readings.Sessions(Minute, Minute).Count("visits");
         var test = new TestTopology(_topology);
         test.SendBytes("readings", "ada", null);
         Assert.Empty(test.DeadLetters);
@@ -158,7 +161,8 @@ public sealed class TestTopologyTests
     [Fact]
     public void A_join_counts_the_records_that_it_drops()
     {
-        var (orders, users) = (_topology.Stream<int>("orders"), _topology.Stream<string>("users"));
+        var orders = _topology.Stream<int>("orders");
+        var users = _topology.Stream<string>("users");
         orders.JoinTable("joined", users, (_, user) => user);
         var test = new TestTopology(_topology);
         test.Send(users, "ada", "Ada");

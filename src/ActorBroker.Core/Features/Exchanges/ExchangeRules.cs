@@ -22,14 +22,14 @@ internal sealed class ExchangeRules : IControllerRules
     public IEnumerable<InternalReplication> GrowingTopics(MetadataImage image, BrokerSettings settings) => QueueTopics.Replication(
         [.. image.Routes.Exchanges.Values.Select(exchange => exchange.DelayTopic).OfType<string>()], image, settings);
 
-    public Verdict CheckConfigs(MetadataImage image, string topic, ImmutableSortedDictionary<string, string?> changes) =>
+    public ApiResult CheckConfigs(MetadataImage image, string topic, ImmutableSortedDictionary<string, string?> changes) =>
         Delays(changes) && image.Routes.To(new(TargetKind.Topic, topic)).Any()
             ? Refuse($"Topic '{topic}' can't use delayed delivery because it receives records from an exchange. Set "
                 + $"{TopicConfigs.DeliveryDelay} on the exchange instead.")
-            : Verdict.Ok;
+            : ApiResult.Ok;
 
     /// <summary>Checks a binding to a topic. A binding fits its exchange if it survives the round trip through its text.</summary>
-    public static Verdict CheckBinding(MetadataImage image, ExchangeImage exchange, BindingImage binding)
+    public static ApiResult CheckBinding(MetadataImage image, ExchangeImage exchange, BindingImage binding)
     {
         var text = binding.ToText(exchange.Type);
         if (Binding.Read(text, exchange.Type, out var read) is { } problem) return Refuse($"Invalid binding '{text}': {problem}.");
@@ -39,7 +39,7 @@ internal sealed class ExchangeRules : IControllerRules
     }
 
     /// <summary>Checks the topic of a binding, or the alternate topic.</summary>
-    public static Verdict CheckTarget(MetadataImage image, string exchange, string target)
+    public static ApiResult CheckTarget(MetadataImage image, string exchange, string target)
     {
         if (target.Contains('/', StringComparison.Ordinal))
             return Refuse($"'{target}' is not a topic. To deliver records to actors, bind a topic and consume it with workers.");
@@ -48,12 +48,12 @@ internal sealed class ExchangeRules : IControllerRules
         return Delays(image.ConfigsOf(ConfigResource.Topic(target)))
             ? Refuse($"Topic '{target}' uses delayed delivery, so it can't receive records from an exchange. Set "
                 + $"{TopicConfigs.DeliveryDelay} on exchange '{exchange}' instead.")
-            : Verdict.Ok;
+            : ApiResult.Ok;
     }
 
     /// <summary>Checks that no record of an exchange's inbox comes back to that inbox.</summary>
     /// <param name="image">The image with the change.</param>
-    public static Verdict CheckCycles(MetadataImage image, string inbox)
+    public static ApiResult CheckCycles(MetadataImage image, string inbox)
     {
         var cameFrom = new Dictionary<string, string>(StringComparer.Ordinal);
         var next = new Queue<string>([inbox]);
@@ -68,7 +68,7 @@ internal sealed class ExchangeRules : IControllerRules
                 next.Enqueue(target);
             }
         }
-        return Verdict.Ok;
+        return ApiResult.Ok;
     }
 
     private static List<string> WayTo(string topic, Dictionary<string, string> cameFrom)
@@ -86,5 +86,5 @@ internal sealed class ExchangeRules : IControllerRules
     private static bool Delays<TValue>(ImmutableSortedDictionary<string, TValue> configs) =>
         configs.TryGetValue(TopicConfigs.DeliveryDelay, out var delay) && delay is not (null or "-1");
 
-    private static Verdict Refuse(string why) => new(ErrorCode.InvalidConfig, why);
+    private static ApiResult Refuse(string why) => new(ErrorCode.InvalidConfig, why);
 }

@@ -4,9 +4,10 @@ using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Core.Exchanges;
 
-/// <summary>Decides the steps by which the records of one partition of an exchange's inbox reach their targets, in one leader epoch. After
-/// each input, the caller calls <see cref="Stored"/>, runs the <see cref="Effects"/>, calls <see cref="SaveLagging"/>, and stores
-/// the position.</summary>
+/// <summary>
+/// The state machine that routes records from one partition of an exchange's inbox to their targets during one leader epoch. After each
+/// input, the caller calls <see cref="Stored"/>, runs the <see cref="Effects"/>, calls <see cref="SaveLagging"/>, and stores the position.
+/// </summary>
 /// <remarks>
 /// <code>
 /// state         waits for                                     next state

@@ -10,7 +10,7 @@ namespace ActorBroker.Core.Exchanges;
 internal static class InboxRules
 {
     /// <summary>Adds the events to the edit, which the caller must discard after an error.</summary>
-    public static Verdict Create(RouteEdit edit, ControllerCommand.CreateInbox command, ControllerPolicy policy, Epoch firstEpoch)
+    public static ApiResult Create(RouteEdit edit, ControllerCommand.CreateInbox command, ControllerPolicy policy, Epoch firstEpoch)
     {
         var topic = WithDefaults(command.Topic);
         if (!Enum.IsDefined(command.Type)) return new(ErrorCode.InvalidRequest, $"Unknown exchange type {command.Type}.");
@@ -18,10 +18,10 @@ internal static class InboxRules
             return new(ErrorCode.InvalidTopicException, $"Topic '{topic.Name}' is internal, so it can't be an exchange.");
         var role = new TopicRole(TopicKind.ExchangeInbox, topic.Name);
         var existing = edit.Image.Topic(topic.Name);
-        var verdict = existing is not null
+        var result = existing is not null
             ? Adopt(edit, existing, topic, role, command.MayAdopt, policy)
             : CreateTopic(edit, topic, role, policy, firstEpoch);
-        if (!verdict.IsOk) return verdict;
+        if (!result.IsOk) return result;
         if (edit.Image.Exchange(topic.Name) is { } declared && Conflict(declared, command) is { } conflict)
             return new(ErrorCode.InvalidConfig, $"A client has already declared exchange '{topic.Name}' {conflict}.");
         var user = edit.Image.Allows(MetadataVersion.V7) ? command.User : "";
@@ -33,7 +33,7 @@ internal static class InboxRules
                 ErrorCode.InvalidRequest,
                 $"Topic '{topic.Name}' was auto-created, and an exchange without a target would discard its records. "
                 + "Create the exchange with bindings (--bind) or an alternate (--alternate), or delete the topic first.");
-        return command.Alternate is { } alternate ? ExchangeRules.CheckTarget(edit.Image, topic.Name, alternate) : Verdict.Ok;
+        return command.Alternate is { } alternate ? ExchangeRules.CheckTarget(edit.Image, topic.Name, alternate) : ApiResult.Ok;
     }
 
     /// <summary>By default an inbox deletes the records that it has routed, and no others: a limit of time or size could delete records
@@ -47,15 +47,15 @@ internal static class InboxRules
         return topic with { Configs = [.. topic.Configs.UnionBy(defaults, config => config.Key)] };
     }
 
-    private static Verdict CreateTopic(RouteEdit edit, NewTopic topic, TopicRole role, ControllerPolicy policy, Epoch firstEpoch)
+    private static ApiResult CreateTopic(RouteEdit edit, NewTopic topic, TopicRole role, ControllerPolicy policy, Epoch firstEpoch)
     {
         if (topic.Assignment.Count > TopicRules.MaxPartitionsPerRequest) return TopicRules.TooManyPartitions;
-        var verdict = TopicRules.CreateOne(edit.Image, topic, role, policy, firstEpoch, out var events);
+        var result = TopicRules.CreateOne(edit.Image, topic, role, policy, firstEpoch, out var events);
         foreach (var change in events) edit.Add(change);
-        return verdict;
+        return result;
     }
 
-    private static Verdict Adopt(
+    private static ApiResult Adopt(
         RouteEdit edit, TopicImage existing, NewTopic wanted, TopicRole role, bool mayAdopt, ControllerPolicy policy)
     {
         if (TopicKindRules.CheckAdoption(edit.Image, existing.Name, mayAdopt, policy) is { IsOk: false } taken) return taken;
@@ -65,14 +65,14 @@ internal static class InboxRules
                 ErrorCode.InvalidRequest,
                 $"Topic '{existing.Name}' was auto-created with {existing.Partitions.Length} partition(s) and replication factor "
                 + $"{existing.ReplicationFactor}. Create the exchange without these options, and then alter or reassign the topic.");
-        var verdict = ConfigRules.ForNewTopic(wanted.Configs, out var configs);
+        var result = ConfigRules.ForNewTopic(wanted.Configs, out var configs);
         configs = TopicKindRules.Complete(role.Kind, configs);
-        if (verdict.IsOk) verdict = TopicKindRules.CheckFits(edit.Image, existing.Name, role.Kind, configs);
-        if (verdict.IsOk) verdict = ConfigRules.CheckTopic(edit.Image, existing.Name, configs, policy);
-        if (!verdict.IsOk) return verdict;
+        if (result.IsOk) result = TopicKindRules.CheckFits(edit.Image, existing.Name, role.Kind, configs);
+        if (result.IsOk) result = ConfigRules.CheckTopic(edit.Image, existing.Name, configs, policy);
+        if (!result.IsOk) return result;
         edit.Add(new MetadataEvent.ConfigChanged(ConfigResource.Topic(existing.Name), configs));
         edit.Add(new MetadataEvent.TopicRoleChanged(existing.Id, role));
-        return Verdict.Ok;
+        return ApiResult.Ok;
     }
 
     private static string? Conflict(ExchangeImage declared, ControllerCommand.CreateInbox command) =>

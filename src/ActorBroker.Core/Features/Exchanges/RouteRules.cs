@@ -13,28 +13,28 @@ internal sealed class RouteRules(MetadataImage image, ControllerPolicy policy, E
 
     public Decision Decide(ControllerCommand command)
     {
-        var verdict = Verdict.Ok;
+        var result = ApiResult.Ok;
         switch (command)
         {
             case ControllerCommand.DeclareExchange c when image.Exchange(c.Exchange.Name) is null:
-                verdict = Declare(c.Exchange.AsDeclared(), c.InboxId);
-                if (verdict.IsOk)
-                    verdict = PolicyMatcher.ApplyToNew(_edit, c.Exchange.VirtualHost, new(TargetKind.Exchange, c.Exchange.Name));
+                result = Declare(c.Exchange.AsDeclared(), c.InboxId);
+                if (result.IsOk)
+                    result = PolicyMatcher.ApplyToNew(_edit, c.Exchange.VirtualHost, new(TargetKind.Exchange, c.Exchange.Name));
                 break;
-            case ControllerCommand.CreateInbox c: verdict = CreateInbox(c); break;
-            case ControllerCommand.DeleteExchange c when image.Exchange(c.Name) is { } found: verdict = Delete(found, c.IfUnused); break;
+            case ControllerCommand.CreateInbox c: result = CreateInbox(c); break;
+            case ControllerCommand.DeleteExchange c when image.Exchange(c.Name) is { } found: result = Delete(found, c.IfUnused); break;
             case ControllerCommand.Bind c:
-                verdict = Bind(c.Exchange, c.Binding);
-                if (verdict.IsOk && c.Binding.Target.Kind == TargetKind.Topic) verdict = ExchangeRules.CheckCycles(_edit.Image, c.Exchange);
+                result = Bind(c.Exchange, c.Binding);
+                if (result.IsOk && c.Binding.Target.Kind == TargetKind.Topic) result = ExchangeRules.CheckCycles(_edit.Image, c.Exchange);
                 break;
             case ControllerCommand.Unbind c when image.Exchange(c.Exchange) is { } exchange && exchange.Bindings.Contains(c.Binding):
                 _edit.Unbind(exchange, c.Binding);
                 break;
         }
-        return new(verdict.IsOk ? _edit.Finish() : [], new RoutesAnswer(verdict));
+        return new(result.IsOk ? _edit.Finish() : [], new RoutesResponse(result));
     }
 
-    private Verdict Declare(ExchangeImage exchange, TopicId inboxId)
+    private ApiResult Declare(ExchangeImage exchange, TopicId inboxId)
     {
         if (TopicNames.Problem(exchange.Name) is { } problem) return new(ErrorCode.InvalidTopicException, problem);
         if (exchange.Alternate is { Kind: not TargetKind.Exchange })
@@ -48,53 +48,53 @@ internal sealed class RouteRules(MetadataImage image, ControllerPolicy policy, E
             : Accept(declared);
     }
 
-    private Verdict CreateInbox(ControllerCommand.CreateInbox command)
+    private ApiResult CreateInbox(ControllerCommand.CreateInbox command)
     {
         var name = command.Topic.Name;
         // The last controller created the inbox, but failed before it answered, so the sender has repeated the command.
-        if (image.Topic(name)?.Id == command.Topic.Id) return Verdict.Ok;
-        var verdict = InboxRules.Create(_edit, command, policy, firstEpoch);
+        if (image.Topic(name)?.Id == command.Topic.Id) return ApiResult.Ok;
+        var result = InboxRules.Create(_edit, command, policy, firstEpoch);
         foreach (var binding in command.Bindings)
         {
-            if (!verdict.IsOk) break;
-            verdict = binding.Target.Kind == TargetKind.Topic
+            if (!result.IsOk) break;
+            result = binding.Target.Kind == TargetKind.Topic
                 ? Bind(name, binding)
                 : new(ErrorCode.InvalidRequest, $"A new exchange can be bound only to topics. Bind it to {binding.Target} afterwards.");
         }
-        return verdict.IsOk ? ExchangeRules.CheckCycles(_edit.Image, name) : verdict;
+        return result.IsOk ? ExchangeRules.CheckCycles(_edit.Image, name) : result;
     }
 
-    private Verdict Delete(ExchangeImage exchange, bool ifUnused)
+    private ApiResult Delete(ExchangeImage exchange, bool ifUnused)
     {
         if (ifUnused && !exchange.Bindings.IsEmpty) return new(ErrorCode.InvalidRequest, $"Exchange '{exchange.Label}' is in use.");
         if (exchange.HasOwnTopic && !policy.DeleteTopicEnabled) return TopicRules.DeletionDisabled;
         _edit.Delete(exchange);
-        return Verdict.Ok;
+        return ApiResult.Ok;
     }
 
-    private Verdict Bind(string name, BindingImage binding)
+    private ApiResult Bind(string name, BindingImage binding)
     {
         var target = binding.Target;
         if (_edit.Image.Exchange(name) is not { } exchange) return Missing("exchange", name);
-        if (exchange.Bindings.Contains(binding)) return Verdict.Ok;
-        var verdict = target.Kind switch
+        if (exchange.Bindings.Contains(binding)) return ApiResult.Ok;
+        var result = target.Kind switch
         {
-            TargetKind.Queue => image.Queue(target.Name) is null ? Missing("queue", target.Name) : Verdict.Ok,
-            TargetKind.Exchange => image.Exchange(target.Name) is null ? Missing("exchange", target.Name) : Verdict.Ok,
+            TargetKind.Queue => image.Queue(target.Name) is null ? Missing("queue", target.Name) : ApiResult.Ok,
+            TargetKind.Exchange => image.Exchange(target.Name) is null ? Missing("exchange", target.Name) : ApiResult.Ok,
             _ => ExchangeRules.CheckBinding(_edit.Image, exchange, binding),
         };
-        if (!verdict.IsOk) return verdict;
+        if (!result.IsOk) return result;
         var count = _edit.Image.Routes.UsageOf(image.Routes.UserOf(target)).Bindings + RouteTable.WeightOf(binding);
-        verdict = RouteLimits.Check("bindings", count, BrokerConfigs.MaxBindingsPerUser, binding.Length, policy.Settings);
-        return verdict.IsOk ? Accept(new MetadataEvent.BindingChanged(name, binding, IsBound: true)) : verdict;
+        result = RouteLimits.Check("bindings", count, BrokerConfigs.MaxBindingsPerUser, binding.Length, policy.Settings);
+        return result.IsOk ? Accept(new MetadataEvent.BindingChanged(name, binding, IsBound: true)) : result;
     }
 
-    private Verdict Accept(MetadataEvent change)
+    private ApiResult Accept(MetadataEvent change)
     {
         _edit.Add(change);
-        return Verdict.Ok;
+        return ApiResult.Ok;
     }
 
-    private static Verdict Missing(string what, string name) => new(ErrorCode.UnknownTopicOrPartition,
+    private static ApiResult Missing(string what, string name) => new(ErrorCode.UnknownTopicOrPartition,
         $"The {what} '{name}' does not exist.");
 }

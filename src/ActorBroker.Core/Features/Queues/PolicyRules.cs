@@ -23,11 +23,11 @@ internal static class PolicyRules
         {
             var edit = new RouteEdit(image);
             Change(edit, command.VirtualHost, command.Name, command.Policy is { } policy ? Checked(policy, image.Routes) : null);
-            return new(edit.Finish(), new RoutesAnswer(Verdict.Ok));
+            return new(edit.Finish(), new RoutesResponse(ApiResult.Ok));
         }
         catch (Exception e) when (e is FormatException or PatternException)
         {
-            return new([], new RoutesAnswer(new(ErrorCode.InvalidRequest, $"Invalid policy. {e.Message}")));
+            return new([], new RoutesResponse(new(ErrorCode.InvalidRequest, $"Invalid policy. {e.Message}")));
         }
     }
 

@@ -33,7 +33,7 @@ internal interface IQueueTransport
     /// <param name="answered">Gets the answer, and the place of the last attempt. It is never called during this method.</param>
     /// <param name="deletes">True if the request may delete its queue, whose answer then follows the change of the metadata.</param>
     void Ask(
-        Func<QueuePlace?> locate, Func<long, QueueMessage> attempt, TimeSpan timeout, Action<QueueAnswer, QueuePlace?> answered,
+        Func<QueuePlace?> locate, Func<long, QueueMessage> attempt, TimeSpan timeout, Action<QueueResponse, QueuePlace?> answered,
         bool deletes);
 
     /// <summary>Makes sure that <see cref="QueueConsumers.Beat"/> is called within the heartbeat interval.</summary>
@@ -85,7 +85,7 @@ internal sealed class QueueConsumers(IQueueTransport transport, IQueueEvents eve
     } = int.MaxValue;
 
     /// <param name="answered">Is called before the first delivery. After an error the link has ended.</param>
-    public QueueLink Consume(QueueImage queue, int prefetch, bool isExclusive, int priority, Action<QueueAnswer> answered)
+    public QueueLink Consume(QueueImage queue, int prefetch, bool isExclusive, int priority, Action<QueueResponse> answered)
     {
         var operation = isExclusive ? QueueOperation.ConsumeExclusively : QueueOperation.Consume;
         var link = new QueueLink(queue, operation, priority) { Prefetch = prefetch };
@@ -114,7 +114,7 @@ internal sealed class QueueConsumers(IQueueTransport transport, IQueueEvents eve
     }
 
     /// <summary>Takes one message, if the queue has one. The owner waits for the answer before its next get.</summary>
-    public void Get(QueueImage queue, Action<QueueAnswer, QueueDelivery?, RecordCopy?> answered)
+    public void Get(QueueImage queue, Action<QueueResponse, QueueDelivery?, RecordCopy?> answered)
     {
         var link = _links.Values.FirstOrDefault(link => link.Operation is QueueOperation.Get && link.Queue.Id == queue.Id)
             ?? new(queue, QueueOperation.Get);
@@ -128,7 +128,7 @@ internal sealed class QueueConsumers(IQueueTransport transport, IQueueEvents eve
         });
     }
 
-    public void Ask(QueueImage queue, QueueOperation operation, Action<QueueAnswer> answered)
+    public void Ask(QueueImage queue, QueueOperation operation, Action<QueueResponse> answered)
     {
         Flush();
         transport.Ask(
@@ -214,14 +214,14 @@ internal sealed class QueueConsumers(IQueueTransport transport, IQueueEvents eve
     }
 
     private void Ask(
-        QueueLink link, Func<long, QueueMessage> attempt, TimeSpan timeout, Action<QueueAnswer, QueuePlace?> answered, bool deletes = false)
+        QueueLink link, Func<long, QueueMessage> attempt, TimeSpan timeout, Action<QueueResponse, QueuePlace?> answered, bool deletes = false)
     {
         link.Requests++;
         Flush();
         // The link no longer waits for a session if it was cancelled meanwhile.
         transport.Ask(() => link.IsWanted || deletes ? transport.Locate(link.Queue) : null, attempt, timeout, Answered, deletes);
 
-        void Answered(QueueAnswer answer, QueuePlace? place)
+        void Answered(QueueResponse answer, QueuePlace? place)
         {
             link.Requests--;
             answered(answer, place);
@@ -230,7 +230,7 @@ internal sealed class QueueConsumers(IQueueTransport transport, IQueueEvents eve
     }
 
     /// <summary>Each retry has a new session, so that late messages of an earlier attempt don't count.</summary>
-    private void Attach(QueueLink link, Action<QueueAnswer> answered)
+    private void Attach(QueueLink link, Action<QueueResponse> answered)
     {
         if (link.Session == 0 || (link.Place is not null && link.Place != transport.Locate(link.Queue))) Renew(link);
         var session = 0L;

@@ -28,7 +28,11 @@ internal sealed class QueueLifetime(QueueSettings settings)
 
     public void Used(TimeSpan now) => _usedAt = now;
 
-    public void ConsumerLeft(TimeSpan now) => (_usedAt, _hadConsumer) = (now, true);
+    public void ConsumerLeft(TimeSpan now)
+    {
+        _usedAt = now;
+        _hadConsumer = true;
+    }
 
     /// <summary>Keeps the queue for the <see cref="Grace"/>, because it may have consumers that it does not know.</summary>
     public void Keep(TimeSpan now) => _keptUntil = now + Grace;

@@ -39,7 +39,11 @@ internal enum LinkState
 internal sealed class QueueLink(QueueImage queue, QueueOperation operation, int priority = 0)
 {
     private readonly List<Settled> _settled = [];
-    private long _flows, _messages, _count, _bytes, _unsentBytes;
+    private long _flows;
+    private long _messages;
+    private long _count;
+    private long _bytes;
+    private long _unsentBytes;
 
     public QueueImage Queue => queue;
 
@@ -88,9 +92,19 @@ internal sealed class QueueLink(QueueImage queue, QueueOperation operation, int 
     public void Begin(long session)
     {
         if (State is LinkState.Attached) State = LinkState.Attaching;
-        (Session, Place, Silence, _flows, _messages, _count, _bytes) = (session, null, 0, 0, 0, 0, 0);
+        Session = session;
+        Place = null;
+        Silence = 0;
+        _flows = 0;
+        _messages = 0;
+        _count = 0;
+        _bytes = 0;
         _settled.Clear();
-        if (Got is not null) (Got, Unsettled) = (null, Unsettled - 1);
+        if (Got is not null)
+        {
+            Got = null;
+            Unsettled = Unsettled - 1;
+        }
     }
 
     /// <summary>The queue at this place has confirmed the session.</summary>
@@ -129,7 +143,10 @@ internal sealed class QueueLink(QueueImage queue, QueueOperation operation, int 
     public QueueDelivery Add(in Delivered item, RecordCopy record)
     {
         var bytes = WindowBytesOf(record);
-        (_count, _bytes, _unsentBytes, Unsettled) = (_count + 1, _bytes + bytes, _unsentBytes + bytes, Unsettled + 1);
+        _count = _count + 1;
+        _bytes = _bytes + bytes;
+        _unsentBytes = _unsentBytes + bytes;
+        Unsettled = Unsettled + 1;
         return new(this, Session, item.Offset, bytes, item.IsRedelivered, item.Returns);
     }
 

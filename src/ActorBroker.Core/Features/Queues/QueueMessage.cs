@@ -35,9 +35,9 @@ internal abstract partial record QueueMessage
     }
 
     [Message("answer")]
-    public sealed record Answer(long Id, QueueAnswer Result) : QueueMessage
+    public sealed record Answer(long Id, QueueResponse Result) : QueueMessage
     {
-        /// <inheritdoc cref="QueueAnswer.Deferred"/>
+        /// <inheritdoc cref="QueueResponse.Deferred"/>
         [Tag(0)]
         public int Deferred
         {
@@ -45,7 +45,7 @@ internal abstract partial record QueueMessage
             init => Result = Result with { Deferred = value };
         }
 
-        /// <inheritdoc cref="QueueAnswer.IsTooLarge"/>
+        /// <inheritdoc cref="QueueResponse.IsTooLarge"/>
         [Tag(1)]
         public bool IsTooLarge
         {
@@ -149,7 +149,7 @@ internal enum QueueError : sbyte
 }
 
 /// <param name="Messages">The messages that wait for a consumer, or that the operation has removed or accepted.</param>
-internal readonly record struct QueueAnswer(QueueError Error, long Messages = 0, int Consumers = 0)
+internal readonly record struct QueueResponse(QueueError Error, long Messages = 0, int Consumers = 0)
 {
     /// <summary>The number of records at the end of a publisher's batch that it must offer again. The records between the accepted ones
     /// and these are rejected.</summary>

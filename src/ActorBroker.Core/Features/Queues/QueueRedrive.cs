@@ -19,7 +19,7 @@ internal sealed class QueueRedrive(RedriveQueueRequest request, Func<string, str
 
     private readonly HashSet<string> _targets = new(request.Targets, StringComparer.Ordinal);
     private readonly Dictionary<(string? Origin, string? Obstacle, bool IsMoved), long> _outcomes = [];
-    private readonly List<Letter> _letters = [];
+    private readonly List<DeadLetterEntry> _letters = [];
 
     /// <summary>The origins that have rejected a message, with the reason. Later messages don't overtake that one.</summary>
     private readonly Dictionary<string, string> _failed = new(StringComparer.Ordinal);

@@ -14,24 +14,24 @@ internal sealed class QueueRules : IControllerRules
         if (command is ControllerCommand.ChangePolicy change) return PolicyRules.Decide(state.Image, change);
         if (command is not (ControllerCommand.DeclareQueue or ControllerCommand.DeleteQueue)) return null;
         var edit = new RouteEdit(state.Image);
-        var verdict = Verdict.Ok;
+        var result = ApiResult.Ok;
         switch (command)
         {
             case ControllerCommand.DeclareQueue c when state.Image.Queue(c.Queue.Name) is null:
-                verdict = Declare(edit, c, policy, state.FirstEpoch);
-                if (verdict.IsOk) verdict = PolicyMatcher.ApplyToNew(edit, c.Queue.VirtualHost, new(TargetKind.Queue, c.Queue.Name));
+                result = Declare(edit, c, policy, state.FirstEpoch);
+                if (result.IsOk) result = PolicyMatcher.ApplyToNew(edit, c.Queue.VirtualHost, new(TargetKind.Queue, c.Queue.Name));
                 break;
             case ControllerCommand.DeleteQueue c when state.Image.Queue(c.Name) is { } queue && queue.Id == c.Id:
                 edit.Delete(queue);
                 break;
         }
-        return new(verdict.IsOk ? edit.Finish() : [], new RoutesAnswer(verdict));
+        return new(result.IsOk ? edit.Finish() : [], new RoutesResponse(result));
     }
 
     public IEnumerable<InternalReplication> GrowingTopics(MetadataImage image, BrokerSettings settings) =>
         QueueTopics.Replication([.. image.Queues.Values.Where(queue => queue.IsDurable).Select(queue => queue.Name)], image, settings);
 
-    private static Verdict Declare(RouteEdit edit, ControllerCommand.DeclareQueue command, ControllerPolicy policy, Epoch firstEpoch)
+    private static ApiResult Declare(RouteEdit edit, ControllerCommand.DeclareQueue command, ControllerPolicy policy, Epoch firstEpoch)
     {
         var settings = policy.Settings;
         var queue = command.Queue;
@@ -47,6 +47,6 @@ internal sealed class QueueRules : IControllerRules
         if (!edit.Image.IsServing(queue.Home))
             return new(ErrorCode.BrokerNotAvailable, $"Broker {queue.Home} is fenced and can't host a temporary queue.");
         edit.Add(declared);
-        return Verdict.Ok;
+        return ApiResult.Ok;
     }
 }

@@ -39,7 +39,9 @@ internal sealed class QueueSessions(Backlog backlog, bool hasOneActive, Action<Q
         if (Find(client, id) is not null) return true; // The client has repeated its request.
         if ((_consumers.Count > 0 && (isExclusive || _isExclusive)) || (isExclusive && hasOneActive)) return false;
         var session = Open(client, id);
-        (session.IsConsumer, session.Priority, _isExclusive) = (true, priority, isExclusive);
+        session.IsConsumer = true;
+        session.Priority = priority;
+        _isExclusive = isExclusive;
         _consumers.Add(session);
         return true;
     }
@@ -48,7 +50,9 @@ internal sealed class QueueSessions(Backlog backlog, bool hasOneActive, Action<Q
     public bool TryApply(Session session, QueueMessage.Flow flow)
     {
         if (flow.Number != session.Flows++) return false;
-        (session.MaxCount, session.MaxBytes, session.Silence) = (flow.MaxCount, flow.MaxBytes, 0);
+        session.MaxCount = flow.MaxCount;
+        session.MaxBytes = flow.MaxBytes;
+        session.Silence = 0;
         foreach (var (offset, settlement) in flow.Settled)
         {
             if (!session.Held.Remove(offset, out var entry)) continue;
@@ -65,7 +69,8 @@ internal sealed class QueueSessions(Backlog backlog, bool hasOneActive, Action<Q
         if (!session.IsConsumer) return;
         _consumers.Remove(session);
         _ready.Remove(session, out _, out _);
-        (session.IsConsumer, session.IsInLine) = (false, false);
+        session.IsConsumer = false;
+        session.IsInLine = false;
         if (_consumers.Count > 0) Line(_consumers[0]);
     }
 
@@ -99,7 +104,8 @@ internal sealed class QueueSessions(Backlog backlog, bool hasOneActive, Action<Q
         if (session.Items.Count == 0) _unsent.Add(session);
         session.Items.Add(new(entry.Offset, entry.IsRedelivered, entry.Returns));
         session.Records.Add(record);
-        (session.Count, session.Bytes) = (session.Count + 1, session.Bytes + QueueLink.WindowBytesOf(record));
+        session.Count = session.Count + 1;
+        session.Bytes = session.Bytes + QueueLink.WindowBytesOf(record);
         if (!session.IsInLine) return;
         _ready.Dequeue().IsInLine = false;
         Line(session);

@@ -12,8 +12,10 @@ internal readonly record struct QueueTime(TimeSpan Elapsed, long UnixMs);
 /// <summary>The queue must be deleted from the metadata. If a client has caused that, it gets the answer afterwards.</summary>
 internal sealed record QueueDeletion(QueueAddress Client = default, Answer? Answer = null);
 
-/// <summary>The rules of a queue, durable or temporary: which consumer gets a message, when a message expires or overflows, and when the
-/// queue ends. It has no clock and no log. The caller calls <see cref="Continue"/> after each input.</summary>
+/// <summary>
+/// The state machine for a durable or temporary queue. It decides which consumer receives each message, when messages expire or overflow,
+/// and when the queue is deleted. It has no clock or log. Call <see cref="Continue"/> after each input.
+/// </summary>
 /// <remarks>Invariant: a message is in the backlog, or one session holds it, or it is finished. As in RabbitMQ, only the first message
 /// expires, so an expired message waits behind an older one that lives longer. No expired message is delivered.</remarks>
 /// <param name="send">Sends a message to a client.</param>
@@ -263,7 +265,7 @@ internal sealed class QueueState(QueueSettings settings, Backlog backlog, IQueue
         while (result is AddResult.Added && decided < records.Length && IsRejected(records[decided]) && TryDeadLetter(records[decided]))
             decided++;
         Dispatch(now);
-        var answer = new QueueAnswer(QueueError.None, accepted) { Deferred = records.Length - decided };
+        var answer = new QueueResponse(QueueError.None, accepted) { Deferred = records.Length - decided };
         send(client, new Answer(enqueue.Id, answer with { IsTooLarge = result is AddResult.TooLarge }));
 
         bool IsRejected(RecordCopy record) => settings.RejectsPublish && WouldOverflow(record);

@@ -21,9 +21,11 @@ internal sealed record DeliveryRound(DeliveryAttempt Attempt, List<RecordCopy> R
         Schedule schedule, RecordCopies copies, DeliveryAttempt last, long dueByMs, long nowMs, int maxBatchBytes, out bool isMissing)
     {
         var due = schedule.Take(dueByMs, MaxRecords);
-        var (sent, dropped, records) =
-            (ImmutableArray.CreateBuilder<Offset>(), ImmutableArray.CreateBuilder<Offset>(), new List<RecordCopy>());
-        var (count, bytes) = (0, (long)RecordBatchHeader.SizeBytes);
+        var sent = ImmutableArray.CreateBuilder<Offset>();
+        var dropped = ImmutableArray.CreateBuilder<Offset>();
+        var records = new List<RecordCopy>();
+        var count = 0;
+        var bytes = (long)RecordBatchHeader.SizeBytes;
         isMissing = false;
         for (; count < due.Count; count++)
         {

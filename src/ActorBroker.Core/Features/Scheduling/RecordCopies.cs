@@ -28,7 +28,9 @@ internal sealed class RecordCopies
     /// copied.</param>
     public void Want(Offset[] offsets)
     {
-        (_wanted, _read, _used) = (offsets, 0, 0);
+        _wanted = offsets;
+        _read = 0;
+        _used = 0;
         var wanted = offsets.ToHashSet();
         foreach (var offset in _copies.Keys)
             if (!wanted.Contains(offset)) Remove(offset);

@@ -3,9 +3,11 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Scheduling;
 
-/// <summary>The records that wait in one partition, by the time when they are due. The records themselves stay in the log.</summary>
-/// <remarks>A record leaves in the order of due time, then offset, never before its time, and once. <see cref="Apply"/> with the attempts
-/// in the log leads to the same state as <see cref="Take"/> did. This class is not thread-safe.</remarks>
+/// <summary>Indexes one partition's delayed records by due time. The records themselves stay in the log.</summary>
+/// <remarks>
+/// Each record is released exactly once and never early, ordered by due time and then by offset. <see cref="Apply"/> with the attempts in
+/// the log leads to the same state as <see cref="Take"/> did. This class is not thread-safe.
+/// </remarks>
 /// <param name="start">Where the log starts. Earlier records have left, even if a batch or an attempt in the log still has them.</param>
 internal sealed class Schedule(Offset start)
 {

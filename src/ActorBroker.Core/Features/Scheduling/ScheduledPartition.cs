@@ -87,7 +87,11 @@ internal sealed class ScheduledPartition
     /// <summary>The caller has read the log. Next it calls <see cref="Add"/> for each batch, and then <see cref="EndRead"/>.</summary>
     public void BeginRead(Offset logStart)
     {
-        if (!_knowsLogStart) (_schedule, _knowsLogStart) = (new(logStart), true);
+        if (!_knowsLogStart)
+        {
+            _schedule = new(logStart);
+            _knowsLogStart = true;
+        }
     }
 
     /// <summary>The reader has skipped damaged records.</summary>
@@ -152,7 +156,8 @@ internal sealed class ScheduledPartition
         switch (step, error)
         {
             case (SchedulerStep.Open, ErrorCode.None):
-                (Phase, _openedAt) = (Phases.Loading, at);
+                Phase = Phases.Loading;
+                _openedAt = at;
                 Effects.Enqueue(new ReadLog());
                 break;
             case (SchedulerStep.Attempt, ErrorCode.None):
@@ -163,7 +168,8 @@ internal sealed class ScheduledPartition
             case (SchedulerStep.Deliver, ErrorCode.None): EndRound(now); break;
             case (SchedulerStep.Deliver, ErrorCode.OutOfOrderSequenceNumber or ErrorCode.InvalidProducerEpoch):
                 // The topic does not have the batch, because it would recognize its last batch.
-                (Phase, _round) = (Phases.Attempting, _round! with { Attempt = _last = _last.InNewEpoch() });
+                Phase = Phases.Attempting;
+                _round = _round! with { Attempt = _last = _last.InNewEpoch() };
                 Effects.Enqueue(new Retry(SchedulerStep.Attempt));
                 break;
             case (SchedulerStep.End, _): // Without this record the next leader only repeats a batch, so a failure needs no retry.
@@ -182,14 +188,16 @@ internal sealed class ScheduledPartition
     public Offset? TrimBefore(Offset position)
     {
         if (!IsLoaded) return null;
-        var (before, points) = (Offset.Min(_schedule.ForgetBefore(position), _needed), _trimPoints.Count);
+        var before = Offset.Min(_schedule.ForgetBefore(position), _needed);
+        var points = _trimPoints.Count;
         while (_trimPoints.TryPeek(out var point) && point <= before) _trimPoints.Dequeue();
         return _trimPoints.Count < points ? before : null;
     }
 
     private void AddWaiting(RecordBatchSlice batch, long copyBeforeMs)
     {
-        (_codec, _receivedMs) = (batch.Header.Attributes.Codec, batch.Header.BaseTimestampMs);
+        _codec = batch.Header.Attributes.Codec;
+        _receivedMs = batch.Header.BaseTimestampMs;
         using var records = RecordBatchReader.Open(batch.Bytes, maxDecompressedBytes: int.MaxValue);
         foreach (var record in records)
         {
@@ -208,21 +216,28 @@ internal sealed class ScheduledPartition
             if (!record.HasValue) continue;
             var attempt = DeliveryAttempt.Read(record.Value);
             _schedule.Apply(attempt);
-            (_mayMissLast, _needed) = (false, NeededBy(attempt, record.Offset));
+            _mayMissLast = false;
+            _needed = NeededBy(attempt, record.Offset);
         }
     }
 
     private void StartRound(SchedulerMoment now)
     {
         if (Phase != Phases.Idle) return;
-        if (_mayMissLast) (_last, _mayMissLast) = (_last.Next(now.NowMs, [], []).InNewEpoch(), false);
+        if (_mayMissLast)
+        {
+            _last = _last.Next(now.NowMs, [], []).InNewEpoch();
+            _mayMissLast = false;
+        }
 
         // Unread records have arrived after _receivedMs. They may be due before other records that are due by now.
         var dueByMs = now.HasUnreadRecords ? Math.Min(now.NowMs, _receivedMs) : now.NowMs;
         _round = DeliveryRound.Next(_schedule, _copies, _last, dueByMs, now.NowMs, now.MaxBatchBytes, out var isMissing);
         if (_round is not null)
         {
-            (Phase, _last, _needed) = (Phases.Attempting, _round.Attempt, NeededBy(_round.Attempt, _needed));
+            Phase = Phases.Attempting;
+            _last = _round.Attempt;
+            _needed = NeededBy(_round.Attempt, _needed);
             Run(SchedulerStep.Attempt, now);
         }
 
@@ -243,7 +258,9 @@ internal sealed class ScheduledPartition
 
     private void EndRound(SchedulerMoment now)
     {
-        (Phase, _round, _reported) = (Phases.Idle, null, ErrorCode.None);
+        Phase = Phases.Idle;
+        _round = null;
+        _reported = ErrorCode.None;
         StartRound(now);
     }
 

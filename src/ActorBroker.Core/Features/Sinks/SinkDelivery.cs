@@ -5,8 +5,10 @@ using static ActorBroker.Core.Sinks.SinkEffect;
 
 namespace ActorBroker.Core.Sinks;
 
-/// <summary>Decides how the records of one partition reach the target of one sink, in one leader epoch. After each input, the caller
-/// calls <see cref="Stored"/>, runs the <see cref="Effects"/>, and stores the position.</summary>
+/// <summary>
+/// The state machine that delivers one partition's records to a sink's destination during one leader epoch. After each input, the caller
+/// calls <see cref="Stored"/>, runs the <see cref="Effects"/>, and stores the position.
+/// </summary>
 /// <remarks>
 /// <code>
 /// state          waits for                            next state

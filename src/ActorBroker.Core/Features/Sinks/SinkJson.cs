@@ -22,7 +22,8 @@ internal static class SinkJson
     /// <summary>Returns an array with an object for each record.</summary>
     public static ReadOnlyMemory<byte> ArrayOf(TopicPartition source, IEnumerable<RecordCopy> records)
     {
-        var (bytes, scratch) = (new ArrayBufferWriter<byte>(), new ArrayBufferWriter<byte>());
+        var bytes = new ArrayBufferWriter<byte>();
+        var scratch = new ArrayBufferWriter<byte>();
         using var json = new Utf8JsonWriter(bytes, Style);
         json.WriteStartArray();
         foreach (var record in records) Write(json, source, record.View, scratch);
@@ -34,7 +35,8 @@ internal static class SinkJson
     /// <summary>Returns a line with an object for each record.</summary>
     public static ReadOnlyMemory<byte> LinesOf(TopicPartition source, IEnumerable<RecordCopy> records)
     {
-        var (bytes, scratch) = (new ArrayBufferWriter<byte>(), new ArrayBufferWriter<byte>());
+        var bytes = new ArrayBufferWriter<byte>();
+        var scratch = new ArrayBufferWriter<byte>();
         using var json = new Utf8JsonWriter(bytes, Style);
         foreach (var record in records)
         {

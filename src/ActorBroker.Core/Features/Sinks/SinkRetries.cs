@@ -19,7 +19,8 @@ internal sealed record SinkFailure(string Problem, bool IsRefusal = false, TimeS
 /// <summary>Decides what a sink does after a failure. It halves a refused batch until it has found the record that is the cause.</summary>
 internal sealed class SinkRetries(Sink sink)
 {
-    public static readonly TimeSpan FirstDelay = TimeSpan.FromMilliseconds(250), LongestDelay = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan FirstDelay = TimeSpan.FromMilliseconds(250);
+    public static readonly TimeSpan LongestDelay = TimeSpan.FromSeconds(30);
 
     /// <summary>A server can ask for a pause up to this length.</summary>
     public static readonly TimeSpan LongestRetryAfter = TimeSpan.FromMinutes(5);

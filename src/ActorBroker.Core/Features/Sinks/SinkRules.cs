@@ -21,11 +21,11 @@ internal sealed class SinkRules : IControllerRules
 
     private static Decision Change(MetadataImage image, ControllerCommand.ChangeSink command, BrokerSettings settings)
     {
-        var verdict = Check(image, command, settings, out var change);
-        return new(verdict.IsOk && change is not null ? [change] : [], new ControllerCommand.ChangeSink.Answer(verdict));
+        var result = Check(image, command, settings, out var change);
+        return new(result.IsOk && change is not null ? [change] : [], new ControllerCommand.ChangeSink.Answer(result));
     }
 
-    private static Verdict Check(
+    private static ApiResult Check(
         MetadataImage image, ControllerCommand.ChangeSink command, BrokerSettings settings, out MetadataEvent? change)
     {
         change = null;
@@ -37,7 +37,7 @@ internal sealed class SinkRules : IControllerRules
         {
             case SinkOperation.Create or SinkOperation.Update when current is not null && HasOptionsOf(current, command):
             case SinkOperation.Delete when current is null:
-                return Verdict.Ok;
+                return ApiResult.Ok;
             case SinkOperation.Create:
                 change = new MetadataEvent.SinkChanged(new(command.NewId, command.Name, topic.Id, Revision: 0, command.Options));
                 return CheckNew(image, topic, command.Name) is { IsOk: false } refusal ? refusal : CheckOptions(image, command, settings);
@@ -48,7 +48,7 @@ internal sealed class SinkRules : IControllerRules
                 return CheckOptions(image, command, settings);
             case SinkOperation.Delete:
                 change = new MetadataEvent.SinkDeleted(command.Name);
-                return Verdict.Ok;
+                return ApiResult.Ok;
             default:
                 return new(ErrorCode.InvalidRequest, $"Unknown sink operation {command.Operation}.");
         }
@@ -57,19 +57,19 @@ internal sealed class SinkRules : IControllerRules
     private static bool HasOptionsOf(SinkImage sink, ControllerCommand.ChangeSink command) =>
         sink.Options.Count == command.Options.Count && command.Options.All(sink.Options.Contains);
 
-    private static Verdict CheckNew(MetadataImage image, TopicImage topic, string name) =>
+    private static ApiResult CheckNew(MetadataImage image, TopicImage topic, string name) =>
         // The message does not name the other sink's topic, because the client may lack the permission to describe it.
         image.Sink(name) is not null ? new(ErrorCode.DuplicateResource, $"Sink '{name}' already exists.")
         : image.SinksOf(topic.Id).Length >= MaxPerTopic ? new(ErrorCode.PolicyViolation, $"A topic can have at most {MaxPerTopic} sinks.")
         : image.Sinks.ByName.Count >= MaxInCluster ? new(ErrorCode.PolicyViolation, $"A cluster can have at most {MaxInCluster} sinks.")
         : TopicKindRules.Check(image, topic.Name, TopicOperation.AddSink, ErrorCode.PolicyViolation);
 
-    private static Verdict CheckOptions(MetadataImage image, ControllerCommand.ChangeSink command, BrokerSettings settings)
+    private static ApiResult CheckOptions(MetadataImage image, ControllerCommand.ChangeSink command, BrokerSettings settings)
     {
         if (command.Options.Sum(option => option.Key.Length + option.Value.Length) > MaxOptionsLength)
             return new(ErrorCode.InvalidConfig, $"Sink options must not exceed {MaxOptionsLength} characters in total.");
         var problem = Sink.Read(command.Name, command.Options, out var sink) ?? ProblemWithTargets(image, command.Topic, sink!, settings);
-        return problem is null ? Verdict.Ok : new(ErrorCode.InvalidConfig, problem);
+        return problem is null ? ApiResult.Ok : new(ErrorCode.InvalidConfig, problem);
     }
 
     private static string? ProblemWithTargets(MetadataImage image, string topic, Sink sink, BrokerSettings settings)

@@ -4,7 +4,7 @@ using static ActorBroker.Core.Balancing.Layout;
 
 namespace ActorBroker.Core.Balancing;
 
-/// <summary>The one rule for moving existing replicas: for a balance, a decommission, and a change of the replication factor.</summary>
+/// <summary>Plans all moves of existing replicas, whether for rebalancing, decommissioning or a replication factor change.</summary>
 /// <remarks>
 /// The goals, of which a later one never harms an earlier one:
 /// <list type="number">
@@ -37,7 +37,8 @@ internal sealed class ReplicaBalance
         _layout = new Layout(load);
         foreach (var partition in _layout.Partitions) Complete(partition);
         var hosts = Math.Max(_layout.Usable.Length, 1);
-        (_averageBytes, _averageCount) = (_layout.Usable.Sum(h => h.Bytes) / hosts, _layout.Usable.Sum(h => h.Count) / hosts);
+        _averageBytes = _layout.Usable.Sum(h => h.Bytes) / hosts;
+        _averageCount = _layout.Usable.Sum(h => h.Count) / hosts;
         _slackBytes = Math.Max(_averageBytes / SlackFraction, MinSlackBytes);
     }
 

@@ -6,9 +6,11 @@ using static ActorBroker.Core.Configs.ConfigTypes;
 
 namespace ActorBroker.Core.Configs;
 
-/// <summary>The configs of brokers, with Kafka's names. Their defaults and documentation are in hocon/reference.conf.</summary>
-/// <remarks>The field declares a key, and code reads the value by it: <c>BrokerConfigs.NumPartitions.Of(settings)</c>. Its type says
-/// whether the value is fixed at the start, can change while the broker runs, or can differ for each group.</remarks>
+/// <summary>Broker settings, under their Kafka names. Their defaults and documentation are in hocon/reference.conf.</summary>
+/// <remarks>
+/// Each field declares a key and provides typed access to its value: <c>BrokerConfigs.NumPartitions.Of(settings)</c>. Its type says whether
+/// the value is fixed at the start, can change while the broker runs, or can differ for each group.
+/// </remarks>
 internal static class BrokerConfigs
 {
     /// <summary>The prefix of the configs of a single listener.</summary>

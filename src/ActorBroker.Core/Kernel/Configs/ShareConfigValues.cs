@@ -45,7 +45,9 @@ internal sealed record ShareConfigValues(
     internal static (string Key, string Why)? ProblemWith(IReadOnlyDictionary<string, string> configs, BrokerSettings settings)
     {
         var values = With(configs, settings);
-        var (key, min, max) = (GroupShareRecordLockDuration, GroupShareMinRecordLockDuration, GroupShareMaxRecordLockDuration);
+        var key = GroupShareRecordLockDuration;
+        var min = GroupShareMinRecordLockDuration;
+        var max = GroupShareMaxRecordLockDuration;
         if (configs.ContainsKey(key) && GroupConfigValues.Outside(key, values.Deliveries.LockDuration, min, max, settings) is { } outside)
             return outside;
         return values.SessionTimeout > values.HeartbeatInterval

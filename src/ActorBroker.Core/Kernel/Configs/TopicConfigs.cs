@@ -29,8 +29,8 @@ internal sealed record TopicConfigKey(ConfigKey Key, ImmutableArray<Synonym> Syn
         new ConfigKey(synonym.BrokerKey, synonym.Factor == 1 ? Key.Type : ConfigType.Int, Key.Rule, IsDynamic: i == 0));
 }
 
-/// <summary>The configs of topics, with Kafka's names. The defaults of their synonyms are in hocon/reference.conf.</summary>
-/// <remarks>The field declares a key, and code reads the value by it: <c>TopicConfigs.RetentionMs.Of(topic)</c>.</remarks>
+/// <summary>Topic configs, under their Kafka names. The defaults of their synonyms are in hocon/reference.conf.</summary>
+/// <remarks>Each field declares a key and provides typed access to its value: <c>TopicConfigs.RetentionMs.Of(topic)</c>.</remarks>
 internal static class TopicConfigs
 {
     private const long Minute = 60_000;

@@ -15,18 +15,18 @@ internal static class AclRules
     /// number.</summary>
     private const int MaxDeletions = 10_000;
 
-    private static readonly Verdict TooManyDeletions =
+    private static readonly ApiResult TooManyDeletions =
         new(ErrorCode.PolicyViolation, "The filters match too many ACLs. Send fewer filters per request.");
 
     /// <summary>Creates ACLs. An ACL that already exists is not an error.</summary>
     internal static Decision Create(MetadataImage image, ControllerCommand.CreateAcls command)
     {
-        var verdicts = command.Acls.Select(
-            acl => ProblemWith(acl) is { } problem ? new Verdict(ErrorCode.InvalidRequest, problem) : Verdict.Ok)
+        var results = command.Acls.Select(
+            acl => ProblemWith(acl) is { } problem ? new ApiResult(ErrorCode.InvalidRequest, problem) : ApiResult.Ok)
             .ToImmutableArray();
-        var added = command.Acls.Where((acl, i) => verdicts[i].IsOk && !image.Acls.All.Contains(acl)).Distinct();
+        var added = command.Acls.Where((acl, i) => results[i].IsOk && !image.Acls.All.Contains(acl)).Distinct();
         return new Decision(
-            [.. added.Select(acl => new MetadataEvent.AclCreated(acl))], new ControllerCommand.CreateAcls.Answer(verdicts));
+            [.. added.Select(acl => new MetadataEvent.AclCreated(acl))], new ControllerCommand.CreateAcls.Answer(results));
     }
 
     internal static Decision Delete(MetadataImage image, ControllerCommand.DeleteAcls command)
@@ -34,11 +34,11 @@ internal static class AclRules
         var left = image.Acls.All.Count + MaxDeletions;
         var results = command.Filters.Select(filter =>
         {
-            if (ProblemWith(filter) is { } problem) return new DeletedAcls(new Verdict(ErrorCode.InvalidRequest, problem), []);
+            if (ProblemWith(filter) is { } problem) return new DeletedAcls(new ApiResult(ErrorCode.InvalidRequest, problem), []);
             if (left <= 0) return new DeletedAcls(TooManyDeletions, []);
             ImmutableArray<Acl> selected = [.. image.Acls.All.Where(filter.Selects)];
             left -= Math.Max(selected.Length, 1);
-            return new DeletedAcls(Verdict.Ok, selected);
+            return new DeletedAcls(ApiResult.Ok, selected);
         }).ToImmutableArray();
         return new Decision(
             [.. results.SelectMany(result => result.Acls).Distinct().Select(acl => new MetadataEvent.AclDeleted(acl))],

@@ -32,7 +32,7 @@ internal static class BrokerRules
         if (before is not null && command.RivalIsAlive)
             return new Decision(
                 [],
-                new ControllerCommand.RegisterBroker.Answer(clusterId, -1, new Verdict(
+                new ControllerCommand.RegisterBroker.Answer(clusterId, -1, new ApiResult(
                     ErrorCode.DuplicateBrokerRegistration,
                     $"Another process is already registered as broker {id}. Give each broker a unique broker.id.")));
 
@@ -60,8 +60,8 @@ internal static class BrokerRules
 
     /// <summary>Checks a node that has only the controller role. The last release would show such a node to clients, and give it
     /// replicas.</summary>
-    private static Verdict AdmitsOnlyController(MetadataImage image, BrokerId id) =>
-        image.ClusterId.Length == 0 ? Verdict.Ok
+    private static ApiResult AdmitsOnlyController(MetadataImage image, BrokerId id) =>
+        image.ClusterId.Length == 0 ? ApiResult.Ok
         : !image.HasReplicas(id) ? VersionGate.Needs(image, MetadataVersion.V2, "process.roles=controller")
         : new(
             ErrorCode.InvalidRequest,
@@ -94,11 +94,11 @@ internal static class BrokerRules
 
     public static Decision Change(MetadataImage image, ControllerCommand.ChangeBroker command, ControllerPolicy policy)
     {
-        var verdict = Find(image, command.Broker, out var broker);
-        if (verdict.IsOk && broker!.Epoch != command.Epoch)
-            verdict = new Verdict(
+        var result = Find(image, command.Broker, out var broker);
+        if (result.IsOk && broker!.Epoch != command.Epoch)
+            result = new ApiResult(
                 ErrorCode.StaleBrokerEpoch, $"Broker {broker.Id} has since re-registered with epoch {broker.Epoch}.");
-        if (!verdict.IsOk) return new Decision([], new ControllerCommand.ChangeBroker.Answer(verdict, 0));
+        if (!result.IsOk) return new Decision([], new ControllerCommand.ChangeBroker.Answer(result, 0));
 
         var sweep = new PartitionSweep(image, policy);
         var next = command.Change switch
@@ -130,31 +130,31 @@ internal static class BrokerRules
         // The count omits partitions without another active replica, because the broker would wait for them in vain.
         var leads = sweep.Image.Topics.Values.Sum(t => t.Partitions.Count(
             p => p.Leader == next.Id && p.Replicas.Any(r => r != next.Id && sweep.Image.IsActive(r))));
-        return new Decision(sweep.Events, new ControllerCommand.ChangeBroker.Answer(Verdict.Ok, leads));
+        return new Decision(sweep.Events, new ControllerCommand.ChangeBroker.Answer(ApiResult.Ok, leads));
     }
 
     public static Decision Unregister(MetadataImage image, ControllerCommand.UnregisterBroker command, ControllerPolicy policy)
     {
-        var verdict = Find(image, command.Broker, out var broker);
-        if (verdict.IsOk && !broker!.IsFenced)
-            verdict = new Verdict(ErrorCode.InvalidRequest, $"Broker {broker.Id} is running. Stop it first.");
-        if (verdict.IsOk && policy.Voters.Contains(command.Broker))
-            verdict = new Verdict(
+        var result = Find(image, command.Broker, out var broker);
+        if (result.IsOk && !broker!.IsFenced)
+            result = new ApiResult(ErrorCode.InvalidRequest, $"Broker {broker.Id} is running. Stop it first.");
+        if (result.IsOk && policy.Voters.Contains(command.Broker))
+            result = new ApiResult(
                 ErrorCode.InvalidRequest,
                 $"Broker {command.Broker} is a voter. Remove it from the quorum first: actorbroker cluster remove-voter {command.Broker}");
-        if (verdict.IsOk && image.HasReplicas(command.Broker))
-            verdict = new Verdict(
+        if (result.IsOk && image.HasReplicas(command.Broker))
+            result = new ApiResult(
                 ErrorCode.InvalidRequest,
                 $"Broker {command.Broker} still hosts replicas, which would be lost. Move them first: actorbroker cluster decommission "
                 + $"{command.Broker}");
         return new Decision(
-            verdict.IsOk ? [new MetadataEvent.BrokerUnregistered(command.Broker)] : [],
-            new ControllerCommand.UnregisterBroker.Answer(verdict));
+            result.IsOk ? [new MetadataEvent.BrokerUnregistered(command.Broker)] : [],
+            new ControllerCommand.UnregisterBroker.Answer(result));
     }
 
-    public static Verdict Find(MetadataImage image, BrokerId id, out BrokerImage? broker) =>
+    public static ApiResult Find(MetadataImage image, BrokerId id, out BrokerImage? broker) =>
         image.Brokers.TryGetValue(id, out broker)
-            ? Verdict.Ok
-            : new Verdict(
+            ? ApiResult.Ok
+            : new ApiResult(
                 ErrorCode.BrokerIdNotRegistered, $"Broker {id} does not exist. Known brokers: {string.Join(", ", image.Brokers.Keys)}.");
 }

@@ -15,7 +15,8 @@ internal sealed record ClusterSnapshot(long Version, ImmutableArray<MetadataEven
 
     public static ClusterSnapshot Of(ClusterState state)
     {
-        var (image, events) = (state.Image, ImmutableArray.CreateBuilder<MetadataEvent>());
+        var image = state.Image;
+        var events = ImmutableArray.CreateBuilder<MetadataEvent>();
         if (image.ClusterId.Length > 0) events.Add(new MetadataEvent.ClusterCreated(image.ClusterId));
         if (image.MetadataVersion > MetadataVersion.V1) events.Add(new MetadataEvent.MetadataVersionRaised(image.MetadataVersion));
         foreach (var broker in image.Brokers.Values) events.Add(new MetadataEvent.BrokerRegistered(broker));
@@ -63,7 +64,8 @@ internal sealed record ClusterSnapshot(long Version, ImmutableArray<MetadataEven
     public static ClusterSnapshot Read(ref WireReader wire)
     {
         wire.FormatVersion(Format, "the controller's snapshot");
-        var (version, firstEpoch) = (wire.Int64(), wire.Epoch());
+        var version = wire.Int64();
+        var firstEpoch = wire.Epoch();
         return new ClusterSnapshot(version, MetadataEvent.Codec.ReadAll(ref wire), firstEpoch);
     }
 }

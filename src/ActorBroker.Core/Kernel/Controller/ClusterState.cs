@@ -48,13 +48,15 @@ internal sealed record ControllerPolicy(
 }
 
 /// <summary>
-/// The state of the controller. It decides which events follow from a command, and changes only by events. The shell commits the events of
-/// a decision before it applies them and answers.
+/// The controller's state machine. It turns commands into events, and its state changes only when events are applied. The controller actor
+/// commits a decision's events before applying them and responding.
 /// </summary>
 /// <param name="FirstEpoch">The leader epoch of new partitions, which is higher than that of every deleted partition. Clients ignore a
 /// leader with a lower epoch than they have seen for the same topic name. With one number for all names, the controller need not remember
 /// deleted topics.</param>
-/// <remarks>The same events, applied to <see cref="Empty"/>, give the same state. A refused command has no events.</remarks>
+/// <remarks>
+/// Replaying the same events on <see cref="Empty"/> always produces the same state. A rejected command produces no events.
+/// </remarks>
 internal sealed record ClusterState(MetadataImage Image, long NextProducerId, Epoch FirstEpoch)
 {
     public static readonly ClusterState Empty = new(MetadataImage.Empty, 0, Epoch.Zero);
@@ -105,7 +107,7 @@ internal sealed record ClusterState(MetadataImage Image, long NextProducerId, Ep
         ControllerCommand.ElectLeaders c => ElectionRules.Elect(Image, c, policy),
         ControllerCommand.AlterReassignments c => ReassignmentRules.Alter(Image, c, policy),
         ControllerCommand.Balance c => BalanceRules.Balance(Image, c, policy),
-        ControllerCommand.ReportSizes => new([], new ControllerCommand.ReportSizes.Answer(Verdict.Ok)), // The shell keeps the sizes.
+        ControllerCommand.ReportSizes => new([], new ControllerCommand.ReportSizes.Answer(ApiResult.Ok)), // The shell keeps the sizes.
         ControllerCommand.AllocateProducerIds c => Allocate(c),
         _ => policy.Features.Select(feature => feature.Decide(this, command, policy)).FirstOrDefault(decision => decision is not null)
             ?? throw new ArgumentOutOfRangeException(nameof(command), command, "Unknown controller command."),

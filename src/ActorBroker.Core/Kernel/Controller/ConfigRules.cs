@@ -22,11 +22,11 @@ internal static class ConfigRules
         foreach (var resource in command.Resources)
         {
             var changes = ImmutableSortedDictionary<string, string?>.Empty;
-            var verdict = counts[resource.Resource] > 1
-                ? new Verdict(ErrorCode.InvalidRequest, "Duplicate resource in the request.")
+            var result = counts[resource.Resource] > 1
+                ? new ApiResult(ErrorCode.InvalidRequest, "Duplicate resource in the request.")
                 : ChangeOne(image, resource, policy, out changes);
-            results.Add(new ConfigResult(resource.Resource, verdict));
-            if (!verdict.IsOk || changes.Count == 0) continue;
+            results.Add(new ConfigResult(resource.Resource, result));
+            if (!result.IsOk || changes.Count == 0) continue;
             foreach (var change in EventsOf(image, resource.Resource, changes))
             {
                 image = image.Apply(change);
@@ -39,7 +39,7 @@ internal static class ConfigRules
     }
 
     /// <summary>Checks the configs with which a topic is created. A key without a value is an error.</summary>
-    internal static Verdict ForNewTopic(
+    internal static ApiResult ForNewTopic(
         ImmutableArray<KeyValuePair<string, string?>> given, out ImmutableSortedDictionary<string, string?> configs)
     {
         configs = ImmutableSortedDictionary<string, string?>.Empty;
@@ -47,16 +47,16 @@ internal static class ConfigRules
         {
             if (!TopicConfigs.ByName.TryGetValue(name, out var key)) return UnknownTopicKey(name);
             if (value is null)
-                return new Verdict(
+                return new ApiResult(
                     ErrorCode.InvalidConfig, $"Missing value for '{name}'. Expected {key.Key.Allowed}.");
-            if (key.Key.Problem(value) is { } problem) return new Verdict(ErrorCode.InvalidConfig, problem);
+            if (key.Key.Problem(value) is { } problem) return new ApiResult(ErrorCode.InvalidConfig, problem);
             configs = configs.SetItem(name, value.Trim());
         }
-        return Verdict.Ok;
+        return ApiResult.Ok;
     }
 
     /// <summary>Checks the configs of a topic that depend on the cluster's state.</summary>
-    internal static Verdict CheckTopic(
+    internal static ApiResult CheckTopic(
         MetadataImage image, string topic, ImmutableSortedDictionary<string, string?> changes, ControllerPolicy policy)
     {
         foreach (var feature in policy.Features)
@@ -74,34 +74,34 @@ internal static class ConfigRules
             yield return new MetadataEvent.TopicRoleChanged(id, TopicRole.ImpliedJournal);
     }
 
-    private static Verdict ChangeOne(
+    private static ApiResult ChangeOne(
         MetadataImage image, ConfigChange change, ControllerPolicy policy, out ImmutableSortedDictionary<string, string?> changes)
     {
         changes = ImmutableSortedDictionary<string, string?>.Empty;
-        var verdict = change.Resource.Type == ConfigResourceType.ClientQuota && QuotaEntity.Of(change.Resource) is not null
-            ? Verdict.Ok
+        var result = change.Resource.Type == ConfigResourceType.ClientQuota && QuotaEntity.Of(change.Resource) is not null
+            ? ApiResult.Ok
             : CheckResource(image, change.Resource);
-        if (!verdict.IsOk) return verdict;
+        if (!result.IsOk) return result;
 
         var current = image.ConfigsOf(change.Resource);
         var seen = new HashSet<string>(StringComparer.Ordinal);
         foreach (var edit in change.Edits)
         {
             if (!seen.Add(edit.Key))
-                return new Verdict(ErrorCode.InvalidRequest, $"Config '{edit.Key}' is specified more than once.");
-            verdict = FindKey(change.Resource, edit.Key, out var key);
+                return new ApiResult(ErrorCode.InvalidRequest, $"Config '{edit.Key}' is specified more than once.");
+            result = FindKey(change.Resource, edit.Key, out var key);
             // As in Kafka, any name can be deleted. MirrorMaker 2 deletes all keys that have their default in a cluster of any version.
             if (key is null && edit.Operation is ConfigOperation.Delete && change.Resource.Type is not ConfigResourceType.ClientQuota)
             {
                 if (current.ContainsKey(edit.Key)) changes = changes.SetItem(edit.Key, null); // An earlier release has set it.
                 continue;
             }
-            if (!verdict.IsOk) return verdict;
+            if (!result.IsOk) return result;
             // Append and subtract start from the default if the list is not set.
-            verdict = Edit(
+            result = Edit(
                 current.GetValueOrDefault(edit.Key) ?? Default(image, change.Resource, edit.Key, policy), key!, edit,
                 out var value);
-            if (!verdict.IsOk) return verdict;
+            if (!result.IsOk) return result;
             if (value != current.GetValueOrDefault(edit.Key)) changes = changes.SetItem(edit.Key, value);
         }
         if (change.Replace)
@@ -114,19 +114,19 @@ internal static class ConfigRules
             ConfigResourceType.Topic => TopicKindRules.CheckChanges(image, change.Resource.Name, changes) is { IsOk: false } locked
                 ? locked
                 : CheckTopic(image, change.Resource.Name, changes, policy),
-            _ => Verdict.Ok,
+            _ => ApiResult.Ok,
         };
     }
 
-    private static Verdict Edit(string? current, ConfigKey key, ConfigEdit edit, out string? value)
+    private static ApiResult Edit(string? current, ConfigKey key, ConfigEdit edit, out string? value)
     {
         value = null;
-        if (edit.Operation == ConfigOperation.Delete) return Verdict.Ok;
+        if (edit.Operation == ConfigOperation.Delete) return ApiResult.Ok;
         if (edit.Value is null)
-            return new Verdict(
+            return new ApiResult(
                 ErrorCode.InvalidRequest, $"Missing value for '{key.Name}'. Expected {key.Allowed}.");
         if (edit.Operation is ConfigOperation.Append or ConfigOperation.Subtract && key.Type != ConfigType.List)
-            return new Verdict(ErrorCode.InvalidConfig, $"Config '{key.Name}' is not a list; it can only be set or deleted.");
+            return new ApiResult(ErrorCode.InvalidConfig, $"Config '{key.Name}' is not a list; it can only be set or deleted.");
 
         var elements = ConfigRule.Elements(current ?? "");
         var given = ConfigRule.Elements(edit.Value);
@@ -142,10 +142,10 @@ internal static class ConfigRules
                 value = string.Join(',', elements.Except(given, StringComparer.Ordinal));
                 break;
             default:
-                return new Verdict(
+                return new ApiResult(
                     ErrorCode.InvalidRequest, $"Unknown operation {(sbyte)edit.Operation} for config '{key.Name}'.");
         }
-        return key.Problem(value) is { } problem ? new Verdict(ErrorCode.InvalidConfig, problem) : Verdict.Ok;
+        return key.Problem(value) is { } problem ? new ApiResult(ErrorCode.InvalidConfig, problem) : ApiResult.Ok;
     }
 
     private static string? Default(MetadataImage image, ConfigResource resource, string key, ControllerPolicy policy)
@@ -156,74 +156,74 @@ internal static class ConfigRules
         return values.IsEmpty ? null : values[0].Value;
     }
 
-    private static Verdict FindKey(ConfigResource resource, string name, out ConfigKey? key)
+    private static ApiResult FindKey(ConfigResource resource, string name, out ConfigKey? key)
     {
         key = null;
         if (resource.Type == ConfigResourceType.Topic)
         {
             if (!TopicConfigs.ByName.TryGetValue(name, out var topicKey)) return UnknownTopicKey(name);
             key = topicKey.Key;
-            return Verdict.Ok;
+            return ApiResult.Ok;
         }
         if (resource.Type == ConfigResourceType.Group)
         {
             if (BrokerConfigs.OfGroups.FirstOrDefault(k => k.Name == name) is not { } groupKey)
                 return UnknownKey("group", name, BrokerConfigs.OfGroups.Select(k => k.Name));
             key = groupKey.Key;
-            return Verdict.Ok;
+            return ApiResult.Ok;
         }
         if (resource.Type == ConfigResourceType.ClientQuota)
         {
             var known = QuotaConfigs.Of(QuotaEntity.Of(resource)!.Value);
             key = known.FirstOrDefault(k => k.Name == name);
             return key is null
-                ? new Verdict(ErrorCode.InvalidRequest, UnknownKey("quota", name, known.Select(k => k.Name)).Message)
-                : Verdict.Ok;
+                ? new ApiResult(ErrorCode.InvalidRequest, UnknownKey("quota", name, known.Select(k => k.Name)).Message)
+                : ApiResult.Ok;
         }
         key = BrokerConfigs.Find(name);
         if (key is null)
         {
-            if (string.IsNullOrWhiteSpace(name)) return new Verdict(ErrorCode.InvalidRequest, "The config name must not be empty.");
+            if (string.IsNullOrWhiteSpace(name)) return new ApiResult(ErrorCode.InvalidRequest, "The config name must not be empty.");
             key = BrokerConfigs.Unused(name);
             return ForeignKeys.WhyRefused(name) is { } what
-                ? new Verdict(ErrorCode.InvalidConfig, $"'{name}' configures {what}, which ActorBroker does not support yet.")
-                : Verdict.Ok;
+                ? new ApiResult(ErrorCode.InvalidConfig, $"'{name}' configures {what}, which ActorBroker does not support yet.")
+                : ApiResult.Ok;
         }
         return key.IsDynamic
-            ? Verdict.Ok
-            : new Verdict(
+            ? ApiResult.Ok
+            : new ApiResult(
                 ErrorCode.InvalidRequest,
                 $"Cannot update these configs dynamically: [{name}]. Set it in the broker's configuration file and restart the broker.");
     }
 
-    private static Verdict UnknownTopicKey(string name) => ObsoleteState.ProblemWithConfig(name) is { } problem
+    private static ApiResult UnknownTopicKey(string name) => ObsoleteState.ProblemWithConfig(name) is { } problem
         ? new(ErrorCode.InvalidConfig, problem)
         : UnknownKey("topic", name, TopicConfigs.All.Select(k => k.Name));
 
-    private static Verdict UnknownKey(string resource, string name, IEnumerable<string> known) =>
+    private static ApiResult UnknownKey(string resource, string name, IEnumerable<string> known) =>
         new(ErrorCode.InvalidConfig, $"Unknown {resource} config '{name}'. Valid configs: {string.Join(", ", known)}.");
 
     /// <summary>Checks that the topic or broker exists. Each group id can have configs.</summary>
-    public static Verdict CheckResource(MetadataImage image, ConfigResource resource) => resource.Type switch
+    public static ApiResult CheckResource(MetadataImage image, ConfigResource resource) => resource.Type switch
     {
         ConfigResourceType.Topic when TopicNames.Problem(resource.Name) is { } problem =>
-            new Verdict(ErrorCode.InvalidTopicException, problem),
+            new ApiResult(ErrorCode.InvalidTopicException, problem),
         ConfigResourceType.Topic when image.Topic(resource.Name) is null =>
-            new Verdict(ErrorCode.UnknownTopicOrPartition, $"Topic '{resource.Name}' does not exist."),
-        ConfigResourceType.Topic => Verdict.Ok,
-        ConfigResourceType.Broker when resource == ConfigResource.AllBrokers => Verdict.Ok,
+            new ApiResult(ErrorCode.UnknownTopicOrPartition, $"Topic '{resource.Name}' does not exist."),
+        ConfigResourceType.Topic => ApiResult.Ok,
+        ConfigResourceType.Broker when resource == ConfigResource.AllBrokers => ApiResult.Ok,
         ConfigResourceType.Broker when !int.TryParse(resource.Name, NumberStyles.None, CultureInfo.InvariantCulture, out var id)
             || !image.Brokers.ContainsKey(new BrokerId(id)) =>
-            new Verdict(
+            new ApiResult(
                 ErrorCode.InvalidRequest,
                 $"Broker '{resource.Name}' does not exist. Known brokers: {string.Join(", ", image.Brokers.Keys)}."),
-        ConfigResourceType.Broker => Verdict.Ok,
+        ConfigResourceType.Broker => ApiResult.Ok,
         ConfigResourceType.Group when resource.Name.Length == 0 =>
-            new Verdict(ErrorCode.InvalidRequest,
+            new ApiResult(ErrorCode.InvalidRequest,
                 "The group ID must not be empty. To change the defaults for all groups, use broker configs."),
-        ConfigResourceType.Group => Verdict.Ok,
+        ConfigResourceType.Group => ApiResult.Ok,
         _ =>
-            new Verdict(
+            new ApiResult(
                 ErrorCode.InvalidRequest,
                 $"Resource type {(sbyte)resource.Type} does not support configs. Expected topic (2), broker (4) or group (32)."),
     };

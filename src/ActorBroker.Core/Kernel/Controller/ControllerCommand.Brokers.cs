@@ -34,7 +34,7 @@ internal abstract partial record ControllerCommand
         public ImmutableArray<DirectoryImage> Directories { get; init; } = [];
 
         [Message("register-broker")]
-        public sealed record Answer(string ClusterId, long BrokerEpoch, Verdict Verdict = default) : ControllerAnswer;
+        public sealed record Answer(string ClusterId, long BrokerEpoch, ApiResult Result = default) : ControllerResponse;
     }
 
     /// <param name="Epoch">The broker epoch of the registration to change. A later registration stays as it is.</param>
@@ -44,7 +44,7 @@ internal abstract partial record ControllerCommand
         /// <param name="Leads">The number of partitions that the broker still leads, and that another active broker can lead when it has
         /// caught up. A broker that stops may wait for these partitions.</param>
         [Message("change-broker")]
-        public sealed record Answer(Verdict Verdict, int Leads) : ControllerAnswer;
+        public sealed record Answer(ApiResult Result, int Leads) : ControllerResponse;
     }
 
     /// <summary>Moves all replicas away from a broker. The broker gets no new replicas.</summary>
@@ -53,7 +53,7 @@ internal abstract partial record ControllerCommand
     {
         /// <param name="Moving">The number of partitions that are being moved.</param>
         [Message("decommission-broker")]
-        public sealed record Answer(Verdict Verdict, int Moving) : ControllerAnswer;
+        public sealed record Answer(ApiResult Result, int Moving) : ControllerResponse;
     }
 
     /// <summary>Removes a broker that is fenced and has no replicas. The controller does so when a decommissioned broker has
@@ -62,7 +62,7 @@ internal abstract partial record ControllerCommand
     public sealed record UnregisterBroker(BrokerId Broker) : ControllerCommand
     {
         [Message("unregister-broker")]
-        public sealed record Answer(Verdict Verdict) : ControllerAnswer;
+        public sealed record Answer(ApiResult Result) : ControllerResponse;
     }
 }
 

@@ -15,7 +15,7 @@ internal abstract partial record ControllerCommand
     {
         /// <param name="Error">The error of the whole command. After an error, the answer has no partitions.</param>
         [Message("alter-partition")]
-        public sealed record Answer(ErrorCode Error, ImmutableArray<IsrResult> Partitions) : ControllerAnswer
+        public sealed record Answer(ErrorCode Error, ImmutableArray<IsrResult> Partitions) : ControllerResponse
         {
             /// <summary>The health of the results' partitions, by their positions in <see cref="Partitions"/>.</summary>
             [Tag(0)]
@@ -54,7 +54,7 @@ internal abstract partial record ControllerCommand
         public ImmutableArray<PositionReport> Positions { get; init; } = [];
 
         [Message("report-replicas")]
-        public sealed record Answer(ErrorCode Error) : ControllerAnswer;
+        public sealed record Answer(ErrorCode Error) : ControllerResponse;
     }
 
     /// <summary>An operator accepts data loss: recorded losses are cleared, unrepairable offsets are skipped, and diverged replicas
@@ -63,7 +63,7 @@ internal abstract partial record ControllerCommand
     public sealed record AcceptDataLoss(ImmutableArray<TopicPartition> Partitions) : ControllerCommand
     {
         [Message("accept-data-loss")]
-        public sealed record Answer(ImmutableArray<PartitionResult> Partitions) : ControllerAnswer;
+        public sealed record Answer(ImmutableArray<PartitionResult> Partitions) : ControllerResponse;
     }
 
     /// <summary>Elects leaders without the log positions that are late and not required. Only the controller itself issues this
@@ -72,7 +72,7 @@ internal abstract partial record ControllerCommand
     public sealed record EndLogComparisons : ControllerCommand
     {
         [NotSent]
-        public sealed record Answer : ControllerAnswer;
+        public sealed record Answer : ControllerResponse;
     }
 
     /// <param name="Partitions">The partitions, or default for all. With default, the answer has only the partitions that changed or
@@ -81,7 +81,7 @@ internal abstract partial record ControllerCommand
     public sealed record ElectLeaders(ElectionType Type, ImmutableArray<TopicPartition> Partitions = default) : ControllerCommand
     {
         [Message("elect-leaders")]
-        public sealed record Answer(ImmutableArray<PartitionResult> Partitions) : ControllerAnswer;
+        public sealed record Answer(ImmutableArray<PartitionResult> Partitions) : ControllerResponse;
     }
 
     /// <summary>Moves replicas (AlterPartitionReassignments). A move is done when the added replicas are in sync.</summary>
@@ -90,7 +90,7 @@ internal abstract partial record ControllerCommand
         ImmutableArray<Reassignment> Partitions, bool AllowReplicationFactorChange = true) : ControllerCommand
     {
         [Message("alter-reassignments")]
-        public sealed record Answer(ImmutableArray<PartitionResult> Partitions) : ControllerAnswer;
+        public sealed record Answer(ImmutableArray<PartitionResult> Partitions) : ControllerResponse;
     }
 
     /// <summary>A broker reports the sizes of partitions that it leads, for <see cref="Balance"/>. They are not stored.</summary>
@@ -98,7 +98,7 @@ internal abstract partial record ControllerCommand
     public sealed record ReportSizes(ImmutableArray<PartitionSize> Partitions) : ControllerCommand
     {
         [Message("report-sizes")]
-        public sealed record Answer(Verdict Verdict) : ControllerAnswer;
+        public sealed record Answer(ApiResult Result) : ControllerResponse;
     }
 
     /// <summary>Starts a balance if the cluster needs one. Only the controller itself issues this command.</summary>
@@ -107,7 +107,7 @@ internal abstract partial record ControllerCommand
     public sealed record Balance(ImmutableArray<BrokerId> Dead, ImmutableDictionary<(TopicId, int), long> Sizes) : ControllerCommand
     {
         [NotSent]
-        public sealed record Answer(ImmutableArray<ReplicaMove> Moves) : ControllerAnswer;
+        public sealed record Answer(ImmutableArray<ReplicaMove> Moves) : ControllerResponse;
     }
 }
 
@@ -145,7 +145,9 @@ internal readonly record struct ReplicaStorage(TopicId Topic, int Partition, boo
 
     internal static ReplicaStorage Read(ref WireReader wire)
     {
-        var (topic, partition, state) = (wire.TopicId(), wire.Int32(), wire.Int8());
+        var topic = wire.TopicId();
+        var partition = wire.Int32();
+        var state = wire.Int8();
         return new(topic, partition, IsOffline: state != 0, IsOnlyFull: state == OnlyFull);
     }
 
@@ -178,7 +180,7 @@ internal sealed record FaultReport(TopicId Topic, int Partition, ReplicaFaultKin
 /// <param name="LeaderEpoch">The leader epoch without a leader in which the log has this position.</param>
 internal sealed record PositionReport(TopicId Topic, int Partition, Epoch LeaderEpoch, LogPosition Position);
 
-internal sealed record PartitionResult(TopicPartition Partition, Verdict Verdict);
+internal sealed record PartitionResult(TopicPartition Partition, ApiResult Result);
 
 /// <param name="Replicas">The new replicas, the preferred leader first. The default value cancels the current move.</param>
 internal sealed record Reassignment(TopicPartition Partition, ImmutableArray<BrokerId> Replicas);

@@ -9,7 +9,7 @@ namespace ActorBroker.Core.Controller;
 internal abstract partial record ControllerCommand
 {
     /// <summary>Changes queues, exchanges or bindings. Each such command is safe to repeat, and gets a
-    /// <see cref="RoutesAnswer"/>.</summary>
+    /// <see cref="RoutesResponse"/>.</summary>
     public abstract record ChangeRoutes : ControllerCommand
     {
         /// <summary>Names the change for the audit log.</summary>
@@ -88,7 +88,7 @@ internal abstract partial record ControllerCommand
     public sealed record Unbind(string Exchange, BindingImage Binding) : ChangeRoutes;
 }
 
-/// <param name="Verdict">UNKNOWN_TOPIC_OR_PARTITION means that an exchange or a target is missing, POLICY_VIOLATION means a limit,
+/// <param name="Result">UNKNOWN_TOPIC_OR_PARTITION means that an exchange or a target is missing, POLICY_VIOLATION means a limit,
 /// and BROKER_NOT_AVAILABLE means that a later attempt can succeed.</param>
 [Message("change-routes")]
-internal sealed record RoutesAnswer(Verdict Verdict) : ControllerAnswer;
+internal sealed record RoutesResponse(ApiResult Result) : ControllerResponse;

@@ -17,25 +17,25 @@ internal abstract partial record ControllerCommand
         : ControllerCommand
     {
         [Message("alter-credentials")]
-        public sealed record Answer(ImmutableArray<UserResult> Users) : ControllerAnswer;
+        public sealed record Answer(ImmutableArray<UserResult> Users) : ControllerResponse;
     }
 
     [Message("create-acls")]
     public sealed record CreateAcls([Codec(typeof(SecurityCodecs))] ImmutableArray<Acl> Acls) : ControllerCommand
     {
         [Message("create-acls")]
-        public sealed record Answer(ImmutableArray<Verdict> Verdicts) : ControllerAnswer;
+        public sealed record Answer(ImmutableArray<ApiResult> Results) : ControllerResponse;
     }
 
     [Message("delete-acls")]
     public sealed record DeleteAcls([Codec(typeof(SecurityCodecs))] ImmutableArray<AclFilter> Filters) : ControllerCommand
     {
         [Message("delete-acls")]
-        public sealed record Answer(ImmutableArray<DeletedAcls> Results) : ControllerAnswer;
+        public sealed record Answer(ImmutableArray<DeletedAcls> Results) : ControllerResponse;
     }
 }
 
-internal sealed record UserResult(string User, Verdict Verdict);
+internal sealed record UserResult(string User, ApiResult Result);
 
 /// <summary>The ACLs that one filter has selected, which are deleted.</summary>
-internal sealed record DeletedAcls(Verdict Verdict, [Codec(typeof(SecurityCodecs))] ImmutableArray<Acl> Acls);
+internal sealed record DeletedAcls(ApiResult Result, [Codec(typeof(SecurityCodecs))] ImmutableArray<Acl> Acls);

@@ -12,7 +12,7 @@ internal abstract partial record ControllerCommand
     public sealed record RaiseMetadataVersion(MetadataVersion Level, bool ValidateOnly = false) : ControllerCommand
     {
         [Message("raise-metadata-version")]
-        public sealed record Answer(Verdict Verdict) : ControllerAnswer;
+        public sealed record Answer(ApiResult Result) : ControllerResponse;
     }
 
     /// <summary>Stores the levels of a broker's heartbeat, because an older controller drops them from registrations and snapshots. It is
@@ -22,6 +22,6 @@ internal abstract partial record ControllerCommand
     public sealed record RecordVersions(BrokerId Broker, long Epoch, MetadataVersions Versions) : ControllerCommand
     {
         [NotSent]
-        public sealed record Answer : ControllerAnswer;
+        public sealed record Answer : ControllerResponse;
     }
 }

@@ -15,7 +15,7 @@ internal abstract partial record ControllerCommand
     {
         /// <param name="Status">The status, or null after an error.</param>
         [Message("describe-quorum")]
-        public sealed record Answer(Verdict Verdict, QuorumStatus? Status) : ControllerAnswer;
+        public sealed record Answer(ApiResult Result, QuorumStatus? Status) : ControllerResponse;
     }
 
     /// <summary>Makes a serving broker a voter, at the address from which its heartbeats come.</summary>
@@ -24,7 +24,7 @@ internal abstract partial record ControllerCommand
     public sealed record AddVoter(BrokerId Broker, ImmutableArray<VoterAddress> Listeners) : ControllerCommand
     {
         [Message("add-voter")]
-        public sealed record Answer(VoterOutcome Outcome) : ControllerAnswer;
+        public sealed record Answer(VoterOutcome Outcome) : ControllerResponse;
     }
 
     /// <param name="Disk">The id of the voter's disk, or 0 for any disk.</param>
@@ -32,7 +32,7 @@ internal abstract partial record ControllerCommand
     public sealed record RemoveVoter(BrokerId Broker, UInt128 Disk) : ControllerCommand
     {
         [Message("remove-voter")]
-        public sealed record Answer(VoterOutcome Outcome) : ControllerAnswer;
+        public sealed record Answer(VoterOutcome Outcome) : ControllerResponse;
     }
 
     /// <summary>Copies the committed voters into the metadata. Only the controller itself issues it.</summary>
@@ -40,6 +40,6 @@ internal abstract partial record ControllerCommand
     public sealed record RecordVoters(RecordedVoters Voters) : ControllerCommand
     {
         [NotSent]
-        public sealed record Answer : ControllerAnswer;
+        public sealed record Answer : ControllerResponse;
     }
 }

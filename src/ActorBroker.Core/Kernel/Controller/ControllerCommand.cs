@@ -5,7 +5,7 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Controller;
 
-/// <summary>A command to the controller. Each command contains the type of its answer.</summary>
+/// <summary>A command sent to the controller. Each command declares its response type as a nested type.</summary>
 [MessageFamily]
 internal abstract partial record ControllerCommand
 {
@@ -19,14 +19,14 @@ internal abstract partial record ControllerCommand
         public ImmutableArray<NamedRole> Roles { get; init; } = [];
 
         [Message("create-topics")]
-        public sealed record Answer(ImmutableArray<TopicResult> Topics) : ControllerAnswer;
+        public sealed record Answer(ImmutableArray<TopicResult> Topics) : ControllerResponse;
     }
 
     [Message("delete-topics")]
     public sealed record DeleteTopics(ImmutableArray<TopicRef> Topics) : ControllerCommand
     {
         [Message("delete-topics")]
-        public sealed record Answer(ImmutableArray<TopicResult> Topics) : ControllerAnswer;
+        public sealed record Answer(ImmutableArray<TopicResult> Topics) : ControllerResponse;
     }
 
     [Message("create-partitions")]
@@ -37,14 +37,14 @@ internal abstract partial record ControllerCommand
         public bool AsOwner { get; init; }
 
         [Message("create-partitions")]
-        public sealed record Answer(ImmutableArray<TopicResult> Topics) : ControllerAnswer;
+        public sealed record Answer(ImmutableArray<TopicResult> Topics) : ControllerResponse;
     }
 
     [Message("change-configs")]
     public sealed record ChangeConfigs(ImmutableArray<ConfigChange> Resources, bool ValidateOnly = false) : ControllerCommand
     {
         [Message("change-configs")]
-        public sealed record Answer(ImmutableArray<ConfigResult> Resources) : ControllerAnswer;
+        public sealed record Answer(ImmutableArray<ConfigResult> Resources) : ControllerResponse;
     }
 
     /// <summary>Sets the kind of a topic, or removes it with <see cref="TopicKind.Plain"/>.</summary>
@@ -52,7 +52,7 @@ internal abstract partial record ControllerCommand
     public sealed record ChangeTopicKind(string Topic, TopicKind Kind, string Owner) : ControllerCommand
     {
         [Message("change-topic-kind")]
-        public sealed record Answer(Verdict Verdict) : ControllerAnswer;
+        public sealed record Answer(ApiResult Result) : ControllerResponse;
     }
 
     /// <param name="NewId">A random id for a new sink.</param>
@@ -62,7 +62,7 @@ internal abstract partial record ControllerCommand
         : ControllerCommand
     {
         [Message("change-sink")]
-        public sealed record Answer(Verdict Verdict) : ControllerAnswer;
+        public sealed record Answer(ApiResult Result) : ControllerResponse;
     }
 
     /// <summary>Allocates a block of producer ids for one broker.</summary>
@@ -70,22 +70,22 @@ internal abstract partial record ControllerCommand
     public sealed record AllocateProducerIds(BrokerId Broker, int Count) : ControllerCommand
     {
         [Message("allocate-producer-ids")]
-        public sealed record Answer(long First, int Count) : ControllerAnswer;
+        public sealed record Answer(long First, int Count) : ControllerResponse;
     }
 }
 
 /// <summary>The controller's answer to a command.</summary>
 [MessageFamily]
-internal abstract partial record ControllerAnswer;
+internal abstract partial record ControllerResponse;
 
 /// <summary>The events that follow from a command, to be committed and applied in this order, and its answer.</summary>
-internal sealed record Decision(ImmutableArray<MetadataEvent> Events, ControllerAnswer Answer);
+internal sealed record Decision(ImmutableArray<MetadataEvent> Events, ControllerResponse Answer);
 
 /// <summary>The result for one topic, partition or resource of a command.</summary>
 /// <param name="Message">A sentence that says what to do, or null if there is no error.</param>
-internal readonly record struct Verdict(ErrorCode Error, string? Message)
+internal readonly record struct ApiResult(ErrorCode Error, string? Message)
 {
-    public static readonly Verdict Ok = new(ErrorCode.None, null);
+    public static readonly ApiResult Ok = new(ErrorCode.None, null);
 
     public bool IsOk => Error == ErrorCode.None;
 }
@@ -119,7 +119,7 @@ internal sealed record MorePartitions(string Topic, int Count, ImmutableArray<Im
 
 /// <param name="Name">The name, or null if the command named the topic by an unknown id.</param>
 /// <param name="Topic">The topic after the command, or before its deletion. It is null after an error.</param>
-internal sealed record TopicResult(string? Name, TopicId Id, Verdict Verdict, TopicImage? Topic = null)
+internal sealed record TopicResult(string? Name, TopicId Id, ApiResult Result, TopicImage? Topic = null)
 {
     /// <summary>The topic without the health of its partitions, which no answer carries to another broker.</summary>
     public TopicImage? Topic { get; init; } = Topic is null || Topic.Partitions.All(p => p.Health.IsHealthy)
@@ -132,4 +132,4 @@ internal readonly record struct ConfigEdit(string Key, ConfigOperation Operation
 /// <param name="Replace">True if the other keys get their defaults (AlterConfigs), false if they stay (IncrementalAlterConfigs).</param>
 internal sealed record ConfigChange(ConfigResource Resource, ImmutableArray<ConfigEdit> Edits, bool Replace);
 
-internal sealed record ConfigResult(ConfigResource Resource, Verdict Verdict);
+internal sealed record ConfigResult(ConfigResource Resource, ApiResult Result);

@@ -19,23 +19,24 @@ internal static class CredentialRules
 
     internal static Decision Alter(MetadataImage image, ControllerCommand.AlterCredentials command)
     {
-        var (events, results) = (ImmutableArray.CreateBuilder<MetadataEvent>(), ImmutableArray.CreateBuilder<UserResult>());
+        var events = ImmutableArray.CreateBuilder<MetadataEvent>();
+        var results = ImmutableArray.CreateBuilder<UserResult>();
         var (user, mechanism) = DecoyCredentials.SecretKey;
         if (!image.Credentials.ContainsKey((user, mechanism)))
             events.Add(new MetadataEvent.CredentialChanged(user, mechanism, command.Secret with { Mechanism = mechanism }));
         foreach (var changes in command.Changes.GroupBy(change => change.User, StringComparer.Ordinal))
         {
-            var verdict = changes.Select(change => Check(image, change)).FirstOrDefault(verdict => !verdict.IsOk, Verdict.Ok);
+            var outcome = changes.Select(change => Check(image, change)).FirstOrDefault(outcome => !outcome.IsOk, ApiResult.Ok);
             if (changes.Select(change => change.Mechanism).Distinct().Count() < changes.Count())
-                verdict = new(ErrorCode.DuplicateResource, "A credential can't be changed twice in the same request.");
-            results.Add(new(changes.Key, verdict));
-            if (verdict.IsOk) events.AddRange(changes);
+                outcome = new(ErrorCode.DuplicateResource, "A credential can't be changed twice in the same request.");
+            results.Add(new(changes.Key, outcome));
+            if (outcome.IsOk) events.AddRange(changes);
         }
-        return new Decision(events.Count == 1 && !results.Any(result => result.Verdict.IsOk) ? [] : events.DrainToImmutable(),
+        return new Decision(events.Count == 1 && !results.Any(result => result.Result.IsOk) ? [] : events.DrainToImmutable(),
             new ControllerCommand.AlterCredentials.Answer(results.DrainToImmutable()));
     }
 
-    private static Verdict Check(MetadataImage image, MetadataEvent.CredentialChanged change)
+    private static ApiResult Check(MetadataImage image, MetadataEvent.CredentialChanged change)
     {
         var exists = image.Credentials.ContainsKey((change.User, change.Mechanism));
         return change switch
@@ -46,7 +47,7 @@ internal static class CredentialRules
                 new(ErrorCode.UnsupportedSaslMechanism, "Unsupported mechanism. Expected SCRAM-SHA-256 or SCRAM-SHA-512."),
             { Credential: null } when !exists => new(ErrorCode.ResourceNotFound,
                 $"User '{change.User}' has no credential for this mechanism."),
-            { Credential: null } => Verdict.Ok,
+            { Credential: null } => ApiResult.Ok,
             { Credential.Iterations: < ScramHash.MinIterations or > ScramHash.MaxIterations } => new(
                 ErrorCode.UnacceptableCredential,
                 $"The number of iterations must be between {ScramHash.MinIterations} and {ScramHash.MaxIterations}."),
@@ -55,7 +56,7 @@ internal static class CredentialRules
             _ when !exists && image.Credentials.Count >= MaxCredentials =>
                 new(ErrorCode.PolicyViolation,
                     $"The limit of {MaxCredentials} credentials has been reached. Delete any that are no longer needed."),
-            _ => Verdict.Ok,
+            _ => ApiResult.Ok,
         };
     }
 }

@@ -9,11 +9,11 @@ internal static class DecommissionRules
 {
     public static Decision Decommission(MetadataImage image, ControllerCommand.DecommissionBroker command, ControllerPolicy policy)
     {
-        var verdict = BrokerRules.Find(image, command.Broker, out var broker);
-        if (!verdict.IsOk) return new Decision([], new ControllerCommand.DecommissionBroker.Answer(verdict, 0));
+        var result = BrokerRules.Find(image, command.Broker, out var broker);
+        if (!result.IsOk) return new Decision([], new ControllerCommand.DecommissionBroker.Answer(result, 0));
         if (policy.Voters.Contains(command.Broker))
             return new Decision([], new ControllerCommand.DecommissionBroker.Answer(
-                new Verdict(
+                new ApiResult(
                     ErrorCode.InvalidRequest,
                     $"Broker {command.Broker} is a voter and stores the controller journal. Remove it from the quorum first: actorbroker "
                     + $"cluster remove-voter {command.Broker}"),
@@ -23,7 +23,7 @@ internal static class DecommissionRules
         var stuck = load.Partitions.Count(p => p.Replicas.Contains(command.Broker)) - moves.Length;
         if (stuck > 0)
             return new Decision([], new ControllerCommand.DecommissionBroker.Answer(
-                new Verdict(
+                new ApiResult(
                     ErrorCode.InvalidReplicationFactor,
                     $"Too few brokers would remain for the replicas of {stuck} partition(s). Add a broker or lower the replication "
                     + "factor."),
@@ -33,6 +33,6 @@ internal static class DecommissionRules
         var moved = BalanceRules.Start(image.Apply(draining), moves, policy);
         return new Decision(
             broker.IsDraining ? moved : [draining, .. moved],
-            new ControllerCommand.DecommissionBroker.Answer(Verdict.Ok, moves.Length));
+            new ControllerCommand.DecommissionBroker.Answer(ApiResult.Ok, moves.Length));
     }
 }

@@ -44,11 +44,11 @@ internal static class ElectionRules
             var after = sweep.Image.Topic(topic.Key)?.Partitions ?? [];
             foreach (var partition in topic)
             {
-                var verdict = (uint)partition.Partition >= (uint)before.Length
-                    ? new Verdict(ErrorCode.UnknownTopicOrPartition, $"Partition '{partition}' does not exist.")
+                var result = (uint)partition.Partition >= (uint)before.Length
+                    ? new ApiResult(ErrorCode.UnknownTopicOrPartition, $"Partition '{partition}' does not exist.")
                     : Result(partition, before[partition.Partition], after[partition.Partition].Leader, command.Type);
-                if (all && verdict.Error is ErrorCode.ElectionNotNeeded) continue;
-                results.Add(new PartitionResult(partition, verdict));
+                if (all && result.Error is ErrorCode.ElectionNotNeeded) continue;
+                results.Add(new PartitionResult(partition, result));
             }
         }
         return new Decision(sweep.Events, new ControllerCommand.ElectLeaders.Answer(results.DrainToImmutable()));
@@ -57,19 +57,19 @@ internal static class ElectionRules
     private static bool IsNeeded(PartitionImage partition, ElectionType type) =>
         type == ElectionType.Preferred ? partition.Leader != partition.Replicas[0] : partition.Leader.IsNone;
 
-    private static Verdict Result(TopicPartition partition, PartitionImage before, BrokerId leader, ElectionType type)
+    private static ApiResult Result(TopicPartition partition, PartitionImage before, BrokerId leader, ElectionType type)
     {
-        if (!IsNeeded(before, type)) return new Verdict(ErrorCode.ElectionNotNeeded,
+        if (!IsNeeded(before, type)) return new ApiResult(ErrorCode.ElectionNotNeeded,
             $"Broker {before.Leader} is already the leader for {partition}.");
         if (type == ElectionType.Preferred)
             return leader == before.Replicas[0]
-                ? Verdict.Ok
-                : new Verdict(
+                ? ApiResult.Ok
+                : new ApiResult(
                     ErrorCode.PreferredLeaderNotAvailable,
                     $"Broker {before.Replicas[0]} is out of sync, is inactive, or has a storage fault for {partition}.");
         return !leader.IsNone
-            ? Verdict.Ok
-            : new Verdict(
+            ? ApiResult.Ok
+            : new ApiResult(
                 ErrorCode.EligibleLeadersNotAvailable, $"None of the replicas (brokers {string.Join(", ", before.Replicas)}) is active.");
     }
 

@@ -16,33 +16,33 @@ internal static class GroupConfigRules
     /// <summary>The most characters in the id of a group with configs, as in the name of a topic.</summary>
     public const int MaxIdLength = TopicNames.MaxLength;
 
-    public static Verdict Check(
+    public static ApiResult Check(
         MetadataImage image, ConfigResource group, ImmutableSortedDictionary<string, string?> changes, BrokerSettings settings)
     {
-        if (changes.IsEmpty) return Verdict.Ok;
+        if (changes.IsEmpty) return ApiResult.Ok;
         var configs = image.ConfigsOf(group);
         if (configs.IsEmpty && group.Name.Length > MaxIdLength)
-            return new Verdict(
+            return new ApiResult(
                 ErrorCode.InvalidRequest, $"Group configs require a group ID of at most {MaxIdLength} characters.");
         if (CheckCount(image, group) is { IsOk: false } tooMany) return tooMany;
         if (changes.GetValueOrDefault(BrokerConfigs.GroupErrorsDeadLetterQueueTopicName.Name) is { Length: > 0 } topic
             && DeadLetterTopic.ProblemWith(topic, image) is { } problem)
-            return new Verdict(
+            return new ApiResult(
                 ErrorCode.InvalidConfig,
                 $"Can't use '{topic}' as a dead-letter topic: {problem}. Create a topic with {TopicConfigs.AcceptsDeadLetters}=true "
                 + "first.");
         var after = changes.Aggregate(
             configs, (c, change) => change.Value is { } value ? c.SetItem(change.Key, value) : c.Remove(change.Key));
         var outside = GroupConfigValues.From(after, settings).ProblemWith(settings) ?? ShareConfigValues.ProblemWith(after, settings);
-        return outside is var (key, why) ? new Verdict(ErrorCode.InvalidConfig, $"{key} {why}") : Verdict.Ok;
+        return outside is var (key, why) ? new ApiResult(ErrorCode.InvalidConfig, $"{key} {why}") : ApiResult.Ok;
     }
 
     /// <summary>Refuses configs for one more group, or quotas for one more client, if the limit is reached.</summary>
-    public static Verdict CheckCount(MetadataImage image, ConfigResource resource) =>
+    public static ApiResult CheckCount(MetadataImage image, ConfigResource resource) =>
         image.ConfigsOf(resource).IsEmpty && image.ConfiguredGroups >= MaxGroups
-            ? new Verdict(
+            ? new ApiResult(
                 ErrorCode.PolicyViolation,
                 $"The limit of {MaxGroups} groups and clients with config overrides has been reached. Delete any overrides that are no "
                 + "longer needed.")
-            : Verdict.Ok;
+            : ApiResult.Ok;
 }

@@ -49,8 +49,8 @@ internal static class HealthRules
         PartitionResult ResultOf(TopicPartition partition) => new(
             partition,
             image.Partition(partition) is null
-                ? new Verdict(ErrorCode.UnknownTopicOrPartition, $"Partition '{partition}' does not exist.")
-                : Verdict.Ok);
+                ? new ApiResult(ErrorCode.UnknownTopicOrPartition, $"Partition '{partition}' does not exist.")
+                : ApiResult.Ok);
     }
 
     private static PartitionHealth Accepted(MetadataImage image, PartitionImage p) => p.Health with

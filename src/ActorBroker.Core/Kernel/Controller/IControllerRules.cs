@@ -20,7 +20,7 @@ internal interface IControllerRules
     /// <summary>Checks a change of a topic's configs.</summary>
     /// <param name="topic">The topic, which need not exist yet.</param>
     /// <param name="changes">A null value deletes the key.</param>
-    Verdict CheckConfigs(MetadataImage image, string topic, ImmutableSortedDictionary<string, string?> changes) => Verdict.Ok;
+    ApiResult CheckConfigs(MetadataImage image, string topic, ImmutableSortedDictionary<string, string?> changes) => ApiResult.Ok;
 
     /// <summary>The feature's topics that get more replicas when brokers join the cluster.</summary>
     IEnumerable<InternalReplication> GrowingTopics(MetadataImage image, BrokerSettings settings) => [];

@@ -23,8 +23,10 @@ internal sealed record InternalReplication(string Topic, int Replicas, int? MinI
     ];
 }
 
-/// <summary>An internal topic is created with the brokers that are there, so that its first client need not wait. These rules add
-/// the missing replicas when brokers arrive, also to the <see cref="IControllerRules.GrowingTopics"/> of features.</summary>
+/// <summary>
+/// An internal topic is created on whichever brokers are available, so that its first client does not have to wait. These rules add the
+/// missing replicas as brokers join, and do the same for each feature's <see cref="IControllerRules.GrowingTopics"/>.
+/// </summary>
 internal static class InternalTopicRules
 {
     /// <summary>Adds the reassignments to the decision that makes a broker usable or creates the topic.</summary>

@@ -4,7 +4,7 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Controller;
 
-/// <summary>Decides on ISRs that leaders propose (AlterPartition).</summary>
+/// <summary>Validates the ISR changes that leaders propose (AlterPartition).</summary>
 internal static class IsrRules
 {
     public static Decision Alter(MetadataImage image, ControllerCommand.AlterPartition command, ControllerPolicy policy)

@@ -9,17 +9,17 @@ namespace ActorBroker.Core.Controller;
 internal static class KeyIndexRules
 {
     /// <summary>Checks the configs of a new topic, or a change of them.</summary>
-    public static Verdict Check(MetadataImage image, ImmutableSortedDictionary<string, string?> changes) =>
+    public static ApiResult Check(MetadataImage image, ImmutableSortedDictionary<string, string?> changes) =>
         changes.GetValueOrDefault(TopicConfigs.KeyIndex) == "true"
             ? VersionGate.Needs(image, MetadataVersion.V3, "A key index")
-            : Verdict.Ok;
+            : ApiResult.Ok;
 
     /// <summary>With more partitions, a key would move away from its records, and its sequence numbers would start again.</summary>
-    public static Verdict CheckMorePartitions(MetadataImage image, string topic) =>
+    public static ApiResult CheckMorePartitions(MetadataImage image, string topic) =>
         TopicConfigs.KeyIndex.Of(image, topic)
             ? new(
                 ErrorCode.InvalidPartitions,
                 $"Can't add partitions to topic '{topic}' because it has {TopicConfigs.KeyIndex}=true; its keys would lose their sequence "
                 + "numbers.")
-            : Verdict.Ok;
+            : ApiResult.Ok;
 }

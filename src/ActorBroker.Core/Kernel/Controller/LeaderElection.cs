@@ -28,7 +28,8 @@ internal sealed class LeaderElection(MetadataImage image, PartitionImage partiti
 
     private BrokerId FromCompleteReplicas()
     {
-        var (replicas, isr) = (partition.Replicas, partition.Isr);
+        var replicas = partition.Replicas;
+        var isr = partition.Isr;
         if (edit.Preferred && isr.Contains(replicas[0]) && CanTakeOver(replicas[0])) return replicas[0];
         if (First(isr, replica => replica == partition.Leader ? IsFit(replica) : CanTakeOver(replica)) is { IsNone: false } healthy)
             return healthy;

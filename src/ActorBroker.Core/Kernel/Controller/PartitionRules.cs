@@ -18,41 +18,41 @@ internal static class PartitionRules
         foreach (var more in command.Topics)
         {
             MetadataEvent? change = null;
-            var verdict = twice.Contains(more.Topic)
-                ? new Verdict(ErrorCode.InvalidRequest, $"Topic '{more.Topic}' appears more than once in the request.")
+            var result = twice.Contains(more.Topic)
+                ? new ApiResult(ErrorCode.InvalidRequest, $"Topic '{more.Topic}' appears more than once in the request.")
                 : left < 0 ? TopicRules.TooManyPartitions
                 : CreateOne(image, more, command.AsOwner, firstEpoch, out change);
-            if (verdict.IsOk && (left -= more.Count - image.Topic(more.Topic)!.Partitions.Length) < 0)
-                verdict = TopicRules.TooManyPartitions;
-            if (verdict.IsOk)
+            if (result.IsOk && (left -= more.Count - image.Topic(more.Topic)!.Partitions.Length) < 0)
+                result = TopicRules.TooManyPartitions;
+            if (result.IsOk)
             {
                 image = image.Apply(change!);
                 events.Add(change!);
             }
             var topic = image.Topic(more.Topic);
-            results.Add(new TopicResult(more.Topic, topic?.Id ?? TopicId.None, verdict, verdict.IsOk ? topic : null));
+            results.Add(new TopicResult(more.Topic, topic?.Id ?? TopicId.None, result, result.IsOk ? topic : null));
         }
         return new Decision(
             command.ValidateOnly ? [] : events.DrainToImmutable(),
             new ControllerCommand.CreatePartitions.Answer(results.DrainToImmutable()));
     }
 
-    private static Verdict CreateOne(MetadataImage image, MorePartitions more, bool asOwner, Epoch firstEpoch, out MetadataEvent? change)
+    private static ApiResult CreateOne(MetadataImage image, MorePartitions more, bool asOwner, Epoch firstEpoch, out MetadataEvent? change)
     {
         change = null;
         if (image.Topic(more.Topic) is not { } topic)
-            return new Verdict(ErrorCode.UnknownTopicOrPartition, $"Topic '{more.Topic}' does not exist.");
+            return new ApiResult(ErrorCode.UnknownTopicOrPartition, $"Topic '{more.Topic}' does not exist.");
         var allowed = TopicKindRules.Check(image, topic.Name, TopicOperation.AddPartitions, ErrorCode.InvalidPartitions, asOwner);
         if (!allowed.IsOk) return allowed;
         var added = more.Count - topic.Partitions.Length;
         if (added < 0)
-            return new Verdict(
+            return new ApiResult(
                 ErrorCode.InvalidPartitions,
                 $"Topic '{topic.Name}' has {topic.Partitions.Length} partition(s) and can't shrink to {more.Count}.");
-        if (added == 0) return new Verdict(ErrorCode.InvalidPartitions, $"Topic '{topic.Name}' already has {more.Count} partition(s).");
+        if (added == 0) return new ApiResult(ErrorCode.InvalidPartitions, $"Topic '{topic.Name}' already has {more.Count} partition(s).");
         if (KeyIndexRules.CheckMorePartitions(image, topic.Name) is { IsOk: false } indexed) return indexed;
         if (added > TopicRules.MaxPartitionsPerRequest)
-            return new Verdict(
+            return new ApiResult(
                 ErrorCode.InvalidPartitions,
                 $"A request can create at most {TopicRules.MaxPartitionsPerRequest} partitions per topic, but {added} were requested.");
 
@@ -60,7 +60,7 @@ internal static class PartitionRules
         if (assignment.IsDefaultOrEmpty)
         {
             if (Placement.UsableBrokers(image) is var usable && topic.ReplicationFactor > usable)
-                return new Verdict(
+                return new ApiResult(
                     ErrorCode.InvalidReplicationFactor,
                     $"Replication factor {topic.ReplicationFactor} exceeds the number of available brokers ({usable}).");
             assignment = Placement.Place(image, topic.Partitions, added, topic.ReplicationFactor);
@@ -68,53 +68,53 @@ internal static class PartitionRules
         else
         {
             if (assignment.Length != added)
-                return new Verdict(
+                return new ApiResult(
                     ErrorCode.InvalidReplicaAssignment,
                     $"The request adds {added} partition(s), but the replica assignment covers {assignment.Length}.");
-            var verdict = CheckAssignment(image, assignment, topic.ReplicationFactor);
-            if (!verdict.IsOk) return verdict;
+            var result = CheckAssignment(image, assignment, topic.ReplicationFactor);
+            if (!result.IsOk) return result;
         }
         var first = topic.Partitions.Length;
         change = new MetadataEvent.PartitionsAdded(
             topic.Id, [.. assignment.Select((replicas, i) => Placement.New(image, first + i, replicas, firstEpoch))]);
-        return Verdict.Ok;
+        return ApiResult.Ok;
     }
 
     /// <summary>Checks the replicas of new partitions in a request: registered brokers, each once in a partition, equally many in each, and
     /// at least one of them active.</summary>
-    public static Verdict CheckAssignment(
+    public static ApiResult CheckAssignment(
         MetadataImage image, ImmutableArray<ImmutableArray<BrokerId>> assignment, int replicationFactor)
     {
         foreach (var replicas in assignment)
         {
-            var verdict = CheckReplicas(image, replicas);
-            if (!verdict.IsOk) return verdict;
+            var result = CheckReplicas(image, replicas);
+            if (!result.IsOk) return result;
             if (replicas.Length != replicationFactor)
-                return new Verdict(
+                return new ApiResult(
                     ErrorCode.InvalidReplicaAssignment,
                     $"All partitions of a topic must have the same number of replicas: expected {replicationFactor}, but got "
                     + $"{replicas.Length}.");
             if (!replicas.Any(image.IsActive))
-                return new Verdict(
+                return new ApiResult(
                     ErrorCode.InvalidReplicaAssignment,
                     $"The partition would have no leader because none of its brokers ({string.Join(", ", replicas)}) is running.");
         }
-        return Verdict.Ok;
+        return ApiResult.Ok;
     }
 
     /// <summary>Checks that the replicas of a partition are registered brokers, active or not, each once.</summary>
-    public static Verdict CheckReplicas(MetadataImage image, ImmutableArray<BrokerId> replicas)
+    public static ApiResult CheckReplicas(MetadataImage image, ImmutableArray<BrokerId> replicas)
     {
         if (replicas.IsDefaultOrEmpty)
-            return new Verdict(ErrorCode.InvalidReplicaAssignment, "A partition needs at least one replica.");
+            return new ApiResult(ErrorCode.InvalidReplicaAssignment, "A partition needs at least one replica.");
         if (replicas.Distinct().Count() != replicas.Length)
-            return new Verdict(
+            return new ApiResult(
                 ErrorCode.InvalidReplicaAssignment, $"Duplicate broker in replica list {string.Join(", ", replicas)}.");
         foreach (var replica in replicas)
             if (image.Brokers.GetValueOrDefault(replica) is not { IsOnlyController: false })
-                return new Verdict(
+                return new ApiResult(
                     ErrorCode.InvalidReplicaAssignment,
                     $"Broker {replica} does not exist. Known brokers: {string.Join(", ", image.DataBrokers.Select(b => b.Id))}.");
-        return Verdict.Ok;
+        return ApiResult.Ok;
     }
 }

@@ -5,8 +5,8 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Core.Controller;
 
 /// <summary>
-/// Completes a change of one partition: ends its reassignment, decides which replicas are eligible leaders, elects a leader, and increases
-/// the epochs. All changes of partitions go through here.
+/// Finalizes a partition change: completes any reassignment, determines the eligible leader replicas, elects a leader, and bumps the
+/// epochs. Every partition change goes through this class.
 /// </summary>
 /// <remarks>
 /// <list type="table">
@@ -32,12 +32,16 @@ internal readonly ref struct PartitionTransition(MetadataImage image, TopicImage
     public PartitionImage Next(PartitionImage before, PartitionEdit edit, out MetadataEvent.UncleanElection? unclean)
     {
         unclean = null;
-        var (replicas, isr, adding, removing) = (edit.Replicas, edit.Isr, edit.Adding, edit.Removing);
+        var replicas = edit.Replicas;
+        var isr = edit.Isr;
+        var adding = edit.Adding;
+        var removing = edit.Removing;
         if (IsMoveDone(edit, edit.Health ?? before.Health))
         {
             replicas = replicas.RemoveRange(removing);
             isr = isr.RemoveRange(removing);
-            (adding, removing) = ([], []);
+            adding = [];
+            removing = [];
         }
         var offline = edit.Offline.RemoveAll(r => !replicas.Contains(r));
         isr = isr.RemoveAll(offline.Contains);
@@ -55,7 +59,8 @@ internal readonly ref struct PartitionTransition(MetadataImage image, TopicImage
         {
             var lost = isr.IsEmpty ? elr.IsEmpty ? candidate.LastKnownElr : elr : isr;
             unclean = new MetadataEvent.UncleanElection(_topic.Id, before.Index, leader, before.LeaderEpoch.Next(), lost);
-            (isr, elr) = ([leader], []);
+            isr = [leader];
+            elr = [];
         }
         else if (!leader.IsNone && !isr.Contains(leader))
         {

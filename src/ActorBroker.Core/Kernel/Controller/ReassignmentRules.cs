@@ -21,11 +21,11 @@ internal static class ReassignmentRules
             foreach (var move in moves)
             {
                 PartitionEdit? edit = null;
-                var verdict = twice.Contains(move.Partition)
-                    ? new Verdict(ErrorCode.InvalidRequest, $"Partition '{move.Partition}' appears more than once in the request.")
+                var result = twice.Contains(move.Partition)
+                    ? new ApiResult(ErrorCode.InvalidRequest, $"Partition '{move.Partition}' appears more than once in the request.")
                     : Alter(sweep.Image, move, command.AllowReplicationFactorChange, out edit);
                 if (edit is not null) edits.Add(move.Partition.Partition, edit);
-                results.Add(new PartitionResult(move.Partition, verdict));
+                results.Add(new PartitionResult(move.Partition, result));
             }
             if (edits.Count > 0) sweep.Topic(sweep.Image.Topic(moves.Key)!, p => edits.GetValueOrDefault(p.Index));
         }
@@ -33,32 +33,32 @@ internal static class ReassignmentRules
     }
 
     /// <param name="edit">The change of the partition, or null after an error.</param>
-    private static Verdict Alter(MetadataImage image, Reassignment move, bool allowOtherFactor, out PartitionEdit? edit)
+    private static ApiResult Alter(MetadataImage image, Reassignment move, bool allowOtherFactor, out PartitionEdit? edit)
     {
         edit = null;
         if (image.Partition(move.Partition) is not { } now)
-            return new Verdict(ErrorCode.UnknownTopicOrPartition, $"Partition '{move.Partition}' does not exist.");
+            return new ApiResult(ErrorCode.UnknownTopicOrPartition, $"Partition '{move.Partition}' does not exist.");
         return move.Replicas.IsDefault ? Cancel(now, out edit) : Move(image, now, move.Replicas, allowOtherFactor, out edit);
     }
 
-    public static Verdict Cancel(PartitionImage now, out PartitionEdit? edit)
+    public static ApiResult Cancel(PartitionImage now, out PartitionEdit? edit)
     {
         edit = null;
-        if (!now.IsMoving) return new Verdict(ErrorCode.NoReassignmentInProgress, "No reassignment is in progress for the partition.");
+        if (!now.IsMoving) return new ApiResult(ErrorCode.NoReassignmentInProgress, "No reassignment is in progress for the partition.");
         return Without(now, now.Adding, now.Replicas.RemoveRange(now.Adding), [], [], out edit);
     }
 
-    private static Verdict Move(
+    private static ApiResult Move(
         MetadataImage image, PartitionImage now, ImmutableArray<BrokerId> target, bool allowOtherFactor, out PartitionEdit? edit)
     {
         edit = null;
         // A replica may be on a broker that is down. The move then waits for the broker, and can be cancelled.
-        var verdict = PartitionRules.CheckReplicas(image, target);
-        if (!verdict.IsOk) return verdict;
+        var result = PartitionRules.CheckReplicas(image, target);
+        if (!result.IsOk) return result;
         // The origin is the list of replicas before the current move, if there is a move.
         var origin = now.Replicas.RemoveRange(now.Adding);
         if (!allowOtherFactor && target.Length != origin.Length)
-            return new Verdict(
+            return new ApiResult(
                 ErrorCode.InvalidReplicationFactor,
                 $"The partition has {origin.Length} replica(s), but the target assignment has {target.Length}.");
         var adding = target.RemoveRange(origin);
@@ -67,7 +67,7 @@ internal static class ReassignmentRules
     }
 
     /// <param name="dropped">Replicas that are removed at once, as the previous move had added them.</param>
-    private static Verdict Without(
+    private static ApiResult Without(
         PartitionImage now, ImmutableArray<BrokerId> dropped, ImmutableArray<BrokerId> replicas, ImmutableArray<BrokerId> adding,
         ImmutableArray<BrokerId> removing, out PartitionEdit? edit)
     {
@@ -76,10 +76,10 @@ internal static class ReassignmentRules
         // An eligible replica may have lost records, so it can't replace an in-sync replica.
         var complete = now.Isr.IsEmpty ? now.Elr.RemoveRange(dropped) : isr;
         if (complete.IsEmpty && !dropped.IsEmpty)
-            return new Verdict(
+            return new ApiResult(
                 ErrorCode.InvalidReplicaAssignment,
                 "Only the replicas being removed hold all records. Wait until the other replicas are in sync.");
         edit = new PartitionEdit(replicas, isr, adding, removing) { Offline = now.Offline };
-        return Verdict.Ok;
+        return ApiResult.Ok;
     }
 }

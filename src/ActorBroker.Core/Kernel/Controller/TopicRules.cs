@@ -13,10 +13,10 @@ internal static class TopicRules
     /// of the journal that is too large for a message.</summary>
     public const int MaxPartitionsPerRequest = 10_000;
 
-    public static readonly Verdict TooManyPartitions = new(
+    public static readonly ApiResult TooManyPartitions = new(
         ErrorCode.PolicyViolation, $"A request can create at most {MaxPartitionsPerRequest} partitions. Split it into smaller requests.");
 
-    public static readonly Verdict DeletionDisabled = new(
+    public static readonly ApiResult DeletionDisabled = new(
         ErrorCode.TopicDeletionDisabled, "Topic deletion is disabled. Set delete.topic.enable=true to enable it.");
 
     /// <param name="firstEpoch">The leader epoch of the new partitions; see <see cref="ClusterState.FirstEpoch"/>.</param>
@@ -33,16 +33,16 @@ internal static class TopicRules
         {
             ImmutableArray<MetadataEvent> created = [];
             var role = roles[topic.Name].FirstOrDefault(TopicRole.Plain);
-            var verdict = twice.Contains(topic.Name)
-                ? new Verdict(ErrorCode.InvalidRequest, $"Topic '{topic.Name}' appears more than once in the request.")
+            var result = twice.Contains(topic.Name)
+                ? new ApiResult(ErrorCode.InvalidRequest, $"Topic '{topic.Name}' appears more than once in the request.")
                 // The controller serves all brokers, so it does not check or place the topics beyond the limit.
                 : left < 0 || results.Count >= MaxPartitionsPerRequest ? TooManyPartitions
                 : TopicKindRules.CheckDeclared(topic.Name, role) is { IsOk: false } invalid ? invalid
                 : CreateOne(image, topic, role, policy, firstEpoch, out created);
-            if (verdict.IsOk && (left -= PartitionsOf(created)) < 0) verdict = TooManyPartitions;
-            if (!verdict.IsOk)
+            if (result.IsOk && (left -= PartitionsOf(created)) < 0) result = TooManyPartitions;
+            if (!result.IsOk)
             {
-                results.Add(new TopicResult(topic.Name, TopicId.None, verdict));
+                results.Add(new TopicResult(topic.Name, TopicId.None, result));
                 continue;
             }
             foreach (var change in created)
@@ -50,7 +50,7 @@ internal static class TopicRules
                 image = image.Apply(change); // The placement of the next topic must see this topic.
                 events.Add(change);
             }
-            results.Add(new TopicResult(topic.Name, topic.Id, verdict, image.Topic(topic.Id)));
+            results.Add(new TopicResult(topic.Name, topic.Id, result, image.Topic(topic.Id)));
         }
         return new Decision(
             command.ValidateOnly ? [] : events.DrainToImmutable(),
@@ -67,59 +67,59 @@ internal static class TopicRules
         foreach (var topic in command.Topics)
         {
             var found = topic.Name is null ? edit.Image.Topic(topic.Id) : edit.Image.Topic(topic.Name);
-            var verdict = DeleteOne(image, topic, found, policy);
-            if (verdict.IsOk) edit.Delete(found!);
-            results.Add(new TopicResult(topic.Name ?? found?.Name, found?.Id ?? topic.Id, verdict, verdict.IsOk ? found : null));
+            var result = DeleteOne(image, topic, found, policy);
+            if (result.IsOk) edit.Delete(found!);
+            results.Add(new TopicResult(topic.Name ?? found?.Name, found?.Id ?? topic.Id, result, result.IsOk ? found : null));
         }
         return new Decision(edit.Finish(), new ControllerCommand.DeleteTopics.Answer(results.DrainToImmutable()));
     }
 
-    private static Verdict DeleteOne(MetadataImage image, TopicRef topic, TopicImage? found, ControllerPolicy policy)
+    private static ApiResult DeleteOne(MetadataImage image, TopicRef topic, TopicImage? found, ControllerPolicy policy)
     {
         if (!policy.DeleteTopicEnabled) return DeletionDisabled;
         if (found is null && topic.Name is null)
-            return new Verdict(ErrorCode.UnknownTopicId, $"Unknown topic ID {topic.Id}.");
+            return new ApiResult(ErrorCode.UnknownTopicId, $"Unknown topic ID {topic.Id}.");
         if (found is null)
-            return new Verdict(ErrorCode.UnknownTopicOrPartition, $"Topic '{topic.Name}' does not exist.");
+            return new ApiResult(ErrorCode.UnknownTopicOrPartition, $"Topic '{topic.Name}' does not exist.");
         // Until an upgrade is finalized, the kind that a config implies can't be removed, so nothing could delete a journal.
-        if (!image.Allows(MetadataVersion.V6) && image.RoleOf(found.Name).Kind == TopicKind.Journal) return Verdict.Ok;
+        if (!image.Allows(MetadataVersion.V6) && image.RoleOf(found.Name).Kind == TopicKind.Journal) return ApiResult.Ok;
         return TopicKindRules.Check(image, found.Name, TopicOperation.DeleteTopic, ErrorCode.PolicyViolation);
     }
 
     /// <summary>Returns the events that create a topic with its configs and its role.</summary>
-    public static Verdict CreateOne(
+    public static ApiResult CreateOne(
         MetadataImage image, NewTopic topic, TopicRole role, ControllerPolicy policy, Epoch firstEpoch,
         out ImmutableArray<MetadataEvent> events)
     {
         events = [];
-        if (TopicNames.Problem(topic.Name) is { } problem) return new Verdict(ErrorCode.InvalidTopicException, problem);
+        if (TopicNames.Problem(topic.Name) is { } problem) return new ApiResult(ErrorCode.InvalidTopicException, problem);
         if (topic.Name.StartsWith(ExchangeImage.DelayPrefix, StringComparison.Ordinal))
-            return new Verdict(
+            return new ApiResult(
                 ErrorCode.InvalidTopicException, $"The prefix '{ExchangeImage.DelayPrefix}' is reserved for exchanges that delay records.");
         if (ScheduledTopic.Is(topic.Name))
-            return new Verdict(
+            return new ApiResult(
                 ErrorCode.InvalidTopicException,
                 $"The name '{topic.Name}' is reserved for an internal topic that the controller creates for {TopicConfigs.DeliveryDelay}.");
         if (image.Topic(topic.Name) is { } existing)
         {
             // The last controller created the topic, but failed before it answered, so the sender has repeated the command.
-            if (existing.Id == topic.Id) return Verdict.Ok;
-            return new Verdict(ErrorCode.TopicAlreadyExists, $"Topic '{topic.Name}' already exists.");
+            if (existing.Id == topic.Id) return ApiResult.Ok;
+            return new ApiResult(ErrorCode.TopicAlreadyExists, $"Topic '{topic.Name}' already exists.");
         }
         if (image.CollidingName(topic.Name) is { } other)
-            return new Verdict(
+            return new ApiResult(
                 ErrorCode.InvalidTopicException,
                 $"Topic '{topic.Name}' collides with '{other}' because '.' and '_' are treated as the same character.");
 
-        var verdict = ConfigRules.ForNewTopic(topic.Configs, out var configs);
+        var result = ConfigRules.ForNewTopic(topic.Configs, out var configs);
         var kind = TopicRole.OfName(topic.Name)?.Kind
             ?? (role.Kind == TopicKind.Plain && TopicKindRules.ImpliesJournal(configs) ? TopicKind.Journal : role.Kind);
         configs = TopicKindRules.Complete(kind, configs);
-        if (verdict.IsOk) verdict = TopicKindRules.CheckFits(image, topic.Name, kind, configs);
-        if (verdict.IsOk) verdict = ConfigRules.CheckTopic(image, topic.Name, configs, policy);
-        if (!verdict.IsOk) return verdict;
-        verdict = Assign(image, topic, policy, out var assignment); // The placement comes last, because it costs the most.
-        if (!verdict.IsOk) return verdict;
+        if (result.IsOk) result = TopicKindRules.CheckFits(image, topic.Name, kind, configs);
+        if (result.IsOk) result = ConfigRules.CheckTopic(image, topic.Name, configs, policy);
+        if (!result.IsOk) return result;
+        result = Assign(image, topic, policy, out var assignment); // The placement comes last, because it costs the most.
+        if (!result.IsOk) return result;
 
         Invariant.Holds(!topic.Id.IsNone && image.Topic(topic.Id) is null);
         var partitions = assignment.Select((replicas, index) => Placement.New(image, index, replicas, firstEpoch))
@@ -129,21 +129,21 @@ internal static class TopicRules
         // Until an upgrade is finalized, a client's topic is created without its kind, as it would be by Kafka.
         if (role != TopicRole.Plain && role.Kind == kind && image.Allows(MetadataVersion.V6))
             events = events.Add(new MetadataEvent.TopicRoleChanged(topic.Id, role));
-        return Verdict.Ok;
+        return ApiResult.Ok;
     }
 
-    private static Verdict Assign(
+    private static ApiResult Assign(
         MetadataImage image, NewTopic topic, ControllerPolicy policy, out ImmutableArray<ImmutableArray<BrokerId>> assignment)
     {
         assignment = [];
         if (!topic.Assignment.IsEmpty)
         {
             if (topic.Partitions != -1 || topic.ReplicationFactor != -1)
-                return new Verdict(
+                return new ApiResult(
                     ErrorCode.InvalidRequest,
                     "A request with a replica assignment must leave the number of partitions and the replication factor at -1.");
             if (!topic.Assignment.Keys.SequenceEqual(Enumerable.Range(0, topic.Assignment.Count)))
-                return new Verdict(
+                return new ApiResult(
                     ErrorCode.InvalidReplicaAssignment,
                     "Partitions in a replica assignment must be numbered consecutively from 0.");
             assignment = [.. topic.Assignment.Values];
@@ -152,19 +152,19 @@ internal static class TopicRules
 
         var partitions = topic.Partitions == -1 ? policy.NumPartitions : topic.Partitions;
         if (partitions < 1)
-            return new Verdict(ErrorCode.InvalidPartitions, $"The number of partitions must be at least 1, not {partitions}.");
+            return new ApiResult(ErrorCode.InvalidPartitions, $"The number of partitions must be at least 1, not {partitions}.");
         if (partitions > MaxPartitionsPerRequest)
-            return new Verdict(
+            return new ApiResult(
                 ErrorCode.InvalidPartitions,
                 $"A request can create at most {MaxPartitionsPerRequest} partitions per topic, but {partitions} were requested.");
         var replicas = topic.ReplicationFactor == -1 ? policy.DefaultReplicationFactor : topic.ReplicationFactor;
         if (replicas < 1)
-            return new Verdict(ErrorCode.InvalidReplicationFactor, $"The replication factor must be at least 1, not {replicas}.");
+            return new ApiResult(ErrorCode.InvalidReplicationFactor, $"The replication factor must be at least 1, not {replicas}.");
         if (Placement.UsableBrokers(image) is var usable && replicas > usable)
-            return new Verdict(
+            return new ApiResult(
                 ErrorCode.InvalidReplicationFactor,
                 $"Replication factor {replicas} exceeds the number of available brokers ({usable}).");
         assignment = Placement.Place(image, [], partitions, replicas);
-        return Verdict.Ok;
+        return ApiResult.Ok;
     }
 }

@@ -29,7 +29,7 @@ internal static class VersionGate
     /// <summary>Refuses a command that needs a higher level than the cluster has. The sender also calls this method, because an older
     /// controller would drop the command without an answer.</summary>
     /// <returns>The refusal, or null if the command may be sent and decided.</returns>
-    public static ControllerAnswer? Refusal(MetadataImage image, ControllerCommand command) => command switch
+    public static ControllerResponse? Refusal(MetadataImage image, ControllerCommand command) => command switch
     {
         RegisterBroker or ChangeBroker or DecommissionBroker or UnregisterBroker or CreateTopics or DeleteTopics or CreatePartitions
             or ChangeConfigs or AlterCredentials or CreateAcls or DeleteAcls or AlterPartition or ReportReplicas or ElectLeaders
@@ -49,17 +49,17 @@ internal static class VersionGate
         ChangeSink => Needs(image, MetadataVersion.V6, "A sink") is { IsOk: false } no ? new ChangeSink.Answer(no) : null,
         DeclareQueue { Queue.Settings: { } settings } when ExtendedQueueSettings.Of(settings) is not null =>
             Needs(image, MetadataVersion.V7, "A queue with priorities, a byte limit or reject-publish-dlx") is { IsOk: false } no
-                ? new RoutesAnswer(no)
+                ? new RoutesResponse(no)
                 : null,
         DeclareQueue { Queue.IsDurable: true } =>
-            Needs(image, MetadataVersion.V6, "A durable queue") is { IsOk: false } no ? new RoutesAnswer(no) : null,
+            Needs(image, MetadataVersion.V6, "A durable queue") is { IsOk: false } no ? new RoutesResponse(no) : null,
         CreateInbox or DeclareExchange { Exchange.Delays: true } =>
-            Needs(image, MetadataVersion.V6, "An exchange with a topic") is { IsOk: false } no ? new RoutesAnswer(no) : null,
+            Needs(image, MetadataVersion.V6, "An exchange with a topic") is { IsOk: false } no ? new RoutesResponse(no) : null,
         DeclareQueue { Queue.Settings.KeepsDeadLetters: true } =>
-            Needs(image, MetadataVersion.V6, "At-least-once dead-lettering") is { IsOk: false } no ? new RoutesAnswer(no) : null,
-        ChangePolicy => Needs(image, MetadataVersion.V7, "A policy") is { IsOk: false } no ? new RoutesAnswer(no) : null,
+            Needs(image, MetadataVersion.V6, "At-least-once dead-lettering") is { IsOk: false } no ? new RoutesResponse(no) : null,
+        ChangePolicy => Needs(image, MetadataVersion.V7, "A policy") is { IsOk: false } no ? new RoutesResponse(no) : null,
         ChangeRoutes =>
-            Needs(image, MetadataVersion.V4, "Changing queues or their exchanges") is { IsOk: false } no ? new RoutesAnswer(no) : null,
+            Needs(image, MetadataVersion.V4, "Changing queues or their exchanges") is { IsOk: false } no ? new RoutesResponse(no) : null,
         AddVoter => Needs(image, MetadataVersion.V2, "Adding a voter") is { IsOk: false } no ? new AddVoter.Answer(new(no, false)) : null,
         RemoveVoter =>
             Needs(image, MetadataVersion.V2, "Removing a voter") is { IsOk: false } no ? new RemoveVoter.Answer(new(no, false))
@@ -70,9 +70,9 @@ internal static class VersionGate
     /// <summary>Refuses a feature until the cluster has its level. A line of <see cref="Refusal"/> puts the verdict into its command's
     /// answer.</summary>
     /// <param name="what">The subject of the error's sentence, for example "A change of the voters".</param>
-    public static Verdict Needs(MetadataImage image, MetadataVersion level, string what) => image.Allows(level)
-        ? Verdict.Ok
-        : new Verdict(
+    public static ApiResult Needs(MetadataImage image, MetadataVersion level, string what) => image.Allows(level)
+        ? ApiResult.Ok
+        : new ApiResult(
             ErrorCode.UnsupportedVersion,
             $"{what} requires metadata.version {(short)level}, but the cluster is at {(short)image.MetadataVersion}. Upgrade all brokers, "
             + "then run: actorbroker cluster upgrade");

@@ -8,33 +8,33 @@ namespace ActorBroker.Core.Controller;
 internal static class VersionRules
 {
     /// <summary>Checks that a broker whose release supports these levels may be in the cluster.</summary>
-    public static Verdict Admits(MetadataImage image, MetadataVersions versions) => versions.Contains(image.MetadataVersion)
-        ? Verdict.Ok
-        : new Verdict(
+    public static ApiResult Admits(MetadataImage image, MetadataVersions versions) => versions.Contains(image.MetadataVersion)
+        ? ApiResult.Ok
+        : new ApiResult(
             ErrorCode.UnsupportedVersion,
             $"The cluster is at metadata.version {(short)image.MetadataVersion}, but this broker's release supports only {versions}. Run "
             + "the same release as the other brokers.");
 
-    internal static Verdict Check(MetadataImage image, MetadataVersion level)
+    internal static ApiResult Check(MetadataImage image, MetadataVersion level)
     {
         if (level < image.MetadataVersion)
-            return new Verdict(
+            return new ApiResult(
                 ErrorCode.InvalidUpdateVersion,
                 $"metadata.version is {(short)image.MetadataVersion} and can't be lowered to {(short)level}, because the controller "
                 + "journal may contain events that older releases can't read.");
-        if (level == image.MetadataVersion) return Verdict.Ok;
+        if (level == image.MetadataVersion) return ApiResult.Ok;
         if (!MetadataVersions.Supported.Contains(level))
-            return new Verdict(
+            return new ApiResult(
                 ErrorCode.InvalidUpdateVersion,
                 $"This release supports metadata.version {MetadataVersions.Supported}, not {(short)level}.");
         // An older controller may have accepted such objects while this broker was running.
         if (level >= MetadataVersion.V6 && ObsoleteState.ProblemWith(image) is { } obsolete)
-            return new Verdict(ErrorCode.InvalidUpdateVersion, obsolete);
+            return new ApiResult(ErrorCode.InvalidUpdateVersion, obsolete);
         var behind = image.Brokers.Values.Where(b => !b.Versions.Contains(level))
             .Select(b => $"broker {b.Id}{(b.IsFenced ? " (not running)" : "")} supports {b.Versions}").ToList();
         return behind.Count == 0
-            ? Verdict.Ok
-            : new Verdict(
+            ? ApiResult.Ok
+            : new ApiResult(
                 ErrorCode.InvalidUpdateVersion,
                 $"metadata.version can't be raised to {(short)level}: {string.Join(", ", behind)}. "
                 + "Start each broker with the new release first, or remove it from the cluster.");
@@ -43,7 +43,7 @@ internal static class VersionRules
     /// <summary>Raises the level. <see cref="VersionGate"/> has already checked the command.</summary>
     internal static Decision Raise(MetadataImage image, ControllerCommand.RaiseMetadataVersion command) => new(
         command.ValidateOnly || command.Level == image.MetadataVersion ? [] : [new MetadataEvent.MetadataVersionRaised(command.Level)],
-        new ControllerCommand.RaiseMetadataVersion.Answer(Verdict.Ok));
+        new ControllerCommand.RaiseMetadataVersion.Answer(ApiResult.Ok));
 
     /// <summary>Stores the levels of a broker. The event repeats the registration with its epoch, because older brokers can read that
     /// event.</summary>

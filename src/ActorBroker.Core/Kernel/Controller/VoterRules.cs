@@ -11,10 +11,10 @@ internal static class VoterRules
     /// heartbeat.</param>
     /// <param name="hasFixedPort">True if the address stays the same after a restart. Otherwise no candidate would find the restarted
     /// voter.</param>
-    public static Verdict MayAdd(MetadataImage image, ControllerCommand.AddVoter command, VoterAddress node, bool hasFixedPort = true)
+    public static ApiResult MayAdd(MetadataImage image, ControllerCommand.AddVoter command, VoterAddress node, bool hasFixedPort = true)
     {
-        var verdict = BrokerRules.Find(image, command.Broker, out var broker);
-        if (!verdict.IsOk) return verdict;
+        var result = BrokerRules.Find(image, command.Broker, out var broker);
+        if (!result.IsOk) return result;
         if (!broker!.IsActive || !node.IsKnown)
             return new(
                 ErrorCode.BrokerNotAvailable, $"Broker {broker.Id} is not an active cluster member. Start it and wait until it is ready.");
@@ -26,7 +26,7 @@ internal static class VoterRules
                 + "controller.listener.names=CONTROLLER, or set akka.remote.dot-netty.tcp.port, and restart it.");
         // The host is not compared, because Kafka's tool sends the host on which a listener is bound if the file advertises none.
         return command.Listeners.IsEmpty || command.Listeners.Any(listener => listener.Port == node.Port)
-            ? Verdict.Ok
+            ? ApiResult.Ok
             : new(ErrorCode.InvalidRequest,
                 $"Other brokers reach broker {broker.Id} at {node.Host}:{node.Port}, but none of the specified listeners uses that port.");
     }

@@ -8,8 +8,10 @@ namespace ActorBroker.Core.Kinds;
 
 #pragma warning disable CS8524 // The switch has no default arm, so that a new kind does not compile without its row.
 
-/// <summary>The one table of what each kind of topic allows. The controller, the request handlers and the commands all consult it, and
-/// docs/reference/managed-topics.md is generated from it.</summary>
+/// <summary>
+/// The single source of truth for what each kind of topic allows. The controller, the request handlers and the commands all consult it, and
+/// docs/reference/managed-topics.md is generated from it.
+/// </summary>
 internal static class TopicKinds
 {
     private static readonly OperationRule Yes = new(Allowed.Anyone, "");

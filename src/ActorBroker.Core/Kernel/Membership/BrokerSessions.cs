@@ -9,7 +9,7 @@ namespace ActorBroker.Core.Membership;
 /// <param name="HeardAt">The time of the heartbeat, on the clock of <see cref="BrokerSessions.Now"/>.</param>
 internal sealed record BrokerSession(string Node, BrokerId Broker, UInt128 Incarnation, NodeReport? Report, TimeSpan HeardAt);
 
-/// <summary>Tracks for the controller which brokers are alive: those whose heartbeats it receives (KIP-631).</summary>
+/// <summary>Tracks broker liveness for the controller, based on heartbeats (KIP-631).</summary>
 /// <remarks>Time passes only by <see cref="Advance"/>, so a controller that was paused itself does not treat the other brokers as
 /// dead.</remarks>
 /// <param name="timeout">The value of <c>broker.session.timeout.ms</c>. A new controller waits this long for each broker's first

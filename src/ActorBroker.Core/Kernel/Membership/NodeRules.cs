@@ -10,7 +10,7 @@ namespace ActorBroker.Core.Membership;
 /// <listheader><term>state of a node</term><description>its order</description></listheader>
 /// <item><term>outside, and no broker is a member</term><description>the first one founds a cluster</description></item>
 /// <item><term>outside</term><description>join <i>the</i> cluster: the one that has admitted a member last</description></item>
-/// <item><term>not admitted for <see cref="PatienceTimeouts"/> session timeouts</term><description>found a cluster, which then is
+/// <item><term>not admitted for <see cref="JoinTimeoutSessions"/> session timeouts</term><description>found a cluster, which then is
 /// <i>the</i> cluster. Akka.Cluster has states in which it admits no node again, such as two members with one address</description></item>
 /// <item><term>in another cluster</term><description>rejoin. Brokers that serve do so one at a time, and the controller's broker first,
 /// because it is the one that all others reach</description></item>
@@ -21,7 +21,7 @@ namespace ActorBroker.Core.Membership;
 internal sealed class NodeRules(BrokerSessions sessions, string here)
 {
     /// <summary>A node waits this many session timeouts for a cluster to admit it.</summary>
-    public const int PatienceTimeouts = 4;
+    public const int JoinTimeoutSessions = 4;
 
     /// <summary>This many session timeouts pass between two brokers that rejoin, so that the first broker can catch up.</summary>
     public const int PauseTimeouts = 12;
@@ -30,7 +30,7 @@ internal sealed class NodeRules(BrokerSessions sessions, string here)
     private (string Node, TimeSpan Until)? _founder;
     private TimeSpan _movedAt;
 
-    private TimeSpan Patience => PatienceTimeouts * sessions.Timeout;
+    private TimeSpan JoinTimeout => JoinTimeoutSessions * sessions.Timeout;
 
     /// <summary>The answer to a heartbeat that has a report.</summary>
     public NodeOrders OrdersFor(BrokerSession session, MetadataImage image)
@@ -51,9 +51,9 @@ internal sealed class NodeRules(BrokerSessions sessions, string here)
     {
         var isOutside = session.Report!.Status == NodeStatus.Outside;
         var hasNoCluster = youngest is null && !image.Brokers.Values.Any(broker => !broker.IsFenced && sessions.IsAwaited(broker.Id));
-        if (_founder is null && ((isOutside && hasNoCluster) || sessions.Now - _waitingSince[session.Report.Uid] > Patience))
+        if (_founder is null && ((isOutside && hasNoCluster) || sessions.Now - _waitingSince[session.Report.Uid] > JoinTimeout))
         {
-            _founder = (session.Node, sessions.Now + Patience);
+            _founder = (session.Node, sessions.Now + JoinTimeout);
             _waitingSince = _waitingSince.Keys.ToDictionary(uid => uid, _ => sessions.Now);
         }
         if (_founder?.Node == session.Node) return isOutside ? NodeStep.Found : NodeStep.Rejoin;

@@ -4,7 +4,7 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Core.Membership;
 
 /// <summary>What a broker says about the controller.</summary>
-internal enum ControllerSight : byte
+internal enum ControllerVisibility : byte
 {
     /// <summary>No controller answers the broker.</summary>
     Seeks,
@@ -16,9 +16,10 @@ internal enum ControllerSight : byte
     Follows,
 }
 
-/// <summary>Decides when a voter becomes a candidate: only when a majority of the voters reports that it has no controller (pre-vote,
-/// KIP-996). So a broker that is cut off from a working controller, or has just started, does not depose it. All times are since one fixed
-/// start.</summary>
+/// <summary>
+/// Decides when a voter becomes a candidate: only when a majority of the voters reports that it has no controller (pre-vote, KIP-996). This
+/// keeps a partitioned or newly started broker from deposing a healthy controller. Times are relative to a fixed origin.
+/// </summary>
 /// <remarks>
 /// <list type="table">
 /// <listheader><term>among the voters without a controller</term><description>this voter campaigns</description></listheader>
@@ -36,7 +37,7 @@ internal sealed class PreVote(BrokerId self, TimeSpan timeout, TimeSpan election
     /// <summary>Other voters do not campaign against a candidate for this many election timeouts.</summary>
     public const int CandidateTimeouts = 8;
 
-    private readonly Dictionary<BrokerId, (ControllerSight Sight, TimeSpan At)> _heard = [];
+    private readonly Dictionary<BrokerId, (ControllerVisibility Sight, TimeSpan At)> _heard = [];
     private readonly HashSet<BrokerId> _gone = [];
     private TimeSpan _controllerAt;
     private TimeSpan? _majoritySince;
@@ -44,7 +45,8 @@ internal sealed class PreVote(BrokerId self, TimeSpan timeout, TimeSpan election
     /// <summary>Notes an answer of a controller, which makes all earlier reports of other brokers outdated.</summary>
     public void ControllerAnswered(TimeSpan now)
     {
-        (_controllerAt, _majoritySince) = (now, null);
+        _controllerAt = now;
+        _majoritySince = null;
         _heard.Clear();
         _gone.Clear();
     }
@@ -53,7 +55,7 @@ internal sealed class PreVote(BrokerId self, TimeSpan timeout, TimeSpan election
     public bool IsControllerSilent(TimeSpan now) => now - _controllerAt > timeout;
 
     /// <summary>Notes the report of another broker that has asked for the controller, or has answered this broker.</summary>
-    public void Heard(BrokerId broker, ControllerSight sight, TimeSpan now)
+    public void Heard(BrokerId broker, ControllerVisibility sight, TimeSpan now)
     {
         _heard[broker] = (sight, now);
         _gone.Remove(broker);
@@ -75,7 +77,7 @@ internal sealed class PreVote(BrokerId self, TimeSpan timeout, TimeSpan election
     public bool MayCampaign(IReadOnlyCollection<BrokerId> voters, TimeSpan now)
     {
         _majoritySince = HasMajority(voters, now) ? _majoritySince ?? now : null;
-        var timeouts = voters.Any(voter => SightOf(voter, now) == ControllerSight.Campaigns) ? CandidateTimeouts
+        var timeouts = voters.Any(voter => SightOf(voter, now) == ControllerVisibility.Campaigns) ? CandidateTimeouts
             : voters.Count(voter => voter < self && Lacks(voter, now));
         return now - _majoritySince >= timeouts * electionTimeout;
     }
@@ -88,8 +90,8 @@ internal sealed class PreVote(BrokerId self, TimeSpan timeout, TimeSpan election
     public ImmutableArray<BrokerId> Absent(IEnumerable<BrokerId> voters, TimeSpan now) =>
         [.. _gone.Union(now - _controllerAt > 2 * timeout ? Silent(voters, now) : []).Where(broker => broker != self)];
 
-    private bool Lacks(BrokerId voter, TimeSpan now) => SightOf(voter, now) is ControllerSight.Seeks or ControllerSight.Campaigns;
+    private bool Lacks(BrokerId voter, TimeSpan now) => SightOf(voter, now) is ControllerVisibility.Seeks or ControllerVisibility.Campaigns;
 
-    private ControllerSight? SightOf(BrokerId broker, TimeSpan now) =>
+    private ControllerVisibility? SightOf(BrokerId broker, TimeSpan now) =>
         broker != self && _heard.TryGetValue(broker, out var heard) && now - heard.At <= timeout ? heard.Sight : null;
 }

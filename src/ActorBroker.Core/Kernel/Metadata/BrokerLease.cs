@@ -3,8 +3,10 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Metadata;
 
-/// <summary>The time for which a broker may serve the partitions that it leads. If a broker was cut off or paused for longer than other
-/// brokers need to detect that, another leader may have replaced it, so it must stop serving.</summary>
+/// <summary>
+/// The lease under which a broker serves the partitions that it leads. A broker that is partitioned or paused for longer than the failure
+/// detection time may have been replaced as leader, so it must stop serving.
+/// </summary>
 /// <remarks>
 /// <list type="table">
 /// <listheader><term>state</term><description>transitions</description></listheader>

@@ -120,9 +120,13 @@ internal abstract partial record MetadataEvent
         /// <summary>Zero iterations stand for no credential.</summary>
         internal static CredentialChanged Read(ref WireReader wire)
         {
-            var (user, mechanism, iterations) = (wire.String(flexible: true), (ScramMechanism)wire.Int8(), wire.Int32());
+            var user = wire.String(flexible: true);
+            var mechanism = (ScramMechanism)wire.Int8();
+            var iterations = wire.Int32();
             if (iterations == 0) return new(user, mechanism, null);
-            var (salt, storedKey, serverKey) = (wire.Bytes(flexible: true), wire.Bytes(flexible: true), wire.Bytes(flexible: true));
+            var salt = wire.Bytes(flexible: true);
+            var storedKey = wire.Bytes(flexible: true);
+            var serverKey = wire.Bytes(flexible: true);
             return new(user, mechanism, new(mechanism, iterations, [.. salt], [.. storedKey], [.. serverKey]));
         }
 
@@ -223,14 +227,16 @@ internal static class MetadataEvents
     public static ImmutableArray<ImmutableArray<MetadataEvent>> Split(ImmutableArray<MetadataEvent> events)
     {
         var parts = ImmutableArray.CreateBuilder<ImmutableArray<MetadataEvent>>();
-        var (start, weight) = (0, 0);
+        var start = 0;
+        var weight = 0;
         for (var i = 0; i < events.Length; i++)
         {
             var next = WeightOf(events[i]);
             if (weight + next > MaxWeight && i > start && !AreOneTopic(events[i - 1], events[i]))
             {
                 parts.Add(events[start..i]);
-                (start, weight) = (i, 0);
+                start = i;
+                weight = 0;
             }
             weight += next;
         }

@@ -6,7 +6,7 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Metadata;
 
-/// <summary>The state of the cluster at one version. An image is immutable, and a request uses one image from start to end.</summary>
+/// <summary>An immutable snapshot of the cluster metadata at one version. Each request uses a single image throughout.</summary>
 /// <remarks>Invariants: topics by name and by id are the same topics; a partition's index is its position; the version is the
 /// number of events applied.</remarks>
 internal sealed record MetadataImage

@@ -1,8 +1,10 @@
 namespace ActorBroker.Core.Metadata;
 
-/// <summary>The cluster-wide version, as Kafka's <c>metadata.version</c>: it says which events and messages all brokers can read. It only
-/// rises, and only when all registered brokers support the new level. <see cref="Controller.VersionGate"/> says what needs which
-/// level.</summary>
+/// <summary>
+/// The cluster-wide feature level, like Kafka's <c>metadata.version</c>. It determines which events and messages every broker can read. It
+/// can only increase, and only when all registered brokers support the new level. <see cref="Controller.VersionGate"/> lists the level that
+/// each feature requires.
+/// </summary>
 internal enum MetadataVersion : short
 {
     /// <summary>The level is unknown. No cluster has this level.</summary>

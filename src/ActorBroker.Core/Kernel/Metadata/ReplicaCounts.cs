@@ -20,7 +20,8 @@ internal sealed class ReplicaCounts
         ImmutableDictionary<BrokerId, (int Replicas, int Preferred)>.Builder? counts = null;
         for (var i = 0; i < Math.Max(before.Length, now.Length); i++)
         {
-            var (removed, added) = (i < before.Length ? before[i].Replicas : [], i < now.Length ? now[i].Replicas : []);
+            var removed = i < before.Length ? before[i].Replicas : [];
+            var added = i < now.Length ? now[i].Replicas : [];
             if (removed.AsSpan().SequenceEqual(added.AsSpan())) continue;
             Count(removed, -1);
             Count(added, 1);

@@ -2,8 +2,9 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Quotas;
 
-/// <summary>Divides the memory for one use between users. Thread-safe. Reserving and releasing take no lock unless a holder
-/// waits.</summary>
+/// <summary>
+/// Divides one category of memory among users. Thread-safe. Reserving and releasing take no lock unless a holder is waiting.
+/// </summary>
 /// <remarks>A holder grows only while it and its user together have no more than is free. So one holder gets at most a third, one user at
 /// most half, and a full holder leaves room for the other holders of its user. Users that grow at the same moment can each exceed their
 /// share by one reservation.</remarks>

@@ -2,8 +2,7 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Replicas;
 
-/// <summary>Fetches that wait for more records. There are few: at most one for each connection that reads this
-/// partition.</summary>
+/// <summary>Fetches waiting for more records. There is at most one per connection reading this partition, so the set is small.</summary>
 internal sealed class DelayedFetches
 {
     private readonly record struct Delayed(Ticket Fetch, bool ToLogEnd);

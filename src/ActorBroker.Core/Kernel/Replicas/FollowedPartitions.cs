@@ -4,8 +4,8 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Core.Replicas;
 
 /// <summary>
-/// The partitions that this broker copies from one other broker: which of them the next Fetch request names, and what a response
-/// means. One request is in flight at a time. A partition with an error backs off alone.
+/// Tracks the partitions that this broker replicates from one leader, builds the next Fetch request, and interprets its response. One
+/// request is in flight at a time. Partitions back off individually after errors.
 /// </summary>
 /// <param name="maxBackoff">The value of <c>replica.fetch.backoff.ms</c>.</param>
 internal sealed class FollowedPartitions(TimeSpan maxBackoff)
@@ -72,7 +72,8 @@ internal sealed class FollowedPartitions(TimeSpan maxBackoff)
     {
         if (Session.Partitions.Count == 0) TouchAll();
         var kept = 0;
-        (Visited, NextRetry) = (_touched.Count, TimeSpan.MaxValue);
+        Visited = _touched.Count;
+        NextRetry = TimeSpan.MaxValue;
         for (var i = 0; i < _touched.Count; i++)
         {
             var partition = _touched[i];
@@ -111,7 +112,9 @@ internal sealed class FollowedPartitions(TimeSpan maxBackoff)
         if (!IsCurrent(partition)) return;
         Touch(partition);
         partition.Phase = FetchPhase.Ready;
-        (partition.FetchOffset, partition.LastFetchedEpoch, partition.Failures) = (fetchOffset, lastFetchedEpoch, 0);
+        partition.FetchOffset = fetchOffset;
+        partition.LastFetchedEpoch = lastFetchedEpoch;
+        partition.Failures = 0;
     }
 
     /// <summary>Notes that the replica could not process the response, and backs off.</summary>
@@ -119,7 +122,8 @@ internal sealed class FollowedPartitions(TimeSpan maxBackoff)
     {
         if (!IsCurrent(partition)) return;
         Touch(partition);
-        (partition.FetchOffset, partition.LastFetchedEpoch) = (fetchOffset, lastFetchedEpoch);
+        partition.FetchOffset = fetchOffset;
+        partition.LastFetchedEpoch = lastFetchedEpoch;
         BackOff(partition, now);
     }
 

@@ -39,7 +39,8 @@ internal sealed class FollowerProgress(BrokerId id, TimeSpan now)
     {
         // A follower that leaves the ISR may have lost records, so its position is unknown until it fetches again.
         if (InSync && !isInSync) LogEnd = LogStart = _leaderEndAtLastFetch = Offset.None;
-        (InSync, IsProposed) = (isInSync, false);
+        InSync = isInSync;
+        IsProposed = false;
     }
 
     /// <summary>Notes that the controller has refused a proposal. A proposed follower must fetch again before the next proposal. Otherwise
@@ -58,7 +59,10 @@ internal sealed class FollowerProgress(BrokerId id, TimeSpan now)
         if (end >= leaderEnd) _caughtUpAt = now;
         else if (!_leaderEndAtLastFetch.IsNone && end >= _leaderEndAtLastFetch && _lastFetchAt > _caughtUpAt)
             _caughtUpAt = _lastFetchAt;
-        (LogEnd, LogStart, _leaderEndAtLastFetch, _lastFetchAt) = (end, start, leaderEnd, now);
+        LogEnd = end;
+        LogStart = start;
+        _leaderEndAtLastFetch = leaderEnd;
+        _lastFetchAt = now;
     }
 
     public void CaughtUp(TimeSpan at) => _caughtUpAt = at > _caughtUpAt ? at : _caughtUpAt;

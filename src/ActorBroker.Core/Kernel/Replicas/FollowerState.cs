@@ -4,7 +4,7 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Replicas;
 
-/// <summary>A replica that copies the log of its leader in one leader epoch.</summary>
+/// <summary>The state of a replica that follows a leader during one leader epoch.</summary>
 internal sealed class FollowerState : ReplicaState
 {
     /// <summary>The follower has copied records in this leader epoch while the leader's log lacked tombstones below this offset.</summary>
@@ -62,7 +62,11 @@ internal sealed class FollowerState : ReplicaState
     public bool SuspectsLastBatch(Epoch lastEpoch, Epoch nextEpoch) => LogEnd == _initialEnd && nextEpoch < lastEpoch;
 
     /// <summary>Notes that the follower continues its log with a response that has these bounds.</summary>
-    public void Accept(CompactionBounds leader) => (CleanedByOthers, _acceptedRemovals) = (leader.RemovableBelow, leader.RemovedBelow);
+    public void Accept(CompactionBounds leader)
+    {
+        CleanedByOthers = leader.RemovableBelow;
+        _acceptedRemovals = leader.RemovedBelow;
+    }
 
     /// <summary>Returns where to truncate the log when it diverges from the leader's (KIP-101, KIP-279, KIP-595). After that the
     /// follower fetches again, and the leader compares the logs again.</summary>

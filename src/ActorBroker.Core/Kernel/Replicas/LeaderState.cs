@@ -5,12 +5,14 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Core.Replicas;
 
 /// <summary>
-/// A replica that leads its partition in one leader epoch. It accepts appends, tracks the followers, and moves the high watermark
-/// to the smallest log end offset of the ISR. The high watermark does not move while the ISR is smaller than
+/// The state of a replica that leads its partition during one leader epoch. It accepts appends, tracks the followers, and advances the high
+/// watermark to the smallest log end offset in the ISR. The high watermark does not advance while the ISR is smaller than
 /// <c>min.insync.replicas</c>.
 /// </summary>
-/// <remarks>The leader proposes another ISR, and the controller decides. There is one proposal at a time. Until its outcome is
-/// known, the high watermark waits for the replicas of both sets, because the controller may elect any of them.</remarks>
+/// <remarks>
+/// The leader proposes ISR changes to the controller, one at a time. Until the outcome is known, the high watermark waits for the replicas
+/// in both sets, because the controller may elect any of them.
+/// </remarks>
 internal sealed class LeaderState : ReplicaState
 {
     private readonly List<FollowerProgress> _followers = [];
@@ -25,7 +27,8 @@ internal sealed class LeaderState : ReplicaState
     internal LeaderState(ReplicaState previous, PartitionImage image, Offset logEnd, int minInSync, TimeSpan now)
         : base(previous, image.LeaderEpoch, logEnd)
     {
-        (EpochStart, MinInSync) = (LogEnd, minInSync);
+        EpochStart = LogEnd;
+        MinInSync = minInSync;
         SetReplicas(image, now);
         AdvanceHighWatermark();
     }
@@ -233,7 +236,8 @@ internal sealed class LeaderState : ReplicaState
         _followers.RemoveAll(follower => !image.Replicas.Contains(follower.Id));
         foreach (var id in image.Replicas)
             if (id != Self && Find(id) is null) _followers.Add(new FollowerProgress(id, now));
-        (IsrCount, _adding) = (1, image.Elr.IsEmpty ? image.Adding.Length : 0);
+        IsrCount = 1;
+        _adding = image.Elr.IsEmpty ? image.Adding.Length : 0;
         foreach (var follower in _followers)
         {
             follower.SetInSync(image.Isr.Contains(follower.Id));
@@ -241,7 +245,8 @@ internal sealed class LeaderState : ReplicaState
             follower.IsStalled = image.Health.HoldsUp(follower.Id, Self);
             if (follower.InSync) IsrCount++;
         }
-        (PartitionEpoch, PendingProposal) = (image.PartitionEpoch, null);
+        PartitionEpoch = image.PartitionEpoch;
+        PendingProposal = null;
         FindCleanedByOthers();
     }
 

@@ -4,8 +4,8 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Core.Replicas;
 
 /// <summary>
-/// The rules of one replica of one partition: which requests it serves, which records are committed, when delayed requests are
-/// answered. Each role has a type of its own; this type holds what all roles share, and the transitions between them.
+/// The state machine for a partition replica. It decides which requests the replica serves, which records are committed, and when delayed
+/// requests complete. Each role has its own type; this type holds the shared state and the transitions between roles.
 /// </summary>
 /// <remarks>
 /// <code>
@@ -38,8 +38,12 @@ internal abstract class ReplicaState
     private protected ReplicaState(BrokerId self, Offset logStart, Offset logEnd, Offset highWatermark)
     {
         Invariant.Holds(logStart <= logEnd);
-        (_fetches, _effects, _uncommitted) = (new(), new(), new());
-        (Self, LogStart, LogEnd) = (self, logStart, logEnd);
+        _fetches = new();
+        _effects = new();
+        _uncommitted = new();
+        Self = self;
+        LogStart = logStart;
+        LogEnd = logEnd;
         HighWatermark = Offset.Min(Offset.Max(highWatermark, logStart), logEnd);
     }
 
@@ -48,9 +52,14 @@ internal abstract class ReplicaState
     {
         Invariant.Holds(leaderEpoch >= previous.LeaderEpoch && logEnd >= previous.LogEnd);
         previous._isReplaced = true;
-        (_fetches, _effects, _uncommitted) = (previous._fetches, previous._effects, previous._uncommitted);
-        (Self, LogStart, LogEnd) = (previous.Self, previous.LogStart, logEnd);
-        (HighWatermark, LeaderEpoch) = (previous.HighWatermark, leaderEpoch);
+        _fetches = previous._fetches;
+        _effects = previous._effects;
+        _uncommitted = previous._uncommitted;
+        Self = previous.Self;
+        LogStart = previous.LogStart;
+        LogEnd = logEnd;
+        HighWatermark = previous.HighWatermark;
+        LeaderEpoch = leaderEpoch;
     }
 
     /// <summary>The newest leader epoch that this replica has taken part in.</summary>
@@ -227,7 +236,9 @@ internal abstract class ReplicaState
     private protected void ReplaceLog(Offset logStart, Offset logEnd, Offset highWatermark)
     {
         Invariant.Holds(!_isReplaced && logStart <= highWatermark && highWatermark <= logEnd);
-        (LogStart, LogEnd, HighWatermark) = (logStart, logEnd, highWatermark);
+        LogStart = logStart;
+        LogEnd = logEnd;
+        HighWatermark = highWatermark;
         _uncommitted.Clear();
         _fetches.ReadAgain(_effects);
     }

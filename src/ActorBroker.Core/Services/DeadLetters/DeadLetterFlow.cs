@@ -19,8 +19,10 @@ internal enum DeadLetterOutcome
     Dropped,
 }
 
-/// <summary>The one policy for dead letters in the broker: an original is kept until its letter is stored. This class decides what follows
-/// an attempt, how many letters are in flight, and when failed ones are retried. It has no clock.</summary>
+/// <summary>
+/// The broker's dead-lettering policy: an original record is kept until its dead letter is stored. This class decides what happens after
+/// each attempt, how many dead letters are in flight, and when failures are retried. It has no clock.
+/// </summary>
 /// <remarks>A failed letter is forgotten, because its owner has the original. So the memory is limited however many originals wait, and a
 /// letter that always fails does not delay the others. Invariant: after <see cref="DeadLetterOutcome.Kept"/>, <see cref="RetryAt"/> is set
 /// until <see cref="TryRetry"/> returns true, except during a pass.</remarks>

@@ -9,8 +9,8 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Core.Groups;
 
 /// <summary>
-/// The state machine of one group: its members, by the classic protocol (<see cref="ClassicMembership"/>), by KIP-848
-/// (<see cref="ConsumerMembership"/>), or as a share group (<see cref="ShareMembership"/>), and the offsets that they committed
+/// The state machine for one group: its members, under the classic protocol (<see cref="ClassicMembership"/>), under KIP-848
+/// (<see cref="ConsumerMembership"/>), or as a share group (<see cref="ShareMembership"/>), and their committed offsets
 /// (<see cref="GroupOffsets"/>). It has no clock and no log, and sends nothing: <see cref="Step"/> takes an input and returns effects.
 /// </summary>
 /// <remarks>
@@ -84,7 +84,8 @@ internal sealed class Group
         StoredGroup stored, GroupSettings settings, DateTimeOffset now, MetadataImage metadata)
     {
         var group = new Group(stored.Group, settings);
-        (group._context.Now, group._context.Metadata) = (now, metadata);
+        group._context.Now = now;
+        group._context.Metadata = metadata;
         group._offsets.Restore(stored);
         group._context.History.Restore(stored.History);
         if (stored.ShareEpoch is { } epoch) group._membership = ShareMembership.Restore(group._context, epoch);
@@ -128,7 +129,8 @@ internal sealed class Group
     /// <param name="metadata">The topics and brokers at that time.</param>
     public ImmutableArray<GroupEffect> Step(GroupInput input, DateTimeOffset now, MetadataImage metadata)
     {
-        (_context.Now, _context.Metadata) = (now, metadata);
+        _context.Now = now;
+        _context.Metadata = metadata;
         switch (input)
         {
             case var _ when State is GroupState.Dead && RefusalOf(input, ErrorCode.CoordinatorNotAvailable) is var (to, refusal):

@@ -52,7 +52,7 @@ internal sealed class GroupContext(string groupId, GroupSettings settings)
     public HashSet<string> Describable(IEnumerable<string> topics, KafkaPrincipal? principal, string clientHost)
     {
         if (Settings.Consumers.Acls is not { } policy || principal is not { } user) return [.. topics];
-        var rights = new ClientRights(policy, user, clientHost.TrimStart('/'), () => Metadata.Acls);
+        var rights = new ClientPermissions(policy, user, clientHost.TrimStart('/'), () => Metadata.Acls);
         return [.. topics.Where(topic => rights.Has(new(AclOperation.Describe, AclResourceType.Topic), topic))];
     }
 

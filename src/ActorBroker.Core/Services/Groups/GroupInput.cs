@@ -68,11 +68,11 @@ internal abstract record GroupInput
     public sealed record Heartbeat(Ticket ReplyTo, string MemberId, string? InstanceId, int Generation) : GroupInput;
 
     /// <summary>Classic members leave. The answer is <see cref="GroupReply.Left"/>, with one result for each leaver, in order.</summary>
-    public sealed record Leave(Ticket ReplyTo, ImmutableArray<Leaver> Leavers) : GroupInput;
+    public sealed record Leave(Ticket ReplyTo, ImmutableArray<LeavingMember> Leavers) : GroupInput;
 
     /// <param name="MemberId">The member id, or empty if an administrator removes a static member by its instance id.</param>
     /// <param name="Reason">Why the member leaves (LeaveGroup v5, KIP-800).</param>
-    public readonly record struct Leaver(string MemberId, string? InstanceId, string? Reason = null);
+    public readonly record struct LeavingMember(string MemberId, string? InstanceId, string? Reason = null);
 
     /// <summary>A client commits offsets. The answer is <see cref="GroupReply.Committed"/>, with one result for each commit, in
     /// order.</summary>

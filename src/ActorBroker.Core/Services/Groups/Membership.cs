@@ -59,5 +59,9 @@ internal abstract class Membership(GroupContext context)
 
     protected void Enter(GroupState state) => Enter(state, Context.Now);
 
-    protected void Enter(GroupState state, DateTimeOffset? since) => (State, StateChangedAt) = (state, since);
+    protected void Enter(GroupState state, DateTimeOffset? since)
+    {
+        State = state;
+        StateChangedAt = since;
+    }
 }

@@ -106,13 +106,22 @@ internal sealed class StoredGroup(string group)
                 Mark(deleted.Partition, isCommitted);
                 break;
             case OffsetsRecord.GroupStored stored:
-                (Metadata, Consumers, IsMetadataUnstable) = (stored.Metadata, null, !isCommitted);
+                Metadata = stored.Metadata;
+                Consumers = null;
+                IsMetadataUnstable = !isCommitted;
                 break;
             case OffsetsRecord.GroupDeleted:
-                (Metadata, IsMetadataUnstable) = (null, !isCommitted);
+                Metadata = null;
+                IsMetadataUnstable = !isCommitted;
                 break;
-            case OffsetsRecord.ShareGroupStored stored: (ShareEpoch, IsMetadataUnstable) = (stored.Epoch, !isCommitted); break;
-            case OffsetsRecord.ShareGroupDeleted: (ShareEpoch, IsMetadataUnstable) = (null, !isCommitted); break;
+            case OffsetsRecord.ShareGroupStored stored:
+                ShareEpoch = stored.Epoch;
+                IsMetadataUnstable = !isCommitted;
+                break;
+            case OffsetsRecord.ShareGroupDeleted:
+                ShareEpoch = null;
+                IsMetadataUnstable = !isCommitted;
+                break;
             case OffsetsRecord.HistoryStored stored: History = stored.Rebalances; break;
             case OffsetsRecord.HistoryDeleted: History = []; break;
             default:

@@ -32,7 +32,8 @@ internal sealed class ConsumedOffsets
     /// partitions.</param>
     public void Add(TopicId topic, int partitions, IEnumerable<(int Partition, Offset Offset)> committed)
     {
-        var (consumed, isUsed) = (new ConsumedPartition[partitions], false);
+        var consumed = new ConsumedPartition[partitions];
+        var isUsed = false;
         foreach (var (partition, offset) in committed)
         {
             isUsed = true;

@@ -4,8 +4,10 @@ using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Core.Routing;
 
-/// <summary>Finds the targets of a record, through all exchanges that are bound to each other. Each exchange and each target counts once,
-/// so circles are harmless. A result is valid until the next call. Not thread-safe.</summary>
+/// <summary>
+/// Resolves a record's targets, following exchange-to-exchange bindings. Each exchange and target is visited once, so cycles are harmless.
+/// A result is valid until the next call. Not thread-safe.
+/// </summary>
 /// <remarks>No record circulates through inboxes. A record from a delay topic enters no other inbox. A record from an exchange's own topic
 /// enters another such topic only by a binding to that topic, among which the controller refuses circles.</remarks>
 internal sealed class ExchangeRouter

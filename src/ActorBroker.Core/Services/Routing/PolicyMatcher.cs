@@ -14,14 +14,14 @@ internal sealed class PolicyMatcher(IEnumerable<PolicyImage> policies)
         [.. policies.OrderByDescending(policy => policy.Priority).Select(policy => (policy, PolicyPattern.Of(policy)))];
 
     /// <summary>Applies the matching policy to a queue or an exchange that the edit has just declared.</summary>
-    public static Verdict ApplyToNew(RouteEdit edit, string host, Target target)
+    public static ApiResult ApplyToNew(RouteEdit edit, string host, Target target)
     {
         var routes = edit.Image.Routes;
         try
         {
             var matcher = new PolicyMatcher(routes.Policies.Values.Where(policy => policy.VirtualHost == host));
             if (matcher.Select(routes, target) is { } name) edit.Add(new MetadataEvent.PolicyApplied(target, name));
-            return Verdict.Ok;
+            return ApiResult.Ok;
         }
         catch (PatternException e)
         {

@@ -18,7 +18,7 @@ internal static class QueueTopics
 
     /// <summary>Adds a declaration and its topic to the edit, or neither of them.</summary>
     /// <remarks>Names that differ only in dots and underscores are allowed here, because AMQP's clients expect separate queues.</remarks>
-    public static Verdict Create(
+    public static ApiResult Create(
         RouteEdit edit, MetadataEvent.RoutesChanged declaration, string name, TopicId id, TopicRole role, BrokerSettings settings,
         Epoch firstEpoch)
     {
@@ -40,12 +40,12 @@ internal static class QueueTopics
         edit.Add(new MetadataEvent.TopicCreated(new(name, id, [Placement.New(image, 0, replicas, firstEpoch)])));
         edit.Add(new MetadataEvent.ConfigChanged(ConfigResource.Topic(name), configs));
         edit.Add(new MetadataEvent.TopicRoleChanged(id, role));
-        return Verdict.Ok;
+        return ApiResult.Ok;
     }
 
     /// <summary>Makes an auto-created topic a durable queue, whose first messages are the topic's records.</summary>
     /// <param name="mayAdopt">True if the user may alter and delete the topic.</param>
-    public static Verdict Adopt(RouteEdit edit, QueueImage queue, TopicImage topic, bool mayAdopt, ControllerPolicy policy)
+    public static ApiResult Adopt(RouteEdit edit, QueueImage queue, TopicImage topic, bool mayAdopt, ControllerPolicy policy)
     {
         if (TopicKindRules.CheckAdoption(edit.Image, topic.Name, mayAdopt, policy) is { IsOk: false } taken) return taken;
         if (topic.Partitions.Length > 1)
@@ -58,7 +58,7 @@ internal static class QueueTopics
         edit.Add(new MetadataEvent.QueueDeclared(queue with { Id = topic.Id }));
         edit.Add(new MetadataEvent.ConfigChanged(ConfigResource.Topic(topic.Name), configs));
         edit.Add(new MetadataEvent.TopicRoleChanged(topic.Id, new(TopicKind.Queue, queue.Name)));
-        return Verdict.Ok;
+        return ApiResult.Ok;
     }
 
     /// <summary>The replication to which these topics grow when brokers join the cluster.</summary>

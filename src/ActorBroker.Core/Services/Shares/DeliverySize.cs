@@ -25,7 +25,12 @@ internal sealed class DeliverySize(long limit = long.MaxValue)
         var isSuspect = deliveries > 1 || (deliveries == 1 && later == 0);
         var allowed = isSuspect ? Math.Min(_limit, (long)Math.Pow(Factor, Math.Min(later, 16))) : _limit;
         var added = Math.Clamp(allowed - Count, 0, records);
-        if (added > 0) (_limit, Count) = (allowed, Count + added);
+        if (added > 0)
+        {
+            _limit = allowed;
+            Count = Count + added;
+        }
+
         return added;
     }
 }

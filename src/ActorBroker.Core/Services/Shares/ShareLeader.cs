@@ -5,8 +5,10 @@ using static ActorBroker.Core.Shares.ShareEffect;
 
 namespace ActorBroker.Core.Shares;
 
-/// <summary>Decides when the leader of a <see cref="SharePartition"/> answers acknowledgements and writes dead letters. The caller stores
-/// the partition's changes, and runs the <see cref="Effects"/>.</summary>
+/// <summary>
+/// Decides when the leader of a <see cref="SharePartition"/> responds to acknowledgements and writes dead letters. The caller stores the
+/// partition's changes, and runs the <see cref="Effects"/>.
+/// </summary>
 /// <remarks>Both wait until the position store has the change, because another leader would deliver the records again until then.</remarks>
 internal sealed class ShareLeader(SharePartition partition)
 {

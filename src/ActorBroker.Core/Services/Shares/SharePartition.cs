@@ -7,9 +7,9 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Core.Shares;
 
 /// <summary>
-/// The deliveries of one topic partition to one share group (KIP-932): which records are available, which member has acquired which records
-/// until when, and which are done. It has no clock and no log: the caller passes the time, reads the records, and stores the
-/// changes whenever <see cref="Version"/> has grown.
+/// Tracks delivery from one topic partition to one share group (KIP-932): which records are available, which member has acquired which
+/// records until when, and which are done. It has no clock and no log: the caller passes the time, reads the records, and stores the
+/// changes whenever <see cref="Version"/> increases.
 /// </summary>
 /// <remarks>
 /// Invariants: a record has at most one holder. All records before <see cref="Start"/> are done, and none from <see cref="End"/> on was
@@ -37,7 +37,11 @@ internal sealed class SharePartition : IPositionSource
     /// <summary>True if the deferred dead letters get their next attempt as soon as no others wait.</summary>
     private bool _isRetryDue;
 
-    private SharePartition(Offset start, ShareSettings settings) => (Start, Settings) = (start, settings);
+    private SharePartition(Offset start, ShareSettings settings)
+    {
+        Start = start;
+        Settings = settings;
+    }
 
     /// <param name="Until">The end of the lock if the range is acquired, or the end of the back-off if it is available.</param>
     /// <param name="IsDeferred">True if the dead-letter topic has rejected these records, so they wait for a retry. Not stored.</param>
@@ -152,7 +156,9 @@ internal sealed class SharePartition : IPositionSource
         first = Offset.Max(first, Start);
         end = Extend(end);
         if (end <= first) return 0;
-        var (from, to, count) = (Split(first), Split(end), 0L);
+        var from = Split(first);
+        var to = Split(end);
+        var count = 0L;
         var until = now + Settings.LockDuration;
         size ??= new();
         for (var i = from; i < to && !size.IsFull; i++)
@@ -169,7 +175,8 @@ internal sealed class SharePartition : IPositionSource
             if (added < range.Count)
             {
                 Split(range.First + added);
-                (range, to) = (_ranges[i], to + 1);
+                range = _ranges[i];
+                to = to + 1;
             }
             range =
                 range with { State = DeliveryState.Acquired, Deliveries = (short)(range.Deliveries + 1), Member = member, Until = until };
@@ -195,7 +202,8 @@ internal sealed class SharePartition : IPositionSource
         first = Offset.Max(first, Start);
         if (end <= first) return;
         if (end > End) Append(new(End, end, DeliveryState.Available, 0, null, TimeSpan.Zero, default));
-        var (from, to) = (Split(first), Split(end));
+        var from = Split(first);
+        var to = Split(end);
         for (var i = from; i < to; i++)
             if (_ranges[i].State is DeliveryState.Available) Finish(i, DeliveryState.Archived);
         Tidy(from, to);
@@ -207,7 +215,8 @@ internal sealed class SharePartition : IPositionSource
         first = Offset.Max(first, Start);
         end = Extend(end);
         if (end <= first) return; // The group has finished these records, or too many others are in flight.
-        var (from, to) = (Split(first), Split(end));
+        var from = Split(first);
+        var to = Split(end);
         for (var i = from; i < to; i++)
             if (_ranges[i].State is DeliveryState.Available) Discard(i, DeadLetterCause.Expired);
         Tidy(from, to);
@@ -315,7 +324,8 @@ internal sealed class SharePartition : IPositionSource
         first = Offset.Max(first, Start);
         if (last < first) return 0; // The records were deleted from the log meanwhile.
         var waiting = WaitingDeadLetters;
-        var (from, to) = (Split(first), Split(last + 1));
+        var from = Split(first);
+        var to = Split(last + 1);
         for (var i = from; i < to; i++)
             if (_ranges[i].State is DeliveryState.Archiving) Finish(i, DeliveryState.Archived);
         Tidy(from, to);
@@ -327,7 +337,8 @@ internal sealed class SharePartition : IPositionSource
     public void DeferDeadLetter(Offset offset)
     {
         if (offset < Start) return;
-        var (from, to) = (Split(offset), Split(offset + 1));
+        var from = Split(offset);
+        var to = Split(offset + 1);
         if (from < to && _ranges[from].State is DeliveryState.Archiving) _ranges[from] = _ranges[from] with { IsDeferred = true };
         Tidy(from, to);
     }
@@ -411,7 +422,8 @@ internal sealed class SharePartition : IPositionSource
     {
         first = Offset.Max(first, Start);
         if (end <= first) return;
-        var (from, to) = (Split(first), Split(end));
+        var from = Split(first);
+        var to = Split(end);
         for (var i = from; i < to; i++)
         {
             if (_ranges[i].State is not DeliveryState.Acquired) continue; // The request has the record twice.
@@ -493,7 +505,8 @@ internal sealed class SharePartition : IPositionSource
     /// <returns>The index of the range with the offset, or the number of ranges.</returns>
     private int Find(Offset offset)
     {
-        var (low, high) = (0, _ranges.Count);
+        var low = 0;
+        var high = _ranges.Count;
         while (low < high)
         {
             var middle = (low + high) / 2;

@@ -30,13 +30,18 @@ internal sealed class TimeToLive(SharePartition partition)
     /// <param name="from">The first offset to check.</param>
     public void Check(in RecordBatchSlice batch, Offset from, DateTimeOffset now)
     {
-        var (first, end) = (batch.Header.BaseOffset, batch.Header.NextOffset);
+        var first = batch.Header.BaseOffset;
+        var end = batch.Header.NextOffset;
         if (_plainStart <= first && end <= _plainEnd) return;
         try
         {
             using var records = RecordBatchReader.Open(batch.Bytes, MaxDecompressedBytes);
             if (records.Contain(HeaderBytes)) Check(records, from, now.ToUnixTimeMilliseconds());
-            else (_plainStart, _plainEnd) = (first == _plainEnd ? _plainStart : first, end);
+            else
+            {
+                _plainStart = first == _plainEnd ? _plainStart : first;
+                _plainEnd = end;
+            }
         }
         catch (RecordFormatException)
         {

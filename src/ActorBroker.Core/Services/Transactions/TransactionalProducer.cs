@@ -4,7 +4,7 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Core.Transactions;
 
 /// <summary>
-/// The state machine of one transactional id: its producer, the partitions of its transaction, and how the transaction ends. It has no
+/// The state machine for one transactional ID: its producer, the partitions in its transaction, and how the transaction ends. It has no
 /// clock and no log, and sends nothing: <see cref="Step"/> takes an input and returns effects.
 /// </summary>
 /// <remarks>

@@ -26,7 +26,7 @@ internal sealed partial record RedriveQueueRequest(
 /// <param name="Examined">The messages that the scan has reached.</param>
 internal sealed partial record RedriveQueueResponse(
     ErrorCode ErrorCode, string? ErrorMessage, long Messages, long Examined, RedriveQueueResponse.Outcome[] Outcomes,
-    RedriveQueueResponse.Letter[] Letters, [First] int ThrottleTimeMs = 0)
+    RedriveQueueResponse.DeadLetterEntry[] Letters, [First] int ThrottleTimeMs = 0)
 {
     public static RedriveQueueResponse Failed(ErrorCode error, string? message) => new(error, message, 0, 0, [], []);
 
@@ -39,7 +39,7 @@ internal sealed partial record RedriveQueueResponse(
     /// <param name="Headers">The headers that describe the failure.</param>
     /// <param name="Value">The start of the value. Null if the message has no value, or if the request did not ask for it.</param>
     /// <param name="ValueBytes">The size of the whole value.</param>
-    public sealed record Letter(
+    public sealed record DeadLetterEntry(
         Offset Offset, long TimestampMs, byte[]? Key, Header[] Headers, [Versions("1+")] byte[]? Value = null,
         [Versions("1+")] int ValueBytes = 0);
 

@@ -47,7 +47,8 @@ internal sealed class FetchSessionHandler<TKey>
     {
         Changed.Clear();
         Forgotten.Clear();
-        (Id, Epoch) = (id, FetchRequest.SessionEpochAfter(Epoch));
+        Id = id;
+        Epoch = FetchRequest.SessionEpochAfter(Epoch);
         if (id == 0) Reset();
     }
 

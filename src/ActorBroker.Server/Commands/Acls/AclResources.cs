@@ -8,17 +8,18 @@ internal sealed class AclResources(Verb command)
 {
     private readonly (AclResourceType Type, Flag<string[]> Names)[] _named =
     [
-        (AclResourceType.Topic, command.Flag<string[]>("--topic", "A topic; * means all", "TOPIC")),
+        (AclResourceType.Topic, command.Flag<string[]>("--topic", "The topic, or * for all topics", "TOPIC")),
         (AclResourceType.Group, command.Flag<string[]>("--group", "A consumer group", "GROUP")),
-        (AclResourceType.TransactionalId, command.Flag<string[]>("--transactional-id", "The transactional id of producers", "ID")),
+        (AclResourceType.TransactionalId, command.Flag<string[]>("--transactional-id", "A producer's transactional ID", "ID")),
         (AclResourceType.DelegationToken, command.Flag<string[]>("--delegation-token", "A delegation token", "TOKEN", hidden: true)),
-        (AclResourceType.User, command.Flag<string[]>("--user-principal", "The owner of delegation tokens", "PRINCIPAL", hidden: true)),
+        (AclResourceType.User, command.Flag<string[]>("--user-principal", "A delegation token owner", "PRINCIPAL", hidden: true)),
     ];
 
     private readonly Flag<bool> _cluster = command.Switch("--cluster", "The cluster itself");
 
     private readonly Flag<string> _pattern = command.Flag(
-        "--resource-pattern-type", "literal or prefixed; to list and remove also any, and match: all ACLs that concern the resource",
+        "--resource-pattern-type",
+        "literal or prefixed. When listing or removing, you can also use any, or match (all ACLs that apply to the resource)",
         "TYPE", otherwise: () => "literal");
 
     public AclPatternType Pattern => Value<AclPatternType>(_pattern.Name, _pattern.Value);
@@ -48,5 +49,5 @@ internal sealed class AclResources(Verb command)
         where T : struct, Enum =>
         Enum.TryParse<T>(text.Replace("_", ""), ignoreCase: true, out var value) && Enum.IsDefined(value) && !char.IsAsciiDigit(text[0])
             ? value
-            : throw new UsageException($"{flag}: '{text}' is none of {string.Join(", ", Enum.GetNames<T>().Skip(1))}");
+            : throw new UsageException($"{flag}: invalid value '{text}'. Expected one of {string.Join(", ", Enum.GetNames<T>().Skip(1))}");
 }

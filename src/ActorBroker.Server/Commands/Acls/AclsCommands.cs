@@ -13,10 +13,10 @@ internal static class AclsCommands
 
     public static Command List(CommandIo io)
     {
-        var command = new ClusterVerb(io, "list", "List the ACLs of resources and principals, or all");
+        var command = new ClusterVerb(io, "list", "List ACLs, optionally filtered by resource or principal");
         var kafkaLines = KafkaScripts.Lines(command);
         var resources = new AclResources(command);
-        var principals = command.Flag<string[]>("--principal", "Only the ACLs of these principals", "PRINCIPAL");
+        var principals = command.Flag<string[]>("--principal", "Filter by principal", "PRINCIPAL");
         return command.Runs(async (client, output, cancellation) =>
         {
             var acls = new List<Acl>();
@@ -30,7 +30,7 @@ internal static class AclsCommands
     {
         var command = new ClusterVerb(io, "add", "Allow or deny operations on resources");
         var resources = new AclResources(command);
-        var rights = new AclRights(command, resources);
+        var rights = new AclPermissions(command, resources);
         return command.Runs(async (client, output, cancellation) =>
         {
             var acls = rights.Acls();
@@ -43,14 +43,15 @@ internal static class AclsCommands
     public static Command Remove(CommandIo io)
     {
         var command = new ClusterVerb(
-            io, "remove", "Delete ACLs: those that add creates with the same flags, or without principals all of the resources");
-        command.Switch("--force", "Has no effect: the command does not ask", hidden: true);
+            io, "remove",
+            "Remove the ACLs that 'add' would create with the same options, or all ACLs on the resources if no principal is specified");
+        command.Switch("--force", "Ignored; this command never prompts for confirmation", hidden: true);
         var resources = new AclResources(command);
-        var rights = new AclRights(command, resources);
+        var rights = new AclPermissions(command, resources);
         return command.Runs(async (client, output, cancellation) =>
         {
             var filters = rights.HasClients ? rights.Acls().ConvertAll(FilterOf) : resources.Filters();
-            if (filters.Contains(AclFilter.All)) throw new UsageException("Give a resource, such as --topic");
+            if (filters.Contains(AclFilter.All)) throw new UsageException("Specify a resource, such as --topic");
             Write(output, await new AclAdmin(client).DeleteAsync(filters, cancellation), kafkaLines: false);
         });
     }
@@ -59,11 +60,11 @@ internal static class AclsCommands
     private static IEnumerable<string> DoubtsAbout(Acl acl)
     {
         if (!acl.Principal.StartsWith($"{KafkaPrincipal.User}:", StringComparison.Ordinal))
-            yield return $"No client is {acl.Principal}: principals begin with {KafkaPrincipal.User}:";
+            yield return $"Principal '{acl.Principal}' will never match a client. Principals must start with '{KafkaPrincipal.User}:'";
         if (acl.ResourceName.Contains('*', StringComparison.Ordinal)
             && acl is not { ResourceName: AclMatching.Any, PatternType: AclPatternType.Literal })
-            yield return $"The * in {acl.ResourceName} is no wildcard. Give only the start of the names, "
-                + $"and --resource-pattern-type prefixed";
+            yield return $"The * in '{acl.ResourceName}' is not a wildcard. To match a prefix, omit the * and add --resource-pattern-type "
+                + "prefixed";
     }
 
     private static AclFilter FilterOf(Acl acl) =>

@@ -13,17 +13,17 @@ internal static class AclsExplain
 
     public static Command Check(CommandIo io)
     {
-        var command = new ClusterVerb(io, "check", "Show whether a user may perform an operation, and why");
-        var principal = command.Flag<string?>("--principal", "The user, such as User:alice; default: yourself", "PRINCIPAL");
+        var command = new ClusterVerb(io, "check", "Check whether a user is allowed to perform an operation, and explain why");
+        var principal = command.Flag<string?>("--principal", "The user, such as User:alice; default: the current user", "PRINCIPAL");
         var operation = command.Flag<string>("--operation", "Read, Write, Describe, ...", "OPERATION", required: true);
         (AclResourceType Type, Flag<string?> Flag)[] named =
         [
             (AclResourceType.Topic, command.Flag<string?>("--topic", "A topic", "TOPIC")),
             (AclResourceType.Group, command.Flag<string?>("--group", "A group", "GROUP")),
-            (AclResourceType.TransactionalId, command.Flag<string?>("--transactional-id", "A transactional id", "ID")),
+            (AclResourceType.TransactionalId, command.Flag<string?>("--transactional-id", "A transactional ID", "ID")),
         ];
         var cluster = command.Switch("--cluster", "The cluster itself");
-        var host = command.Flag<string?>("--host", "The client's IP address; default: an address that no ACL names", "ADDRESS");
+        var host = command.Flag<string?>("--host", "The client's IP address; default: an address not listed in any ACL", "ADDRESS");
         return command.Runs(async (client, output, cancellation) =>
         {
             var resources = named.Where(each => each.Flag.Value is not null).Select(each => (each.Type, each.Flag.Value!)).ToList();
@@ -44,12 +44,12 @@ internal static class AclsExplain
 
     public static Command Denials(CommandIo io)
     {
-        var command = new ClusterVerb(io, "denials", "List the operations that brokers have denied recently, with reasons and fixes");
-        var principal = command.Flag<string?>("--principal", "Only the denials of this user, such as User:alice", "PRINCIPAL");
+        var command = new ClusterVerb(io, "denials", "List recently denied operations, with reasons and suggested fixes");
+        var principal = command.Flag<string?>("--principal", "Filter by principal, such as User:alice", "PRINCIPAL");
         return command.Runs(async (client, output, cancellation) =>
         {
             var listed = await new AclAdmin(client).ListDenialsAsync(principal.Value, cancellation);
-            foreach (var (broker, reason) in listed.Unavailable) io.Warn($"The denials of broker {broker} are missing: {reason}.");
+            foreach (var (broker, reason) in listed.Unavailable) io.Warn($"Could not retrieve denials from broker {broker}: {reason}.");
             var rows = listed.Items.OrderByDescending(each => each.Value.TimestampMs).Select(each => new
             {
                 Time = DateTimeOffset.FromUnixTimeMilliseconds(each.Value.TimestampMs)

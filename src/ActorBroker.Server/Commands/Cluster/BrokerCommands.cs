@@ -9,7 +9,7 @@ internal static class BrokerCommands
 {
     public static Command List(CommandIo io)
     {
-        var command = new ClusterVerb(io, "brokers", "List the brokers with their addresses, states and numbers of leaders and replicas");
+        var command = new ClusterVerb(io, "brokers", "List brokers with their address, state, leader count and replica count");
         return command.Runs(async (client, output, cancellation) =>
         {
             var described = await new ClusterAdmin(client).DescribeAsync(cancellation);
@@ -32,7 +32,7 @@ internal static class BrokerCommands
     /// <c>/brokers/ids</c>.</summary>
     public static Command Ids(CommandIo io)
     {
-        var command = new ClusterVerb(io, "ids", "List the ids of the brokers that serve clients");
+        var command = new ClusterVerb(io, "ids", "List the IDs of active brokers");
         return command.Runs(async (client, output, cancellation) =>
         {
             var described = await new ClusterAdmin(client).DescribeAsync(cancellation);
@@ -44,7 +44,7 @@ internal static class BrokerCommands
     /// <summary><c>cluster cluster-id</c>, like that of kafka-cluster.</summary>
     public static Command ClusterId(CommandIo io)
     {
-        var command = new ClusterVerb(io, "cluster-id", "Show the id of the cluster");
+        var command = new ClusterVerb(io, "cluster-id", "Show the cluster ID");
         return command.Runs(async (client, output, cancellation) =>
         {
             var clusterId = (await new ClusterAdmin(client).DescribeAsync(cancellation)).ClusterId;
@@ -55,31 +55,33 @@ internal static class BrokerCommands
     public static Command Decommission(CommandIo io)
     {
         var command = new ClusterVerb(
-            io, "decommission", "Move all replicas away from a broker and place no new ones there, so that it can be stopped");
-        var id = command.Argument<int>("ID", "The broker's id");
-        var cancel = command.Switch("--cancel", "Cancel the decommission: replicas that have not moved yet stay on the broker");
+            io, "decommission", "Drain all replicas from a broker and stop assigning new ones to it, so that it can be shut down");
+        var id = command.Argument<int>("ID", "The broker ID");
+        var cancel = command.Switch("--cancel", "Cancel decommissioning; replicas that have not moved yet remain on the broker");
         return command.Runs(async (client, output, cancellation) =>
         {
-            var (broker, isCancelled) = (id.Value, cancel.Value);
+            var broker = id.Value;
+            var isCancelled = cancel.Value;
             var moving = await new ClusterAdmin(client).DecommissionAsync(new BrokerId(broker), isCancelled, cancellation);
             output.Result(
                 new { broker, movingPartitions = moving },
-                isCancelled ? $"The decommission of broker {broker} is cancelled. Replicas that have moved already stay where they are."
+                isCancelled ? $"Canceled decommissioning of broker {broker}. Replicas that have already moved will not be moved back."
                 : moving == 0
-                    ? $"Broker {broker} has no replicas: it can be stopped."
-                    : $"{moving} replicas are moving away from broker {broker}. Stop it when topics reassign --list shows none of them.");
+                    ? $"Broker {broker} has no replicas and can be stopped."
+                    : $"Moving {Plural.Of(moving, "replica")} off broker {broker}. Wait until 'topics reassign --list' shows no remaining "
+                        + "moves before stopping it.");
         });
     }
 
     /// <summary><c>cluster unregister</c>, like that of kafka-cluster.</summary>
     public static Command Unregister(CommandIo io)
     {
-        var command = new ClusterVerb(io, "unregister", "Remove a broker that is gone for good and has no replicas");
-        var id = command.Argument<int?>("ID", "The broker's id", arity: ArgumentArity.ZeroOrOne);
-        var flag = command.Flag<int?>("--id, -i", "The same as ID, as in Kafka's script", "ID");
+        var command = new ClusterVerb(io, "unregister", "Unregister a permanently retired broker that has no replicas");
+        var id = command.Argument<int?>("ID", "The broker ID", arity: ArgumentArity.ZeroOrOne);
+        var flag = command.Flag<int?>("--id, -i", "Alternative to the ID argument, for compatibility with Kafka's script", "ID");
         return command.Runs(async (client, output, cancellation) =>
         {
-            if (id.Value.HasValue == flag.Value.HasValue) throw new UsageException("Give one broker: unregister ID");
+            if (id.Value.HasValue == flag.Value.HasValue) throw new UsageException("Specify exactly one broker: unregister ID");
             var broker = (id.Value ?? flag.Value)!.Value;
             await new ClusterAdmin(client).UnregisterAsync(new BrokerId(broker), cancellation);
             output.Result(new { broker, unregistered = true }, $"Broker {broker} is no longer registered.");

@@ -18,22 +18,23 @@ internal static class ClusterBalance
 
     public static Command Create(CommandIo io)
     {
-        var command = new ClusterVerb(io, "balance", "Show how replicas would be spread evenly over racks and brokers, or move them");
-        var execute = command.Switch("--execute", "Move the replicas, show the progress, and elect the new leaders");
+        var command = new ClusterVerb(io, "balance", "Preview or execute a plan that spreads replicas evenly across racks and brokers");
+        var execute = command.Switch("--execute", "Move the replicas, report progress, and elect the new leaders");
         var throttle = Reassignments.Throttle(
-            command, $"Bytes per second that each broker may send, and receive; default: {DefaultBytesPerSecond}");
+            command, $"Limit on each broker's send and receive rate, in bytes per second; default: {DefaultBytesPerSecond}");
         return command.Runs(async (client, output, cancellation) =>
         {
-            if (throttle.Value is not null && !execute.Value) throw new UsageException("--throttle needs --execute");
+            if (throttle.Value is not null && !execute.Value) throw new UsageException("--throttle requires --execute");
             var reassignments = new Reassignments(io, client);
             if (await reassignments.MovingAsync(cancellation) is { Count: > 0 and var moving })
                 throw new KafkaException(
                     ErrorCode.ReassignmentInProgress,
-                    $"{moving} partitions are being reassigned. Wait until topics reassign --list is empty.");
+                    $"Reassignment is in progress for {Plural.Of(moving, "partition")}. Wait until 'topics reassign --list' is empty.");
             var load = await reassignments.LoadAsync(cancellation);
             if (load.Lagging().FirstOrDefault() is { } lagging)
             {
-                io.Fail($"A balance needs all replicas in sync, and those of {lagging.Id} are not. actorbroker cluster status says why.");
+                io.Fail($"Cannot rebalance while partition '{lagging.Id}' has out-of-sync replicas. Run 'actorbroker cluster status' for "
+                    + "details.");
                 return ExitCode.Failed;
             }
             var moves = ReplicaBalance.Plan(load);
@@ -47,7 +48,7 @@ internal static class ClusterBalance
             await reassignments.WaitAsync(moves, cancellation);
             if (await reassignments.UndoneAsync(moves, cancellation) is [var undone, ..])
             {
-                io.Fail($"The reassignment of {undone.Partition} was cancelled or changed meanwhile. Run the command again.");
+                io.Fail($"The reassignment of '{undone.Partition}' was canceled or changed. Run the command again.");
                 return ExitCode.Failed;
             }
             var elected = await new ClusterAdmin(client).ElectAsync(ElectLeadersRequest.Preferred, null, cancellation);
@@ -78,8 +79,8 @@ internal static class ClusterBalance
         }));
         output.Line(moves.IsEmpty
             ? "The cluster is balanced."
-            : $"The plan changes {moves.Length} partitions and copies {ByteSize.Text(moves.Sum(m => m.CopiedBytes))}. "
-                + (isExecuted ? "The moves go on if this command is stopped." : "Run it with --execute."));
+            : $"The plan changes {Plural.Of(moves.Length, "partition")} and copies {ByteSize.Text(moves.Sum(m => m.CopiedBytes))}. "
+                + (isExecuted ? "The reassignments will continue even if you interrupt this command." : "Add --execute to apply it."));
 
         string Change(Func<IEnumerable<ClusterLoad.Partition>, string> sum) =>
             sum(load.Partitions) is var before && sum(after) is var planned && before != planned ? $"{before} -> {planned}" : before;

@@ -32,9 +32,10 @@ internal static class ClusterFeatures
     public static Command Upgrade(CommandIo io)
     {
         var command = new ClusterVerb(
-            io, "upgrade", "Finalize an upgrade: raise metadata.version. Afterwards no broker of an older release can start");
+            io, "upgrade",
+            "Finalize an upgrade by raising metadata.version. Brokers running an older release can no longer start afterward");
         var level = command.Flag<short?>("--metadata", "The new metadata.version; default: the highest that the broker supports", "LEVEL");
-        var features = command.Flag<string[]>("--feature", "The same, as kafka-features writes it", "NAME=LEVEL");
+        var features = command.Flag<string[]>("--feature", "Alternative to --metadata, using the kafka-features syntax", "NAME=LEVEL");
         var dryRun = command.Switch("--dry-run", "Only check that all brokers support the level");
         return command.Runs(async (client, output, cancellation) =>
         {
@@ -42,7 +43,7 @@ internal static class ClusterFeatures
             var admin = new FeatureAdmin(client);
             var version = await admin.MetadataVersionAsync(cancellation) ?? throw new KafkaException(
                 ErrorCode.UnsupportedVersion,
-                "The broker runs a release without metadata.version. Start each broker with the new release first.");
+                "The broker's release does not support metadata.version. Restart every broker on the new release first.");
             if (updates.Count == 0 || level.Value is not null)
                 updates.Add(new(version.Name, level.Value ?? version.Max));
             var isDry = dryRun.Value;
@@ -57,11 +58,12 @@ internal static class ClusterFeatures
     /// <summary>The line of <c>cluster status</c>. An upgrade in progress is no problem, because scripts wait for that status between
     /// restarts.</summary>
     public static string StatusOf(Feature version) => $"{version.Name}: {version.Level}" + (version.Level < version.Max
-        ? $"  The upgrade to {version.Max} is not finalized. When all brokers run the new release: actorbroker cluster upgrade"
+        ? $"  The upgrade to {version.Max} is not finalized. Once all brokers are on the new release, run: actorbroker cluster upgrade"
         : "");
 
     private static UpdateFeaturesRequest.Update UpdateOf(KeyValuePair<string, string> given) =>
         short.TryParse(given.Value, NumberStyles.None, CultureInfo.InvariantCulture, out var level)
             ? new(given.Key, level)
-            : throw new UsageException($"--feature: '{given.Value}' is not a level. actorbroker cluster features shows the levels.");
+            : throw new UsageException(
+                $"--feature: invalid level '{given.Value}'. Run 'actorbroker cluster features' to list the supported levels.");
 }

@@ -111,33 +111,33 @@ internal sealed record ClusterHealth(
         if (Controller is null)
         {
             yield return new("no-controller", "",
-                "There is no controller: no partition gets a new leader, and no topic can be created or changed. A majority of "
-                + "controller.quorum.voters must run"
+                "There is no controller, so leaders cannot be elected and topics cannot be created or changed. A majority of "
+                + "controller.quorum.voters must be running"
                 + (missing.Length > 0
-                    ? $": start the brokers that do not answer ({missing})."
-                    : "; the logs of the brokers name the missing ones."));
+                    ? $": start the unreachable brokers ({missing})."
+                    : "; check the broker logs to see which are missing."));
             yield break; // All other problems follow from the missing controller.
         }
         foreach (var broker in UnreachableBrokers)
             yield return new("broker-unreachable", $"{broker}",
-                $"Unreachable: broker {broker}. Start it, or read in its log why it does not serve clients.");
+                $"Broker {broker} is unreachable. Start it, or check its log to see why it is not serving clients.");
         if (VotersNotCounting.Except(UnreachableBrokers).ToList() is { Count: > 0 } behind)
             yield return new("voter-behind", "",
-                $"The vote of broker {string.Join(", ", behind)} does not count. Start it if it does not run; "
-                + "otherwise it is catching up with the controller's journal, or its log says why not. "
-                + "Stop no other voter meanwhile: actorbroker cluster voters");
+                $"Voters not counting toward the quorum: {string.Join(", ", behind)}. Start any that are down. A running voter should be "
+                + "catching up with the controller journal; check its log if it is not. Do not stop any other voters in the meantime. See: "
+                + "actorbroker cluster voters");
         foreach (var advice in LeaderAdvice.For(details.Where(each => !explained.Contains(each.Key))))
             yield return new("no-leader", "", advice, TopicsPage);
         if (UnavailablePartitions > 0 && details.Count == 0)
             yield return new(
-                "no-leader", "", "Some partitions have no leader: actorbroker topics describe --unavailable-partitions", TopicsPage);
+                "no-leader", "", "Some partitions have no leader. See: actorbroker topics describe --unavailable-partitions", TopicsPage);
         if (UnderMinIsrPartitions > 0)
             yield return new("under-min-isr", "",
-                "Some partitions refuse writes with acks=all, as fewer than min.insync.replicas are in sync: "
-                + "actorbroker topics describe --under-min-isr-partitions", TopicsPage);
+                "Some partitions are below min.insync.replicas and are rejecting writes with acks=all. See: actorbroker topics describe "
+                + "--under-min-isr-partitions", TopicsPage);
         if (isBehind && missing.Length == 0)
             yield return new(ClusterProblems.UnderReplicatedKind, "",
-                "Some replicas are not in sync, although all brokers run. They are catching up, or their broker's log says why not: "
+                "Some replicas are out of sync even though all brokers are running. If they do not catch up, check the broker logs. See: "
                 + "actorbroker topics describe --under-replicated-partitions", TopicsPage);
     }
 
@@ -148,9 +148,9 @@ internal sealed record ClusterHealth(
         [
             .. Findings,
             .. directories.Select(d => Problem.OfDisk("disk-full", d.Broker, d.Directory,
-                $"The disk of broker {d.Broker} is full ({d.Directory}), so it rejects writes. Delete records or topics, lower their "
-                + "retention, or enlarge the disk. Freeing the space can take a minute or two. "
-                + "To see what uses it: actorbroker log-dirs describe")),
+                $"The disk on broker {d.Broker} is full ({d.Directory}), so writes are being rejected. Delete records or topics, reduce "
+                + "retention, or expand the disk. Reclaiming space can take a minute or two. To see disk usage, run: actorbroker log-dirs "
+                + "describe")),
         ],
     };
 
@@ -161,7 +161,7 @@ internal sealed record ClusterHealth(
             + (UnreachableBrokers.Length > 0 ? $", unreachable: {string.Join(',', UnreachableBrokers)}" : ", all reachable");
         if (Voters.Length > 1)
             yield return $"Voters: {string.Join(',', Voters)}"
-                + (VotersNotCounting.Length > 0 ? $", not counting: {string.Join(',', VotersNotCounting)}" : ", all counting");
+                + (VotersNotCounting.Length > 0 ? $", not in quorum: {string.Join(',', VotersNotCounting)}" : ", all in quorum");
         yield return $"Topics: {Topics}  Partitions: {Partitions}";
         yield return $"Without a leader: {UnavailablePartitions}  Under-replicated: {UnderReplicatedPartitions}  "
             + $"Being reassigned: {MovingPartitions}";

@@ -16,7 +16,7 @@ internal static class ClusterProblemsCommand
     private static readonly TimeSpan DeadLetterSearch = TimeSpan.FromSeconds(15);
 
     public static Command Create(CommandIo io) => new ClusterVerb(
-        io, "problems", "List the problems of brokers, disks, consumers and dead letters; exits with 1 if there are any")
+        io, "problems", "List broker, disk, consumer and dead-letter problems; exits with code 1 if any are found")
         .Runs(async (client, output, cancellation) =>
         {
             var history = new ClusterHistory();
@@ -35,7 +35,7 @@ internal static class ClusterProblemsCommand
 
             void Warn(string reason)
             {
-                lock (io) io.Warn($"Some figures are unknown: {reason}");
+                lock (io) io.Warn($"Some statistics are unavailable: {reason}");
             }
         });
 
@@ -52,7 +52,8 @@ internal static class ClusterProblemsCommand
         }
         catch (KafkaException e) when (e.Code == ErrorCode.ClusterAuthorizationFailed)
         {
-            io.Warn("The default lag rules apply, because reading the brokers' rules requires DescribeConfigs on the cluster.");
+            io.Warn("Using the default lag rules, because reading the configured rules requires the DescribeConfigs permission on the "
+                + "cluster.");
         }
         return ProblemRules.Of(key => configs.GetValueOrDefault(key) ?? Reference.Settings[key]);
     }

@@ -19,58 +19,60 @@ internal static class ClusterRecover
 
     public static Command Create(CommandIo io)
     {
-        var command = new Verb("recover", "Make a cluster of the last intact disk, after a majority of the voters is lost for good");
+        var command = new Verb("recover",
+            "Rebuild the cluster from a surviving disk after a majority of voters have been permanently lost");
         var data = command.Flag<string?>(
-            "--data, -d", "The data directories (log.dirs) of the stopped voter whose disk is intact, separated by commas", "DIR");
+            "--data, -d", "Comma-separated data directories (log.dirs) of the surviving voter, which must be stopped", "DIR");
         var intact = command.Flag<int[]>(
             "--intact",
-            "Another voter that still has its partitions; may be repeated. The partitions of all other voters count as lost",
+            "Another voter whose partition data is intact; may be repeated. Data on all other voters is treated as lost",
             "ID");
-        var execute = command.Switch("--execute", "Recover; without it, only show what may be lost");
+        var execute = command.Switch("--execute", "Perform the recovery; by default, only show what may be lost");
         return command.Runs(async cancellation =>
         {
             var directories = data.Value?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
-                ?? throw new UsageException($"Give the voter's data directories by {data.Name}");
+                ?? throw new UsageException($"Specify the voter's data directories with {data.Name}");
             var others = Array.ConvertAll(intact.Value, id => new BrokerId(id));
             using var journal = OfflineJournal.Open(PhysicalFileSystem.Instance, directories, others, TimeProvider.System);
             var voters = journal.Voter.Voters!.Disks.Keys.ToList();
             if (others.Except(voters).ToList() is [var stranger, ..])
-                throw new UsageException($"{intact.Name}: broker {stranger} is no voter; the voters are {string.Join(", ", voters)}");
+                throw new UsageException($"{intact.Name}: broker {stranger} is not a voter; the voters are {string.Join(", ", voters)}");
             var output = new Output(io, json: false);
             foreach (var line in Report(journal, voters)) output.Line(line);
             if (await RunningAsync(journal, cancellation) is { Count: > 0 } running)
             {
                 io.Fail(
-                    $"Nothing was changed, because these brokers accept connections: {string.Join(", ", running)}. While a majority of the "
-                    + "voters has its disks, the cluster needs no recovery. Otherwise stop all brokers first.");
+                    $"Nothing was changed, because these brokers are still running: {string.Join(", ", running)}. Recovery is unnecessary "
+                    + "if a majority of voters still have their disks. Otherwise, stop all brokers first.");
                 return ExitCode.Failed;
             }
             if (!execute.Value)
             {
-                output.Line($"Nothing was changed. To recover, copy the data directories to a safe place, and add {execute.Name}.");
+                output.Line($"Nothing was changed. To recover, back up the data directories and rerun with {execute.Name}.");
                 return ExitCode.Ok;
             }
             journal.Recover((uint)RandomNumberGenerator.GetInt32(int.MaxValue));
-            output.Line($"Recovered: broker {journal.Broker} is the only voter. Start it, then the other brokers. Those that its "
-                + "controller.quorum.voters names become voters again"
-                + (journal.Recovery.Image.Allows(MetadataVersion.V2) ? "." : " after: actorbroker cluster upgrade"));
+            output.Line($"Recovered: broker {journal.Broker} is now the only voter. Start it first, then start the other brokers. Those "
+                + "listed in its controller.quorum.voters will become voters again"
+                + (journal.Recovery.Image.Allows(MetadataVersion.V2) ? "." : " after you run: actorbroker cluster upgrade"));
             return ExitCode.Ok;
         });
     }
 
     private static IEnumerable<string> Report(OfflineJournal journal, List<BrokerId> voters)
     {
-        var (recovery, tail) = (journal.Recovery, journal.Voter.Tail);
+        var recovery = journal.Recovery;
+        var tail = journal.Voter.Tail;
         var image = recovery.Image;
-        yield return $"Cluster: {image.ClusterId}  Disk of broker: {journal.Broker}  Voters: {string.Join(',', voters)}";
-        yield return $"Journal: epoch {tail.LastEpoch}, end offset {tail.End}. Of several disks, recover the one with "
-            + "the highest epoch, then offset.";
-        yield return $"Topics: {image.Topics.Count}  Partitions: {image.Topics.Values.Sum(t => t.Partitions.Length)}  "
-            + $"Brokers whose partitions count as lost: {(recovery.Lost.IsEmpty ? "none" : string.Join(',', recovery.Lost))}";
-        yield return "May be lost: changes of topics, configs, ACLs and users that the other voters made without this "
-            + "one, and records that the remaining replicas had not copied.";
-        yield return $"Partitions that lose their newest records, as no remaining replica was in sync: {Named(recovery.Behind)}";
-        yield return $"Partitions that lose all records, as no replica remains: {Named(recovery.Gone)}";
+        yield return $"Cluster: {image.ClusterId}  Recovering from broker: {journal.Broker}  Voters: {string.Join(',', voters)}";
+        yield return $"Journal: epoch {tail.LastEpoch}, end offset {tail.End}. If several disks survived, use the one with the highest "
+            + "epoch, breaking ties by offset.";
+        yield return $"Topics: {image.Topics.Count}  Partitions: {image.Topics.Values.Sum(t => t.Partitions.Length)}  Brokers treated as "
+            + $"lost: {(recovery.Lost.IsEmpty ? "none" : string.Join(',', recovery.Lost))}";
+        yield return "You may lose topic, config, ACL and user changes that never reached this voter, as well as records that the "
+            + "surviving replicas had not yet copied.";
+        yield return $"Partitions that will lose their latest records (no surviving replica was in sync): {Named(recovery.Behind)}";
+        yield return $"Partitions that will lose all records (no surviving replica): {Named(recovery.Gone)}";
     }
 
     private static string Named(IReadOnlyList<TopicPartition> partitions) => partitions.Count == 0 ? "none"

@@ -9,10 +9,10 @@ internal static class ClusterStatus
 {
     public static Command Create(CommandIo io)
     {
-        var command = new ClusterVerb(io, "status", "Show problems of the cluster and how to solve them; ends with 1 if there are any");
+        var command = new ClusterVerb(io, "status", "Show cluster problems and how to fix them; exits with code 1 if any are found");
         var canStop = command.Flag<int?>(
             "--can-stop",
-            "Fail if stopping this broker would take a partition offline or below min.insync.replicas, or leave no controller",
+            "Fail if stopping this broker would take a partition offline or below min.insync.replicas, or break the controller quorum",
             "ID");
         var allowUnreplicated = command.Switch(
             "--allow-unreplicated", "With --can-stop: let partitions with a single replica go offline");

@@ -17,9 +17,10 @@ internal static class ClusterVoters
 
     public static Command List(CommandIo io)
     {
-        var command = new ClusterVerb(io, "voters", "List the brokers that store the controller's journal, and whether their votes count");
-        var status = command.Switch("--status", "Write the summary of Kafka's script", hidden: true);
-        var replication = command.Switch("--replication", "Write the table of Kafka's script", hidden: true);
+        var command = new ClusterVerb(io, "voters",
+            "List the brokers that store the controller journal, and whether each counts toward the quorum");
+        var status = command.Switch("--status", "Print the summary in Kafka's format", hidden: true);
+        var replication = command.Switch("--replication", "Print the replication table in Kafka's format", hidden: true);
         return command.Runs(async (client, output, cancellation) =>
         {
             var quorum = await new QuorumAdmin(client).DescribeAsync(cancellation);
@@ -32,34 +33,36 @@ internal static class ClusterVoters
 
     public static Command Add(CommandIo io)
     {
-        var command = new ClusterVerb(io, "add-voter", "Make a broker a voter; ends when it has the controller's journal");
-        var id = command.Argument<int?>("ID", "The id of a broker that serves", arity: ArgumentArity.ZeroOrOne);
-        var config = command.Flag<string?>("--config", "The broker's configuration file, instead of its id", "FILE");
+        var command = new ClusterVerb(io, "add-voter", "Add a broker as a voter and wait for it to catch up with the controller journal");
+        var id = command.Argument<int?>("ID", "The ID of a running broker", arity: ArgumentArity.ZeroOrOne);
+        var config = command.Flag<string?>("--config", "Read the broker ID from this configuration file", "FILE");
         return command.Runs(async (client, output, cancellation) =>
         {
             var broker = (id.Value, config.Value) switch
             {
                 ({ } given, null) => new BrokerId(given),
                 (null, { } file) => OptionsOf(file).Id,
-                _ => throw new UsageException("Give either the broker's id or --config"),
+                _ => throw new UsageException("Specify either a broker ID or --config"),
             };
             await new QuorumAdmin(client).AddAsync(broker, cancellation);
-            output.Result(new { added = broker.Value }, $"Broker {broker} is a voter.");
+            output.Result(new { added = broker.Value }, $"Broker {broker} is now a voter.");
         });
     }
 
     public static Command Remove(CommandIo io)
     {
-        var command = new ClusterVerb(io, "remove-voter", "Remove a running or dead broker from the voters; it keeps its partitions");
-        var id = command.Argument<int>("ID", "The voter's id");
-        var directory = command.Flag<string?>("--controller-directory-id, -d", "Remove the voter only if it has this directory id", "ID");
+        var command = new ClusterVerb(io, "remove-voter",
+            "Remove a broker from the voter set, whether or not it is running; its partitions are unaffected");
+        var id = command.Argument<int>("ID", "The voter's ID");
+        var directory = command.Flag<string?>("--controller-directory-id, -d", "Remove the voter only if its directory ID matches", "ID");
         return command.Runs(async (client, output, cancellation) =>
         {
-            var (broker, disk) = (new BrokerId(id.Value), TopicId.None);
+            var broker = new BrokerId(id.Value);
+            var disk = TopicId.None;
             if (directory.Value is { } text && !TopicId.TryParse(text, out disk))
-                throw new UsageException($"{directory.Name}: '{text}' is no id of a directory; `cluster voters` shows them");
+                throw new UsageException($"{directory.Name}: invalid directory ID '{text}'. Run 'cluster voters' to list the IDs");
             await new QuorumAdmin(client).RemoveAsync(broker, disk, cancellation);
-            output.Result(new { removed = broker.Value }, $"Broker {broker} is no voter any more.");
+            output.Result(new { removed = broker.Value }, $"Broker {broker} is no longer a voter.");
         });
     }
 

@@ -31,7 +31,7 @@ internal sealed record HealthReport(DescribeHealthResponse.Partition[] Partition
                 $"{lost.Cause} Accepting the loss {lost.Effect}: "
                 + $"actorbroker log accept-loss {lost.Partition.Topic} --partition {lost.Partition.Partition}")),
         ],
-        "losses need a decision. To list all of them: actorbroker log accept-loss --all");
+        "losses require a decision. To list them all, run: actorbroker log accept-loss --all");
 
     private IEnumerable<string> Comparisons() =>
         Partitions.Where(p => p.Awaited.Length > 0).GroupBy(p => LostRecords.BrokersText(p.Awaited), (brokers, same) =>
@@ -56,8 +56,8 @@ internal sealed record HealthReport(DescribeHealthResponse.Partition[] Partition
             var where = directories.Contains(broker) ? $" ({string.Join(", ", directories[broker])})" : "";
             var effect = faulty.Contains(broker) ? $" {LeadershipOf(broker, [.. faulty[broker]])}" : "";
             yield return Problem.OfBroker("disk-stalled", broker,
-                $"The disk of broker {broker} has stalled{where}: writes or flushes do not complete in time.{effect} "
-                + "Check the disk and its load; the broker recovers by itself when the disk does.");
+                $"The disk on broker {broker} has stalled{where}: writes or flushes are taking too long.{effect} Check the disk and its "
+                + "load. The broker will recover automatically once the disk does.");
         }
     }
 
@@ -68,14 +68,14 @@ internal sealed record HealthReport(DescribeHealthResponse.Partition[] Partition
                 $"Repairing {NameOf(each.Partition)} on broker {each.Fault.Replica}: corrupt records are being copied from another "
                 + $"replica; remaining: {LostRecords.OffsetsText(each.Fault.From, each.Fault.To)}. Check that broker's disk.")),
         ],
-        "corrupt ranges are being repaired. The brokers' logs list them.");
+        "corrupt ranges are being repaired. See the broker logs for details.");
 
     private IEnumerable<Problem> SuspendedRepairs() => Faults()
         .Where(each => each is { Kind: ReplicaFaultKind.Unrepairable, Fault.IsAccepted: false })
         .Where(each => each.Partition.Down.Contains(each.Fault.Replica))
         .GroupBy(each => each.Fault.Replica, each => each.Partition, (broker, partitions) => Problem.OfBroker(CorruptKind, broker,
-            $"Broker {broker} is down, and has corrupt records in {ListOf([.. partitions.DistinctBy(NameOf)])}. "
-            + "Start it, so that it can try to repair them."));
+            $"Broker {broker} is down and has corrupt records in {ListOf([.. partitions.DistinctBy(NameOf)])}. Start it so that it can "
+            + "attempt a repair."));
 
     private IEnumerable<Problem> OtherFaults() => Faults()
         .Where(each => each.Kind switch
@@ -95,8 +95,8 @@ internal sealed record HealthReport(DescribeHealthResponse.Partition[] Partition
     private IEnumerable<Problem> Clocks() => Brokers.Where(broker => broker.ClockSkewMs != 0)
         .Select(broker => Problem.OfBroker("clock-skew", broker.Id, string.Create(
             CultureInfo.InvariantCulture,
-            $"Clock skew: the clock of broker {broker.Id} is {Math.Abs(broker.ClockSkewMs / 1000.0):N0} s "
-            + $"{(broker.ClockSkewMs > 0 ? "ahead of" : "behind")} the cluster's. Check its time synchronization (NTP).")));
+            $"Clock skew: the clock on broker {broker.Id} is {Math.Abs(broker.ClockSkewMs / 1000.0):N0} s "
+            + $"{(broker.ClockSkewMs > 0 ? "ahead of" : "behind")} the rest of the cluster. Check its time synchronization (NTP).")));
 
     private static string Describe(BrokerId broker, ReplicaFaultKind kind, List<DescribeHealthResponse.Partition> partitions)
     {
@@ -104,29 +104,31 @@ internal sealed record HealthReport(DescribeHealthResponse.Partition[] Partition
         var recovery = RecoveryOf(partitions);
         return kind switch
         {
-            ReplicaFaultKind.Slow => $"The disk of broker {broker} is slow, or is recovering from a stall. "
-                + "The broker takes over no leaders meanwhile. Check the disk and its load if this lasts.",
+            ReplicaFaultKind.Slow => $"The disk on broker {broker} is slow or recovering from a stall. The broker will not take over "
+                + "leadership until it recovers. If this persists, check the disk and its load.",
             ReplicaFaultKind.Unreachable => $"Followers can't reach broker {broker}, although the controller can. "
                 + $"{LeadershipOf(broker, partitions)} Check firewalls and the advertised address of its inter-broker listener.",
-            ReplicaFaultKind.DiskReplaced => $"Broker {broker} has a replaced or empty disk, and lacks the records of {which}. {recovery}",
-            ReplicaFaultKind.RolledBack => $"The data directory of broker {broker} was rolled back to an older copy, and lacks records "
-                + $"of {which}. {recovery}",
-            ReplicaFaultKind.Truncated => $"Broker {broker} has truncated logs, which lack flushed records of {which}. {recovery} "
-                + "Check its disk.",
-            ReplicaFaultKind.UnflushedLost => $"Broker {broker} lost unflushed records of {which} in a crash or power cut. {recovery}",
-            ReplicaFaultKind.Unrepairable => $"The data loss in {which} was accepted, and broker {broker} has yet to apply that. Start it "
-                + "if it is down. It first needs a response from every running replica; its log names those that fail.",
+            ReplicaFaultKind.DiskReplaced =>
+                $"The disk on broker {broker} was replaced or wiped and is missing the records for {which}. {recovery}",
+            ReplicaFaultKind.RolledBack =>
+                $"The data directory on broker {broker} was rolled back to an older copy and is missing records for {which}. {recovery}",
+            ReplicaFaultKind.Truncated =>
+                $"Logs on broker {broker} were truncated and are missing flushed records for {which}. {recovery} Check its disk.",
+            ReplicaFaultKind.UnflushedLost => $"Broker {broker} lost unflushed records for {which} in a crash or power failure. {recovery}",
+            ReplicaFaultKind.Unrepairable => $"Data loss in {which} was accepted, but broker {broker} has not applied the change yet. "
+                + "Start the broker if it is down. It must first hear from every running replica; check its log for any that are not "
+                + "responding.",
             ReplicaFaultKind.Diverged =>
-                $"The data loss in {which} was accepted, and broker {broker} has yet to apply that. Start it if it is down.",
-            _ => $"Broker {broker} reports a fault ({kind}) for {which}. Its log has the details.",
+                $"Data loss in {which} was accepted, but broker {broker} has not applied the change yet. Start the broker if it is down.",
+            _ => $"Broker {broker} reports a fault ({kind}) for {which}. See its log for details.",
         };
     }
 
     private static string RecoveryOf(List<DescribeHealthResponse.Partition> partitions)
     {
-        if (partitions.TrueForAll(p => p.Leader.IsNone)) return "It catches up once there is a leader.";
+        if (partitions.TrueForAll(p => p.Leader.IsNone)) return "It will catch up once a leader is elected.";
         var blocked = partitions.FindAll(p => Has(p, p.Leader, ReplicaFaultKind.Unrepairable));
-        return blocked.Count == 0 ? "It is catching up." : $"It can't catch up past the unrepairable offsets of {ListOf(blocked)}.";
+        return blocked.Count == 0 ? "It is catching up." : $"It can't catch up past the unrepairable offsets in {ListOf(blocked)}.";
     }
 
     private static bool Has(DescribeHealthResponse.Partition partition, BrokerId replica, ReplicaFaultKind kind) =>
@@ -135,7 +137,7 @@ internal sealed record HealthReport(DescribeHealthResponse.Partition[] Partition
     private static string LeadershipOf(BrokerId broker, List<DescribeHealthResponse.Partition> partitions) =>
         partitions.FindAll(p => p.Leader == broker) is { Count: > 0 } led
             ? $"It still leads {ListOf(led)}, because no healthy replica can take over."
-            : $"It does not lead {ListOf(partitions)} meanwhile.";
+            : $"In the meantime, it will not lead {ListOf(partitions)}.";
 
     private IEnumerable<(DescribeHealthResponse.Partition Partition, DescribeHealthResponse.Fault Fault, ReplicaFaultKind Kind)> Faults() =>
         Partitions.SelectMany(partition => partition.Faults, (partition, fault) => (partition, fault, (ReplicaFaultKind)fault.Kind));
@@ -149,5 +151,5 @@ internal sealed record HealthReport(DescribeHealthResponse.Partition[] Partition
     private static string ListOf(List<DescribeHealthResponse.Partition> partitions) =>
         partitions.Count <= 3
             ? string.Join(", ", partitions.Select(NameOf))
-            : $"{NameOf(partitions[0])} and {partitions.Count - 1} more partitions";
+            : $"{NameOf(partitions[0])} and {Plural.Of(partitions.Count - 1, "more partition")}";
 }

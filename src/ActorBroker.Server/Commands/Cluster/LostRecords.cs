@@ -36,7 +36,7 @@ internal sealed record LostRecords(TopicPartition Partition, string Reason, Offs
     /// <summary>Names a range by its first and last offset, both inclusive.</summary>
     public static string OffsetsText(Offset from, Offset to) =>
         from.IsNone ? "an unknown range of offsets"
-        : to.IsNone ? $"offsets from {from} on"
+        : to.IsNone ? $"offsets from {from} onward"
         : to - from == 1 ? $"offset {from}"
         : $"offsets {from} to {to + -1}";
 
@@ -63,10 +63,12 @@ internal sealed record LostRecords(TopicPartition Partition, string Reason, Offs
         // These are usually behind, but they may also be unreachable, or have batches that the repair can't prove to be committed.
         BrokerId[] others = [.. described.Replicas.Except(corrupt).Except(absent)];
         var outlook =
-            absent.Length > 0 ? $"No running replica has an intact copy, but {BrokersText(absent)} (down) might: bring that back first."
+            absent.Length > 0 ? $"No running replica has an intact copy, but {BrokersText(absent)} (currently down) might. Try to restore "
+                + "that copy first."
             : others.Length > 0 ? $"No replica has supplied an intact copy. Use 'log verify' to look for one on {BrokersText(others)}."
             : "No replica has an intact copy.";
-        if (mayHaveMore) outlook += " Later offsets may be corrupt too: they are listed once these are repaired or accepted.";
+        if (mayHaveMore) outlook += " Later offsets may also be corrupt; they will be listed once these are repaired or their loss is "
+            + "accepted.";
         return new(
             partition, "unrepairable", from, to,
             $"Unrepairable corruption in {partition}: {OffsetsText(from, to)} on {BrokersText(corrupt)}. {outlook}",
@@ -78,7 +80,7 @@ internal sealed record LostRecords(TopicPartition Partition, string Reason, Offs
 
     private static LostRecords Diverged(TopicPartition partition, DescribeHealthResponse.Fault fault) => new(
         partition, "diverged", fault.From, fault.To,
-        $"The replica of {partition} on broker {fault.Replica} has diverged: it keeps committed records that the leader lacks "
-        + $"({OffsetsText(fault.From, fault.To)}), and stays out of sync.",
+        $"The replica of {partition} on broker {fault.Replica} has diverged: it contains committed records that are missing from the "
+        + $"leader ({OffsetsText(fault.From, fault.To)}), so it remains out of sync.",
         "moves these records to quarantine and lets the replica catch up");
 }

@@ -17,14 +17,14 @@ internal sealed class RegistryShell(CommandIo io, Output output, RegistryTree tr
 
     public static Command Create(CommandIo io)
     {
-        var command = new ClusterVerb(io, "registry", "Read brokers, topics and the controller at the paths that Kafka had in ZooKeeper");
+        var command = new ClusterVerb(io, "registry", "Browse broker, topic and controller metadata using Kafka's legacy ZooKeeper paths");
         var words = command.Argument<string[]>(
             "COMMAND", "ls PATH or get PATH; by default, commands are read from standard input, one per line", ArgumentArity.ZeroOrMore);
         return command.Runs(async (client, output, cancellation) =>
         {
             var shell = new RegistryShell(io, output, new(new(client)));
             if (output.IsJson && words.Value is not ["ls" or "get", ..])
-                throw new UsageException("--json needs a command on the command line: ls PATH or get PATH");
+                throw new UsageException("--json requires a command on the command line: ls PATH or get PATH");
             return words.Value is [] ? await shell.ReadCommandsAsync(cancellation) : await shell.RunAsync(words.Value, cancellation);
         });
     }

@@ -43,13 +43,14 @@ internal sealed record StopCheck(int NeededBy, bool EndsCluster, int Behind)
     /// <summary>Names the <see cref="Unreplicated"/> partitions, or is null if there are none.</summary>
     public string? UnreplicatedWarning =>
         Unreplicated.Length == 0 ? null
-        : $"Partitions that would go offline, as this broker has their only replica: {Describe(Unreplicated)}";
+        : $"Partitions that would go offline because this broker hosts their only replica: {Describe(Unreplicated)}";
 
     /// <summary>The harm that ends when the other brokers are running and in sync, or null. Rolling updates wait only for this.</summary>
     public string? TemporaryHarm =>
-        EndsCluster ? "Without this broker, a majority of the voters would be missing, and the cluster would refuse clients."
-        : LastInSync.Length > 0 ? $"Partitions that would go offline, as this broker has their last in-sync replica: {Describe(LastInSync)}"
-        : NeededBy > 0 ? $"Partitions that would have fewer than min.insync.replicas without this broker: {NeededBy}"
+        EndsCluster ? "Stopping this broker would leave the voters without a majority, and the cluster would reject clients."
+        : LastInSync.Length > 0 ? "Partitions that would go offline because this broker hosts their last in-sync replica: "
+            + $"{Describe(LastInSync)}"
+        : NeededBy > 0 ? $"Partitions that would fall below min.insync.replicas without this broker: {NeededBy}"
         : null;
 
     /// <exception cref="KafkaException">There is no such broker.</exception>
@@ -61,7 +62,7 @@ internal sealed record StopCheck(int NeededBy, bool EndsCluster, int Behind)
         // Only the quorum lists the nodes that are only controllers, so without a controller an unknown id is not an error.
         if (cluster.Brokers.All(b => b.BrokerId != broker) && !cluster.ControllerId.IsNone && !isSilent
             && quorum?.Journal.CurrentVoters.Concat(quorum.Journal.Observers).Any(node => node.Id == broker) != true)
-            throw new KafkaException(ErrorCode.BrokerIdNotRegistered, $"There is no broker {broker}");
+            throw new KafkaException(ErrorCode.BrokerIdNotRegistered, $"Broker {broker} is not registered");
         var topics = await new TopicAdmin(client).AllAsync(cancellation);
         var minimum = await admin.MinInSyncAsync(topics.Select(t => t.Name!), cancellation);
         if (cluster.ControllerId.IsNone) return Of(broker, cluster, [], [], topics, minimum);
@@ -84,7 +85,8 @@ internal sealed record StopCheck(int NeededBy, bool EndsCluster, int Behind)
         {
             quorum = null; // The check then says that there is no controller.
         }
-        var (voters, image) = (quorum?.Voters ?? [], host.Metadata.Current);
+        var voters = quorum?.Voters ?? [];
+        var image = host.Metadata.Current;
         return Of(
             host.Id, new() { ControllerId = quorum?.Leader ?? BrokerId.None }, [.. voters.Select(voter => voter.Address.Id)],
             [.. voters.Where(voter => !voter.Counts || !image.IsServing(voter.Address.Id)).Select(voter => voter.Address.Id)], [], []);

@@ -33,7 +33,7 @@ internal static class CompletionCommand
 
     public static Command Create(CommandIo io)
     {
-        var command = new Verb("completion", "Print the script that completes command lines in your shell");
+        var command = new Verb("completion", "Print a shell completion script");
         var shell = command.Argument<string>("SHELL", "bash, zsh or fish");
         shell.AcceptOnlyFromAmong([.. Scripts.Keys]);
         return command.Runs(() =>

@@ -21,16 +21,18 @@ internal sealed class ConfigTarget(Verb command)
 
     private readonly Operand<string?> _name = command.Argument<string?>(
         "NAME",
-        "The topic, the group or the broker's id; for brokers the default is their common configuration",
+        "The topic name, group ID or broker ID; omit the broker ID for the cluster-wide defaults",
         arity: ArgumentArity.ZeroOrOne);
 
-    private readonly Flag<string?> _entityType = command.Flag<string?>("--entity-type", "The same as TYPE, as in Kafka's script");
-    private readonly Flag<string?> _entityName = command.Flag<string?>("--entity-name", "The same as NAME, as in Kafka's script");
+    private readonly Flag<string?> _entityType = command.Flag<string?>("--entity-type",
+        "Alternative to the TYPE argument, for compatibility with Kafka's script");
+    private readonly Flag<string?> _entityName = command.Flag<string?>("--entity-name",
+        "Alternative to the NAME argument, for compatibility with Kafka's script");
     private readonly Flag<bool> _entityDefault = command.Switch(
-        "--entity-default, --broker-defaults", "The common configuration of all brokers");
+        "--entity-default, --broker-defaults", "Select the cluster-wide broker defaults");
 
     private readonly Flag<string?>[] _short =
-        [.. Types.Keys.Select(type => command.Flag<string?>("--" + type, $"The same as {type} NAME", hidden: true))];
+        [.. Types.Keys.Select(type => command.Flag<string?>("--" + type, $"Equivalent to '{type} NAME'", hidden: true))];
 
     /// <returns>The name is null if none is given, and empty for the common configuration of the brokers.</returns>
     /// <exception cref="UsageException">The type is missing or unknown.</exception>
@@ -40,10 +42,10 @@ internal sealed class ConfigTarget(Verb command)
         if (_short.FirstOrDefault(o => o.Value is not null) is { } option)
             return (Types[option.Name[2..]], option.Value);
         var text = _type.Value ?? _entityType.Value ?? (isDefault ? "broker" : null);
-        if (text is null) throw new UsageException($"Give the type: {string.Join(", ", Types.Keys)}");
+        if (text is null) throw new UsageException($"Specify an entity type: {string.Join(", ", Types.Keys)}");
         return Types.TryGetValue(text, out var type) || Types.TryGetValue(text.TrimEnd('s'), out type)
             ? (type, isDefault ? "" : _name.Value ?? _entityName.Value)
-            : throw new UsageException($"'{text}' has no configs; the types are {string.Join(", ", Types.Keys)}");
+            : throw new UsageException($"Unknown entity type '{text}'. Expected one of {string.Join(", ", Types.Keys)}");
     }
 
     /// <summary>All names of a type. Brokers also have a common configuration, whose name is empty.</summary>

@@ -9,10 +9,10 @@ internal static class ConfigsAlter
 {
     public static Command Create(CommandIo io)
     {
-        var command = new ClusterVerb(io, "alter", "Change configs of a topic, a broker or a group");
+        var command = new ClusterVerb(io, "alter", "Change topic, broker or group configs");
         var add = command.Flag<string[]>(
             "--add, --add-config, --config", "Configs to set, separated by commas; may be repeated", "KEY=VALUE,...");
-        var file = command.Flag<string?>("--add-config-file", "A file of configs to set, KEY=VALUE", "FILE");
+        var file = command.Flag<string?>("--add-config-file", "File containing KEY=VALUE configs to set", "FILE");
         var delete = command.Flag<string[]>(
             "--delete, --delete-config", "Configs to reset to their defaults, separated by commas; may be repeated", "KEY,...");
         var target = new ConfigTarget(command);
@@ -20,7 +20,7 @@ internal static class ConfigsAlter
         {
             var (type, name) = target.Parse();
             if (name is null && type != ConfigResourceType.Broker)
-                throw new UsageException($"Give the name of the {ConfigTarget.NameOf(type)}");
+                throw new UsageException($"Specify the {ConfigTarget.NameOf(type)} name");
             name ??= "";
             var set = KeyValues.ReadFile(file.Value).Concat(KeyValues.Parse(add.Name, add.Value.SelectMany(SplitConfigs)));
             IncrementalAlterConfigsRequest.Config[] changes =
@@ -29,7 +29,7 @@ internal static class ConfigsAlter
                 .. delete.Value.SelectMany(keys => keys.Split(','))
                     .Select(key => new IncrementalAlterConfigsRequest.Config(key.Trim(), ConfigOperation.Delete, null)),
             ];
-            if (changes.Length == 0) throw new UsageException($"Give {add.Name} or {delete.Name}");
+            if (changes.Length == 0) throw new UsageException($"Specify {add.Name} or {delete.Name}");
 
             await new ConfigAdmin(client).AlterAsync(type, name, changes, cancellation);
             var whose = name.Length == 0 ? "all brokers" : $"{ConfigTarget.NameOf(type)} {name}";

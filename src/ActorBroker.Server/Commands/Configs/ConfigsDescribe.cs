@@ -11,9 +11,9 @@ internal static class ConfigsDescribe
 
     public static Command Create(CommandIo io)
     {
-        var command = new ClusterVerb(io, "describe", "Show the configs that are set for a topic, a broker or a group, or for all of them");
+        var command = new ClusterVerb(io, "describe", "Show config overrides for topics, brokers or groups");
         var target = new ConfigTarget(command);
-        var all = command.Switch("--all", "Also configs that are not set for NAME itself, with their defaults");
+        var all = command.Switch("--all", "Include inherited and default values");
         var kafkaLines = KafkaScripts.Lines(command);
         return command.Runs(async (client, output, cancellation) =>
         {

@@ -27,10 +27,11 @@ internal static class ConnectionsCommands
 
     public static Command List(CommandIo io)
     {
-        var command = new ClusterVerb(io, "list", "List the connections of all brokers, with their users, software, rates and throttling");
-        var protocol = command.Flag<string?>("--protocol", "Only the connections of kafka, amqp, akka or http", "PROTOCOL");
-        var user = command.Flag<string?>("--user", "Only the connections of this user", "USER");
-        var host = command.Flag<string?>("--vhost", "Only the AMQP connections to this virtual host", "VHOST");
+        var command = new ClusterVerb(io, "list",
+            "List connections to all brokers, with their user, client software, throughput and throttling");
+        var protocol = command.Flag<string?>("--protocol", "Filter by protocol: kafka, amqp, akka or http", "PROTOCOL");
+        var user = command.Flag<string?>("--user", "Filter by user", "USER");
+        var host = command.Flag<string?>("--vhost", "Filter by AMQP virtual host", "VHOST");
         return command.Runs(async (client, output, cancellation) =>
         {
             var wanted = ProtocolOf(protocol);
@@ -41,7 +42,7 @@ internal static class ConnectionsCommands
                 await Task.Delay(RateWindow, io.Time, cancellation);
                 listed = await admin.ListAvailableAsync(wanted, host.Value, cancellation);
             }
-            foreach (var (broker, reason) in listed.Unavailable) io.Warn($"The connections of broker {broker} are missing: {reason}.");
+            foreach (var (broker, reason) in listed.Unavailable) io.Warn($"Could not retrieve connections from broker {broker}: {reason}.");
             var rows = listed.Items.Where(each => IsSelected(each.Value)).Select(each => RowOf(each.Broker, each.Value))
                 .OrderBy(row => row.Name, StringComparer.Ordinal);
             if (output.IsJson) output.Json(rows);
@@ -55,15 +56,15 @@ internal static class ConnectionsCommands
     public static Command Close(CommandIo io)
     {
         var command = new ClusterVerb(io, "close", "Close a connection; most clients reconnect, and unacknowledged messages are requeued");
-        var name = command.Argument<string>("NAME", "Its name in 'connections list'");
+        var name = command.Argument<string>("NAME", "The connection name, as shown by 'connections list'");
         var reason = command.Flag<string>(
-            "--reason", "The text for an AMQP client", "TEXT", otherwise: () => ConnectionAdmin.DefaultReason);
+            "--reason", "The reason to report to an AMQP client", "TEXT", otherwise: () => ConnectionAdmin.DefaultReason);
         return command.Runs(async (client, output, cancellation) =>
         {
             var closed = await new ConnectionAdmin(client).CloseAnyAsync(name.Value, reason.Value, cancellation);
             if (closed.Items.Count == 0)
             {
-                foreach (var (broker, why) in closed.Unavailable) io.Warn($"Broker {broker} was not searched: {why}.");
+                foreach (var (broker, why) in closed.Unavailable) io.Warn($"Could not search broker {broker}: {why}.");
                 throw new InvalidDataException($"Connection '{name.Value}' was not found. See 'actorbroker connections list'.");
             }
             output.Result(new { connection = name.Value, closed = true }, $"Closed connection '{name.Value}'.");

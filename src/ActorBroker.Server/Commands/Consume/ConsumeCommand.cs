@@ -22,31 +22,34 @@ internal static class ConsumeCommand
     {
         var command = new ClusterVerb(io, "consume", "Read records from a topic");
         var include = command.Flag<string?>(
-            "--include, --whitelist", "Read all topics whose names match this regular expression; needs a group", "REGEX");
+            "--include, --whitelist", "Read all topics whose names match this regular expression; requires --group", "REGEX");
         var group = command.Flag<string?>("--group, -g", "Read as a member of this consumer group");
         var shareGroup = command.Flag<string?>(
-            "--share-group", "Get records as a member of this share group: each record goes to one of them, until one accepts it", "GROUP");
-        var release = command.Switch("--release", "With --share-group: give the records back, so that they are delivered again");
-        var reject = command.Switch("--reject", "With --share-group: reject the records, so that they become dead letters");
-        var fromBeginning = command.Switch("--from-beginning", "Start with the oldest record of partitions without a committed offset");
+            "--share-group",
+            "Read as a member of this share group, which delivers each record to one member at a time until it is accepted", "GROUP");
+        var release = command.Switch("--release", "With --share-group: release the records for redelivery");
+        var reject = command.Switch("--reject", "With --share-group: reject the records so that they are dead-lettered");
+        var fromBeginning = command.Switch("--from-beginning",
+            "Start from the earliest record in partitions that have no committed offset");
         var partition = command.Flag<int?>("--partition", "Read only this partition");
         var offset = command.Flag<string?>(
             "--offset", "Where to start: a number, earliest or latest; a negative number counts from the end");
         var fromTime = command.Flag<string?>(
-            "--from-time", "Start with the first record at or after this time, such as 2026-01-31T12:00:00; UTC without a zone", "TIME");
-        var key = command.Flag<string?>("--key", "Print only records with this key; fast if the topic has key.index.enable");
-        var maxMessages = command.Flag<long?>("--max-messages", "End after this number of records");
-        var timeout = command.Flag<long?>("--timeout-ms", "End when no record arrives for this time");
+            "--from-time", "Start with the first record at or after this time, such as 2026-01-31T12:00:00; UTC unless a time zone is "
+                + "specified", "TIME");
+        var key = command.Flag<string?>("--key", "Print only records with this key; fast if key.index.enable is set on the topic");
+        var maxMessages = command.Flag<long?>("--max-messages", "Exit after this many records");
+        var timeout = command.Flag<long?>("--timeout-ms", "Exit if no record arrives within this many milliseconds");
         var property = command.Flag<string[]>(
             "--property, --formatter-property",
             "What to print: print.key, print.value, print.timestamp, print.partition, print.offset, print.headers, "
             + "key.separator, line.separator, headers.separator, null.literal",
             "KEY=VALUE");
         var consumerProperty = command.Flag<string[]>(
-            "--consumer-property", "A setting of Kafka's consumer, such as group.id=g; may be repeated", "KEY=VALUE");
+            "--consumer-property", "Kafka consumer property, such as group.id=g; may be repeated", "KEY=VALUE");
         var isolation = command.Flag<string?>(
             "--isolation-level", "read_committed (the default, unlike Kafka's script) or read_uncommitted");
-        var topic = Names.Any(command, "TOPIC", "One topic or several, also separated by commas", "-t");
+        var topic = Names.Any(command, "TOPIC", "One or more topics, separated by spaces or commas", "-t");
         return command.Runs(async cancellation =>
         {
             var settings = command.Settings(consumerProperty);
@@ -69,15 +72,17 @@ internal static class ConsumeCommand
                 throw new UsageException("--from-time can't be combined with --share-group, --from-beginning or --offset");
             if (sharing is not null && fromBeginning.Value)
                 throw new UsageException(
-                    $"A share group decides itself where it starts: groups alter {sharing} --config share.auto.offset.reset=earliest");
+                    $"A share group's starting position is set in its group config. Use: groups alter {sharing} --config "
+                    + "share.auto.offset.reset=earliest");
             if (sharing is not null
                 && (group.Value is not null || request is not { Include: null, Partition: null, StartAt: null, Key: null }))
                 throw new UsageException("--share-group can't be combined with --group, --include, --partition, --offset or --key");
             if (sharing is not null && isolation.Value is { } wanted)
                 throw new UsageException(
-                    $"A share group decides itself what it reads: groups alter {sharing} --config share.isolation.level={wanted}");
+                    $"A share group's isolation level is set in its group config. Use: groups alter {sharing} --config "
+                    + $"share.isolation.level={wanted}");
             if (sharing is null && (release.Value || reject.Value))
-                throw new UsageException("--release and --reject need --share-group");
+                throw new UsageException("--release and --reject require --share-group");
             request.Validate();
             var answer = reject.Value ? AcknowledgeType.Reject
                 : release.Value ? AcknowledgeType.Release
@@ -103,13 +108,13 @@ internal static class ConsumeCommand
             catch (KafkaException e) when (e.Code == ErrorCode.GroupIdNotFound)
             {
                 throw new InvalidDataException(sharing is null
-                    ? $"{request.Options.GroupId} is a share group (use --share-group), or its members need {Classic}"
-                    : $"{sharing} is a consumer group: use --group");
+                    ? $"Group '{request.Options.GroupId}' is either a share group (use --share-group) or requires {Classic}"
+                    : $"Group '{sharing}' is a consumer group. Use --group instead");
             }
             catch (KafkaException e) when (e.Code == ErrorCode.UnsupportedVersion && sharing is null
                 && request is { Subscribes: true, Options.IsClassic: false })
             {
-                throw new InvalidDataException($"{e.Message}. Before Kafka 4.0, a group needs {Classic}");
+                throw new InvalidDataException($"{e.Message}. Brokers older than Kafka 4.0 require {Classic}");
             }
         });
     }
@@ -123,8 +128,8 @@ internal static class ConsumeCommand
         foreach (var topic in topics)
             if (await TopicLookup.CreateIfMissingAsync(client, topic, cancellation))
                 io.Warn(client.Metadata.Topic(topic) is { ErrorCode: ErrorCode.None }
-                    ? $"Topic {topic} did not exist. The broker has created it."
-                    : $"Topic {topic} does not exist.");
+                    ? $"Topic '{topic}' did not exist and was created automatically."
+                    : $"Topic '{topic}' does not exist.");
             else if (client.Metadata.Topic(topic) is { ErrorCode: ErrorCode.TopicAuthorizationFailed }) client.Metadata.RequireTopic(topic);
     }
 }

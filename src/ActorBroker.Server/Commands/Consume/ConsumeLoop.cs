@@ -71,7 +71,7 @@ internal sealed class ConsumeLoop(CommandIo io, KafkaClient client, ConsumeReque
                 }
                 catch (Exception e) when (e is KafkaException or IOException or TimeoutException)
                 {
-                    io.Warn($"The group may deliver the last records again: {e.Message}");
+                    io.Warn($"The most recent records may be redelivered: {e.Message}");
                 }
                 return true;
             },
@@ -89,12 +89,14 @@ internal sealed class ConsumeLoop(CommandIo io, KafkaClient client, ConsumeReque
         progress.Done = () => lag() is > 0 and var rest
             ? progress.Count / (double)(progress.Count + Math.Min(request.MaxMessages - progress.Count, rest))
             : null;
-        var (started, idleSince, hasWarned) = (io.Time.GetTimestamp(), (long?)null, false);
+        var started = io.Time.GetTimestamp();
+        var idleSince = (long?)null;
+        var hasWarned = false;
         try
         {
             while (progress.Count < request.MaxMessages && !cancellation.IsCancellationRequested)
             {
-                if (client.Outage is { } outage && !hasWarned) io.Warn($"{outage.Message} The command tries again.");
+                if (client.Outage is { } outage && !hasWarned) io.Warn($"{outage.Message} Retrying.");
                 hasWarned = client.Outage is not null;
                 if (await poll(request.MaxMessages - progress.Count, Print)) idleSince = io.Time.GetTimestamp();
                 else if (idleSince is null)

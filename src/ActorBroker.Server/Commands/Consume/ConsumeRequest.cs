@@ -25,15 +25,16 @@ internal sealed record ConsumeRequest(
     /// <exception cref="UsageException">The flags contradict each other.</exception>
     public void Validate()
     {
-        if (Topics.Length == 0 == Include is null) throw new UsageException("Give either topics or --include");
-        if (Include is not null && Options.GroupId is null) throw new UsageException("--include needs a --group");
+        if (Topics.Length == 0 == Include is null) throw new UsageException("Specify either topics or --include");
+        if (Include is not null && Options.GroupId is null) throw new UsageException("--include requires --group");
         if (StartAt is not null && Options.GroupId is not null && Partition is null)
-            throw new UsageException("--offset with a --group needs --partition");
+            throw new UsageException("--offset requires --partition when used with --group");
         if (FromTimeMs is not null && Subscribes)
-            throw new UsageException("--from-time with a --group needs --partition. To move a group: groups reset-offsets --to-datetime");
+            throw new UsageException("--from-time requires --partition when used with --group. To reposition a whole group, use: groups "
+                + "reset-offsets --to-datetime");
         if (StartAt is not (null or "earliest" or "latest")
             && !long.TryParse(StartAt, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out _))
-            throw new UsageException($"--offset: '{StartAt}' is neither a number nor earliest nor latest");
+            throw new UsageException($"--offset: invalid value '{StartAt}'. Expected a number, earliest or latest");
     }
 
     /// <summary>Returns the first offset of each partition, for a consumer that does not subscribe.</summary>

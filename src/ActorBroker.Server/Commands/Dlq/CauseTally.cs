@@ -19,7 +19,7 @@ internal sealed class CauseTally(int maxCauses)
     /// <summary>The causes, the most frequent first.</summary>
     public IEnumerable<Cause> Causes => _causes.Values.OrderByDescending(cause => cause.Count).ThenBy(cause => cause.FirstMs);
 
-    public void Add(StoredLetter letter)
+    public void Add(StoredDeadLetter letter)
     {
         Examined++;
         var id = FailureCause.IdOf(letter.Info);

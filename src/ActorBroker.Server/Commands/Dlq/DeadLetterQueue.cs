@@ -51,7 +51,8 @@ internal sealed class DeadLetterQueue(KafkaClient client, DescribeExchangesRespo
                 ? connection
                 : throw new KafkaException(
                     ErrorCode.UnsupportedVersion,
-                    $"The broker of queue '{DisplayName}' does not support discard, --cause, --offsets, --values or --edit. Upgrade it");
+                    $"The broker hosting queue '{DisplayName}' does not support discard, --cause, --offsets, --values or --edit. Upgrade "
+                    + "the broker");
         },
         request, response => KafkaException.ThrowIfError(response.ErrorCode, response.ErrorMessage), cancellation);
 
@@ -60,7 +61,7 @@ internal sealed class DeadLetterQueue(KafkaClient client, DescribeExchangesRespo
     /// <returns>A warning if the scan has not reached all messages that the filter might select, or null.</returns>
     public string? Shortfall(DeadLetterFilter filter, RedriveQueueResponse scan) =>
         scan.Examined < scan.Messages && CountSelected(scan) != filter.Offsets?.Length
-            ? $"Only the first {scan.Examined} of {scan.Messages} messages in {DisplayName} were examined"
+            ? $"Only the first {scan.Examined} of {scan.Messages} messages in '{DisplayName}' were examined"
             : null;
 
     /// <summary>Any broker can scan a queue, but its own is the fastest.</summary>

@@ -57,7 +57,7 @@ internal sealed record DeadLetterSource(string Name, DeadLetterQueue? Queue, lon
 
         long? Unknown(DeadLetterQueue queue, string why)
         {
-            warn($"{queue.DisplayName} may have dead letters, but can't be read: {why}");
+            warn($"Could not check '{queue.DisplayName}' for dead letters: {why}");
             return null;
         }
     }

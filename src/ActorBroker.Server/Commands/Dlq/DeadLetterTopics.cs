@@ -37,13 +37,14 @@ internal static class DeadLetterTopics
                     using var batch = await RecordTimes.FetchAsync(client, partition, offset, maxBytes: 1, cancellation);
                     if (batch?.MoveNext() == true && DeadLetterInfo.IsLetter(batch.Current)) return true;
                 }
-            if (range.Size == 0 && led.Count < partitions.Count) warn($"{topic} may have dead letters, but a partition has no leader");
+            if (range.Size == 0 && led.Count < partitions.Count) warn(
+                $"Could not check '{topic}' for dead letters: a partition has no leader");
         }
         catch (Exception e) when (e is KafkaException or CorruptRecordException)
         {
             // A user who may not read a topic can't handle its dead letters either, so that needs no warning.
             if (e is not KafkaException { Code: ErrorCode.TopicAuthorizationFailed })
-                warn($"{topic} may have dead letters, but can't be read: {e.Message}");
+                warn($"Could not check '{topic}' for dead letters: {e.Message}");
         }
         return false;
     }

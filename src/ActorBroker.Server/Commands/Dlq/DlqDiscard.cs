@@ -12,16 +12,17 @@ internal static class DlqDiscard
     public static Command Create(CommandIo io)
     {
         var command = new ClusterVerb(
-            io, "discard", "Discard dead letters. They are removed from a queue; in a topic, they are marked as handled and not redriven");
-        var dryRun = command.Switch("--dry-run", "Only count the letters that would be lost");
+            io, "discard",
+            "Discard dead letters by removing them from a queue or, in a topic, marking them as handled so that they are not redriven");
+        var dryRun = command.Switch("--dry-run", "Count the matching dead letters without discarding them");
         var flags = new DlqFilterFlags(command);
-        var all = command.Switch("--all", "Discard all pending letters");
+        var all = command.Switch("--all", "Discard all pending dead letters");
         var source = Names.One(command, "TOPIC", "The dead-letter topic or queue", "-t");
         var host = QueuesCommands.HostFlag(command);
         return command.Runs(async (client, output, cancellation) =>
         {
             if (flags.HasSelection == all.Value)
-                throw new UsageException("Give either --all, or a selection such as --cause, --origin, --reason or --offsets");
+                throw new UsageException("Specify either --all or a filter such as --cause, --origin, --reason or --offsets");
             var names = await RouteNames.ReadAsync(client, cancellation);
             var filter = flags.Read(origin => names.Resolve(host.Value, origin));
             var queue = await DeadLetterQueue.ResolveAsync(client, names, host.Value, source.Required, cancellation);
@@ -43,19 +44,19 @@ internal static class DlqDiscard
                     discarded = count,
                     isPartial = shortfall is not null,
                 },
-                dryRun.Value ? $"Would discard {limit}{letters} of '{name}'." : $"Discarded {letters} of '{name}'.");
+                dryRun.Value ? $"Would discard {limit}{letters} from '{name}'." : $"Discarded {letters} from '{name}'.");
         });
     }
 
     private static async Task<long> MarkAsync(
         KafkaClient client, string topic, DeadLetterFilter filter, bool isDryRun, CancellationToken cancellation)
     {
-        var letters = await TopicLetters.OpenAsync(client, topic, cancellation);
+        var letters = await TopicDeadLetters.OpenAsync(client, topic, cancellation);
         var count = 0L;
         var after = await letters.PlanAsync(
             (record, info) =>
             {
-                var isSelected = filter.Matches(TopicLetters.PositionOf(record), info, record.Key, record.TimestampMs);
+                var isSelected = filter.Matches(TopicDeadLetters.PositionOf(record), info, record.Key, record.TimestampMs);
                 if (isSelected) count++;
                 return Task.FromResult(!isSelected);
             },
@@ -82,10 +83,10 @@ internal static class DlqDiscard
     private static async Task<long> CountAllAsync(DeadLetterQueue queue, CancellationToken cancellation)
     {
         var scan = await queue.ScanAsync(queue.Request(new()) with { MaxReturned = 1 }, cancellation);
-        return scan.Letters is [var first] && StoredLetter.Of(first).Info is null
+        return scan.Letters is [var first] && StoredDeadLetter.Of(first).Info is null
             ? throw new InvalidDataException(
-                $"The first message of queue '{queue.DisplayName}' is not a dead letter. "
-                + "To remove all messages anyway, use: actorbroker queues purge")
+                $"The first message in queue '{queue.DisplayName}' is not a dead letter. To remove all messages anyway, use: actorbroker "
+                + "queues purge")
             : scan.Messages;
     }
 

@@ -6,20 +6,19 @@ namespace ActorBroker.Server.Commands;
 /// <summary>The flags by which the <c>dlq</c> commands select letters.</summary>
 internal sealed class DlqFilterFlags(Verb command)
 {
-    private readonly Flag<string?> _origin = command.Flag<string?>("--origin", "Only letters from this topic or queue", "NAME");
-    private readonly Flag<string?> _group = command.Flag<string?>("--group, -g", "Only letters of this group", "GROUP");
+    private readonly Flag<string?> _origin = command.Flag<string?>("--origin", "Filter by the original topic or queue", "NAME");
+    private readonly Flag<string?> _group = command.Flag<string?>("--group, -g", "Filter by group", "GROUP");
     private readonly Flag<string?> _reason = command.Flag<string?>(
         "--reason",
-        "Only letters with this reason (rejected, expired, delivery-limit, max-length, failed, late, timer-failed), "
-        + "or with this text in their message",
+        "Filter by reason (rejected, expired, delivery-limit, max-length, failed, late, timer-failed) or by text in the error message",
         "TEXT");
-    private readonly Flag<string?> _key = command.Flag<string?>("--key", "Only letters with this key", "KEY");
+    private readonly Flag<string?> _key = command.Flag<string?>("--key", "Filter by key", "KEY");
     private readonly Flag<string?> _since = command.Flag<string?>(
-        "--since", "Only letters written at or after this time, such as 2026-01-31T12:00:00; UTC if no zone is given", "TIME");
-    private readonly Flag<string?> _until = command.Flag<string?>("--until", "Only letters written before this time", "TIME");
-    private readonly Flag<string?> _cause = command.Flag<string?>("--cause", "Only letters of this cause, as dlq summary shows it", "ID");
+        "--since", "Select dead letters written at or after this time, such as 2026-01-31T12:00:00; UTC if no zone is given", "TIME");
+    private readonly Flag<string?> _until = command.Flag<string?>("--until", "Select dead letters written before this time", "TIME");
+    private readonly Flag<string?> _cause = command.Flag<string?>("--cause", "Filter by cause ID, as shown by 'dlq summary'", "ID");
     private readonly Flag<string?> _offsets = command.Flag<string?>(
-        "--offsets", "Only the letters at these positions, as dlq show prints them, such as 0:17,1:4", "PARTITION:OFFSET,...");
+        "--offsets", "Select dead letters by position, as shown by 'dlq show', such as 0:17,1:4", "PARTITION:OFFSET,...");
 
     /// <summary>False if the flags select all letters. An empty reason, as from an unset shell variable, matches every letter.</summary>
     public bool HasSelection => _reason.Value is [_, ..]
@@ -33,9 +32,9 @@ internal sealed class DlqFilterFlags(Verb command)
         if (filter.Offsets is not { Length: var wanted } || selected >= wanted) return;
         if (selected == 0)
             throw new InvalidDataException(
-                $"No matching letter at --offsets in '{source}'. It may have been redriven, discarded or consumed. "
-                + $"See: actorbroker dlq show {Shell.Quote(source)} --pending");
-        io.Warn($"Found matching letters at only {selected} of {wanted} offsets in '{source}'");
+                $"No matching dead letter at the specified offsets in '{source}'. It may have been redriven, discarded or consumed. See: "
+                + $"actorbroker dlq show {Shell.Quote(source)} --pending");
+        io.Warn($"Found matching dead letters at only {selected} of {wanted} offsets in '{source}'");
     }
 
     /// <param name="resolve">Returns the name in the cluster for the name of a topic or queue.</param>
@@ -48,7 +47,7 @@ internal sealed class DlqFilterFlags(Verb command)
     private static string? CauseOf(Flag<string?> flag) =>
         flag.Value is not { } id ? null
         : id.Length == FailureCause.IdLength && id.All(char.IsAsciiHexDigitLower) ? id
-        : throw new UsageException($"{flag.Name}: '{id}' is not the id of a cause. See: actorbroker dlq summary");
+        : throw new UsageException($"{flag.Name}: invalid cause ID '{id}'. See: actorbroker dlq summary");
 
     private static DeadLetterFilter.Position[]? OffsetsOf(Flag<string?> flag)
     {
@@ -56,13 +55,13 @@ internal sealed class DlqFilterFlags(Verb command)
         DeadLetterFilter.Position[] positions = [.. text.Split(',', StringSplitOptions.TrimEntries).Select(Parse).Distinct()];
         return positions.Length <= DeadLetterFilter.MaxOffsets
             ? positions
-            : throw new UsageException($"{flag.Name} takes at most {DeadLetterFilter.MaxOffsets} offsets. Select more with --cause");
+            : throw new UsageException($"{flag.Name} accepts at most {DeadLetterFilter.MaxOffsets} offsets. Use --cause to select more");
 
         DeadLetterFilter.Position Parse(string position) =>
             position.Split(':') is [var first, var second]
             && int.TryParse(first, NumberStyles.None, CultureInfo.InvariantCulture, out var partition)
             && long.TryParse(second, NumberStyles.None, CultureInfo.InvariantCulture, out var offset)
                 ? new(partition, new(offset))
-                : throw new UsageException($"{flag.Name}: '{position}' is not PARTITION:OFFSET, such as 0:17");
+                : throw new UsageException($"{flag.Name}: invalid position '{position}'. Expected PARTITION:OFFSET, such as 0:17");
     }
 }

@@ -12,7 +12,7 @@ internal static class DlqList
     public static Command Create(CommandIo io)
     {
         var command = new ClusterVerb(
-            io, "list", $"List the topics and queues that have dead letters or {TopicConfigs.AcceptsDeadLetters}=true");
+            io, "list", $"List topics and queues that contain dead letters or are configured with {TopicConfigs.AcceptsDeadLetters}=true");
         return command.Runs(async (client, output, cancellation) =>
         {
             var sources = await DeadLetterSource.FindAsync(client, DeadLetterSource.WarningsTo(io), cancellation);
@@ -24,7 +24,7 @@ internal static class DlqList
     private static async Task<object?[]> RowOfAsync(KafkaClient client, DeadLetterSource source, CancellationToken cancellation)
     {
         if (source.Queue is not null) return [source.DisplayName, source.Messages, null];
-        var letters = await TopicLetters.OpenAsync(client, source.Name, cancellation);
+        var letters = await TopicDeadLetters.OpenAsync(client, source.Name, cancellation);
         return [source.Name, letters.Log.Size, letters.Log.Size - letters.CountPending()];
     }
 }

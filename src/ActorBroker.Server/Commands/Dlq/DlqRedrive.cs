@@ -16,20 +16,24 @@ internal static class DlqRedrive
     {
         var command = new ClusterVerb(
             io, "redrive",
-            $"Send dead letters back to their origins. They leave a queue; for a topic, the group {Group} remembers which were sent");
-        var dryRun = command.Switch("--dry-run", "Only count the records for each origin");
+            "Send dead letters back to their original topic or queue. Redriven messages are removed from a dead-letter queue; for a "
+            + $"dead-letter topic, progress is tracked in group {Group}");
+        var dryRun = command.Switch("--dry-run", "Count the records for each origin without sending them");
         var filter = new DlqFilterFlags(command);
-        var to = command.Flag<string[]>("--to", "A topic or queue that may get records; may be repeated. Needed with ACLs", "NAME");
+        var to = command.Flag<string[]>("--to",
+            "An allowed destination topic or queue; may be repeated. Required when ACLs are enabled", "NAME");
         var skipOthers = command.Switch(
-            "--skip-others", "Skip the selected records that can't be sent, or that --to does not permit; in a topic, for good");
-        var edit = command.Switch("--edit", "Send standard input instead of the stored value of the one letter that --offsets selects");
+            "--skip-others",
+            "Skip records that cannot be sent or whose origin is not listed in --to. In a topic, they are skipped permanently");
+        var edit = command.Switch("--edit",
+            "Read a replacement value from standard input for the single dead letter selected by --offsets");
         var source = Names.One(command, "TOPIC", "The dead-letter topic or queue", "-t");
         var host = QueuesCommands.HostFlag(command);
         return command.Runs(async (client, output, cancellation) =>
         {
             var names = await RouteNames.ReadAsync(client, cancellation);
             var selected = filter.Read(Resolve);
-            if (edit.Value && selected.Offsets is not [_]) throw new UsageException("--edit needs --offsets with exactly one letter");
+            if (edit.Value && selected.Offsets is not [_]) throw new UsageException("--edit requires --offsets with exactly one offset");
             // Otherwise a corrected value that is invalid too would discard the letter.
             if (edit.Value && skipOthers.Value) throw new UsageException("--edit can't be combined with --skip-others");
             string[] named = selected.Origin is { } origin && to.Value.Length == 0 ? [origin] : Array.ConvertAll(to.Value, Resolve);
@@ -45,7 +49,7 @@ internal static class DlqRedrive
             if (queue is not null) await MoveAsync(io, queue, run, cancellation);
             else
             {
-                var letters = await TopicLetters.OpenAsync(client, source.Required, cancellation);
+                var letters = await TopicDeadLetters.OpenAsync(client, source.Required, cancellation);
                 await new TopicRedrive(client, letters, run).RunAsync(cancellation);
             }
 
@@ -57,10 +61,11 @@ internal static class DlqRedrive
 
     private static async Task<byte[]> ReadValueAsync(CommandIo io, KafkaClient client, CancellationToken cancellation)
     {
-        if (io.InIsTerminal) io.Error.WriteLine("Enter the corrected value; end with Ctrl-D.");
+        if (io.InIsTerminal) io.Error.WriteLine("Enter the corrected value, then press Ctrl-D.");
         var value = await WholeInput.ReadAsync(io.In, new ProducerOptions(client.Options.Settings).MaxRequestBytes, cancellation);
         // Empty input is far more likely a forgotten redirection than a correction.
-        return value.Length > 0 ? value : throw new UsageException("--edit reads the corrected value from standard input, which is empty");
+        return value.Length > 0 ? value : throw new UsageException(
+            "--edit requires a corrected value on standard input, but the input is empty");
     }
 
     /// <summary>A request has a time limit, so a long queue needs several rounds. Each round finds the origins, and then moves their

@@ -20,10 +20,10 @@ internal static class DlqShow
 
     public static Command Create(CommandIo io)
     {
-        var command = new ClusterVerb(io, "show", "Show the records of a dead-letter topic or queue, and why they are there");
+        var command = new ClusterVerb(io, "show", "Show the records in a dead-letter topic or queue and why they were dead-lettered");
         var flags = new DlqFilterFlags(command);
-        var pending = command.Switch("--pending", "Omit letters that were redriven or discarded; a queue has only pending letters");
-        var values = command.Switch("--values", "Also show the value of each letter");
+        var pending = command.Switch("--pending", "Omit dead letters that were redriven or discarded (queues contain only pending ones)");
+        var values = command.Switch("--values", "Include record values");
         var maxValue = command.Flag<int?>(
             "--max-value-bytes", $"With --values: truncate each value to this size; default: {DefaultValueBytes}", "BYTES");
         var max = command.Flag<int>("--max-messages", "Show at most this many records", otherwise: () => 100);
@@ -31,7 +31,7 @@ internal static class DlqShow
         var host = QueuesCommands.HostFlag(command);
         return command.Runs(async (client, output, cancellation) =>
         {
-            if (maxValue.Value is not null && !values.Value) throw new UsageException($"{maxValue.Name} needs {values.Name}");
+            if (maxValue.Value is not null && !values.Value) throw new UsageException($"{maxValue.Name} requires {values.Name}");
             if (maxValue.Value < 1) throw new UsageException($"{maxValue.Name} must be at least 1");
             var names = await RouteNames.ReadAsync(client, cancellation);
             var query = new Query(
@@ -49,26 +49,26 @@ internal static class DlqShow
         });
     }
 
-    private static async Task<List<StoredLetter>> ReadAsync(
+    private static async Task<List<StoredDeadLetter>> ReadAsync(
         CommandIo io, DeadLetterQueue queue, Query query, CancellationToken cancellation)
     {
         var request = queue.Request(query.Filter) with { MaxReturned = query.MaxLetters, MaxValueBytes = query.MaxValueBytes };
         var scan = await queue.ScanAsync(request, cancellation);
         if (scan.Letters.Length < query.MaxLetters && queue.Shortfall(query.Filter, scan) is { } warning) io.Warn(warning);
-        return [.. scan.Letters.Select(StoredLetter.Of)];
+        return [.. scan.Letters.Select(StoredDeadLetter.Of)];
     }
 
-    private static async Task<List<StoredLetter>> ReadAsync(
+    private static async Task<List<StoredDeadLetter>> ReadAsync(
         KafkaClient client, string topic, Query query, bool onlyPending, CancellationToken cancellation)
     {
         // Reading all letters needs no permission for the group that stores the progress.
-        var pending = onlyPending ? await TopicLetters.OpenAsync(client, topic, cancellation) : null;
+        var pending = onlyPending ? await TopicDeadLetters.OpenAsync(client, topic, cancellation) : null;
         var range = pending?.Log ?? await TopicRange.OfAsync(client, topic, cancellation);
         if (query.Filter.Offsets is { } offsets) range = Around(range, offsets);
-        List<StoredLetter> letters = [];
+        List<StoredDeadLetter> letters = [];
         await foreach (var record in pending?.ReadPendingAsync(range, cancellation) ?? range.ReadAsync(cancellation))
         {
-            var letter = StoredLetter.Of(record, query.MaxValueBytes);
+            var letter = StoredDeadLetter.Of(record, query.MaxValueBytes);
             if (query.Filter.Matches(letter.Position, letter.Info, letter.Key, letter.TimestampMs)) letters.Add(letter);
             if (letters.Count >= query.MaxLetters) break;
         }
@@ -92,10 +92,10 @@ internal static class DlqShow
         return narrowed;
     }
 
-    private static object?[] RowOf(StoredLetter letter, RouteNames names) =>
+    private static object?[] RowOf(StoredDeadLetter letter, RouteNames names) =>
     [
         letter.Position.Partition, letter.Position.Offset.Value, OriginOf(letter.Info, names), letter.Info?.Group,
-        letter.Info?.DeliveryCount, ((RecordKey?)letter.Key)?.ToString(), StoredLetter.TimeOf(letter.TimestampMs),
+        letter.Info?.DeliveryCount, ((RecordKey?)letter.Key)?.ToString(), StoredDeadLetter.TimeOf(letter.TimestampMs),
         letter.Info switch
         {
             null or { Reason: DeadLetterReason.Unknown } => letter.Info?.Message,
@@ -104,7 +104,7 @@ internal static class DlqShow
         },
     ];
 
-    private static Dictionary<string, object?> JsonOf(StoredLetter letter, RouteNames names, bool hasValue)
+    private static Dictionary<string, object?> JsonOf(StoredDeadLetter letter, RouteNames names, bool hasValue)
     {
         var json = Columns.Zip(RowOf(letter, names))
             .ToDictionary(cell => JsonNamingPolicy.CamelCase.ConvertName(cell.First), cell => cell.Second);
@@ -117,15 +117,15 @@ internal static class DlqShow
         return json;
     }
 
-    private static string CellOf(StoredLetter letter)
+    private static string CellOf(StoredDeadLetter letter)
     {
         var (text, isBase64) = TextOf(letter);
         return (isBase64 ? "base64:" : "") + text + (IsTruncated(letter) ? $"... ({letter.ValueBytes} bytes)" : "");
     }
 
-    private static bool IsTruncated(StoredLetter letter) => letter.Value?.Length < letter.ValueBytes;
+    private static bool IsTruncated(StoredDeadLetter letter) => letter.Value?.Length < letter.ValueBytes;
 
-    private static (string? Text, bool IsBase64) TextOf(StoredLetter letter)
+    private static (string? Text, bool IsBase64) TextOf(StoredDeadLetter letter)
     {
         if (letter.Value is not { } value) return (null, false);
         var text = value.AsSpan();

@@ -18,17 +18,17 @@ internal static class DlqSummary
 
     public static Command Create(CommandIo io)
     {
-        var command = new ClusterVerb(io, "summary", "Count the letters that were neither redriven nor discarded, grouped by cause");
-        var maxExamined = command.Flag<int>("--max-examined", "Examine at most this many letters of each source", "COUNT", () => 10_000);
+        var command = new ClusterVerb(io, "summary", "Count pending dead letters, grouped by cause");
+        var maxExamined = command.Flag<int>("--max-examined", "Examine at most this many dead letters per source", "COUNT", () => 10_000);
         var maxCauses = command.Flag<int>("--max-causes", "Show at most this many causes for each source", "COUNT", () => 100);
-        var given = Names.Any(command, "TOPIC", "Dead-letter topics or queues; default: all that dlq list shows", "-t");
+        var given = Names.Any(command, "TOPIC", "Dead-letter topics or queues; default: everything shown by 'dlq list'", "-t");
         var host = QueuesCommands.HostFlag(command);
         return command.Runs(async (client, output, cancellation) =>
         {
             if (maxExamined.Value < 1 || maxCauses.Value < 1)
                 throw new UsageException($"{maxExamined.Name} and {maxCauses.Name} must be at least 1");
             var isNamed = given.All.Length > 0;
-            if (!isNamed && host.Value != QueueAdmin.DefaultHost) throw new UsageException($"{host.Name} needs the name of a queue");
+            if (!isNamed && host.Value != QueueAdmin.DefaultHost) throw new UsageException($"{host.Name} requires a queue name");
             var warn = DeadLetterSource.WarningsTo(io);
             var names = await RouteNames.ReadAsync(client, cancellation);
             var reader = new Reader(client, names, maxExamined.Value, maxCauses.Value, warn);
@@ -80,7 +80,7 @@ internal static class DlqSummary
             catch (Exception e) when (e is KafkaException or IOException or TimeoutException or CorruptRecordException)
             {
                 // One unreadable source must not hide the others.
-                warn($"'{source.DisplayName}' may have pending dead letters, but can't be read: {e.Message}");
+                warn($"Could not check '{source.DisplayName}' for pending dead letters: {e.Message}");
                 return [];
             }
         }
@@ -91,8 +91,9 @@ internal static class DlqSummary
             var hasMore = source.Queue is { } queue
                 ? await CountAsync(queue, tally, cancellation)
                 : await CountAsync(source.Name, tally, cancellation);
-            if (hasMore) warn($"Only the first {tally.Examined} pending letters of '{source.DisplayName}' were examined");
-            if (tally.HasOmittedCauses) warn($"'{source.DisplayName}' has more than {maxCauses} causes. Raise --max-causes to see them");
+            if (hasMore) warn($"Only the first {tally.Examined} pending dead letters in '{source.DisplayName}' were examined");
+            if (tally.HasOmittedCauses) warn(
+                $"'{source.DisplayName}' has more than {maxCauses} causes. Increase --max-causes to see them all");
             return [.. tally.Causes.Select(cause => RowOf(source, cause, isPartial: hasMore || tally.HasOmittedCauses))];
         }
 
@@ -100,18 +101,18 @@ internal static class DlqSummary
         private async Task<bool> CountAsync(DeadLetterQueue queue, CauseTally tally, CancellationToken cancellation)
         {
             var scan = await queue.ScanAsync(queue.Request(new()) with { MaxReturned = maxExamined }, cancellation);
-            foreach (var letter in scan.Letters) tally.Add(StoredLetter.Of(letter));
+            foreach (var letter in scan.Letters) tally.Add(StoredDeadLetter.Of(letter));
             return scan.Examined < scan.Messages;
         }
 
         /// <returns>True if there are further letters.</returns>
         private async Task<bool> CountAsync(string topic, CauseTally tally, CancellationToken cancellation)
         {
-            var letters = await TopicLetters.OpenAsync(client, topic, cancellation);
+            var letters = await TopicDeadLetters.OpenAsync(client, topic, cancellation);
             await foreach (var record in letters.ReadPendingAsync(letters.Log, cancellation))
             {
                 if (tally.Examined == maxExamined) return true;
-                tally.Add(StoredLetter.Of(record, maxValueBytes: 0));
+                tally.Add(StoredDeadLetter.Of(record, maxValueBytes: 0));
             }
 
             return false;
@@ -126,8 +127,8 @@ internal static class DlqSummary
             return new(
                 source.Name, source.DisplayName, source.Queue is not null, cause.Id, origin, origin is null ? null : names.Display(origin),
                 info?.Group, info is null ? null : DeadLetterInfo.NameOf(info.Reason), info?.ExceptionType,
-                Shorten(info?.Message, DeadLetterInfo.MaxMessageLength), cause.Count, StoredLetter.TimeOf(cause.FirstMs),
-                StoredLetter.TimeOf(cause.LastMs), isPartial,
+                Shorten(info?.Message, DeadLetterInfo.MaxMessageLength), cause.Count, StoredDeadLetter.TimeOf(cause.FirstMs),
+                StoredDeadLetter.TimeOf(cause.LastMs), isPartial,
                 isNameable ? [$"--origin={origin}", $"--cause={cause.Id}"] : [$"--cause={cause.Id}"]);
         }
     }

@@ -44,7 +44,7 @@ internal sealed class RedriveRun(CommandIo io, string name, RouteNames names)
     public void Skipped(string subject, string obstacle, long kept)
     {
         _kept += kept;
-        Report($"{subject} {obstacle} and is skipped");
+        Report($"{subject} {obstacle} and was skipped");
     }
 
     /// <summary>Counts a letter that its origin has not stored.</summary>
@@ -60,11 +60,12 @@ internal sealed class RedriveRun(CommandIo io, string name, RouteNames names)
     public void CheckForged()
     {
         foreach (var (origin, count) in _notPermitted)
-            Report($"{count} records of {name} claim to come from {Display(origin)}, which --to does not name");
+            Report(
+                $"Found {Plural.Of(count, "record")} in '{name}' claiming to come from '{Display(origin)}', which is not listed in --to");
         if (_notPermitted.Count > 0 && !SkipsOthers && !IsDryRun)
             throw new InvalidDataException(
-                $"No record was sent, because each writer of {name} can forge an origin. Name the right topics by --to, "
-                + "and add --skip-others to skip the other records");
+                $"No records were sent, because anyone who can write to '{name}' could forge an origin. List the allowed destinations with "
+                + "--to, and add --skip-others to skip the remaining records");
     }
 
     /// <exception cref="IOException">An origin has not stored a letter, or the edited letter was not sent.</exception>
@@ -87,13 +88,14 @@ internal sealed class RedriveRun(CommandIo io, string name, RouteNames names)
             });
         else
             Report(
-                $"{sent} records of {name} {(IsDryRun ? "would be" : "were")} sent back"
+                $"{(IsDryRun ? "Would send" : "Sent")} back {Plural.Of(sent, "record")} from '{name}'"
                 + string.Concat(_sent.Select(origin => $"\n  {origin.Value} to {Display(origin.Key)}")));
         var argument = Shell.Quote(name);
-        if (_kept > 0) Report($"{_kept} records can't be sent, and stay in {name}. See: actorbroker dlq show {argument}");
+        if (_kept > 0) Report(
+            $"{Plural.Of(_kept, "record")} could not be sent and will remain in '{name}'. See: actorbroker dlq show {argument}");
         if (_failed > 0)
-            throw new IOException($"{_failed} records of {name} were not stored by their origins. The next run sends them again");
-        if (Replacement is not null && sent == 0 && !IsDryRun) throw new IOException($"The edited letter of '{name}' was not sent");
+            throw new IOException($"Failed to redrive {Plural.Of(_failed, "record")} from '{name}'. Run the command again to retry");
+        if (Replacement is not null && sent == 0 && !IsDryRun) throw new IOException($"The edited dead letter from '{name}' was not sent");
     }
 
     private IEnumerable<object> JsonOf(SortedDictionary<string, long> counts) =>

@@ -10,7 +10,7 @@ internal sealed class RedriveSender(RecordProducer producer, RedriveRun run)
     private const int MaxRoundLetters = 10_000;
     private const int MaxRoundBytes = 4 << 20;
 
-    private readonly List<Letter> _round = [];
+    private readonly List<PendingRecord> _round = [];
 
     /// <summary>The origins that accept no records at the moment. Each further attempt could take <c>delivery.timeout.ms</c>.</summary>
     private readonly HashSet<string> _unavailable = new(StringComparer.Ordinal);
@@ -18,13 +18,13 @@ internal sealed class RedriveSender(RecordProducer producer, RedriveRun run)
 
     /// <param name="Stays">True if the letter is pending after the run in any case.</param>
     /// <param name="Original">The record for the origin, or null if this run does not send the letter.</param>
-    public sealed record Letter(TopicPartition Partition, Offset Offset, bool Stays, ProducerRecord? Original);
+    public sealed record PendingRecord(TopicPartition Partition, Offset Offset, bool Stays, ProducerRecord? Original);
 
     /// <summary>The results of the letters up to the last <see cref="FlushAsync"/>.</summary>
     public Dictionary<TopicPartition, RedriveProgress.Builder> Progress { get; } = [];
 
     /// <summary>The letters of a partition must come in the order of their offsets.</summary>
-    public async Task AddAsync(Letter letter, CancellationToken cancellation)
+    public async Task AddAsync(PendingRecord letter, CancellationToken cancellation)
     {
         _round.Add(letter);
         _roundBytes += letter.Original?.MaxBytes ?? 0;
@@ -86,7 +86,7 @@ internal sealed class RedriveSender(RecordProducer producer, RedriveRun run)
     /// <summary>Reports the result of a letter, and returns whether the next run must send it again.</summary>
     /// <param name="result">Null if the letter was not sent, because its origin is unavailable.</param>
     private async Task<bool> HasFailedAsync(
-        Letter letter, ProducerRecord original, Task<KafkaException?>? result, CancellationToken cancellation)
+        PendingRecord letter, ProducerRecord original, Task<KafkaException?>? result, CancellationToken cancellation)
     {
         var error = result is null ? null : await result;
         if (error is not null && IsOfRecord(error) && !_unavailable.Contains(original.Topic))
@@ -97,7 +97,7 @@ internal sealed class RedriveSender(RecordProducer producer, RedriveRun run)
             error = await alone;
             if (error is not null && IsOfRecord(error))
             {
-                var obstacle = $"was not accepted by {run.Display(original.Topic)} ({error.Message})";
+                var obstacle = $"was rejected by '{run.Display(original.Topic)}' ({error.Message})";
                 run.Skipped($"{letter.Partition}@{letter.Offset}", obstacle, kept: 0);
                 if (run.SkipsOthers) return false;
             }
@@ -116,6 +116,6 @@ internal sealed class RedriveSender(RecordProducer producer, RedriveRun run)
 
     private void MarkUnavailable(string origin, KafkaException error)
     {
-        if (_unavailable.Add(origin)) run.Warn($"{run.Display(origin)} gets no further records in this run: {error.Message}");
+        if (_unavailable.Add(origin)) run.Warn($"No more records will be sent to '{run.Display(origin)}' in this run: {error.Message}");
     }
 }

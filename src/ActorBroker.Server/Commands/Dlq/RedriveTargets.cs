@@ -50,8 +50,8 @@ internal sealed class RedriveTargets(KafkaClient client, string[]? permitted)
         _partitions[origin] = topic?.Partitions.Length ?? 0;
         if (topic is { ErrorCode: ErrorCode.UnknownTopicOrPartition or ErrorCode.InvalidTopicException })
             return await DeadLetterQueue.FindAsync(client, origin, cancellation) is { } queue
-                ? $"came from the temporary queue {queue.DisplayName}, which only a dead-letter queue can reach,"
-                : $"came from {origin}, which does not exist,";
-        return topic is not null && ManagedTopics.ProblemWithRedriveTo(topic) is { } problem ? $"can't be sent back ({problem})" : null;
+                ? $"came from temporary queue '{queue.DisplayName}', which is reachable only from a dead-letter queue,"
+                : $"came from '{origin}', which does not exist,";
+        return topic is not null && ManagedTopics.ProblemWithRedriveTo(topic) is { } problem ? $"could not be sent back ({problem})" : null;
     }
 }

@@ -10,7 +10,7 @@ namespace ActorBroker.Server.Commands;
 
 /// <summary>Sends the pending letters of a dead-letter topic back. It reads them twice: to plan, and to send. The progress is stored last,
 /// so an interruption repeats letters and never skips one.</summary>
-internal sealed class TopicRedrive(KafkaClient client, TopicLetters letters, RedriveRun run)
+internal sealed class TopicRedrive(KafkaClient client, TopicDeadLetters letters, RedriveRun run)
 {
     /// <summary>The pending letters that the filter has selected.</summary>
     private long _selected;
@@ -24,12 +24,12 @@ internal sealed class TopicRedrive(KafkaClient client, TopicLetters letters, Red
         var sent = await SendAsync(letters.FromFirstPending, planned, cancellation);
         var after = sent.ToDictionary(each => each.Key, each => each.Value.Shortened());
         if (after.Any(each => each.Value != sent[each.Key]))
-            run.Warn($"The failed letters of {run.Name} alternate with others too often, so the next run will send some records again");
+            run.Warn($"The failures in '{run.Name}' are too scattered to track individually, so the next run will resend some records");
         await letters.CommitAsync(after, cancellation);
     }
 
     private bool IsSelected(ConsumedRecord record, DeadLetterInfo? info) =>
-        run.Filter.Matches(TopicLetters.PositionOf(record), info, record.Key, record.TimestampMs);
+        run.Filter.Matches(TopicDeadLetters.PositionOf(record), info, record.Key, record.TimestampMs);
 
     /// <summary>Counts a pending record, and returns whether it is still pending after the run.</summary>
     private async Task<bool> StaysAsync(ConsumedRecord record, DeadLetterInfo? info, CancellationToken cancellation)

@@ -15,18 +15,19 @@ internal static class ExchangesCommands
 
     public static Command Create(CommandIo io)
     {
-        var command = new ClusterVerb(io, "create", "Create an exchange, or open an exchange of AMQP clients to Kafka's producers");
-        var type = command.Flag<string>("--type", "How records are compared with bindings", required: true);
+        var command = new ClusterVerb(io, "create", "Create an exchange, or make an existing AMQP exchange available to Kafka producers");
+        var type = command.Flag<string>("--type",
+            "The exchange type, which determines how records are matched to bindings", required: true);
         type.AcceptOnlyFromAmong([.. Exchange.TypeNames]);
         var alternate = command.Flag<string?>("--alternate", "The topic for records that match no binding", "TOPIC");
         var partitions = command.Flag<int>(
-            "--partitions", "Number of partitions; default: num.partitions of the broker", otherwise: () => -1);
+            "--partitions", "Number of partitions; default: the broker's num.partitions", otherwise: () => -1);
         var factor = command.Flag<short>(
-            "--replication-factor", "Number of replicas; default: default.replication.factor of the broker", otherwise: () => -1);
-        var config = command.Flag<string[]>("--config", "KEY=VALUE of the configuration, as of topics; may be repeated");
+            "--replication-factor", "Number of replicas; default: the broker's default.replication.factor", otherwise: () => -1);
+        var config = command.Flag<string[]>("--config", "Topic config, as KEY=VALUE; may be repeated");
         var bind = command.Flag<string[]>(
-            "--bind", "A binding that exists from the start, as TOPIC, TOPIC?KEY or TOPIC?all&HEADER=VALUE; may be repeated", "BINDING");
-        var exchange = Names.One(command, "EXCHANGE", "The name, to which clients produce");
+            "--bind", "An initial binding, as TOPIC, TOPIC?KEY or TOPIC?all&HEADER=VALUE; may be repeated", "BINDING");
+        var exchange = Names.One(command, "EXCHANGE", "The exchange name, which producers use as the topic name");
         return command.Runs(async (client, output, cancellation) =>
         {
             var name = exchange.Required;
@@ -39,7 +40,7 @@ internal static class ExchangesCommands
             var isAdopted = (await new TopicAdmin(client).ListAsync([name], cancellation)).Topic(name) is { IsAutoCreated: true };
             var request = new CreateExchangeRequest(options.RequestFor(name), exchangeType, alternate.Value, bindings);
             await new ExchangeAdmin(client).CreateAsync(request, cancellation);
-            if (isAdopted) io.Warn($"Adopted the auto-created topic {name}. Its existing records are routed by the current bindings.");
+            if (isAdopted) io.Warn($"Adopted the auto-created topic '{name}'. Its existing records are routed by the current bindings.");
             output.Result(new { exchange = name, created = true }, $"Created exchange {name}.");
         });
     }
@@ -60,9 +61,10 @@ internal static class ExchangesCommands
     }
 
     public static Command Bind(CommandIo io) => Change(
-        io, "bind", "Send the records of an exchange that match to a topic, a queue, or another exchange", isBound: true);
+        io, "bind", "Route matching records from an exchange to a topic, a queue or another exchange", isBound: true);
 
-    public static Command Unbind(CommandIo io) => Change(io, "unbind", "Remove a binding, given as for bind", isBound: false);
+    public static Command Unbind(CommandIo io) => Change(io, "unbind",
+        "Remove a binding; takes the same arguments as 'bind'", isBound: false);
 
     public static Command ResetOffsets(CommandIo io) => PositionsCommands.ResetOffsets(
         io, OwnerKind.Exchange, async (client, given, cancellation) =>
@@ -71,13 +73,13 @@ internal static class ExchangesCommands
             await new ExchangeAdmin(client).DescribeAsync(name, cancellation);
             return (await new TopicAdmin(client).AllAsync(cancellation)).Any(topic => topic.Name == name)
                 ? name
-                : throw new InvalidDataException($"Exchange '{given}' has no position, because it has no topic for Kafka producers");
+                : throw new InvalidDataException($"Exchange '{given}' has no position because it has no topic for Kafka producers");
         });
 
     public static Command Delete(CommandIo io)
     {
         var command = new ClusterVerb(io, "delete", "Delete an exchange, but not the topics that are bound to it");
-        var exchange = Names.One(command, "EXCHANGE", "Its name");
+        var exchange = Names.One(command, "EXCHANGE", "The exchange name");
         var host = QueuesCommands.HostFlag(command);
         return command.Runs(async (client, output, cancellation) =>
         {
@@ -90,26 +92,28 @@ internal static class ExchangesCommands
     private static Command Change(CommandIo io, string verb, string description, bool isBound)
     {
         var command = new ClusterVerb(io, verb, description);
-        var exchange = command.Argument<string>("EXCHANGE", "Its name");
-        var topic = command.Argument<string>("TOPIC", "The topic that gets the records, queue:NAME or exchange:NAME");
-        var key = command.Flag<string?>("--key", "The routing key, or for the type topic a pattern such as orders.*.paid or eu.#");
-        var header = command.Flag<string[]>("--header", "A header of the records; may be repeated", "NAME[=VALUE]");
-        var any = command.Switch("--any", "One of the headers is enough");
+        var exchange = command.Argument<string>("EXCHANGE", "The exchange name");
+        var topic = command.Argument<string>("TOPIC", "The destination: a topic name, queue:NAME or exchange:NAME");
+        var key = command.Flag<string?>("--key", "The routing key or, for a topic exchange, a pattern such as orders.*.paid or eu.#");
+        var header = command.Flag<string[]>("--header", "A record header to match; may be repeated", "NAME[=VALUE]");
+        var any = command.Switch("--any", "Match any of the headers instead of all of them");
         var host = QueuesCommands.HostFlag(command);
         return command.Runs(async (client, output, cancellation) =>
         {
-            var (name, target) = (exchange.Value, topic.Value);
+            var name = exchange.Value;
+            var target = topic.Value;
             var exchanges = new ExchangeAdmin(client);
             var found = await exchanges.DescribeAsync(RouteNames.InCluster(host.Value, name), cancellation);
             var headers = header.Value;
-            var (hasKey, hasHeaders) = (key.Value is not null, headers.Length > 0);
+            var hasKey = key.Value is not null;
+            var hasHeaders = headers.Length > 0;
             if (found.Type switch { ExchangeType.Headers => hasKey, ExchangeType.Fanout => hasHeaders, _ => hasHeaders || !hasKey })
-                throw new InvalidDataException($"{name} has the type {Exchange.TypeNames[(int)found.Type]}: "
+                throw new InvalidDataException($"Exchange '{name}' is a {Exchange.TypeNames[(int)found.Type]} exchange: "
                     + (found.Type switch
                     {
-                        ExchangeType.Headers => $"give {header.Name}",
-                        ExchangeType.Fanout => "it needs no headers",
-                        _ => $"give {key.Name}",
+                        ExchangeType.Headers => $"specify {header.Name}",
+                        ExchangeType.Fanout => "its bindings do not take headers",
+                        _ => $"specify {key.Name}",
                     }));
             var bound = Target.Parse(target);
             if (bound.Kind is not TargetKind.Topic) bound = bound with { Name = RouteNames.InCluster(host.Value, bound.Name) };
@@ -119,12 +123,12 @@ internal static class ExchangesCommands
                 any.Value);
             if (!await exchanges.ChangeAsync(RouteNames.InCluster(host.Value, name), found, binding, isBound, cancellation))
             {
-                io.Fail($"{name} has no such binding. See: actorbroker exchanges list");
+                io.Fail($"Exchange '{name}' has no such binding. See: actorbroker exchanges list");
                 return ExitCode.Failed;
             }
             output.Result(
                 new { exchange = name, topic = target, bound = isBound },
-                isBound ? $"Records of {name} go to {target}." : $"Removed a binding of {name} to {target}.");
+                isBound ? $"Bound {target} to exchange {name}." : $"Unbound {target} from exchange {name}.");
             return ExitCode.Ok;
         });
     }

@@ -29,7 +29,7 @@ internal static class KeyValues
         foreach (var value in values)
         {
             var at = value.IndexOf('=', StringComparison.Ordinal);
-            if (at <= 0) throw new UsageException($"{flag}: '{value}' is not KEY=VALUE");
+            if (at <= 0) throw new UsageException($"{flag}: invalid value '{value}'. Expected KEY=VALUE");
             yield return new(value[..at].Trim(), value[(at + 1)..]);
         }
     }

@@ -11,6 +11,7 @@ internal sealed class LineProperties(IEnumerable<KeyValuePair<string, string>> g
     public bool? Flag(string key)
     {
         if (Text(key) is not { } text) return null;
-        return bool.TryParse(text.Trim(), out var value) ? value : throw new UsageException($"{key}={text} is not true or false");
+        return bool.TryParse(text.Trim(), out var value) ? value : throw new UsageException(
+            $"{key}: invalid value '{text}'. Expected true or false");
     }
 }

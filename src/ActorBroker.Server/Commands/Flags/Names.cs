@@ -14,12 +14,12 @@ internal sealed class Names
         var noun = kind.ToLowerInvariant();
         _argument = command.Argument<string[]>(kind, description, ArgumentArity.ZeroOrMore);
         _flag = command.Flag<string[]>(
-            alias is null ? $"--{noun}" : $"--{noun}, {alias}", $"The same as {kind}, as in Kafka's scripts", kind);
+            alias is null ? $"--{noun}" : $"--{noun}, {alias}", $"Alternative to the {kind} argument", kind);
         command.Validators.Add(result =>
         {
             var count = (result.GetResult(_argument)?.Tokens.Count ?? 0) + (result.GetResult(_flag)?.Tokens.Count ?? 0);
-            if (count < min) result.AddError($"The {noun} is missing: {command.Name} {kind}");
-            if (count > max) result.AddError($"Give only one {noun}");
+            if (count < min) result.AddError($"Missing {noun}. Usage: {command.Name} {kind}");
+            if (count > max) result.AddError($"Specify only one {noun}");
         });
     }
 

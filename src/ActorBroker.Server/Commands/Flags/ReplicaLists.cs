@@ -11,5 +11,5 @@ internal static class ReplicaLists
         Array.ConvertAll(text.Split(','), part => Array.ConvertAll(part.Split(':'), broker =>
             int.TryParse(broker, NumberStyles.None, CultureInfo.InvariantCulture, out var id)
                 ? new BrokerId(id)
-                : throw new UsageException($"{flag}: '{broker}' is not a broker id")));
+                : throw new UsageException($"{flag}: invalid broker ID '{broker}'")));
 }

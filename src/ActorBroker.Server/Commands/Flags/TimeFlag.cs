@@ -8,5 +8,5 @@ internal static class TimeFlag
     public static long? MillisecondsOf(Flag<string?> flag) =>
         flag.Value is not { } text ? null
         : OffsetTarget.TryParseTime(text, out var time) ? time.ToUnixTimeMilliseconds()
-        : throw new UsageException($"{flag.Name}: '{text}' is not a time such as 2026-01-31T12:00:00");
+        : throw new UsageException($"{flag.Name}: invalid time '{text}'. Use a format such as 2026-01-31T12:00:00");
 }

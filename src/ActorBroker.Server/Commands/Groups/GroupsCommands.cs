@@ -13,26 +13,26 @@ internal static class GroupsCommands
 {
     public static Command Alter(CommandIo io)
     {
-        var command = new ClusterVerb(io, "alter", "Change the configuration of a consumer group");
-        var group = Names.One(command, "GROUP", "The group, which may still have no members", "-g");
+        var command = new ClusterVerb(io, "alter", "Change a consumer group's configuration");
+        var group = Names.One(command, "GROUP", "The group ID; the group does not have to exist yet", "-g");
         var configs = new ConfigFlags(command);
         return command.Runs(async (client, output, cancellation) =>
         {
             var changes = configs.Changes();
-            if (changes.Length == 0) throw new UsageException("Give --config or --delete-config");
+            if (changes.Length == 0) throw new UsageException("Specify --config or --delete-config");
             var name = group.Required;
             await new ConfigAdmin(client).AlterAsync(ConfigResourceType.Group, name, changes, cancellation);
             if (!await new GroupAdmin(client).ExistsAsync(name, cancellation))
-                io.Warn($"There is no group {name} yet. The configs apply when its first member joins.");
+                io.Warn($"Group '{name}' does not exist yet. The configs will apply when its first member joins.");
             output.Result(new { group = name, altered = true }, $"Altered group {name}.");
         });
     }
 
     public static Command Delete(CommandIo io)
     {
-        var command = new ClusterVerb(io, "delete", "Delete consumer groups that have no members, and their offsets");
+        var command = new ClusterVerb(io, "delete", "Delete empty consumer groups and their offsets");
         var onlyShare = KafkaScripts.OnlyShare(command);
-        var group = Names.OneOrMore(command, "GROUP", "One group or several", "-g");
+        var group = Names.OneOrMore(command, "GROUP", "One or more groups", "-g");
         return command.Runs(async (client, output, cancellation) =>
         {
             foreach (var name in group.All)
@@ -66,7 +66,7 @@ internal static class GroupsCommands
     public static async Task RequireShareGroupAsync(GroupCoordinator group, CancellationToken cancellation)
     {
         if (await ShareGroupOffsets.DescribeAsync(group, cancellation) is null)
-            throw new KafkaException(ErrorCode.GroupIdNotFound, $"{group.GroupId} is not a share group");
+            throw new KafkaException(ErrorCode.GroupIdNotFound, $"Group '{group.GroupId}' is not a share group");
     }
 
     private static string TimeOf(long timestampMs) =>

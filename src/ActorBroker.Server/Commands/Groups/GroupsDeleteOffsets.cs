@@ -13,9 +13,9 @@ internal static class GroupsDeleteOffsets
 
     public static Command Create(CommandIo io)
     {
-        var command = new ClusterVerb(io, "delete-offsets", "Delete the offsets of a consumer group or share group in some topics");
+        var command = new ClusterVerb(io, "delete-offsets", "Delete a consumer group's or share group's offsets for specific topics");
         var onlyShare = KafkaScripts.OnlyShare(command);
-        var group = Names.One(command, "GROUP", "The group, whose members must not subscribe to the topics", "-g");
+        var group = Names.One(command, "GROUP", "The group ID; the group must not be subscribed to the topics", "-g");
         var topic = new TopicFlag(command);
         return command.Runs(async (client, output, cancellation) =>
         {

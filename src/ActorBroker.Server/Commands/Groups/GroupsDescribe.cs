@@ -17,18 +17,18 @@ internal static class GroupsDescribe
     {
         var command = new ClusterVerb(io, "describe", "Describe consumer groups: their offsets and lag, members, or state");
         var all = command.Switch("--all-groups", "All groups");
-        var offsets = command.Switch("--offsets", "Show offset and lag of each partition; the default");
+        var offsets = command.Switch("--offsets", "Show the offset and lag for each partition (default)");
         var members = command.Switch("--members", "Show the members and how many partitions each reads");
-        var state = command.Switch("--state", "Show coordinator, assignor, state, number of members, lag and type");
+        var state = command.Switch("--state", "Show the coordinator, assignor, state, member count, lag and type");
         var verbose = command.Switch(
             "--verbose",
-            "With --members: show epochs, partitions, subscriptions, and whether the member uses the consumer protocol (UPGRADED); "
-            + "with --state: show epochs and the group's own configs");
-        var group = Names.Any(command, "GROUP", "One group or several", "-g");
+            "With --members: show epochs, partitions, subscriptions, and whether the member uses the consumer protocol (UPGRADED); with "
+            + "--state: show epochs and config overrides");
+        var group = Names.Any(command, "GROUP", "One or more groups", "-g");
         command.Validators.Add(result =>
         {
             if (new[] { offsets, members, state }.Count(result.GetValue) > 1)
-                result.AddError("Give only one of --offsets, --members and --state");
+                result.AddError("Specify only one of --offsets, --members and --state");
         });
         return command.Runs(async (client, output, cancellation) =>
         {
@@ -37,7 +37,7 @@ internal static class GroupsDescribe
                 ? [.. (await admin.ListAsync(cancellation)).Select(g => g.GroupId)]
                 : group.All;
             if (names.Length == 0 && !all.Value)
-                throw new UsageException("Give groups or --all-groups");
+                throw new UsageException("Specify one or more groups, or --all-groups");
 
             var groups = await DescribeAsync(client, names, areListed: all.Value, cancellation);
             var tables = new GroupTables(output, verbose.Value);
@@ -69,7 +69,7 @@ internal static class GroupsDescribe
     public static bool IsMissing(GroupLag group) => group.Group.IsUnknown && !group.Partitions.Any();
 
     public static KafkaException NotFound(GroupDescription group) =>
-        new(ErrorCode.GroupIdNotFound, $"There is no group {group.Group.GroupId}");
+        new(ErrorCode.GroupIdNotFound, $"Group '{group.Group.GroupId}' does not exist");
 
     /// <param name="areListed">True if the broker has listed these groups. A group that was deleted since then is left out.</param>
     /// <exception cref="KafkaException">There is no such group.</exception>

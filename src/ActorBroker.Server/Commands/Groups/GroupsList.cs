@@ -20,7 +20,8 @@ internal static class GroupsList
             var groups = (await new GroupAdmin(client).ListAsync(cancellation))
                 .FindAll(g => Matches(state.Value, g.GroupState) && Matches(type.Value, TypeOf(g))
                     && !(TypeOf(g) == "share" ? noShare : onlyShare).Value);
-            var (showsType, showsState) = (type.IsGiven, state.IsGiven);
+            var showsType = type.IsGiven;
+            var showsState = state.IsGiven;
             if (output.IsJson)
                 output.Json(groups.Select(
                     g => new { group = g.GroupId, type = TypeOf(g), protocolType = g.ProtocolType, state = g.GroupState }));
@@ -38,14 +39,14 @@ internal static class GroupsList
     private static Flag<string?> ColumnFlag(Verb command, string name, string[] values)
     {
         var flag = command.Flag<string?>(
-            $"--{name}", $"Show the {name} of each group; with a value, or several separated by commas: only these groups",
+            $"--{name}", $"Show each group's {name}, optionally filtering by a comma-separated list of values",
             string.Join('|', values));
         flag.Arity = ArgumentArity.ZeroOrOne;
         flag.Validators.Add(result =>
         {
             foreach (var value in Split(result.Tokens is [var token] ? token.Value : null))
                 if (!values.Contains(value, StringComparer.OrdinalIgnoreCase))
-                    result.AddError($"--{name}: there is no {name} '{value}', only {string.Join(", ", values)}");
+                    result.AddError($"--{name}: unknown {name} '{value}'. Expected one of {string.Join(", ", values)}");
         });
         return flag;
     }

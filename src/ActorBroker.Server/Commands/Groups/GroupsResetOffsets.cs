@@ -16,27 +16,27 @@ internal static class GroupsResetOffsets
 
     public static Command Create(CommandIo io)
     {
-        var command = new ClusterVerb(io, "reset-offsets", "Change the offsets of consumer groups and share groups");
-        var allGroups = command.Switch("--all-groups", "All groups without members");
+        var command = new ClusterVerb(io, "reset-offsets", "Reset consumer group or share group offsets");
+        var allGroups = command.Switch("--all-groups", "All groups with no active members");
         var allTopics = command.Switch("--all-topics", "All topics in which the group has committed offsets");
         var execute = command.Switch("--execute", "Commit the new offsets");
-        var dryRun = command.Switch("--dry-run", "Only show the new offsets; the default");
-        var export = command.Switch("--export", "Write the new offsets as CSV, for --from-file");
+        var dryRun = command.Switch("--dry-run", "Show the new offsets without committing them (default)");
+        var export = command.Switch("--export", "Print the new offsets as CSV, for use with --from-file");
         var onlyShare = KafkaScripts.OnlyShare(command);
         var topic = new TopicFlag(command);
         var target = new OffsetTarget(command);
         target.RequireOne();
-        var group = Names.Any(command, "GROUP", "One group or several, which must have no members", "-g");
+        var group = Names.Any(command, "GROUP", "One or more groups, which must have no active members", "-g");
         return command.Runs(async (client, output, cancellation) =>
         {
             var names = group.All;
-            if (names.Length > 0 == allGroups.Value) throw new UsageException("Give groups or --all-groups");
+            if (names.Length > 0 == allGroups.Value) throw new UsageException("Specify one or more groups, or --all-groups");
             if (execute.Value && dryRun.Value)
-                throw new UsageException("--execute and --dry-run exclude each other");
+                throw new UsageException("--execute and --dry-run are mutually exclusive");
             var onlyGroup = names.Length == 1 ? names[0] : null;
             var file = target.ReadFile(onlyGroup);
             if (new[] { topic.IsGiven, allTopics.Value, file is not null }.Count(given => given) != 1)
-                throw new UsageException("Give --topic, --all-topics or --from-file");
+                throw new UsageException("Specify --topic, --all-topics or --from-file");
 
             var groups = allGroups.Value
                 ? await WithoutMembersAsync(client, file?.Keys, onlyShare.Value, io, cancellation)
@@ -47,13 +47,13 @@ internal static class GroupsResetOffsets
             {
                 var coordinator = new GroupCoordinator(client, name);
                 var given = file is null ? null : file.GetValueOrDefault(name)
-                    ?? throw new UsageException($"--from-file: the file has no offsets of group {name}");
+                    ?? throw new UsageException($"--from-file: the file contains no offsets for group '{name}'");
                 var partitions = given is null
                     ? named ?? await CommittedAsync(coordinator, io, cancellation)
                     : await TopicFlag.RequireAsync(
                         client, "--from-file", [.. given.Keys.Select(p => (p.Topic, (int[]?)[p.Partition]))], cancellation);
                 var offsets = await target.ResolveAsync(
-                    client, $"group {name}", () => ShareGroupOffsets.FetchAsync(coordinator, partitions, cancellation), partitions, given,
+                    client, $"group '{name}'", () => ShareGroupOffsets.FetchAsync(coordinator, partitions, cancellation), partitions, given,
                     io, cancellation);
                 var sorted = offsets.OrderBy(o => o.Key.Topic, StringComparer.Ordinal).ThenBy(o => o.Key.Partition);
                 resets.Add(new(coordinator, isShare, [.. sorted]));
@@ -92,7 +92,7 @@ internal static class GroupsResetOffsets
         {
             var state = await FindAsync(client, name, onlyShare, io, cancellation);
             if (state.Members == 0) idle.Add(state);
-            else io.Warn($"Group {name} has members. Its offsets are not changed.");
+            else io.Warn($"Group '{name}' has active members, so its offsets were not changed.");
         }
         return idle;
     }
@@ -105,7 +105,7 @@ internal static class GroupsResetOffsets
         {
             var state = await FindAsync(client, name, onlyShare, io, cancellation);
             if (state.Members > 0)
-                throw new KafkaException(ErrorCode.NonEmptyGroup, $"Group {name} has members ({state.Members}); stop them first");
+                throw new KafkaException(ErrorCode.NonEmptyGroup, $"Group '{name}' has active members ({state.Members}); stop them first");
             idle.Add(state);
         }
         return idle;
@@ -123,7 +123,7 @@ internal static class GroupsResetOffsets
         {
             // A commit would make the group a consumer group, and then its share consumers could not join.
             var isShare = onlyShare || await HasShareConfigsAsync(client, name, cancellation);
-            io.Warn($"There is no group {name} yet. The reset creates it as a {(isShare ? "share" : "consumer")} group.");
+            io.Warn($"Group '{name}' does not exist yet. Resetting its offsets creates it as a {(isShare ? "share" : "consumer")} group.");
             return new(name, isShare, Members: 0);
         }
         if (onlyShare) await GroupsCommands.RequireShareGroupAsync(new(client, name), cancellation);
@@ -142,7 +142,7 @@ internal static class GroupsResetOffsets
         if (committed.Count == 0) return [];
         var metadata = await new TopicAdmin(group.Client).ListAsync([.. committed.Select(p => p.Topic).Distinct()], cancellation);
         foreach (var gone in committed.Where(p => metadata.Partition(p) is null))
-            io.Warn($"{gone} no longer exists. The offset of group {group.GroupId} is not changed.");
+            io.Warn($"Partition '{gone}' no longer exists. Its offset for group '{group.GroupId}' was not changed.");
         return committed.FindAll(p => metadata.Partition(p) is not null);
     }
 

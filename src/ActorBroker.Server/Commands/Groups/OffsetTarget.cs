@@ -11,18 +11,19 @@ namespace ActorBroker.Server.Commands;
 /// <summary>The new offsets of <c>reset-offsets</c>, given by exactly one of Kafka's flags.</summary>
 internal sealed class OffsetTarget(Verb command)
 {
-    private readonly Flag<bool> _earliest = command.Switch("--to-earliest", "To the oldest record");
-    private readonly Flag<bool> _latest = command.Switch("--to-latest", "To the end of the log");
-    private readonly Flag<bool> _current = command.Switch("--to-current", "To the committed offset");
-    private readonly Flag<long?> _offset = command.Flag<long?>("--to-offset", "To this offset");
+    private readonly Flag<bool> _earliest = command.Switch("--to-earliest", "Reset to the oldest record");
+    private readonly Flag<bool> _latest = command.Switch("--to-latest", "Reset to the end of the log");
+    private readonly Flag<bool> _current = command.Switch("--to-current", "Reset to the committed offset");
+    private readonly Flag<long?> _offset = command.Flag<long?>("--to-offset", "Reset to this offset");
     private readonly Flag<string?> _datetime = command.Flag<string?>(
-        "--to-datetime", "To the first record at or after this time, such as 2026-01-31T12:00:00.000; UTC if no zone is given");
+        "--to-datetime", "Reset to the first record at or after this time, such as 2026-01-31T12:00:00.000; UTC if no zone is given");
     private readonly Flag<string?> _duration = command.Flag<string?>(
-        "--by-duration", "To the first record that is not older than this, such as PT1H or P1DT2H");
-    private readonly Flag<long?> _shift = command.Flag<long?>("--shift-by", "Forward by this number of records; back if negative");
+        "--by-duration", "Reset to this long ago, such as PT1H or P1DT2H");
+    private readonly Flag<long?> _shift = command.Flag<long?>("--shift-by",
+        "Shift the offset by this amount; negative values move it backward");
 
     private readonly Flag<string?> _file = command.Flag<string?>(
-        "--from-file", "To the offsets in this CSV file, as --export writes it", "FILE");
+        "--from-file", "Reset to the offsets in this CSV file, in the format written by --export", "FILE");
 
     /// <summary>Makes the command reject a command line without exactly one of the flags.</summary>
     public void RequireOne()
@@ -31,7 +32,7 @@ internal sealed class OffsetTarget(Verb command)
         command.Validators.Add(result =>
         {
             if (all.Count(flag => result.GetResult(flag) is not null) != 1)
-                result.AddError($"Give exactly one of {string.Join(", ", all.Select(flag => flag.Name))}");
+                result.AddError($"Specify exactly one of {string.Join(", ", all.Select(flag => flag.Name))}");
         });
     }
 
@@ -73,7 +74,7 @@ internal sealed class OffsetTarget(Verb command)
             wanted = await ListAsync(client, partitions, timestampMs < 0 ? OffsetQueries.Earliest : timestampMs, cancellation);
             foreach (var partition in partitions.Where(p => wanted[p].IsNone))
             {
-                io.Warn($"{partition}: no record has this timestamp or a later one. The new offset is the end of the log.");
+                io.Warn($"{partition}: no records at or after this timestamp. Using the log end offset instead.");
                 wanted[partition] = end[partition];
             }
         }
@@ -82,15 +83,15 @@ internal sealed class OffsetTarget(Verb command)
             var current = await readCurrent();
             var shift = _shift.Value;
             if (shift is not null && partitions.FirstOrDefault(p => !current.ContainsKey(p)) is { Topic: not null } missing)
-                throw new UsageException($"{_shift.Name}: {owner} has no committed offset in {missing}");
+                throw new UsageException($"{_shift.Name}: {owner} has no committed offset for {missing}");
             wanted = partitions.ToDictionary(p => p, p => current.TryGetValue(p, out var known) ? known + (shift ?? 0) : end[p]);
         }
         foreach (var partition in partitions)
         {
             var within = Offset.Max(first[partition], Offset.Min(end[partition], wanted[partition]));
             if (within == wanted[partition]) continue;
-            io.Warn($"{partition}: the log has the offsets {first[partition]} to {end[partition]}, not {wanted[partition]}. "
-                + $"The new offset is {within}.");
+            io.Warn($"{partition}: offset {wanted[partition]} is out of range ({first[partition]} to {end[partition]}). Using offset "
+                + $"{within} instead.");
             wanted[partition] = within;
         }
         return wanted;
@@ -106,7 +107,7 @@ internal sealed class OffsetTarget(Verb command)
         if (_datetime.Value is { } text)
             return TryParseTime(text, out var at)
                 ? at.ToUnixTimeMilliseconds()
-                : throw new UsageException($"{_datetime.Name}: '{text}' is not a time such as 2026-01-31T12:00:00.000");
+                : throw new UsageException($"{_datetime.Name}: invalid time '{text}'. Use a format such as 2026-01-31T12:00:00.000");
         if (_duration.Value is not { } duration) return null;
         try
         {
@@ -114,7 +115,7 @@ internal sealed class OffsetTarget(Verb command)
         }
         catch (Exception e) when (e is FormatException or OverflowException)
         {
-            throw new UsageException($"{_duration.Name}: '{duration}' is not a span such as PT1H30M");
+            throw new UsageException($"{_duration.Name}: invalid duration '{duration}'. Use a format such as PT1H30M");
         }
     }
 

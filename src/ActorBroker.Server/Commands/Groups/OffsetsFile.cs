@@ -22,9 +22,9 @@ internal static class OffsetsFile
             if (fields.Length < 3
                 || !int.TryParse(fields[^2], NumberStyles.None, CultureInfo.InvariantCulture, out var partition)
                 || !long.TryParse(fields[^1], NumberStyles.None, CultureInfo.InvariantCulture, out var offset))
-                throw new FormatException($"line {number + 1} is not [GROUP,]TOPIC,PARTITION,OFFSET: {line}");
+                throw new FormatException($"line {number + 1} does not match [GROUP,]TOPIC,PARTITION,OFFSET: {line}");
             var owner = fields.Length > 3 ? Unquote(string.Join(',', fields[..^3])) : group
-                ?? throw new FormatException($"line {number + 1} has no group, which is needed for several groups: {line}");
+                ?? throw new FormatException($"line {number + 1} must specify a group when resetting multiple groups: {line}");
             if (!groups.TryGetValue(owner, out var offsets)) groups[owner] = offsets = [];
             offsets[new(Unquote(fields[^3]), partition)] = new(offset);
         }

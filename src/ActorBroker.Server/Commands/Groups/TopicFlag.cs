@@ -10,7 +10,7 @@ namespace ActorBroker.Server.Commands;
 internal sealed class TopicFlag(Verb command)
 {
     private readonly Flag<string[]> _option = command.Flag<string[]>(
-        "--topic, -t", "TOPIC, or TOPIC:0,2 for some of its partitions; may be repeated");
+        "--topic, -t", "TOPIC, or TOPIC:0,2 for specific partitions; may be repeated");
 
     public bool IsGiven => _option.Value.Length > 0;
 
@@ -35,7 +35,7 @@ internal sealed class TopicFlag(Verb command)
             foreach (var partition in partitions ?? [.. all])
                 found.Add(all.Contains(partition)
                     ? new(topic, partition)
-                    : throw new UsageException($"{flag}: {topic} has no partition {partition}"));
+                    : throw new UsageException($"{flag}: topic '{topic}' has no partition {partition}"));
         }
         return [.. found.Distinct()];
     }
@@ -46,6 +46,6 @@ internal sealed class TopicFlag(Verb command)
         return (topic, Array.ConvertAll(partitions.Split(','), partition =>
             int.TryParse(partition, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
                 ? number
-                : throw new UsageException($"{_option.Name}: '{partition}' is not a partition of {topic}")));
+                : throw new UsageException($"{_option.Name}: invalid partition '{partition}' for topic '{topic}'")));
     }
 }

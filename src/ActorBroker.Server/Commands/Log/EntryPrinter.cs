@@ -42,7 +42,7 @@ internal sealed class EntryPrinter(Output output)
     {
         if (!ProducerSnapshot.TryRead(File.ReadAllBytes(file), out var producers))
         {
-            output.Fields("", ("error", "the file is damaged, incomplete, or of an unknown version"));
+            output.Fields("", ("error", "the file is corrupt or incomplete, or has an unknown version"));
             return false;
         }
         foreach (var producer in producers)
@@ -64,7 +64,8 @@ internal sealed class EntryPrinter(Output output)
         var log = Path.ChangeExtension(file, ".log");
         if (!File.Exists(log)) return true;
         var mismatches = SegmentDump.VerifyIndexes(_files, log).Where(m => m.Path == file).ToList();
-        foreach (var mismatch in mismatches) output.Fields("", ("mismatch", $"the segment has no batch for the entry {mismatch.Entry}"));
+        foreach (var mismatch in mismatches) output.Fields("", ("mismatch",
+            $"no batch in the segment matches index entry {mismatch.Entry}"));
         return mismatches.Count == 0;
     }
 }

@@ -14,32 +14,32 @@ internal static class LogAcceptLoss
     public static Command Create(CommandIo io)
     {
         var command = new ClusterVerb(
-            io, "accept-loss", "Acknowledge data loss, skip unrepairable offsets, and move diverged records to quarantine");
-        var partition = command.Flag<int?>("--partition", "One partition of the topic; default: all");
+            io, "accept-loss", "Acknowledge data loss, skip unrepairable offsets, and quarantine diverged records");
+        var partition = command.Flag<int?>("--partition", "Limit to this partition; default: all");
         var all = command.Switch("--all", "All topics");
-        var execute = command.Switch("--execute", "Accept the losses. Without it, the command only lists them");
-        var allowOffline = command.Switch("--allow-offline", "Skip corrupt offsets even if a broker that is down may have them");
+        var execute = command.Switch("--execute", "Accept the losses; by default, only list them");
+        var allowOffline = command.Switch("--allow-offline", "Skip corrupt offsets even if an offline broker may have intact copies");
         var topic = Names.OneOrNone(command, "TOPIC", "The topic");
         return command.Runs(async (client, output, cancellation) =>
         {
             if (all.Value == (topic.Optional is not null)) throw new UsageException("Specify either a topic or --all");
-            if (all.Value && partition.Value is not null) throw new UsageException("--partition needs a topic");
+            if (all.Value && partition.Value is not null) throw new UsageException("--partition requires a topic");
             var unhealthy = await FindAsync(client, topic.Optional, partition.Value, cancellation);
             var losses = unhealthy.SelectMany(LostRecords.Of).ToList();
             foreach (var lost in losses) Write(output, lost);
             if (unhealthy.SelectMany(each => each.Faults).Any(fault => (ReplicaFaultKind)fault.Kind == ReplicaFaultKind.Corrupt))
-                io.Warn("Some corrupt offsets are not listed, because their repair has not failed yet. See 'actorbroker cluster status'.");
+                io.Warn("Some corrupt offsets are not listed because they may still be repaired. See 'actorbroker cluster status'.");
             if (losses.Count == 0 && !output.IsJson) output.Line("There is no data loss to accept.");
             if (losses.Count == 0) return ExitCode.Ok;
             if (!execute.Value)
             {
-                io.Warn("Nothing was changed. Add --execute to accept these losses; that can't be undone.");
+                io.Warn("Nothing was changed. Add --execute to accept these losses; this cannot be undone.");
                 return ExitCode.Ok;
             }
             if (!allowOffline.Value && losses.SelectMany(lost => lost.Unasked).Distinct().ToList() is { Count: > 0 } down)
             {
-                io.Warn($"Nothing was changed, because {LostRecords.BrokersText(down)} (down) may have intact copies. "
-                    + "Add --allow-offline only if these copies are gone for good.");
+                io.Warn($"Nothing was changed, because {LostRecords.BrokersText(down)} (currently down) may have intact copies. Add "
+                    + "--allow-offline only if these copies are permanently lost.");
                 return ExitCode.Failed;
             }
             var outcomes = await new HealthAdmin(client).AcceptLossAsync(losses.Select(lost => lost.Partition).Distinct(), cancellation);

@@ -7,7 +7,7 @@ namespace ActorBroker.Server.Commands;
 /// <summary><c>log dump</c>, like kafka-dump-log. Reads files and needs no broker.</summary>
 internal static class LogCommand
 {
-    public static Command Create(CommandIo io) => new("log", "Inspect partitions' logs and deal with data loss")
+    public static Command Create(CommandIo io) => new("log", "Inspect partition logs and handle data loss")
     {
         Dump(io),
         LogVerify.Create(io),
@@ -17,19 +17,19 @@ internal static class LogCommand
 
     private static Command Dump(CommandIo io)
     {
-        var command = new Verb("dump", "Show the batches of a segment, or the entries of an index or a producer snapshot");
+        var command = new Verb("dump", "Dump the contents of a log segment, index or producer snapshot");
         var files = command.Argument<string[]>(
             "FILE", "Files that end in .log, .index, .timeindex, .txnindex or .snapshot", arity: ArgumentArity.ZeroOrMore);
-        var filesFlag = command.Flag<string?>("--files", "The same, separated by commas");
-        var deep = command.Switch("--deep-iteration", "Show each record of a batch");
-        var data = command.Switch("--print-data-log", "Show keys and values too");
-        var offsets = command.Switch("--offsets-decoder", "Decode keys and values of __consumer_offsets");
+        var filesFlag = command.Flag<string?>("--files", "Comma-separated list of files, as an alternative to the FILE argument");
+        var deep = command.Switch("--deep-iteration", "Show the individual records in each batch");
+        var data = command.Switch("--print-data-log", "Include keys and values");
+        var offsets = command.Switch("--offsets-decoder", "Decode __consumer_offsets keys and values");
         var json = command.Switch("--json", "Write a line of JSON for each batch, record or entry");
         return command.Runs(() =>
         {
             var listed = filesFlag.Value?.Split(',', StringSplitOptions.RemoveEmptyEntries) ?? [];
             string[] all = [.. files.Value, .. listed];
-            if (all.Length == 0) throw new UsageException("Give the files to dump");
+            if (all.Length == 0) throw new UsageException("Specify the files to dump");
             var buffered = new BufferedStream(io.Out, 64 << 10);
             var output = new Output(io with { Out = buffered }, json.Value);
             var options = new DumpOptions(
@@ -52,7 +52,7 @@ internal static class LogCommand
     private static bool DumpFile(Output output, string file, DumpOptions options)
     {
         if (Directory.Exists(file))
-            throw new UsageException($"{file} is a directory. Give the files in it, such as {Path.Join(file, "*.log")}");
+            throw new UsageException($"'{file}' is a directory. Specify the files inside it, such as {Path.Join(file, "*.log")}");
         if (!File.Exists(file)) throw new UsageException($"{file}: no such file");
         if (!output.IsJson) output.Line($"Dumping {file}");
         try
@@ -65,7 +65,7 @@ internal static class LogCommand
                 ".txnindex" => new EntryPrinter(output).WriteTransactions(file),
                 ".snapshot" => new EntryPrinter(output).WriteProducers(file),
                 var other => throw new UsageException(
-                    $"{file}: cannot dump '{other}', only .log, .index, .timeindex, .txnindex and .snapshot"),
+                    $"{file}: unsupported file type '{other}'. Expected .log, .index, .timeindex, .txnindex or .snapshot"),
             };
         }
         catch (ArgumentException e)

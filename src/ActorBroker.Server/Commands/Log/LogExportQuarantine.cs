@@ -14,24 +14,26 @@ internal sealed class LogExportQuarantine(CommandIo io, Output output, RecordPri
 {
     public static Command Create(CommandIo io)
     {
-        var command = new Verb("export-quarantine", "List the quarantines of a data directory, or print a topic's quarantined records");
-        var data = command.Flag<string>("--data", "A data directory of the broker, which may be running", "DIR", required: true);
-        var partition = command.Flag<int?>("--partition", "One partition of the topic; default: all");
-        var property = command.Flag<string[]>("--property", "What to print, as for consume, such as print.key=true", "KEY=VALUE");
+        var command = new Verb("export-quarantine",
+            "List the quarantined data in a data directory, or print a topic's quarantined records");
+        var data = command.Flag<string>("--data", "The broker's data directory; the broker can be running", "DIR", required: true);
+        var partition = command.Flag<int?>("--partition", "Limit to this partition; default: all");
+        var property = command.Flag<string[]>("--property", "Output property, such as print.key=true; see 'consume'", "KEY=VALUE");
         var json = command.Switch("--json", "Write a line of JSON for each record, with binary data in base64");
-        var topic = Names.OneOrNone(command, "TOPIC", "The topic to export; without it, the command lists the quarantines");
+        var topic = Names.OneOrNone(command, "TOPIC", "The topic to export; omit it to list all quarantined data");
         return command.Runs(() =>
         {
-            if (topic.Optional is null && partition.Value is not null) throw new UsageException("--partition needs a topic");
+            if (topic.Optional is null && partition.Value is not null) throw new UsageException("--partition requires a topic");
             if (!Directory.Exists(data.Value)) throw new UsageException($"{data.Value}: no such directory");
             var all = QuarantineDump.FindAll(PhysicalFileSystem.Instance, data.Value).ToList();
             if (all.Count == 0 && !File.Exists(Path.Combine(data.Value, MetaProperties.FileName)))
-                throw new UsageException($"{data.Value} is not a data directory: it has no {MetaProperties.FileName}");
+                throw new UsageException($"'{data.Value}' is not a data directory: {MetaProperties.FileName} is missing");
             if (topic.Optional is not { } name) return List(new(io, json.Value), all);
             var index = partition.Value;
             var selected = all.Where(each => each.Partition.Topic == name && (index is null || each.Partition.Partition == index)).ToList();
             if (selected.Count == 0)
-                throw new InvalidDataException($"'{data.Value}' has no quarantine for '{(index is null ? name : $"{name}-{index}")}'.");
+                throw new InvalidDataException(
+                    $"'{data.Value}' contains no quarantined records for '{(index is null ? name : $"{name}-{index}")}'.");
             var buffered = new BufferedStream(io.Out, 64 << 10); // Disposing it would close standard output.
             try
             {

@@ -16,15 +16,15 @@ internal sealed class LogVerify(CommandIo io, KafkaClient client, Output output,
 
     public static Command Create(CommandIo io)
     {
-        var command = new ClusterVerb(io, "verify", "Verify the checksums, offsets and indexes of replicas, and start repairs");
-        var partition = command.Flag<int?>("--partition", "One partition of the topic; default: all");
+        var command = new ClusterVerb(io, "verify", "Verify replica checksums, offsets and indexes, and start any necessary repairs");
+        var partition = command.Flag<int?>("--partition", "Limit to this partition; default: all");
         var broker = command.Flag<int?>("--broker", "Only the replicas on this broker; default: all");
         var compare = command.Switch(
-            "--compare", "Also compare the committed records of the replicas, except for compacted topics and queues");
+            "--compare", "Also compare committed records across replicas, except for compacted topics and queues");
         var topic = Names.OneOrNone(command, "TOPIC", "The topic; default: all topics, including internal ones");
         return command.Runs((client, output, cancellation) =>
         {
-            if (topic.Optional is null && partition.Value is not null) throw new UsageException("--partition needs a topic");
+            if (topic.Optional is null && partition.Value is not null) throw new UsageException("--partition requires a topic");
             if (compare.Value && broker.Value is not null) throw new UsageException("--compare can't be combined with --broker");
             return new LogVerify(io, client, output, compare.Value).RunAsync(topic.Optional, partition.Value, broker.Value, cancellation);
         });

@@ -20,11 +20,11 @@ internal sealed record ReplicaComparison(string Status, string Message, OffsetRa
             : new OffsetRange(available.Max(replica => replica.Offsets.From), available.Min(replica => replica.HighWatermark));
         var digests = await Task.WhenAll(available.Select(replica => VerifyAllAsync(replica, common, cancellation)));
         if (available.Any(replica => replica.IsCompacted))
-            return new("skipped", "verified but not compared, because each replica compacts its log independently");
+            return new("skipped", "verified but not compared because each replica compacts its log independently");
         var intact = available.Zip(digests, (replica, digest) => (Replica: replica, Digest: digest))
             .Where(each => each.Replica.IsComparable).ToList();
-        if (intact.Count < 2) return new("skipped", "not compared, because there are fewer than two intact replicas");
-        if (common.IsEmpty) return new("skipped", "not compared, because the replicas have no committed offsets in common");
+        if (intact.Count < 2) return new("skipped", "not compared because there are fewer than two intact replicas");
+        if (common.IsEmpty) return new("skipped", "not compared because the replicas have no committed offsets in common");
         ReplicaScan[] compared = [.. intact.Select(each => each.Replica)];
         if (intact.TrueForAll(each => each.Digest == intact[0].Digest))
             return new("identical", $"offsets {common} are identical on brokers {BrokersOf(compared)}", common);

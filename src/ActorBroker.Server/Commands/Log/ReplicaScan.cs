@@ -11,7 +11,7 @@ namespace ActorBroker.Server.Commands.Verifying;
 /// <param name="onRead">Receives the number of bytes that each request has read.</param>
 internal sealed class ReplicaScan(KafkaClient client, TopicPartition partition, BrokerId broker, Action<long> onRead)
 {
-    private readonly LogDamage _damage = new();
+    private readonly LogCorruption _damage = new();
 
     public BrokerId Broker => broker;
 

@@ -72,9 +72,8 @@ internal sealed class DirectoryMoves(CommandIo io, KafkaClient client)
             if (rounds > (undone.TrueForAll(each => each.Present is not null) ? 2 : MaxRoundsWithoutLog))
                 throw new KafkaException(
                     ErrorCode.KafkaStorageError,
-                    $"{undone[0].Move.Partition} is not in {undone[0].Move.Directory}. "
-                    + $"Its move was cancelled, broker {undone[0].Move.Broker} "
-                    + "has restarted, or the broker's log says why the move has failed.");
+                    $"Partition '{undone[0].Move.Partition}' was not moved to '{undone[0].Move.Directory}'. The move was canceled, failed, "
+                    + $"or was interrupted by a restart. Check the log on broker {undone[0].Move.Broker}.");
             await pause.WaitForNextTickAsync(cancellation);
         }
     }

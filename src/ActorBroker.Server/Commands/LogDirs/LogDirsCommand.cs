@@ -12,42 +12,46 @@ internal static class LogDirsCommand
     private static readonly string[] Columns = ["BROKER", "LOG-DIR", "STATE", "PARTITIONS", "SIZE", "FREE"];
 
     public static Command Create(CommandIo io) =>
-        new("log-dirs", "Show the data directories of the brokers, and move replicas between them") { Describe(io), Move(io) };
+        new("log-dirs", "Show broker data directories and move replicas between them") { Describe(io), Move(io) };
 
     private static Command Move(CommandIo io)
     {
-        var command = new ClusterVerb(io, "move", "Move replicas to another data directory of their broker, while they serve");
-        var partition = command.Flag<int?>("--partition", "One partition of the topic; default: all that the broker has");
-        var broker = command.Flag<int>("--broker", "The broker that has the replicas", "ID", required: true);
+        var command = new ClusterVerb(io, "move", "Move replicas to another data directory on the same broker while they remain online");
+        var partition = command.Flag<int?>("--partition", "Limit to this partition; default: all partitions on the broker");
+        var broker = command.Flag<int>("--broker", "The broker that hosts the replicas", "ID", required: true);
         var to = command.Flag<string>(
-            "--to", "The new data directory, as log-dirs describe shows it. The present one cancels a move", "DIR", required: true);
-        var wait = command.Switch("--wait", "Wait until the replicas are there");
-        var topic = Names.One(command, "TOPIC", "The topic's name");
+            "--to", "The destination directory, as shown by 'log-dirs describe'. Specify the replica's current directory to cancel a "
+                + "move", "DIR", required: true);
+        var wait = command.Switch("--wait", "Wait for the move to complete");
+        var topic = Names.One(command, "TOPIC", "The topic name");
         return command.Runs(async (client, output, cancellation) =>
         {
-            var (name, id, directory) = (topic.Required, new BrokerId(broker.Value), to.Value);
+            var name = topic.Required;
+            var id = new BrokerId(broker.Value);
+            var directory = to.Value;
             if (!Path.IsPathRooted(directory))
-                throw new UsageException($"--to: '{directory}' is not a whole path, as log-dirs describe shows it");
+                throw new UsageException($"--to: '{directory}' is not an absolute path. Use a path shown by 'log-dirs describe'");
             var moves = (await new TopicAdmin(client).RequireAsync(name, cancellation)).Partitions
                 .Where(p => p.ReplicaNodes.Contains(id) && p.Index == (partition.Value ?? p.Index))
                 .Select(p => new DirectoryMove(id, new(name, p.Index), directory)).ToList();
-            if (moves.Count == 0) throw new KafkaException(ErrorCode.ReplicaNotAvailable, $"Broker {id} has no such replica of {name}.");
+            if (moves.Count == 0) throw new KafkaException(ErrorCode.ReplicaNotAvailable,
+                $"Broker {id} has no matching replica of topic '{name}'.");
             var mover = new DirectoryMoves(io, client);
-            var exit = PartitionOutcomes.Write(output, await mover.StartAsync(moves, cancellation), $"it moves to {directory}");
+            var exit = PartitionOutcomes.Write(output, await mover.StartAsync(moves, cancellation), $"moving to {directory}");
             if (!wait.Value || exit != ExitCode.Ok) return exit;
             await mover.WaitAsync(moves, cancellation);
-            output.Result(new { topic = name, moved = true }, $"The replicas are in {directory}.");
+            output.Result(new { topic = name, moved = true }, $"The replicas are now in {directory}.");
             return ExitCode.Ok;
         });
     }
 
     private static Command Describe(CommandIo io)
     {
-        var command = new ClusterVerb(io, "describe", "Show state, partitions, size and free space of each data directory");
+        var command = new ClusterVerb(io, "describe", "Show the state, partitions, size and free space of each data directory");
         var brokers = command.Flag<string?>(
-            "--brokers", "Ids of brokers, separated by commas; default: all (kafka-log-dirs calls this --broker-list)", "ID,...");
+            "--brokers", "Comma-separated broker IDs; default: all (kafka-log-dirs calls this --broker-list)", "ID,...");
         var topics = command.Flag<string?>(
-            "--topic-list", "Count only partitions of these topics, separated by commas; default: all", "TOPIC,...");
+            "--topic-list", "Comma-separated list of topics to include; default: all", "TOPIC,...");
         return command.Runs(async (client, output, cancellation) =>
         {
             var described = await new LogDirsAdmin(client).DescribeWithFuturesAsync(
@@ -77,7 +81,7 @@ internal static class LogDirsCommand
             foreach (var row in output.IsJson ? [] : rows)
                 foreach (var (name, copy) in row.topics.SelectMany(t => t.partitions.Where(p => p.isFuture), (t, p) => (t.topic, p)))
                     output.Line(
-                        $"Broker {row.broker} moves {name}-{copy.partition} to {row.logDir}: {ByteSize.Text(copy.bytes)} are copied.");
+                        $"Broker {row.broker} is moving {name}-{copy.partition} to {row.logDir}: {ByteSize.Text(copy.bytes)} copied.");
             return rows.All(r => r.state == "ok") ? ExitCode.Ok : ExitCode.Failed;
         });
     }
@@ -85,5 +89,5 @@ internal static class LogDirsCommand
     private static BrokerId[]? Ids(string? text) => text?.Split(',').Select(id =>
         int.TryParse(id, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
             ? new BrokerId(number)
-            : throw new UsageException($"--brokers: '{id}' is not a broker id")).ToArray();
+            : throw new UsageException($"--brokers: invalid broker ID '{id}'")).ToArray();
 }

@@ -19,8 +19,8 @@ internal static class PositionsCommands
 
     public static Command List(CommandIo io)
     {
-        var command = new ClusterVerb(io, "list", "List the position and the lag of each queue, exchange and sink, by partition");
-        var topic = command.Flag<string?>("--topic, -t", "Only the positions in this topic or queue", "TOPIC");
+        var command = new ClusterVerb(io, "list", "List the position and lag of each queue, exchange and sink, by partition");
+        var topic = command.Flag<string?>("--topic, -t", "Filter by topic or queue", "TOPIC");
         return command.Runs(async (client, output, cancellation) =>
         {
             var names = await RouteNames.ReadAsync(client, cancellation);
@@ -47,18 +47,18 @@ internal static class PositionsCommands
     public static Command ResetOffsets(CommandIo io, OwnerKind kind, Func<KafkaClient, string, CancellationToken, Task<string>> topicOf)
     {
         var noun = kind.ToString().ToLowerInvariant();
-        var command = new ClusterVerb(io, "reset-offsets", $"Move the position of a running {noun}, to skip or repeat records");
-        var execute = command.Switch("--execute", "Store the new offsets; without it, they are only shown");
+        var command = new ClusterVerb(io, "reset-offsets", $"Reset the position of a running {noun} to skip or replay records");
+        var execute = command.Switch("--execute", "Apply the new offsets; by default, only show them");
         var some = new TopicFlag(command);
         var target = new OffsetTarget(command);
         target.RequireOne();
-        var name = Names.One(command, noun.ToUpperInvariant(), "Its name");
+        var name = Names.One(command, noun.ToUpperInvariant(), "The sink or exchange name");
         return command.Runs(async (client, output, cancellation) =>
         {
             var admin = new PositionAdmin(client);
             var topic = await topicOf(client, name.Required, cancellation);
             var file = target.ReadFile(name.Required) is { } all ? all.GetValueOrDefault(name.Required) ?? [] : null;
-            if (file is not null && some.IsGiven) throw new UsageException("--topic and --from-file exclude each other");
+            if (file is not null && some.IsGiven) throw new UsageException("--topic and --from-file are mutually exclusive");
             var partitions = some.IsGiven ? await some.PartitionsAsync(client, cancellation) : await TopicFlag.RequireAsync(
                 client, "--from-file", file is null ? [(topic, null)] : [.. file.Keys.Select(p => (p.Topic, (int[]?)[p.Partition]))],
                 cancellation);
@@ -68,7 +68,7 @@ internal static class PositionsCommands
             var offsets = (await target.ResolveAsync(client, owner, ReadCurrentAsync, partitions, file, io, cancellation))
                 .OrderBy(each => each.Key.Partition).ToList();
             var nameInCluster = kind is OwnerKind.Exchange ? topic : name.Required;
-            if (!execute.Value) io.Warn("Nothing was changed. Add --execute to store these offsets.");
+            if (!execute.Value) io.Warn("Nothing was changed. Add --execute to apply these offsets.");
             else foreach (var (partition, offset) in offsets) await admin.ResetAsync(kind, nameInCluster, partition, offset, cancellation);
             output.Objects(
                 ["TOPIC", "PARTITION", "NEW-OFFSET"], offsets.Select(o => new { o.Key.Topic, o.Key.Partition, NewOffset = o.Value.Value }));
@@ -93,7 +93,7 @@ internal static class PositionsCommands
         KafkaClient client, string? topic, CommandIo io, CancellationToken cancellation)
     {
         var (positions, isComplete) = await new PositionAdmin(client).ListAsync(topic, MaxLoadWait, cancellation);
-        if (!isComplete) io.Warn("Some positions may be missing, because their coordinator is loading. See 'actorbroker cluster status'.");
+        if (!isComplete) io.Warn("Some positions may be missing because their coordinator is loading. See 'actorbroker cluster status'.");
         return positions;
     }
 

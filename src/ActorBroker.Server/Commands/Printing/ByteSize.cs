@@ -8,7 +8,8 @@ internal static class ByteSize
     public static string Text(long bytes)
     {
         if (bytes < 1024) return $"{bytes} B";
-        var (size, unit) = (bytes / 1024d, 0);
+        var size = bytes / 1024d;
+        var unit = 0;
         // With one decimal, 1023.95 would be 1024.0.
         for (; size >= 1023.95 && unit < Units.Length - 1; unit++) size /= 1024;
         return $"{size:F1} {Units[unit]}";

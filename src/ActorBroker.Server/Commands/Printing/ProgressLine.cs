@@ -23,7 +23,8 @@ internal sealed class ProgressLine(CommandIo io, string what, bool isShown = tru
 
     public void Set(long count, long bytes)
     {
-        (Count, Bytes) = (count, bytes);
+        Count = count;
+        Bytes = bytes;
         if (!_isOn || io.Time.GetElapsedTime(_shown) < Interval) return;
         _shown = io.Time.GetTimestamp();
         var text = LineAfter(io.Time.GetElapsedTime(_started));

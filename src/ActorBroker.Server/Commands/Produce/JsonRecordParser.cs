@@ -63,7 +63,7 @@ internal sealed class JsonRecordParser(int? partitions)
     private RecordHeader HeaderOf(JsonElement json)
     {
         CheckFields(json, "a header", HeaderFields);
-        return new(TextOf(json, "key") ?? throw Problem("a header needs a 'key'"), BytesOf(json, "value"));
+        return new(TextOf(json, "key") ?? throw Problem("each header must have a 'key'"), BytesOf(json, "value"));
     }
 
     private void CheckFields(JsonElement json, string subject, string[] known)
@@ -71,17 +71,17 @@ internal sealed class JsonRecordParser(int? partitions)
         if (json.ValueKind is not JsonValueKind.Object) throw Problem($"{subject} must be a JSON object");
         foreach (var field in json.EnumerateObject())
             if (!known.Contains(field.Name))
-                throw Problem($"{subject} has no field '{field.Name}'. Expected {string.Join(", ", known)}");
+                throw Problem($"{subject} has an unknown field '{field.Name}'. Expected {string.Join(", ", known)}");
     }
 
     private byte[]? BytesOf(JsonElement json, string name)
     {
         var text = TextOf(json, name);
         if (FieldOf(json, name + "Base64") is not { } encoded) return text is null ? null : Encoding.UTF8.GetBytes(text);
-        if (text is not null) throw Problem($"give either '{name}' or '{name}Base64'");
+        if (text is not null) throw Problem($"specify either '{name}' or '{name}Base64', but not both");
         return encoded.ValueKind is JsonValueKind.String && encoded.TryGetBytesFromBase64(out var bytes)
             ? bytes
-            : throw Problem($"'{name}Base64' must be a string in base64");
+            : throw Problem($"'{name}Base64' must be a base64 string");
     }
 
     private string? TextOf(JsonElement json, string name) => FieldOf(json, name) switch

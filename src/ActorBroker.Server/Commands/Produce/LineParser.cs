@@ -31,7 +31,7 @@ internal sealed class LineParser
         _headersSeparator = Unescape(properties.Text("headers.separator") ?? ",");
         _headerKeySeparator = Unescape(properties.Text("headers.key.separator") ?? ":");
         _nullMarker = properties.Text("null.marker") is { } marker ? Bytes(marker) : null;
-        if (_keySeparator.Length == 0) throw new UsageException("The key separator is empty");
+        if (_keySeparator.Length == 0) throw new UsageException("The key separator must not be empty");
     }
 
     public bool ParsesKey => _parseKey;
@@ -58,7 +58,7 @@ internal sealed class LineParser
     {
         var at = line.Span.IndexOf(separator);
         part = at < 0 ? default : line[..at];
-        if (at < 0) return _ignoreError ? false : throw new FormatException($"Line {_line} has no {name}");
+        if (at < 0) return _ignoreError ? false : throw new FormatException($"Line {_line} is missing the {name}");
         line = line[(at + separator.Length)..];
         return true;
     }
@@ -73,7 +73,7 @@ internal sealed class LineParser
         {
             var at = header.IndexOf(_headerKeySeparator, StringComparison.Ordinal);
             if (at < 0 && !_ignoreError)
-                throw new FormatException($"Line {_line}: the header '{header}' has no '{_headerKeySeparator}'");
+                throw new FormatException($"Line {_line}: header '{header}' is missing the '{_headerKeySeparator}' separator");
             if (at < 0) headers.Add(new(header, null));
             else headers.Add(new(header[..at], NullOr(Encoding.UTF8.GetBytes(header[(at + _headerKeySeparator.Length)..]))?.ToArray()));
         }

@@ -19,10 +19,11 @@ internal sealed class LineReader(Stream stream, int maxLineBytes = LineReader.Ma
     public async ValueTask<bool> ReadAsync(CancellationToken cancellation)
     {
         if (_isComplete) return false;
-        if (_end - _start > maxLineBytes) throw new FormatException($"A line is longer than {maxLineBytes} bytes");
+        if (_end - _start > maxLineBytes) throw new FormatException($"An input line exceeds the limit of {maxLineBytes} bytes");
         if (_start == 0 && _end == _buffer.Length) Array.Resize(ref _buffer, 2 * _buffer.Length);
         _buffer.AsSpan(_start.._end).CopyTo(_buffer);
-        (_start, _end) = (0, _end - _start);
+        _end -= _start;
+        _start = 0;
         // A read from a terminal or a pipe does not end by itself when the command does.
         var read = await stream.ReadAsync(_buffer.AsMemory(_end), cancellation).AsTask().WaitAsync(cancellation);
         _end += read;

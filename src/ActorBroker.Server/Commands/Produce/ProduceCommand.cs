@@ -12,22 +12,22 @@ internal static class ProduceCommand
         var file = command.Flag<string?>("--file, -f", "Read from this file instead of standard input", "FILE");
         var input = new ProduceInput(command);
         var producerProperty = command.Flag<string[]>(
-            "--producer-property", "A setting of Kafka's producer, such as acks=1; may be repeated", "KEY=VALUE");
+            "--producer-property", "Kafka producer property, such as acks=1; may be repeated", "KEY=VALUE");
         var acks = command.Flag<string?>("--acks, --request-required-acks", "0, 1 or all");
         acks.AcceptOnlyFromAmong("all", "1", "0", "-1");
         var codec = command.Flag<string?>(
             "--compression-codec, --compression-type",
-            "none, gzip, snappy, lz4 or zstd; gzip if the flag stands alone");
+            "none, gzip, snappy, lz4 or zstd; gzip if specified without a value");
         codec.Arity = ArgumentArity.ZeroOrOne;
-        var batchSize = command.Flag<int?>("--batch-size", "Size of a batch in bytes");
-        var linger = command.Flag<int?>("--timeout", "Milliseconds for which a batch waits for more records");
-        var sync = command.Switch("--sync", "Wait for the acknowledgement of each record before sending the next");
+        var batchSize = command.Flag<int?>("--batch-size", "Batch size in bytes");
+        var linger = command.Flag<int?>("--timeout", "Time in milliseconds to wait for more records before sending a batch");
+        var sync = command.Switch("--sync", "Wait for each record to be acknowledged before sending the next");
         var topic = Names.One(command, "TOPIC", "The topic to write to", "-t");
         return command.Runs(async cancellation =>
         {
             var settings = command.Settings(producerProperty);
             if (settings["transactional.id"] is not null)
-                throw new UsageException("transactional.id: produce sends records without transactions");
+                throw new UsageException("transactional.id is not supported by the produce command");
             if (!settings.Given.Any(given => given.Key == "partitioner.class")) settings["partitioner.class"] = "roundrobin";
             if (acks.Value is { } wantedAcks) settings["acks"] = wantedAcks;
             if (codec.IsGiven) settings["compression.type"] = codec.Value ?? "gzip";

@@ -27,14 +27,15 @@ internal sealed class ProduceInput
     {
         _format = command.Flag<string>(
             "--input-format",
-            "lines: one record per line; json: one record per line, as consume --json writes it; binary: all input is one value",
+            "lines: one record per line; json: one record per line, in the format written by 'consume --json'; binary: the entire input is "
+            + "a single value",
             otherwise: () => Lines);
         _format.AcceptOnlyFromAmong(Lines, Json, Binary);
         _partition = command.Flag<int?>("--partition", "Send all records to this partition");
-        _repartition = command.Switch("--repartition", "With JSON input: ignore the partition of each record, so that its key decides");
-        _key = command.Flag<string?>("--key", "The key of all records", "KEY");
+        _repartition = command.Switch("--repartition", "With JSON input: partition by key, ignoring each record's partition field");
+        _key = command.Flag<string?>("--key", "The key to use for all records", "KEY");
         _headers = command.Flag<string[]>("--header", "A header to add to all records; may be repeated", "NAME=VALUE");
-        _keySeparator = command.Flag<string?>("--key-separator", "Lines have a key, this separator and a value");
+        _keySeparator = command.Flag<string?>("--key-separator", "Split each line into a key and a value at this separator");
         _properties = command.Flag<string[]>(
             "--property, --reader-property",
             "How to parse lines: parse.key, key.separator, parse.headers, headers.delimiter, headers.separator, "
@@ -52,11 +53,11 @@ internal sealed class ProduceInput
     public void Validate()
     {
         if (_format.Value != Lines && (_keySeparator.Value is not null || _properties.Value.Length > 0))
-            throw new UsageException($"{_keySeparator.Name} and {_properties.Name} need {_format.Name} {Lines}");
+            throw new UsageException($"{_keySeparator.Name} and {_properties.Name} require {_format.Name} {Lines}");
         if (_repartition.Value && (_format.Value != Json || Partition is not null))
-            throw new UsageException($"{_repartition.Name} needs {_format.Name} {Json}, and can't be combined with {_partition.Name}");
+            throw new UsageException($"{_repartition.Name} requires {_format.Name} {Json}, and can't be combined with {_partition.Name}");
         if (_key.Value is not null && (_format.Value == Json || NewLineParser().ParsesKey))
-            throw new UsageException($"{_key.Name} can't be used when the input has keys");
+            throw new UsageException($"{_key.Name} can't be used when the input contains keys");
         _ = ParserFor(topic: "", partitions: 1);
     }
 

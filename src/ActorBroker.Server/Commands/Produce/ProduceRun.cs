@@ -28,7 +28,7 @@ internal sealed class ProduceRun(CommandIo io, RecordProducer producer, Func<Rea
 
     public async Task SendWholeAsync(Stream input, int maxBytes, CancellationToken cancellation)
     {
-        if (IsTyped(input)) io.Error.WriteLine("Enter the value; end with Ctrl-D.");
+        if (IsTyped(input)) io.Error.WriteLine("Enter the value, then press Ctrl-D.");
         await SendAsync(await WholeInput.ReadAsync(input, maxBytes, cancellation), cancellation);
         await producer.FlushAsync(cancellation);
     }
@@ -39,7 +39,7 @@ internal sealed class ProduceRun(CommandIo io, RecordProducer producer, Func<Rea
         var length = lines.CanSeek ? lines.Length : isTyped ? 0 : LengthOfInput();
         using var progress = new ProgressLine(io, "records", isShown: !isTyped);
         progress.Done = () => length > 0 ? (progress.Bytes + progress.Count) / (double)length : null; // Each line ends with one more byte.
-        if (isTyped) io.Error.WriteLine("Enter one record per line; end with Ctrl-D.");
+        if (isTyped) io.Error.WriteLine("Enter one record per line. Press Ctrl-D to finish.");
         try
         {
             var reader = new LineReader(lines, maxLineBytes);
@@ -76,11 +76,11 @@ internal sealed class ProduceRun(CommandIo io, RecordProducer producer, Func<Rea
                 offset = offset?.Value >= 0 ? offset?.Value : null,
             });
         }
-        else if (io.ErrorIsTerminal) io.Error.WriteLine($"{_records} records sent");
+        else if (io.ErrorIsTerminal) io.Error.WriteLine($"{Plural.Of(_records, "record")} sent");
 
         if (_tooLargeError is not null) io.Fail(_tooLargeError.Message);
         if (producer.Failure is { } failure) io.Fail(failure.Message);
-        if (failed > 0) io.Fail($"{failed} records were not delivered");
+        if (failed > 0) io.Fail($"{Plural.Of(failed, "record")} could not be delivered");
         if (_malformed is not null) io.Fail($"{_malformed}. Records sent before this line: {_records}");
         return failed == 0 && _malformed is null ? ExitCode.Ok : ExitCode.Failed;
     }

@@ -40,7 +40,7 @@ internal sealed class ProfileStore(string path)
 
     /// <exception cref="UsageException">The variables name no directory for configuration.</exception>
     public static ProfileStore Require(IReadOnlyDictionary<string, string> variables) =>
-        Find(variables) ?? throw new UsageException("Profiles need a configuration directory. Set XDG_CONFIG_HOME, HOME or APPDATA");
+        Find(variables) ?? throw new UsageException("Profiles require a configuration directory. Set XDG_CONFIG_HOME, HOME or APPDATA");
 
     /// <exception cref="UsageException">The file exists, but can't be read or is malformed.</exception>
     public Content Read()
@@ -52,12 +52,12 @@ internal sealed class ProfileStore(string path)
             // A profile without addresses would send its credentials to the default broker.
             return content is not null && content.Profiles.Values.All(HasServers)
                 ? content
-                : throw new UsageException($"Each profile in '{path}' needs {Profile.ServersKey}. Correct or delete the file");
+                : throw new UsageException($"Each profile in '{path}' must specify {Profile.ServersKey}. Fix or delete the file");
         }
         catch (JsonException e)
         {
             // The exception's message can quote the file, and so a secret.
-            throw new UsageException($"'{path}' is malformed in line {e.LineNumber + 1}. Correct or delete the file");
+            throw new UsageException($"'{path}' is malformed at line {e.LineNumber + 1}. Fix or delete the file");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -13,9 +13,9 @@ internal static class ProfilesCommands
     public static Command Set(CommandIo io)
     {
         var command = new Verb("set", "Create or replace a profile");
-        var name = command.Argument<string>("NAME", "The profile's name");
-        var servers = command.Flag<string?>("--bootstrap-server, -b", "The brokers of the cluster, separated by commas", "HOST:PORT,...");
-        var file = command.Flag<string?>("--command-config", "A file of client properties to copy into the profile", "FILE");
+        var name = command.Argument<string>("NAME", "The profile name");
+        var servers = command.Flag<string?>("--bootstrap-server, -b", "Comma-separated list of bootstrap brokers", "HOST:PORT,...");
+        var file = command.Flag<string?>("--command-config", "Client properties file to copy into the profile", "FILE");
         var properties = command.Flag<string[]>("--property", "A client property, which overrides the file; may be repeated", "KEY=VALUE");
         return Runs(io, command, isChange: true, (store, output) =>
         {
@@ -25,7 +25,7 @@ internal static class ProfilesCommands
             List<KeyValuePair<string, string>> given = [.. KeyValues.ReadFile(file.Value), .. KeyValues.Of(properties)];
             if (servers.Value is { } addresses) given.Add(new(Profile.ServersKey, addresses));
             if (Profile.ServersOf(given) is not { } list || !HostAndPort.TryParseList(list, out _))
-                throw new UsageException($"Profile '{name.Value}' needs {servers.Name} with a list of HOST:PORT, separated by commas");
+                throw new UsageException($"Profile '{name.Value}' requires {servers.Name} with a comma-separated list of HOST:PORT");
             var content = store.Read();
             content.Profiles[name.Value] = Profile.Of(given);
             store.Write(content);
@@ -35,7 +35,7 @@ internal static class ProfilesCommands
 
     public static Command List(CommandIo io)
     {
-        var command = new Verb("list", "List the profiles, with the names of their properties but not the values");
+        var command = new Verb("list", "List profiles and their property names (values are not shown)");
         return Runs(io, command, isChange: false, (store, output) =>
         {
             var content = store.Read();
@@ -51,25 +51,25 @@ internal static class ProfilesCommands
 
     public static Command Use(CommandIo io)
     {
-        var command = new Verb("use", "Choose the profile of commands that name neither a profile nor brokers");
-        var name = command.Argument<string?>("NAME", "The profile's name", ArgumentArity.ZeroOrOne);
-        var none = command.Switch("--none", "Use no profile by default");
+        var command = new Verb("use", "Set the default profile, used when a command specifies neither a profile nor brokers");
+        var name = command.Argument<string?>("NAME", "The profile name", ArgumentArity.ZeroOrOne);
+        var none = command.Switch("--none", "Clear the default profile");
         return Runs(io, command, isChange: true, (store, output) =>
         {
-            if (name.Value is null != none.Value) throw new UsageException($"Give either a profile or {none.Name}");
+            if (name.Value is null != none.Value) throw new UsageException($"Specify either a profile or {none.Name}");
             var content = store.Read();
             if (name.Value is not null) content.Require(name.Value);
             store.Write(content with { Current = name.Value });
-            output.Result(new { current = name.Value }, none.Value ? "Using no profile." : $"Using profile '{name.Value}'.");
+            output.Result(new { current = name.Value }, none.Value ? "Cleared the default profile." : $"Using profile '{name.Value}'.");
             foreach (var variable in (string[])[ProfileChoice.Variable, ClusterVerb.DefaultServers])
-                if (io.Variables.GetValueOrDefault(variable) is [_, ..]) io.Warn($"{variable} is set, and takes precedence in this shell");
+                if (io.Variables.GetValueOrDefault(variable) is [_, ..]) io.Warn($"{variable} is set and takes precedence in this shell");
         });
     }
 
     public static Command Delete(CommandIo io)
     {
         var command = new Verb("delete", "Delete a profile");
-        var name = command.Argument<string>("NAME", "The profile's name");
+        var name = command.Argument<string>("NAME", "The profile name");
         return Runs(io, command, isChange: true, (store, output) =>
         {
             var content = store.Read();
@@ -82,7 +82,7 @@ internal static class ProfilesCommands
 
     private static Command Runs(CommandIo io, Verb command, bool isChange, Action<ProfileStore, Output> run)
     {
-        var json = command.Switch("--json", "Write JSON, for programs");
+        var json = command.Switch("--json", "Print output as JSON");
         return command.Runs(async cancellation =>
         {
             var store = ProfileStore.Require(io.Variables);

@@ -19,7 +19,8 @@ internal static class DefinitionsCommands
     public static Command Import(CommandIo io)
     {
         var command = new ClusterVerb(
-            io, "import", "Create the queues, exchanges, bindings and policies of a definitions.json, and list the rest");
+            io, "import",
+            "Import queues, exchanges, bindings and policies from a definitions.json file, and report anything that was skipped");
         var file = command.Argument<string>("FILE", "The file, or - for standard input");
         var host = command.Flag<string?>("--vhost", "Import everything into this virtual host", "VHOST");
         return command.Runs(async (client, output, cancellation) =>

@@ -15,7 +15,7 @@ internal static class MessageCommands
     public static Command Publish(CommandIo io)
     {
         var command = new ClusterVerb(io, "publish", "Publish one message to an exchange, and wait until its queues have stored it");
-        var key = command.Argument<string>("ROUTING_KEY", "The routing key, which for the default exchange is the name of a queue");
+        var key = command.Argument<string>("ROUTING_KEY", "The routing key; for the default exchange, this is the queue name");
         var exchange = command.Flag<string?>("--exchange", "The exchange; default: the default exchange", "EXCHANGE");
         var host = QueuesCommands.HostFlag(command);
         var payload = command.Flag<string?>("--payload", "The body; default: all of standard input", "TEXT");
@@ -35,10 +35,10 @@ internal static class MessageCommands
 
     public static Command Peek(CommandIo io)
     {
-        var command = new ClusterVerb(io, "peek", "Show the first ready messages of a queue without removing them");
-        var queue = Names.One(command, "QUEUE", "Its name");
+        var command = new ClusterVerb(io, "peek", "Show the first ready messages in a queue without removing them");
+        var queue = Names.One(command, "QUEUE", "The queue name");
         var host = QueuesCommands.HostFlag(command);
-        var count = command.Flag<int>("--max-messages", "The most messages to show", otherwise: () => 10);
+        var count = command.Flag<int>("--max-messages", "Maximum number of messages to show", otherwise: () => 10);
         return command.Runs(async (client, output, cancellation) =>
         {
             var messages = await new QueueAdmin(client).PeekAsync(host.Value, queue.Required, count.Value, cancellation);
@@ -66,15 +66,15 @@ internal static class MessageCommands
 
     public static Command Move(CommandIo io)
     {
-        var command = new ClusterVerb(io, "move", "Move the ready messages of a queue to another queue; a failover can duplicate some");
-        var source = command.Argument<string>("FROM", "The queue that has the messages");
-        var target = command.Argument<string>("TO", "An existing queue in the same virtual host");
+        var command = new ClusterVerb(io, "move", "Move ready messages from one queue to another; a failover may cause duplicates");
+        var source = command.Argument<string>("FROM", "The source queue");
+        var target = command.Argument<string>("TO", "The destination queue, which must exist in the same virtual host");
         var host = QueuesCommands.HostFlag(command);
-        var count = command.Flag<long?>("--max-messages", "The most messages to move; default: all that are ready now");
+        var count = command.Flag<long?>("--max-messages", "Maximum number of messages to move; default: all that are currently ready");
         return command.Runs(async (client, output, cancellation) =>
         {
             var moved = await new QueueAdmin(client).MoveAsync(host.Value, source.Value, target.Value, count.Value, cancellation);
-            output.Result(new { moved }, $"Moved {moved} messages from queue '{source.Value}' to queue '{target.Value}'.");
+            output.Result(new { moved }, $"Moved {Plural.Of(moved, "message")} from queue '{source.Value}' to queue '{target.Value}'.");
         });
     }
 

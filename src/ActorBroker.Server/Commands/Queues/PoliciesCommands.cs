@@ -12,7 +12,7 @@ internal static class PoliciesCommands
     public static Command List(CommandIo io)
     {
         var command = new ClusterVerb(io, "list", "List policies");
-        var host = command.Flag<string?>("--vhost", "Only the policies of this virtual host", "VHOST");
+        var host = command.Flag<string?>("--vhost", "Filter by virtual host", "VHOST");
         return command.Runs(async (client, output, cancellation) => output.Objects(
             Columns,
             (await new PolicyAdmin(client).ListAsync(host.Value, cancellation))
@@ -22,8 +22,8 @@ internal static class PoliciesCommands
     public static Command Set(CommandIo io)
     {
         var command = new ClusterVerb(io, "set", "Create or replace a policy, and apply it to the matching queues and exchanges");
-        var name = command.Argument<string>("NAME", "Its name");
-        var pattern = command.Argument<string>("PATTERN", "A regular expression that is searched in the names of queues and exchanges");
+        var name = command.Argument<string>("NAME", "The policy name");
+        var pattern = command.Argument<string>("PATTERN", "A regular expression to match against queue and exchange names");
         var definition = command.Argument<string>("DEFINITION", "A JSON object with the settings");
         var host = QueuesCommands.HostFlag(command);
         var applyTo = command.Flag<string>("--apply-to", $"One of {string.Join(", ", PolicyImage.Scopes)}", "KIND", otherwise: () => "all");
@@ -39,7 +39,7 @@ internal static class PoliciesCommands
     public static Command Delete(CommandIo io)
     {
         var command = new ClusterVerb(io, "delete", "Delete a policy");
-        var name = command.Argument<string>("NAME", "Its name");
+        var name = command.Argument<string>("NAME", "The policy name");
         var host = QueuesCommands.HostFlag(command);
         return command.Runs(async (client, output, cancellation) =>
         {

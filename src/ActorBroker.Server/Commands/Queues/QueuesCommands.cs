@@ -20,11 +20,11 @@ internal static class QueuesCommands
     public static Command Declare(CommandIo io)
     {
         var command = new ClusterVerb(io, "declare", "Create a queue, or check that an equivalent one exists");
-        var queue = Names.One(command, "QUEUE", "Its name");
+        var queue = Names.One(command, "QUEUE", "The queue name");
         var host = HostFlag(command);
         var argument = command.Flag<string[]>("--argument", "An argument such as x-message-ttl=60000; may be repeated", "KEY=VALUE");
-        var transient = command.Switch("--transient", "Keep the queue in the memory of one broker, instead of replicating it on disk");
-        var autoDelete = command.Switch("--auto-delete", "Delete the queue when its last consumer has left");
+        var transient = command.Switch("--transient", "Keep the queue in memory on one broker instead of replicating it on disk");
+        var autoDelete = command.Switch("--auto-delete", "Delete the queue when its last consumer leaves");
         return command.Runs(async (client, output, cancellation) =>
         {
             JsonObject arguments = [];
@@ -40,21 +40,22 @@ internal static class QueuesCommands
 
     public static Command List(CommandIo io)
     {
-        var command = new ClusterVerb(io, "list", "List queues with their lengths, consumers, rates and the age of their oldest message");
-        var host = command.Flag<string?>("--vhost", "Only the queues of this virtual host", "VHOST");
+        var command = new ClusterVerb(io, "list", "List queues with their length, consumer count, message rates and oldest message age");
+        var host = command.Flag<string?>("--vhost", "Filter by virtual host", "VHOST");
         return command.Runs(async (client, output, cancellation) =>
         {
             var queues = await new QueueAdmin(client).ListAsync(host.Value, name: null, cancellation);
             if (queues.Count(queue => queue.Statistics is null) is > 0 and var unknown)
-                io.Warn($"{unknown} queues have no statistics, because they are loading or unavailable. See 'actorbroker cluster status'.");
+                io.Warn(
+                    $"Statistics are missing for {Plural.Of(unknown, "loading or unavailable queue")}. See 'actorbroker cluster status'.");
             output.Objects(Columns, queues.Select(RowOf));
         });
     }
 
     public static Command Describe(CommandIo io)
     {
-        var command = new ClusterVerb(io, "describe", "Show the arguments, statistics and bindings of a queue");
-        var name = Names.One(command, "QUEUE", "Its name");
+        var command = new ClusterVerb(io, "describe", "Show a queue's arguments, statistics and bindings");
+        var name = Names.One(command, "QUEUE", "The queue name");
         var host = HostFlag(command);
         return command.Runs(async (client, output, cancellation) =>
         {
@@ -82,20 +83,20 @@ internal static class QueuesCommands
 
     public static Command Purge(CommandIo io)
     {
-        var command = new ClusterVerb(io, "purge", "Discard the ready messages of a queue");
-        var queue = Names.One(command, "QUEUE", "Its name");
+        var command = new ClusterVerb(io, "purge", "Discard all ready messages in a queue");
+        var queue = Names.One(command, "QUEUE", "The queue name");
         var host = HostFlag(command);
         return command.Runs(async (client, output, cancellation) =>
         {
             var purged = await new AdminClient(client).PurgeQueueAsync(queue.Required, host.Value, cancellation);
-            output.Result(new { queue = queue.Required, purged }, $"Purged {purged} messages from queue '{queue.Required}'.");
+            output.Result(new { queue = queue.Required, purged }, $"Purged {Plural.Of(purged, "message")} from queue '{queue.Required}'.");
         });
     }
 
     public static Command Delete(CommandIo io)
     {
-        var command = new ClusterVerb(io, "delete", "Delete a queue with its messages and bindings");
-        var queue = Names.One(command, "QUEUE", "Its name");
+        var command = new ClusterVerb(io, "delete", "Delete a queue along with its messages and bindings");
+        var queue = Names.One(command, "QUEUE", "The queue name");
         var host = HostFlag(command);
         var ifUnused = command.Switch("--if-unused", "Fail if the queue has consumers");
         var ifEmpty = command.Switch("--if-empty", "Fail if the queue has ready messages");
@@ -107,7 +108,8 @@ internal static class QueuesCommands
             var result = await new QueueAdmin(client).AlterAsync(change, cancellation);
             if (!result.IsChanged) throw QueueAdmin.NotFound(host.Value, name);
             output.Result(
-                new { queue = name, deleted = true, result.Messages }, $"Deleted queue '{name}' with {result.Messages} ready messages.");
+                new { queue = name, deleted = true, result.Messages },
+                $"Deleted queue '{name}' with {Plural.Of(result.Messages, "ready message")}.");
         });
     }
 

@@ -13,7 +13,7 @@ internal static class QuotasCommands
 
     public static Command Describe(CommandIo io)
     {
-        var command = new ClusterVerb(io, "describe", "Show the quotas of users, client ids and addresses");
+        var command = new ClusterVerb(io, "describe", "Show quotas for users, client IDs and IP addresses");
         var entity = new QuotaFlags(command);
         return command.Runs(async (client, output, cancellation) =>
         {
@@ -34,17 +34,19 @@ internal static class QuotasCommands
 
     public static Command Alter(CommandIo io)
     {
-        var command = new ClusterVerb(io, "alter", "Set and remove quotas of a user, a client id, both, or an address");
+        var command = new ClusterVerb(io, "alter",
+            "Set or remove quotas for a user, a client ID, a combination of the two, or an IP address");
         var add = command.Flag<string[]>(
             "--add, --add-config",
-            "producer_byte_rate, consumer_byte_rate, request_percentage, controller_mutation_rate; for addresses connection_creation_rate",
+            "Quotas to set: producer_byte_rate, consumer_byte_rate, request_percentage, controller_mutation_rate or (for IP addresses) "
+            + "connection_creation_rate",
             "QUOTA=VALUE,...");
         var delete = command.Flag<string[]>("--delete, --delete-config", "Quotas to remove", "QUOTA,...");
         var entity = new QuotaFlags(command);
         return command.Runs(async (client, output, cancellation) =>
         {
             var parts = entity.Parts();
-            if (parts.Length == 0) throw new UsageException("Give --user, --client-id or --ip");
+            if (parts.Length == 0) throw new UsageException("Specify --user, --client-id or --ip");
             AlterClientQuotasRequest.Op[] changes =
             [
                 .. KeyValues.Parse(add.Name, add.Value.SelectMany(ConfigsAlter.SplitConfigs)).Select(quota =>
@@ -54,13 +56,13 @@ internal static class QuotasCommands
                 .. delete.Value.SelectMany(keys => keys.Split(','))
                     .Select(key => new AlterClientQuotasRequest.Op(key.Trim(), 0, Remove: true)),
             ];
-            if (changes.Length == 0) throw new UsageException($"Give {add.Name} or {delete.Name}");
+            if (changes.Length == 0) throw new UsageException($"Specify {add.Name} or {delete.Name}");
             await new QuotaAdmin(client).AlterAsync(parts, changes, cancellation);
             if (Array.Exists(
                 parts, part => part.EntityType == "user" && part.EntityName?.StartsWith("User:", StringComparison.Ordinal) is true))
-                io.Warn("Unlike an ACL, a quota names its user without User:");
+                io.Warn("Unlike ACLs, quotas take a username without the 'User:' prefix");
             var whose = string.Join(", ", parts.Select(part => $"{part.EntityType} {part.EntityName ?? QuotaFlags.Default}"));
-            output.Result(new { entity = whose, altered = true }, $"Completed updating quotas of {whose}.");
+            output.Result(new { entity = whose, altered = true }, $"Completed updating quotas for {whose}.");
         });
     }
 
@@ -80,10 +82,11 @@ internal sealed class QuotaFlags(Verb command)
 
     private readonly (string Type, Flag<string?> Name, Flag<bool> Default)[] _parts =
     [
-        ("user", command.Flag<string?>("--user", "A user"), command.Switch("--user-defaults", "All users without a quota of their own")),
-        ("client-id", command.Flag<string?>("--client-id, --client", "A client id"),
-            command.Switch("--client-defaults", "All client ids without a quota of their own")),
-        ("ip", command.Flag<string?>("--ip", "An address"), command.Switch("--ip-defaults", "All addresses without a quota of their own")),
+        ("user", command.Flag<string?>("--user", "A user"), command.Switch("--user-defaults", "The default quota for users")),
+        ("client-id", command.Flag<string?>("--client-id, --client", "A client ID"),
+            command.Switch("--client-defaults", "The default quota for client IDs")),
+        ("ip", command.Flag<string?>("--ip",
+            "An IP address"), command.Switch("--ip-defaults", "The default quota for IP addresses")),
     ];
 
     public QuotaEntityPart[] Parts() =>

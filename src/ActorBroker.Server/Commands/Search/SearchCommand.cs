@@ -17,18 +17,19 @@ internal static class SearchCommand
         var command = new ClusterVerb(io, "search", "Find records by text, regular expression or JSON path");
         var topic = command.Argument<string>("TOPIC", "The topic to search");
         var text = command.Argument<string?>(
-            "TEXT", "The text to find; a number also matches a big-endian integer. Default: any", ArgumentArity.ZeroOrOne);
-        var mode = command.Flag("--match", "How TEXT must match; regex has RE2's syntax", otherwise: () => MatchMode.Contains);
+            "TEXT", "The text to find; a number also matches a big-endian integer. Omit it to match any value", ArgumentArity.ZeroOrOne);
+        var mode = command.Flag("--match", "How to match TEXT; regex uses RE2 syntax", otherwise: () => MatchMode.Contains);
         var part = command.Flag("--in", "The part of the record to search", otherwise: () => RecordPart.Anywhere);
-        var path = command.Flag<string?>("--json-path", "Search only these values of JSON documents, such as $.order.id or $..sku", "PATH");
-        var ignoresCase = command.Switch("--ignore-case, -i", "Treat upper and lower case as equal");
+        var path = command.Flag<string?>("--json-path", "Search only the values at this JSON path, such as $.order.id or $..sku", "PATH");
+        var ignoresCase = command.Switch("--ignore-case, -i", "Ignore case when matching");
         var partition = command.Flag<int?>("--partition", "Search only this partition");
         var from = command.Flag(
-            "--from", "The first record: an offset, offsets such as 0:15,1:7, or a time (UTC if it has no zone)", "START",
+            "--from", "Where to start: an offset, per-partition offsets such as 0:15,1:7, or a time (UTC by default)", "START",
             () => "earliest");
-        var to = command.Flag("--to", "The first record not to search, in the same forms", "END", () => "latest");
+        var to = command.Flag("--to", "Where to stop (exclusive); accepts the same formats as --from", "END", () => "latest");
         var includesLate = command.Switch(
-            "--include-late", "If --to is a time, read each partition to its end, to find records written long after their timestamps");
+            "--include-late",
+            "If --to is a time, read each partition to the end in order to find records written long after their timestamps");
         var maxMatches = command.Flag<long?>("--max-messages", "Stop after this many matches");
         var maxBytes = command.Flag("--max-bytes", "Stop after reading this many bytes", otherwise: () => 10L << 30);
         return command.Runs(async (client, output, cancellation) =>
@@ -60,10 +61,11 @@ internal static class SearchCommand
             }
         }
         foreach (var warning in search.Warnings) io.Warn(warning);
-        if (!output.IsJson) io.Error.WriteLine($"{search.Matches} matches in {search.Records} records ({ByteSize.Text(search.Bytes)})");
+        if (!output.IsJson) io.Error.WriteLine($"{search.Matches} {(search.Matches == 1 ? "match" : "matches")} in "
+            + $"{Plural.Of(search.Records, "record")} ({ByteSize.Text(search.Bytes)})");
         if (search.MayMissLate)
-            io.Warn("Records that were written long after their timestamps may be missing. "
-                + "To find them, repeat the search from its original start with --include-late");
+            io.Warn("Records that were written long after their timestamps may be missing. To find them, rerun the search from its "
+                + "original starting point with --include-late");
         if (search.State is not SearchState.Complete)
             io.Warn($"The search stopped at {(search.State is SearchState.MatchLimit ? "--max-messages" : "--max-bytes")}. "
                 + $"To continue, use --from {search.Next}");

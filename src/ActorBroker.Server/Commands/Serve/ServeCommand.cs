@@ -29,25 +29,27 @@ internal static class ServeCommand
         var command = new Verb("serve", "Run a broker");
         var config = command.Flag<string?>(
             "--config, -c",
-            "Configuration file: HOCON, or a Kafka server.properties. Variables such as KAFKA_NUM_PARTITIONS override it",
+            "Configuration file, in HOCON or Kafka's server.properties format. Environment variables such as KAFKA_NUM_PARTITIONS override "
+            + "it",
             "FILE");
-        var data = command.Flag<string?>("--data, -d", "Data directory; default: log.dirs of the configuration, or ./data", "DIR");
+        var data = command.Flag<string?>("--data, -d", "Data directory; default: the configured log.dirs, or ./data", "DIR");
         var listen = command.Flag<string?>(
             "--listen, -l",
-            "Address for Kafka clients, instead of all listeners of the configuration. These are by default 127.0.0.1:9092, and "
-            + "127.0.0.1:9192 for programs with Akka.Remote. Port 0 is any free port",
+            "Address to listen on for Kafka clients. Replaces all configured listeners, which default to 127.0.0.1:9092 (Kafka) and "
+            + "127.0.0.1:9192 (Akka.Remote). Use port 0 to pick a free port",
             "[HOST:]PORT");
-        var amqp = command.Flag<string?>("--amqp", "Also serve RabbitMQ's clients (AMQP 0-9-1), usually at port 5672", "[HOST:]PORT");
+        var amqp = command.Flag<string?>("--amqp",
+            "Address to listen on for RabbitMQ clients (AMQP 0-9-1), typically port 5672", "[HOST:]PORT");
         var http = command.Flag<string>(
-            "--http", "Address of the dashboard, metrics, health checks and the REST API", "[HOST:]PORT",
+            "--http", "Address for the dashboard, metrics, health checks and REST API", "[HOST:]PORT",
             otherwise: () => "127.0.0.1:8080");
-        var noHttp = command.Switch("--no-http", "Serve no HTTP");
+        var noHttp = command.Switch("--no-http", "Disable the HTTP server");
         var set = command.Flag<string[]>(
-            "--set, --override", "A key of the configuration, which overrides the file; may be repeated", "KEY=VALUE");
+            "--set, --override", "Override a configuration setting; may be repeated", "KEY=VALUE");
         var level = command.Flag<LogLevel>(
-            "--log-level", "Lowest level of the events that are logged to standard error", otherwise: () => LogLevel.Information);
+            "--log-level", "Minimum level of events to log to standard error", otherwise: () => LogLevel.Information);
         var format = command.Flag<LogFormat>(
-            "--log-format", "Log each event as a line of text or of JSON", otherwise: () => LogFormat.Text);
+            "--log-format", "Log format: plain text or JSON, one event per line", otherwise: () => LogFormat.Text);
         return command.Runs(async cancellation =>
         {
             var keys = new List<KeyValuePair<string, string?>>();
@@ -74,7 +76,8 @@ internal static class ServeCommand
     {
         if (FileHandles.OfProcess.Limit is var limit && limit < MinFileHandles)
             throw new UsageException(
-                $"ulimit -n is {limit}. A broker needs at least {MinFileHandles} file handles, and one more for each connection.");
+                $"The open file limit is too low (ulimit -n is {limit}). A broker requires at least {MinFileHandles} file descriptors, "
+                + "plus one per connection.");
 
         // The runtime reads this variable when it opens the first socket. A value that the user has set stays.
         if (Environment.GetEnvironmentVariable(InlineCompletions) is null)
@@ -139,7 +142,8 @@ internal static class ServeCommand
             name => name is "KAFKA_LISTENERS" or "KAFKA_CFG_LISTENERS" or "KAFKA_ADVERTISED_LISTENERS") ?? file;
         if (source is not null && OptionsLoader.Load(file, keys, variables).Listeners.Any(l => l.Tls is not null || l.Sasl is not null))
             throw new UsageException(
-                $"--listen would replace the listeners of {source} by one without TLS and login. Change listeners there instead.");
+                $"--listen would replace the listeners in {source} with one that has no TLS or authentication. Change the listeners "
+                + "setting there instead.");
         return OptionsLoader.Load(file, [new("listeners", $"PLAINTEXT://{listen}"), .. keys], variables);
     }
 
@@ -153,5 +157,5 @@ internal static class ServeCommand
 
     private static HostAndPort AddressOf(string option, string address) => HostAndPort.TryParse(address, out var parsed)
         ? parsed
-        : throw new UsageException($"{option}: '{address}' is not HOST:PORT or PORT");
+        : throw new UsageException($"{option}: invalid address '{address}'. Expected HOST:PORT or PORT");
 }

@@ -12,10 +12,10 @@ internal static class SinksCommands
 {
     public static Command Create(CommandIo io)
     {
-        var command = new ClusterVerb(io, "create", "Create a sink, which starts at the oldest record of its topic");
-        var topic = command.Flag<string>("--topic, -t", "The topic whose records the sink sends", "TOPIC", required: true);
+        var command = new ClusterVerb(io, "create", "Create a sink, starting from the earliest record in its topic");
+        var topic = command.Flag<string>("--topic, -t", "The source topic", "TOPIC", required: true);
         var options = new SinkFlags(command);
-        var name = Names.One(command, "SINK", "Its name, of a-z, 0-9, - and _");
+        var name = Names.One(command, "SINK", "The sink name; may contain a-z, 0-9, - and _");
         return command.Runs(async (client, output, cancellation) =>
         {
             await ChangeAsync(client, SinkOperation.Create, name.Required, topic.Value, options.Given.ToDictionary(), cancellation);
@@ -25,16 +25,16 @@ internal static class SinksCommands
 
     public static Command Alter(CommandIo io)
     {
-        var command = new ClusterVerb(io, "alter", "Change the options of a sink, which continues at its position");
+        var command = new ClusterVerb(io, "alter", "Change a sink's options without resetting its position");
         var changes = new SinkFlags(command);
-        var reset = command.Flag<string[]>("--reset", "An option that returns to its default; may be repeated", "KEY");
-        var name = Names.One(command, "SINK", "Its name");
+        var reset = command.Flag<string[]>("--reset", "An option to reset to its default; may be repeated", "KEY");
+        var name = Names.One(command, "SINK", "The sink name");
         return command.Runs(async (client, output, cancellation) =>
         {
-            if (!changes.Given.Any() && reset.Value.Length == 0) throw new UsageException($"Give an option to change, or {reset.Name}");
+            if (!changes.Given.Any() && reset.Value.Length == 0) throw new UsageException($"Specify an option to change, or {reset.Name}");
             var (topic, options, sink) = await FindAsync(client, name.Required, cancellation);
             foreach (var key in reset.Value)
-                if (!options.Remove(key)) throw new UsageException($"Sink '{sink.Name}' does not set the option '{key}'");
+                if (!options.Remove(key)) throw new UsageException($"Option '{key}' is not set on sink '{sink.Name}'");
             foreach (var (key, value) in changes.Given) options[key] = value;
             await ChangeAsync(client, SinkOperation.Update, sink.Name, topic, options, cancellation);
             output.Result(new { sink = sink.Name, altered = true }, $"Altered sink {sink.Name}.");
@@ -64,8 +64,8 @@ internal static class SinksCommands
 
     public static Command Describe(CommandIo io)
     {
-        var command = new ClusterVerb(io, "describe", "Show the options of a sink, and its lag and problem in each partition");
-        var name = Names.One(command, "SINK", "Its name");
+        var command = new ClusterVerb(io, "describe", "Show a sink's options, and its lag and errors by partition");
+        var name = Names.One(command, "SINK", "The sink name");
         return command.Runs(async (client, output, cancellation) =>
         {
             var (topic, options, sink) = await FindAsync(client, name.Required, cancellation);
@@ -96,7 +96,7 @@ internal static class SinksCommands
     public static Command Delete(CommandIo io)
     {
         var command = new ClusterVerb(io, "delete", "Delete a sink and its position, but not its files");
-        var name = Names.One(command, "SINK", "Its name");
+        var name = Names.One(command, "SINK", "The sink name");
         return command.Runs(async (client, output, cancellation) =>
         {
             var (topic, _, sink) = await FindAsync(client, name.Required, cancellation);

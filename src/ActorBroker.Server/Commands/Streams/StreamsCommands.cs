@@ -26,8 +26,8 @@ internal static class StreamsCommands
 
     public static Command Describe(CommandIo io)
     {
-        var command = new ClusterVerb(io, "describe", "Show the steps of an application with their lag and internal topics");
-        var application = Names.One(command, "APPLICATION", "The application id");
+        var command = new ClusterVerb(io, "describe", "Show an application's steps with their lag and internal topics");
+        var application = Names.One(command, "APPLICATION", "The application ID");
         return command.Runs(async (client, output, cancellation) => output.Objects(
             ["STEP", "STATE", "INSTANCES", "LAG", "INPUTS", "OUTPUT", "GROUP", "INTERNAL-TOPICS", "OPERATOR"],
             (await ReportingAsync(new ApplicationAdmin(client).DescribeAsync(application.Required, cancellation))).Select(step => new
@@ -47,11 +47,12 @@ internal static class StreamsCommands
     public static Command Reset(CommandIo io)
     {
         var command = new ClusterVerb(
-            io, "reset", "Delete the state of a stopped application's steps, so that its next start rebuilds them");
-        var application = Names.One(command, "APPLICATION", "The application id");
+            io, "reset", "Delete a stopped application's state so that it is rebuilt on the next start");
+        var application = Names.One(command, "APPLICATION", "The application ID");
         var steps = command.Flag<string[]>("--step", "Reset this step and all steps downstream of it; default: all steps", "STEP");
         var execute = command.Switch("--execute", "Reset the steps; without it, this is a dry run");
-        var acceptsLoss = command.Switch("--accept-data-loss", "Reset even if the inputs no longer have all records that were processed");
+        var acceptsLoss = command.Switch("--accept-data-loss",
+            "Reset even if some previously processed records are no longer in the input topics");
         return command.Runs(async (client, output, cancellation) =>
         {
             var options =
@@ -60,11 +61,12 @@ internal static class StreamsCommands
             if (output.IsJson) output.Json(plan);
             else output.Table(["ACTION", "NAME"], ActionsOf(plan));
             if (!output.IsJson && plan.ResultTopics.Count > 0)
-                output.Line("Tables of these steps' counts and aggregates are empty from the reset until the rebuild.");
+                output.Line("The count and aggregate tables for these steps will be empty after the reset until they are rebuilt.");
             foreach (var obstacle in plan.Obstacles) io.Fail(obstacle);
             if (plan.Obstacles.Count > 0) return ExitCode.Failed;
             if (options.DryRun) io.Warn("Nothing was changed. Add --execute to reset these steps.");
-            else if (!output.IsJson) output.Line("Reset complete. The next start rebuilds these steps and appends their results again.");
+            else if (!output.IsJson) output.Line(
+                "Reset complete. On its next start, the application will rebuild these steps and append their results again.");
             return ExitCode.Ok;
         });
     }

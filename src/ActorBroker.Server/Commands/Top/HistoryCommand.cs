@@ -16,17 +16,17 @@ internal static class HistoryCommand
 
     public static Command Create(CommandIo io)
     {
-        var command = new Verb("history", "Show up to a week of the rate of a topic, the lag of a consumer, or both for the whole cluster");
-        var topic = command.Flag<string?>("--topic, -t", "Show the records per second of this topic", "TOPIC");
+        var command = new Verb("history", "Show up to a week of topic throughput, consumer lag, or cluster-wide totals for both");
+        var topic = command.Flag<string?>("--topic, -t", "Show records per second for this topic", "TOPIC");
         var consumer = command.Flag<string?>(
             "--consumer, --group, -g", "Show the lag of a group, or of queue:NAME, sink:NAME or exchange:NAME", "NAME");
-        var hours = command.Flag("--hours", "How far to go back, up to 168", otherwise: () => 1d);
+        var hours = command.Flag("--hours", "Number of hours to show, up to 168", otherwise: () => 1d);
         var url = command.Flag<string?>("--url", $"The address of a broker's dashboard; default: {LocalUrl}", "URL");
-        var config = command.Flag<string?>("--command-config", "A file of client properties with sasl.username and sasl.password", "FILE");
-        var json = command.Switch("--json", "Write JSON, for programs");
+        var config = command.Flag<string?>("--command-config", "Client properties file containing sasl.username and sasl.password", "FILE");
+        var json = command.Switch("--json", "Print output as JSON");
         return command.Runs(async cancellation =>
         {
-            if (topic.Value is not null && consumer.Value is not null) throw new UsageException("Give either --topic or --consumer");
+            if (topic.Value is not null && consumer.Value is not null) throw new UsageException("Specify either --topic or --consumer");
             if (url.Value is null && NamesCluster(io.Variables))
                 throw new UsageException("Specify --url: profiles and environment variables don't include the dashboard's address");
             var server = HttpTargets.UrlOf(url.Value ?? LocalUrl)
@@ -64,7 +64,8 @@ internal static class HistoryCommand
         }
         catch (Exception e) when (e is HttpRequestException or JsonException)
         {
-            throw new IOException($"There is no dashboard at {HttpTargets.OriginOf(url)}. Give its address with --url. ({e.Message})", e);
+            throw new IOException(
+                $"Could not reach a dashboard at {HttpTargets.OriginOf(url)}. Specify its address with --url. ({e.Message})", e);
         }
     }
 

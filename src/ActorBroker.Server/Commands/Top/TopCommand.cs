@@ -17,12 +17,12 @@ internal static class TopCommand
 
     public static Command Create(CommandIo io)
     {
-        var command = new ClusterVerb(io, "top", "Watch rates and sizes of topics, and the lags of groups");
-        var interval = command.Flag<double>("--interval, -i", "Seconds between two updates", otherwise: () => 1);
+        var command = new ClusterVerb(io, "top", "Monitor topic throughput, topic size and consumer lag");
+        var interval = command.Flag<double>("--interval, -i", "Refresh interval in seconds", otherwise: () => 1);
         return command.Runs(async (client, output, cancellation) =>
         {
             if (interval.Value is not (>= 0.1 and <= 3600 and var seconds))
-                throw new UsageException($"{interval.Name} must be 0.1 to 3600 seconds");
+                throw new UsageException($"{interval.Name} must be between 0.1 and 3600 seconds");
             using var pause = new PeriodicTimer(TimeSpan.FromSeconds(seconds), io.Time);
             var first = await TopSample.ReadAsync(client, cancellation);
             if (io.OutIsTerminal && !output.IsJson) await WatchAsync(io, client, first, pause, cancellation);

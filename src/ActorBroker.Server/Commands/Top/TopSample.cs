@@ -18,7 +18,7 @@ internal sealed record TopSample(DateTimeOffset Time, LogRanges Logs, IReadOnlyD
         {
             var brokers = (await client.RefreshAsync([], token)).Response.Brokers.Select(broker => broker.NodeId);
             var read = await ConsumerReader.ReadAsync(queries, brokers, token);
-            return read.IsComplete ? read.Consumers : throw new IOException($"Some groups can't be read: {failure}");
+            return read.IsComplete ? read.Consumers : throw new IOException($"Could not read some groups: {failure}");
         }, cancellation);
         var logs = await LogRanges.ReadAsync(queries, metadata.Topics, skipped: [], cancellation);
         var sizes = (await new LogDirsAdmin(client).DescribeAsync(null, null, cancellation))

@@ -37,9 +37,9 @@ internal static class DeletionJson
         Dictionary<TopicPartition, Offset> offsets = [];
         foreach (var entry in content.Partitions)
         {
-            if (entry is null) throw new JsonException("A partition is null");
+            if (entry is null) throw new JsonException("Partition entries must not be null");
             var partition = new TopicPartition(entry.Topic, entry.Partition);
-            if (entry.Offset < -1) throw new JsonException($"The offset of '{partition}' must be at least 0, or -1 for all records");
+            if (entry.Offset < -1) throw new JsonException($"The offset for '{partition}' must be at least 0, or -1 for all records");
             if (!offsets.TryAdd(partition, new(entry.Offset))) throw new JsonException($"'{partition}' is listed twice");
         }
 

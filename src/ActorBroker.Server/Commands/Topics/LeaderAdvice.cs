@@ -27,14 +27,15 @@ internal static class LeaderAdvice
         var first = partitions[0].Key;
         var which = partitions.Length == 1 ? $"{first} has no leader" : $"{first} and {partitions.Length - 1} more have no leader";
         if (partitions.Any(p => WithAllRecords(p.Value).Except(p.Value.OfflineReplicas.Select(b => b.Value)).Any()))
-            return $"{which}, although broker {brokers} could lead: an election is under way, or there is no controller "
-                + "(see actorbroker cluster status)";
+            return $"{which}, although broker {brokers} is eligible: either an election is in progress or there is no controller (see "
+                + "actorbroker cluster status)";
         var advice = $"{which}: bring back broker {brokers}, which has all committed records.";
         // An unclean election needs a replica whose broker runs.
         if (partitions.All(p => p.Value.ReplicaNodes.Length == p.Value.OfflineReplicas.Length)) return advice;
         var command = "actorbroker topics elect-leaders --election-type unclean";
         if (partitions.All(p => p.Key.Topic == first.Topic)) command += $" --topic {first.Topic}";
         if (partitions.Length == 1) command += $" --partition {first.Partition}";
-        return $"{advice} If its data are lost for good, another replica can lead, without the records that it lacks: {command}";
+        return $"{advice} If its data is permanently lost, you can elect another replica, at the cost of any records that replica is "
+            + $"missing: {command}";
     }
 }

@@ -18,6 +18,6 @@ internal static class ManagedTopics
         var kind = topic is { Kind: TopicKind.Plain, IsInternal: true } ? TopicKind.Internal : topic.Kind;
         return Enum.IsDefined(kind)
             ? TopicKinds.ProblemWith(topic.Name!, new(kind, topic.Owner), operation, asOwner)
-            : $"Topic '{topic.Name}' has a kind that this release does not know. Use the command of the broker's release.";
+            : $"Topic '{topic.Name}' is of a kind that this release does not recognize. Use the CLI version that matches the broker.";
     }
 }

@@ -43,22 +43,24 @@ internal static class ReassignmentJson
     public static (Dictionary<TopicPartition, BrokerId[]> Replicas, List<DirectoryMove> Directories) Parse(string text)
     {
         var content = JsonSerializer.Deserialize<Content>(text, Style) ?? throw new JsonException("The list of partitions is missing");
-        if (content.Version != Version) throw new JsonException($"The version is {content.Version}, and only {Version} is known");
-        var (targets, directories) = (new Dictionary<TopicPartition, BrokerId[]>(), new List<DirectoryMove>());
+        if (content.Version != Version) throw new JsonException($"Unsupported version {content.Version}. Expected {Version}");
+        var targets = new Dictionary<TopicPartition, BrokerId[]>();
+        var directories = new List<DirectoryMove>();
         foreach (var entry in content.Partitions)
         {
-            if (entry is null) throw new JsonException("A partition is null");
+            if (entry is null) throw new JsonException("Partition entries must not be null");
             var partition = new TopicPartition(entry.Topic, entry.Partition);
             if (entry.LogDirs is { } paths)
             {
                 if (paths.Length != entry.Replicas.Length || paths.Any(path => path != AnyDirectory && !Path.IsPathRooted(path)))
-                    throw new JsonException($"log_dirs of {partition} needs a whole path or \"{AnyDirectory}\" for each replica");
+                    throw new JsonException(
+                        $"log_dirs for '{partition}' must contain an absolute path or \"{AnyDirectory}\" for each replica");
                 directories.AddRange(
                     paths.Zip(entry.Replicas, (path, id) => new DirectoryMove(new(id), partition, path))
                         .Where(m => m.Directory != AnyDirectory));
             }
             if (!targets.TryAdd(partition, Array.ConvertAll(entry.Replicas, id => new BrokerId(id))))
-                throw new JsonException($"{partition} is listed twice");
+                throw new JsonException($"'{partition}' is listed twice");
         }
         return (targets, directories);
     }

@@ -40,7 +40,8 @@ internal sealed class Reassignments(CommandIo io, KafkaClient client)
     {
         using var pause = new PeriodicTimer(TimeSpan.FromMilliseconds(500), io.Time);
         using var progress = new ProgressLine(io, "replicas in sync");
-        var (copied, total) = (0L, 0L);
+        var copied = 0L;
+        var total = 0L;
         progress.Done = () => total > 0 ? copied / (double)total : null;
         var added = moves.SelectMany(m => m.Added, (m, broker) => (m.Partition, Broker: broker)).ToList();
         while (await MovingAsync(cancellation) is var moving && moves.Any(m => moving.Contains(m.Partition)))

@@ -24,8 +24,8 @@ internal sealed record RecordDeletion(TopicPartition Partition, Offset Start, Of
         if (configs?.GetValueOrDefault("cleanup.policy") is { } policy && policy.Contains("compact", StringComparison.Ordinal)
             && !policy.Contains("delete", StringComparison.Ordinal))
             throw new InvalidDataException(
-                $"Topic '{topic}' has cleanup.policy={policy}, so its oldest records may be the only values of their keys. "
-                + "Delete keys with tombstones, or set cleanup.policy=compact,delete");
+                $"Topic '{topic}' has cleanup.policy={policy}, so its oldest records may hold the only values for their keys. Delete keys "
+                + "with tombstones, or set cleanup.policy=compact,delete");
     }
 
     /// <summary>Returns the logs up to their high watermarks, which is the limit for a deletion.</summary>
@@ -43,7 +43,7 @@ internal sealed record RecordDeletion(TopicPartition Partition, Offset Start, Of
             var end = logs.Ends[partition];
             if (offset > end)
                 throw new InvalidDataException(
-                    $"Offset {offset} is beyond the end of partition '{partition}', which is {end}. No records were deleted");
+                    $"Offset {offset} is beyond the end of partition '{partition}' (offset {end}). No records were deleted");
             plan.Add(new(partition, start, Offset.Max(start, offset.IsNone ? end : offset)));
         }
 

@@ -23,7 +23,8 @@ internal sealed class ReplicationFactorChange(CommandIo io, KafkaClient client, 
         if ((await reassignments.MovingAsync(cancellation)).Any(partition => partition.Topic == topic))
             throw new KafkaException(
                 ErrorCode.ReassignmentInProgress,
-                $"Topic '{topic}' is being reassigned. Wait for that, or cancel it: actorbroker topics reassign {topic} --cancel");
+                $"Topic '{topic}' is being reassigned. Wait for the reassignment to finish, or cancel it: actorbroker topics reassign "
+                + $"{topic} --cancel");
         var load = await reassignments.LoadAsync(cancellation);
         var changing = load.Partitions.Where(p => p.Id.Topic == topic && p.Replicas.Length != factor).ToList();
         if (changing.Find(p => p.Leader.IsNone) is { } offline)
@@ -62,8 +63,8 @@ internal sealed class ReplicationFactorChange(CommandIo io, KafkaClient client, 
             },
             isComplete
                 ? $"Topic '{topic}' has replication factor {factor}."
-                : $"Changing the replication factor of topic '{topic}' to {factor}, which copies {ByteSize.Text(copiedBytes)}. "
-                    + "See: actorbroker topics reassign --list");
+                : $"Changing the replication factor of topic '{topic}' to {factor}, which will copy {ByteSize.Text(copiedBytes)}. See: "
+                    + "actorbroker topics reassign --list");
     }
 
     private async Task ReassignAsync(long? bytesPerSecond, bool waits, CancellationToken cancellation)
@@ -85,9 +86,9 @@ internal sealed class ReplicationFactorChange(CommandIo io, KafkaClient client, 
     {
         var configs = await TopicLookup.ConfigsOfAsync(client, topic, cancellation);
         var key = TopicConfigs.MinInSyncReplicas.Name;
-        if (configs is null) io.Warn($"Can't check {key} of topic '{topic}' without the DescribeConfigs permission");
+        if (configs is null) io.Warn($"Can't check {key} for topic '{topic}' without the DescribeConfigs permission");
         else if (int.TryParse(configs.GetValueOrDefault(key), CultureInfo.InvariantCulture, out var minIsr) && factor < minIsr)
-            io.Warn($"Replication factor {factor} is below {key}={minIsr} of topic '{topic}', so writes with acks=all can fail or have "
+            io.Warn($"Replication factor {factor} is below {key}={minIsr} for topic '{topic}', so writes with acks=all can fail or have "
                 + $"fewer copies than required. Lower it: actorbroker topics alter {topic} --config {key}={factor}");
     }
 }

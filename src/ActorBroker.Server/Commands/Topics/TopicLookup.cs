@@ -52,6 +52,6 @@ internal static class TopicLookup
             [.. client.Metadata.RequireTopic(topic).Partitions.Where(p => wanted is null || p.Index == wanted)];
         return found.Length > 0
             ? [.. found.Select(p => new TopicPartition(topic, p.Index))]
-            : throw new KafkaException(ErrorCode.UnknownTopicOrPartition, $"{topic} has no partition {wanted}");
+            : throw new KafkaException(ErrorCode.UnknownTopicOrPartition, $"Topic '{topic}' has no partition {wanted}");
     }
 }

@@ -58,6 +58,7 @@ internal sealed record TopicRange(
                 records.Accept(record.Offset);
                 yield return record;
             }
-        if (reader.Unfinished.Count > 0) throw new TimeoutException($"The records of {string.Join(", ", reader.Unfinished)} do not arrive");
+        if (reader.Unfinished.Count > 0) throw new TimeoutException(
+            $"Timed out waiting for records from {string.Join(", ", reader.Unfinished)}");
     }
 }

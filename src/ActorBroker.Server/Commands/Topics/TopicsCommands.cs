@@ -12,8 +12,8 @@ internal static class TopicsCommands
     public static Command List(CommandIo io)
     {
         var command = new ClusterVerb(io, "list", "List all topics");
-        var excludeInternal = command.Switch("--exclude-internal", "Leave out internal topics, such as __consumer_offsets");
-        var kinds = command.Switch("--kinds", "Show the kind and the owner of each topic");
+        var excludeInternal = command.Switch("--exclude-internal", "Exclude internal topics, such as __consumer_offsets");
+        var kinds = command.Switch("--kinds", "Show each topic's kind and owner");
         return command.Runs(async (client, output, cancellation) =>
         {
             var topics = (await new TopicAdmin(client).AllAsync(cancellation))
@@ -28,21 +28,22 @@ internal static class TopicsCommands
 
     public static Command Alter(CommandIo io)
     {
-        var command = new ClusterVerb(io, "alter", "Add partitions to a topic, or change its replication factor or its configuration");
-        var partitions = command.Flag<int?>("--partitions", "New number of partitions, which can only grow");
-        var factor = command.Flag<int?>("--replication-factor", "New number of replicas of each partition; starts a reassignment");
-        var throttle = Reassignments.Throttle(command, "Bytes per second that each broker may send, and receive, for the new replicas");
+        var command = new ClusterVerb(io, "alter", "Add partitions to a topic, or change its replication factor or configuration");
+        var partitions = command.Flag<int?>("--partitions", "New partition count; can only be increased");
+        var factor = command.Flag<int?>("--replication-factor", "New number of replicas per partition; starts a reassignment");
+        var throttle = Reassignments.Throttle(command,
+            "Limit on each broker's send and receive rate for the reassignment, in bytes per second");
         var wait = command.Switch("--wait", "With --replication-factor: wait until the reassignment is complete");
-        var topic = Names.One(command, "TOPIC", "The topic's name");
+        var topic = Names.One(command, "TOPIC", "The topic name");
         var configs = new ConfigFlags(command);
         return command.Runs(async (client, output, cancellation) =>
         {
             var name = topic.Required;
             var changes = configs.Changes();
             if (partitions.Value is null && factor.Value is null && changes.Length == 0)
-                throw new UsageException("Give --partitions, --replication-factor, --config or --delete-config");
+                throw new UsageException("Specify --partitions, --replication-factor, --config or --delete-config");
             if (factor.Value is null && (throttle.Value is not null || wait.Value))
-                throw new UsageException("--throttle and --wait need --replication-factor");
+                throw new UsageException("--throttle and --wait require --replication-factor");
             if (factor.Value is not null && partitions.Value is not null)
                 throw new UsageException("Change --partitions and --replication-factor in separate commands");
 
@@ -59,7 +60,7 @@ internal static class TopicsCommands
     {
         var command = new ClusterVerb(io, "delete", "Delete topics and all their records");
         var ifExists = command.Switch("--if-exists", "Do nothing if the topic does not exist");
-        var topic = Names.OneOrMore(command, "TOPIC", "One topic or several, also separated by commas");
+        var topic = Names.OneOrMore(command, "TOPIC", "One or more topics, separated by spaces or commas");
         return command.Runs(async (client, output, cancellation) =>
         {
             foreach (var name in topic.SplitAtCommas())

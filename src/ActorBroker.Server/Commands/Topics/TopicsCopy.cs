@@ -28,22 +28,24 @@ internal static class TopicsCopy
 
     public static Command Create(CommandIo io)
     {
-        var command = new ClusterVerb(io, "copy", "Copy the records of a topic to another topic, also in another cluster");
+        var command = new ClusterVerb(io, "copy", "Copy records to another topic in the same cluster or a different one");
         var source = command.Argument<string>("SOURCE", "The topic to read");
         var target = command.Argument<string>("TARGET", "The topic to write to; it is created if it does not exist");
-        var byKey = command.Switch("--by-key", "Choose each partition by the key, for a target with another number of partitions");
-        var servers = command.Flag<string?>("--to-bootstrap-server", "The brokers of the target's cluster", "HOST:PORT,...");
-        var config = command.Flag<string?>("--to-command-config", "A file of client properties for that cluster", "FILE");
+        var byKey = command.Switch("--by-key", "Partition records by key; required if the target has a different partition count");
+        var servers = command.Flag<string?>("--to-bootstrap-server", "Bootstrap brokers for the target cluster", "HOST:PORT,...");
+        var config = command.Flag<string?>("--to-command-config", "Client properties file for the target cluster", "FILE");
         return command.Runs(async (reading, output, cancellation) =>
         {
-            var (from, to) = (source.Value, target.Value);
+            var from = source.Value;
+            var to = target.Value;
             await using var writing = command.ConnectToOther(servers.Value, config.Value) ?? command.Connect(command.Settings());
             var range = await TopicRange.OfAsync(reading, from, cancellation);
             await WarnOfOpenTransactionsAsync(io, range, cancellation);
             var partitions = await PrepareAsync(io, reading, from, writing, to, cancellation);
             if (partitions != range.Ends.Count && !byKey.Value)
                 throw new UsageException(
-                    $"{from} has {range.Ends.Count} partitions and {to} has {partitions}. With {byKey.Name} the keys decide");
+                    $"Topic '{from}' has {Plural.Of(range.Ends.Count, "partition")}, but '{to}' has {partitions}. Use {byKey.Name} to "
+                    + "repartition the records by key");
 
             // Records without a key stay together, so they keep their order too.
             var count = await CopyAsync(io, range, writing, record => record.To(to) with
@@ -54,7 +56,7 @@ internal static class TopicsCopy
                 Headers = Array.FindAll(
                     record.Headers, header => header.Key is not (KeyHeaders.ExpectedSequenceName or KeyHeaders.ExpectedOffsetName)),
             }, cancellation);
-            output.Result(new { source = from, target = to, records = count }, $"Copied {count} records from {from} to {to}.");
+            output.Result(new { source = from, target = to, records = count }, $"Copied {Plural.Of(count, "record")} from {from} to {to}.");
         });
     }
 
@@ -63,8 +65,8 @@ internal static class TopicsCopy
         var ends = await OffsetQueries.ListAsync(
             range.Client, range.Ends.ToDictionary(end => end.Key, _ => OffsetQueries.Latest), cancellation);
         foreach (var (partition, end) in ends.Where(end => end.Value > range.Ends[end.Key]))
-            io.Warn($"The copy of {partition} ends at offset {range.Ends[partition]}. "
-                + $"The offsets up to {end} are newer, or wait for an open transaction.");
+            io.Warn($"Copying of '{partition}' stops at offset {range.Ends[partition]}. Later records, up to offset {end}, were written "
+                + "after the copy started or are blocked by an open transaction.");
     }
 
     /// <summary>Creates the target if it is missing, and checks that it keeps the records as they are.</summary>
@@ -102,16 +104,18 @@ internal static class TopicsCopy
         {
             var configs = await new ConfigAdmin(writing).DescribeAsync(ConfigResourceType.Topic, to, cancellation);
             if (Array.Exists(configs, c => c is { Name: "message.timestamp.type", Value: "LogAppendTime" }))
-                throw new UsageException($"{to} would replace the timestamps. Set its message.timestamp.type to CreateTime for the copy");
+                throw new UsageException(
+                    $"Topic '{to}' would overwrite the record timestamps. Set its message.timestamp.type to CreateTime before copying");
             if (Array.Exists(configs, c => c.Name == "cleanup.policy" && c.Value?.Contains("compact", StringComparison.Ordinal) == true)
                 && !KeepsSequences(configs)
                 && KeepsSequences(await new ConfigAdmin(reading).DescribeAsync(ConfigResourceType.Topic, from, cancellation)))
-                throw new UsageException($"{to} would keep one record of each key. It needs compaction.strategy=sequence, as {from} has");
+                throw new UsageException(
+                    $"Topic '{to}' would keep only one record per key. Set compaction.strategy=sequence to match '{from}'");
         }
         catch (KafkaException e) when (e.Code == ErrorCode.TopicAuthorizationFailed)
         {
-            io.Warn($"The user may not describe the configs of {to}. "
-                + "If it has message.timestamp.type=LogAppendTime, it replaces the timestamps.");
+            io.Warn($"Not authorized to describe the configs of topic '{to}'. If it uses message.timestamp.type=LogAppendTime, the record "
+                + "timestamps will be overwritten.");
         }
         return partitions;
     }
@@ -150,7 +154,7 @@ internal static class TopicsCopy
         await producer.FlushAsync(cancellation);
         return producer.Failure is { } failure
             ? throw new IOException(
-                $"The copy is incomplete after {progress.Count - producer.FailedRecords} records: {failure.Message}", failure)
+                $"The copy failed after {Plural.Of(progress.Count - producer.FailedRecords, "record")}: {failure.Message}", failure)
             : progress.Count;
     }
 }

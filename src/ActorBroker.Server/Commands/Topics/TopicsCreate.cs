@@ -18,15 +18,15 @@ internal static class TopicsCreate
     {
         var command = new ClusterVerb(io, "create", "Create a topic");
         var partitions = command.Flag<int>(
-            "--partitions", "Number of partitions; default: num.partitions of the broker", otherwise: () => -1);
+            "--partitions", "Number of partitions; default: the broker's num.partitions", otherwise: () => -1);
         var factor = command.Flag<short>(
-            "--replication-factor", "Number of replicas; default: default.replication.factor of the broker", otherwise: () => -1);
-        var assignment = command.Flag<string?>("--replica-assignment", "Brokers of each partition, such as 1:2,2:3 for two partitions");
-        var config = command.Flag<string[]>("--config", "KEY=VALUE of the topic's configuration; may be repeated");
+            "--replication-factor", "Number of replicas; default: the broker's default.replication.factor", otherwise: () => -1);
+        var assignment = command.Flag<string?>("--replica-assignment", "Broker IDs for each partition, such as 1:2,2:3 for two partitions");
+        var config = command.Flag<string[]>("--config", "Topic config, as KEY=VALUE; may be repeated");
         var ifNotExists = command.Switch("--if-not-exists", "Do nothing if the topic exists");
         var delays = command.Switch(
-            "--delays", "Create TOPIC_5s, TOPIC_1m and TOPIC_30m instead, whose records wait so long before consumers get them");
-        var topic = Names.One(command, "TOPIC", "The topic's name");
+            "--delays", "Create TOPIC_5s, TOPIC_1m and TOPIC_30m instead, which delay delivery by 5 seconds, 1 minute and 30 minutes");
+        var topic = Names.One(command, "TOPIC", "The topic name");
         return command.Runs(async (client, output, cancellation) =>
         {
             foreach (var (suffix, delayMs) in delays.Value ? _delays : [("", null)])
@@ -49,13 +49,13 @@ internal static class TopicsCreate
                 }
                 catch (KafkaException e) when (e.Code == ErrorCode.TopicAlreadyExists && ifNotExists.Value)
                 {
-                    output.Result(new { topic = name, created = false }, $"Topic {name} exists.");
+                    output.Result(new { topic = name, created = false }, $"Topic '{name}' already exists.");
                     continue;
                 }
                 output.Result(new { topic = name, created = true }, $"Created topic {name}.");
                 if (NeedsAll(created)) io.Warn(
-                    $"min.insync.replicas is as large as the replication factor, {created.ReplicationFactor}: "
-                    + "writes with acks=all are refused as soon as one of these brokers is down.");
+                    $"min.insync.replicas requires all replicas (replication factor {created.ReplicationFactor}), so writes with acks=all "
+                    + "will be rejected if any replica is down.");
             }
         });
     }

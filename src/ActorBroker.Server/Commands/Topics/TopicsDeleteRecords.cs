@@ -13,22 +13,24 @@ internal static class TopicsDeleteRecords
 
     public static Command Create(CommandIo io)
     {
-        var command = new ClusterVerb(io, "delete-records", "Show what deleting the oldest records of a topic would lose, or delete them");
-        var partition = command.Flag<int?>("--partition", "One partition of the topic; default: all");
+        var command = new ClusterVerb(io, "delete-records", "Delete a topic's oldest records, or preview what would be deleted");
+        var partition = command.Flag<int?>("--partition", "Limit to this partition; default: all");
         var all = command.Switch("--all", "Delete all records");
         var offset = command.Flag<long?>("--before-offset", "Delete the records below this offset", "OFFSET");
         var time = command.Flag<string?>(
             "--before-time", "Delete up to the first record at or after this time, such as 2026-01-31T12:00:00; UTC by default", "TIME");
-        var file = command.Flag<string?>("--offset-json-file", "The partitions and offsets, in the JSON of Kafka's script", "FILE");
-        var execute = command.Switch("--execute", "Delete the records, which can't be undone");
+        var file = command.Flag<string?>("--offset-json-file",
+            "JSON file of partitions and offsets, in the kafka-delete-records format", "FILE");
+        var execute = command.Switch("--execute", "Delete the records; this cannot be undone");
         var kafkaLines = KafkaScripts.Lines(command);
-        var topic = Names.OneOrNone(command, "TOPIC", "The topic's name");
+        var topic = Names.OneOrNone(command, "TOPIC", "The topic name");
         return command.Runs(async (client, output, cancellation) =>
         {
             bool[] choices = [all.Value, offset.Value is not null, time.Value is not null, file.Value is not null];
             if (choices.Count(isGiven => isGiven) != 1 || topic.Optional is null == file.Value is null)
-                throw new UsageException($"Give a topic and one of {all.Name}, {offset.Name} and {time.Name}, or only {file.Name}");
-            if (file.Value is not null && partition.Value is not null) throw new UsageException($"{partition.Name} needs a topic");
+                throw new UsageException(
+                    $"Specify either a topic with {all.Name}, {offset.Name} or {time.Name}, or {file.Name} on its own");
+            if (file.Value is not null && partition.Value is not null) throw new UsageException($"{partition.Name} requires a topic");
             if (offset.Value < 0) throw new UsageException($"{offset.Name} must be at least 0");
             var plan = file.Value is { } path
                 ? await PlanAsync(client, DeletionJson.Read(path), cancellation)
@@ -78,7 +80,7 @@ internal static class TopicsDeleteRecords
 
         output.Table(Columns, rows.Select(row => row.Cells()));
         foreach (var reader in unread) output.Line($"The {reader.Kind} '{reader.Name}' has not read {reader.Records} of these records.");
-        output.Line($"{records} records would be lost.");
+        output.Line($"{Plural.Of(records, "record")} would be lost.");
         io.Warn("Nothing was changed. Add --execute to delete these records.");
     }
 
@@ -99,7 +101,7 @@ internal static class TopicsDeleteRecords
         else
         {
             output.Table(Columns, rows.Select(row => row.Cells()));
-            output.Line($"Deleted {records} records.");
+            output.Line($"Deleted {Plural.Of(records, "record")}.");
         }
 
         var failures = results.Where(result => result.Value.ErrorCode != ErrorCode.None).ToList();

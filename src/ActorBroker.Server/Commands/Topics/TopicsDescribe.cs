@@ -14,15 +14,15 @@ internal static class TopicsDescribe
     public static Command Create(CommandIo io)
     {
         var command = new ClusterVerb(io, "describe", "Describe topics and their partitions");
-        var underReplicated = command.Switch("--under-replicated-partitions", "Only partitions with replicas that are not in sync");
-        var unavailable = command.Switch("--unavailable-partitions", "Only partitions without a leader");
+        var underReplicated = command.Switch("--under-replicated-partitions", "Show only partitions with out-of-sync replicas");
+        var unavailable = command.Switch("--unavailable-partitions", "Show only partitions without a leader");
         var underMinimum = command.Switch(
-            "--under-min-isr-partitions", "Only partitions with fewer than min.insync.replicas in sync, which refuse writes with acks=all");
+            "--under-min-isr-partitions", "Show only partitions below min.insync.replicas, which reject writes with acks=all");
         var atMinimum = command.Switch(
             "--at-min-isr-partitions",
-            "Only partitions with exactly min.insync.replicas in sync: if one fails, they refuse writes with acks=all");
+            "Show only partitions at exactly min.insync.replicas, where one more failure would block writes with acks=all");
         var kafkaLines = KafkaScripts.Lines(command);
-        var topic = Names.Any(command, "TOPIC", "One topic or several, also separated by commas; default: all");
+        var topic = Names.Any(command, "TOPIC", "One or more topics, separated by spaces or commas; default: all");
         return command.Runs(async (client, output, cancellation) =>
         {
             var names = topic.SplitAtCommas() is { Length: > 0 } some ? some : null;

@@ -10,19 +10,19 @@ internal static class TopicsElectLeaders
 {
     public static Command Create(CommandIo io)
     {
-        var command = new ClusterVerb(io, "elect-leaders", "Elect leaders of partitions");
-        var partition = command.Flag<int?>("--partition", "One partition of the topic; default: all");
+        var command = new ClusterVerb(io, "elect-leaders", "Elect partition leaders");
+        var partition = command.Flag<int?>("--partition", "Limit to this partition; default: all");
         var type = command.Flag<string>(
             "--election-type",
-            "preferred: the first replica of each partition, if it is in sync. "
-            + "unclean: the best available log of partitions without a leader; records may be lost", otherwise: () => "preferred");
+            "preferred: elect each partition's first replica, if it is in sync. unclean: elect the best available replica for leaderless "
+            + "partitions, which may lose records", otherwise: () => "preferred");
         type.AcceptOnlyFromAmong("preferred", "unclean");
         var topic = Names.OneOrNone(command, "TOPIC", "The topic; default: all");
         return command.Runs(async (client, output, cancellation) =>
         {
             var name = topic.Optional;
             if (name is null && partition.Value is not null)
-                throw new UsageException("--partition needs --topic");
+                throw new UsageException("--partition requires --topic");
             List<TopicPartition>? partitions = null;
             if (name is not null)
             {
@@ -33,8 +33,8 @@ internal static class TopicsElectLeaders
             }
             var kind = type.Value == "unclean" ? ElectLeadersRequest.Unclean : ElectLeadersRequest.Preferred;
             var outcomes = await new ClusterAdmin(client).ElectAsync(kind, partitions, cancellation);
-            if (outcomes.Count == 0 && !output.IsJson) output.Line("No partition needs an election.");
-            return PartitionOutcomes.Write(output, outcomes, "a leader was elected", ErrorCode.ElectionNotNeeded);
+            if (outcomes.Count == 0 && !output.IsJson) output.Line("No partitions require an election.");
+            return PartitionOutcomes.Write(output, outcomes, "leader elected", ErrorCode.ElectionNotNeeded);
         });
     }
 }

@@ -15,24 +15,30 @@ internal static class TopicsReassign
     public static Command Create(CommandIo io)
     {
         var command = new ClusterVerb(io, "reassign", "Move replicas to other brokers");
-        var partition = command.Flag<int?>("--partition", "One partition of the topic; default: all");
+        var partition = command.Flag<int?>("--partition", "Limit to this partition; default: all");
         var assignment = command.Flag<string?>(
-            "--replica-assignment", "New brokers of each partition, the preferred leader first, such as 1:2,2:3 for two partitions");
+            "--replica-assignment",
+            "New broker IDs for each partition, with the preferred leader first, such as 1:2,2:3 for two partitions");
         var file = command.Flag<string?>(
             "--reassignment-json-file",
-            "New brokers of any partitions, in the JSON of Kafka's script, as cluster balance --json writes it",
+            "Reassignment plan in the kafka-reassign-partitions JSON format, as written by 'cluster balance --json'",
             "FILE");
-        var execute = command.Switch("--execute", "Start the reassignments of the file");
-        var verify = command.Switch("--verify", "Fail unless all partitions of the file have their new brokers");
-        var cancel = command.Switch("--cancel", "Cancel the reassignments of the topic or the file");
-        var list = command.Switch("--list", "List the reassignments of all topics");
-        var throttle = Reassignments.Throttle(command, "Bytes per second that each broker may send, and receive, for the reassignment");
-        var wait = command.Switch("--wait", "Wait until the new replicas are in sync, and show the progress");
-        var topic = Names.OneOrNone(command, "TOPIC", "The topic's name");
+        var execute = command.Switch("--execute", "Start the reassignments in the file");
+        var verify = command.Switch("--verify", "Fail unless all reassignments in the file are complete");
+        var cancel = command.Switch("--cancel", "Cancel the reassignments for the topic or in the file");
+        var list = command.Switch("--list", "List all reassignments in progress");
+        var throttle = Reassignments.Throttle(command,
+            "Limit on each broker's send and receive rate for the reassignment, in bytes per second");
+        var wait = command.Switch("--wait", "Show progress until the new replicas are in sync");
+        var topic = Names.OneOrNone(command, "TOPIC", "The topic name");
         return command.Runs(async (client, output, cancellation) =>
         {
-            var (name, text, path) = (topic.Optional, assignment.Value, file.Value);
-            var (isCancel, isVerify, isExecute) = (cancel.Value, verify.Value, execute.Value);
+            var name = topic.Optional;
+            var text = assignment.Value;
+            var path = file.Value;
+            var isCancel = cancel.Value;
+            var isVerify = verify.Value;
+            var isExecute = execute.Value;
             var actions = new[] { list.Value, text is not null, isCancel, isVerify, isExecute }.Count(isGiven => isGiven);
             var isValid = (name, path) switch
             {
@@ -43,13 +49,15 @@ internal static class TopicsReassign
             };
             if (actions != 1 || !isValid)
                 throw new UsageException(
-                    $"Give --list, or a topic and --replica-assignment or --cancel, or {file.Name} and --execute, --verify or --cancel");
+                    $"Specify one of: --list; a topic with --replica-assignment or --cancel; or {file.Name} with --execute, --verify or "
+                    + "--cancel");
             if (throttle.Value is not null && text is null && !isExecute)
-                throw new UsageException("--throttle needs --replica-assignment or --execute");
+                throw new UsageException("--throttle requires --replica-assignment or --execute");
             var lists = text is null ? null : ReplicaLists.Parse(assignment.Name, text);
             var (targets, directories) = path is null ? (null, []) : ReassignmentJson.Read(path);
 
-            var (admin, reassignments) = (new ClusterAdmin(client), new Reassignments(io, client));
+            var admin = new ClusterAdmin(client);
+            var reassignments = new Reassignments(io, client);
             if (list.Value) return await ListAsync(admin, output, cancellation);
             var moves = targets is null
                 ? await MovesAsync(client, name!, partition.Value, lists, cancellation)
@@ -65,12 +73,12 @@ internal static class TopicsReassign
                 ? await admin.ReassignAsync(moves.Select(m => KeyValuePair.Create(m.Partition, (BrokerId[]?)null)), cancellation)
                 : await reassignments.StartAsync(moves, throttle.Value, cancellation);
             var exit = PartitionOutcomes.Write(
-                output, outcomes, isCancel ? "its reassignment is cancelled" : "it is being reassigned",
+                output, outcomes, isCancel ? "reassignment canceled" : "reassignment started",
                 ErrorCode.NoReassignmentInProgress);
             if (!wait.Value || exit != ExitCode.Ok) return exit;
             await reassignments.WaitAsync(moves, cancellation);
             if (!isCancel) await mover.WaitAsync(directories, cancellation);
-            output.Result(new { topic = name, reassigned = true }, $"The replicas of {name ?? path} are in sync.");
+            output.Result(new { topic = name, reassigned = true }, $"All replicas for '{name ?? path}' are in sync.");
             return ExitCode.Ok;
         });
     }
@@ -82,9 +90,9 @@ internal static class TopicsReassign
     {
         var described = await new TopicAdmin(client).RequireAsync(topic, cancellation);
         var partitions = Array.FindAll(described.Partitions, p => p.Index == (index ?? p.Index));
-        if (partitions.Length == 0) throw new UsageException($"{topic} has no partition {index}");
+        if (partitions.Length == 0) throw new UsageException($"Topic '{topic}' has no partition {index}");
         if (lists is not null && lists.Length != partitions.Length)
-            throw new UsageException($"--replica-assignment is for {lists.Length} partitions, but there are {partitions.Length}");
+            throw new UsageException($"--replica-assignment lists {Plural.Of(lists.Length, "partition")}; expected {partitions.Length}");
         return [.. partitions.Select((p, i) =>
             new ReplicaMove(new(topic, p.Index), [.. p.ReplicaNodes], [.. lists?[i] ?? p.ReplicaNodes], 0))];
     }
@@ -93,7 +101,8 @@ internal static class TopicsReassign
     [
         .. targets.Select(target => now.TryGetValue(target.Key, out var replicas)
             ? new ReplicaMove(target.Key, [.. replicas], [.. target.Value], 0)
-            : throw new KafkaException(ErrorCode.UnknownTopicOrPartition, $"There is no partition {target.Key}, so nothing is changed.")),
+            : throw new KafkaException(ErrorCode.UnknownTopicOrPartition,
+                $"Partition '{target.Key}' does not exist. Nothing was changed.")),
     ];
 
     /// <param name="undone">Replicas that are not in their data directories.</param>
@@ -103,7 +112,8 @@ internal static class TopicsReassign
         foreach (var (partition, now, target, _) in moves)
         {
             var lack = !now.SequenceEqual(target) ? $"its replicas are {string.Join(',', now)}"
-                : undone.Find(each => each.Partition == partition) is { } move ? $"on broker {move.Broker} it is not in {move.Directory}"
+                : undone.Find(each => each.Partition == partition) is { } move ? $"the replica on broker {move.Broker} is not in "
+                    + $"{move.Directory}"
                 : null;
             if (lack is not null) exit = ExitCode.Failed;
             output.Result(

@@ -25,7 +25,7 @@ internal sealed record UnreadRecords(string Kind, string Name, long Records)
             foreach (var topic in plan.Select(deletion => deletion.Partition.Topic).Distinct()) await TryAsync(() => AddOwnersAsync(topic));
         }
 
-        var warning = failure is null ? null : $"More consumers may have unread records, but their offsets can't be read: {failure}";
+        var warning = failure is null ? null : $"Other consumers may have unread records, but their offsets could not be read: {failure}";
         return ([.. readers.OrderByDescending(reader => reader.Records).ThenBy(reader => reader.Name, StringComparer.Ordinal)], warning);
 
         async Task AddGroupsAsync()

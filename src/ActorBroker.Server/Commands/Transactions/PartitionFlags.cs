@@ -6,7 +6,7 @@ namespace ActorBroker.Server.Commands;
 internal sealed class PartitionFlags(Verb command)
 {
     private readonly Flag<string?> _topic = command.Flag<string?>("--topic, -t", "The topic");
-    private readonly Flag<int?> _partition = command.Flag<int?>("--partition, -p", "The partition's number");
+    private readonly Flag<int?> _partition = command.Flag<int?>("--partition, -p", "The partition number");
 
     public string? Topic => _topic.Value;
 
@@ -14,5 +14,6 @@ internal sealed class PartitionFlags(Verb command)
 
     /// <exception cref="UsageException">A flag is missing.</exception>
     public TopicPartition Single() =>
-        (Topic, Partition) is ({ } topic, { } partition) ? new(topic, partition) : throw new UsageException("Give --topic and --partition");
+        (Topic, Partition) is ({ } topic, { } partition) ? new(topic, partition) : throw new UsageException(
+            "Specify --topic and --partition");
 }

@@ -18,8 +18,8 @@ internal static class TransactionsDescribe
 
     public static Command Create(CommandIo io)
     {
-        var command = new ClusterVerb(io, "describe", "Show the producer, state and partitions of transactional ids");
-        var ids = Names.OneOrMore(command, "TRANSACTIONAL-ID", "One transactional id or several");
+        var command = new ClusterVerb(io, "describe", "Show the producer, state and partitions for each transactional ID");
+        var ids = Names.OneOrMore(command, "TRANSACTIONAL-ID", "One or more transactional IDs");
         return command.Runs(async (client, output, cancellation) =>
         {
             var rows = new List<object?[]>();

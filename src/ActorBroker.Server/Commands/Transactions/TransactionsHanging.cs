@@ -13,11 +13,13 @@ internal static class TransactionsHanging
 
     public static Command Find(CommandIo io)
     {
-        var command = new ClusterVerb(io, "find-hanging", "Find transactions that never end, as their coordinator does not know them");
+        var command = new ClusterVerb(io, "find-hanging",
+            "Find hanging transactions, which will never complete because their coordinator is not tracking them");
         var broker = command.Flag<int?>("--broker-id", "Only the partitions that this broker leads");
         var age = command.Flag<int>(
             "--max-transaction-timeout",
-            "Only transactions without a record for these minutes: transaction.max.timeout.ms of the brokers",
+            "Show only transactions that have been idle for this many minutes; should correspond to the brokers' "
+            + "transaction.max.timeout.ms",
             "MINUTES", otherwise: () => 15);
         var flags = new PartitionFlags(command);
         return command.Runs(async (client, output, cancellation) =>
@@ -42,12 +44,12 @@ internal static class TransactionsHanging
 
     public static Command Abort(CommandIo io)
     {
-        var command = new ClusterVerb(io, "abort", "Abort a hanging transaction, or that of a transactional id");
-        var start = command.Flag<long?>("--start-offset", "StartOffset of a hanging transaction, with --topic and --partition");
-        var producer = command.Flag<long?>("--producer-id", "For brokers before Kafka 3.0 instead of --start-offset");
+        var command = new ClusterVerb(io, "abort", "Abort a hanging transaction, or the open transaction for a transactional ID");
+        var start = command.Flag<long?>("--start-offset", "The start offset of the hanging transaction; requires --topic and --partition");
+        var producer = command.Flag<long?>("--producer-id", "Use instead of --start-offset with brokers older than Kafka 3.0");
         var epoch = command.Flag<short?>("--producer-epoch", "With --producer-id");
         var coordinator = command.Flag<int?>("--coordinator-epoch", "With --producer-id");
-        var id = Names.OneOrNone(command, "TRANSACTIONAL-ID", "Abort the open transaction of this id, and fence its producer");
+        var id = Names.OneOrNone(command, "TRANSACTIONAL-ID", "Abort the open transaction for this ID and fence its producer");
         var flags = new PartitionFlags(command);
         return command.Runs(async (client, output, cancellation) =>
         {
@@ -56,7 +58,7 @@ internal static class TransactionsHanging
             {
                 await admin.FenceAsync(name, cancellation);
                 output.Result(new { transactionalId = name, aborted = true },
-                    $"{name} has no open transaction any more, and its producer is fenced.");
+                    $"Transactional ID '{name}' no longer has an open transaction, and its producer has been fenced.");
                 return ExitCode.Ok;
             }
             var partition = flags.Single();
@@ -64,12 +66,12 @@ internal static class TransactionsHanging
             {
                 ({ } offset, null) => await HangingAtAsync(admin, partition, offset, cancellation),
                 (null, { } given) when (epoch.Value, coordinator.Value) is ({ } its, { } last) => (given, its, last),
-                _ => throw new UsageException("Give --start-offset, or --producer-id, --producer-epoch and --coordinator-epoch"),
+                _ => throw new UsageException("Specify --start-offset, or --producer-id, --producer-epoch and --coordinator-epoch"),
             };
             await admin.AbortHangingAsync(partition, producerId, producerEpoch, coordinatorEpoch, cancellation);
             output.Result(
                 new { topic = partition.Topic, partition = partition.Partition, producerId, aborted = true },
-                $"Aborted the transaction of producer {producerId} in {partition}.");
+                $"Aborted the transaction for producer {producerId} in {partition}.");
             return ExitCode.Ok;
         });
     }
@@ -80,12 +82,12 @@ internal static class TransactionsHanging
         TransactionAdmin admin, TopicPartition partition, long offset, CancellationToken cancellation)
     {
         var open = Array.Find(await admin.ProducersAsync(partition, cancellation), producer => producer.OpenTransaction.Value == offset);
-        if (offset < 0 || open == default) throw new UsageException($"No open transaction of {partition} begins at {offset}");
+        if (offset < 0 || open == default) throw new UsageException($"No open transaction in '{partition}' starts at offset {offset}");
         var hanging = await admin.FindHangingAsync([partition], DateTimeOffset.MaxValue, cancellation);
         return hanging.Exists(each => each.Producer.ProducerId == open.ProducerId)
             ? (open.ProducerId, (short)open.ProducerEpoch, open.CoordinatorEpoch)
             : throw new UsageException(
-                $"The transaction at {offset} of {partition} is not hanging: its coordinator ends it. "
-                + $"transactions abort TRANSACTIONAL-ID aborts it now.");
+                $"The transaction at offset {offset} in '{partition}' is not hanging; its coordinator will complete it. To abort it now, "
+                + "use 'transactions abort TRANSACTIONAL-ID'.");
     }
 }

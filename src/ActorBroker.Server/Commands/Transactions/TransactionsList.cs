@@ -10,11 +10,12 @@ internal static class TransactionsList
 
     public static Command Create(CommandIo io)
     {
-        var command = new ClusterVerb(io, "list", "List the transactional ids and their states");
+        var command = new ClusterVerb(io, "list", "List the transactional IDs and their states");
         var duration = command.Flag<long>(
-            "--duration-filter", "Only transactions that are open for longer than this, in milliseconds", "MS", otherwise: () => -1);
+            "--duration-filter",
+            "Show only transactions that have been open for longer than this many milliseconds", "MS", otherwise: () => -1);
         var pattern = command.Flag<string?>(
-            "--transactional-id-pattern", "Only transactional ids that match this regular expression", "REGEX");
+            "--transactional-id-pattern", "Only transactional IDs that match this regular expression", "REGEX");
         return command.Runs(async (client, output, cancellation) =>
         {
             var found = await new TransactionAdmin(client).ListAsync(

@@ -14,7 +14,7 @@ internal static class UsersCommands
 
     public static Command List(CommandIo io)
     {
-        var command = new ClusterVerb(io, "list", "List the users who can log in, except those of the brokers' configuration files");
+        var command = new ClusterVerb(io, "list", "List users, excluding those defined in broker configuration files");
         var users = Names.Any(command, "USER", "Show only these users");
         return command.Runs(async (client, output, cancellation) =>
         {
@@ -26,28 +26,29 @@ internal static class UsersCommands
 
     public static Command Set(CommandIo io)
     {
-        var command = new ClusterVerb(io, "set", "Create a user, or change the password");
+        var command = new ClusterVerb(io, "set", "Create a user or change a user's password");
         var password = command.Flag<string?>(
             "--password",
-            "The password. Without it, the command reads the password from its input, so that other users of the machine can't see it");
+            "The password. If omitted, it is read from standard input, which keeps it hidden from other users on the machine");
         var mechanism = MechanismFlag(command);
         var iterations = command.Flag<int>(
-            "--iterations", "More make it slower to guess the password from the brokers' files", otherwise: () => ScramHash.MinIterations);
+            "--iterations", "SCRAM iteration count; higher values make the stored password hash harder to "
+                + "crack", otherwise: () => ScramHash.MinIterations);
         var user = Names.One(command, "USER", "The user");
         return command.Runs(async (client, output, cancellation) =>
         {
             var name = user.Required;
             var secret = password.Value ?? ReadPassword(io);
-            if (secret.Length == 0) throw new UsageException("The password is empty");
+            if (secret.Length == 0) throw new UsageException("The password must not be empty");
             await new UserAdmin(client).AlterAsync(
                 [.. MechanismsOf(mechanism.Value).Select(m => new PasswordChange(name, m, secret, iterations.Value))], cancellation);
-            output.Result(new { user = name, altered = true }, $"Set the password of {name}.");
+            output.Result(new { user = name, altered = true }, $"Set the password for {name}.");
         });
     }
 
     public static Command Delete(CommandIo io)
     {
-        var command = new ClusterVerb(io, "delete", "Delete a user. Connections that are open stay open");
+        var command = new ClusterVerb(io, "delete", "Delete a user. Existing connections remain open");
         var mechanism = MechanismFlag(command);
         var user = Names.One(command, "USER", "The user");
         return command.Runs(async (client, output, cancellation) =>
@@ -65,7 +66,7 @@ internal static class UsersCommands
     /// <c>--add-config 'SCRAM-SHA-256=[iterations=8192,password=secret]'</c>.</summary>
     public static Command Configs(CommandIo io)
     {
-        var command = new ClusterVerb(io, "configs", "Change passwords as Kafka's script does");
+        var command = new ClusterVerb(io, "configs", "Change passwords using the kafka-configs syntax");
         var user = command.Flag<string>("--entity-name, --user", description: null, required: true);
         var add = command.Flag<string[]>("--add-config", "SCRAM-SHA-256=[iterations=8192,password=secret]");
         var delete = command.Flag<string[]>("--delete-config", "SCRAM-SHA-256");
@@ -86,10 +87,12 @@ internal static class UsersCommands
     {
         while (text.Length > 0)
         {
-            var (start, end) = (text.IndexOf("=[", StringComparison.Ordinal), text.IndexOf(']', StringComparison.Ordinal));
+            var start = text.IndexOf("=[", StringComparison.Ordinal);
+            var end = text.IndexOf(']', StringComparison.Ordinal);
             if (start < 0 || end < start) throw Malformed();
             var mechanism = MechanismsOf(text[..start]).Single();
-            var (password, iterations) = ("", ScramHash.MinIterations);
+            var password = "";
+            var iterations = ScramHash.MinIterations;
             foreach (var part in text[(start + 2)..end].Split(','))
             {
                 if (part.StartsWith("password=", StringComparison.Ordinal)) password = part["password=".Length..];
@@ -102,7 +105,7 @@ internal static class UsersCommands
             text = text[(end + 1)..].TrimStart(',', ' ');
         }
 
-        static UsageException Malformed() => new("--add-config: expected is SCRAM-SHA-256=[iterations=8192,password=...]");
+        static UsageException Malformed() => new("--add-config: expected SCRAM-SHA-256=[iterations=8192,password=...]");
     }
 
     private static Flag<string?> MechanismFlag(Verb command) =>
@@ -112,7 +115,7 @@ internal static class UsersCommands
         (names ?? "SCRAM-SHA-256,SCRAM-SHA-512").Split(',', StringSplitOptions.TrimEntries).Select(name =>
             ScramHash.Parse(name) is not ScramMechanism.Unknown and var mechanism
                 ? mechanism
-                : throw new UsageException($"There is no mechanism '{name}', only SCRAM-SHA-256 and SCRAM-SHA-512"));
+                : throw new UsageException($"Unknown mechanism '{name}'. Expected SCRAM-SHA-256 or SCRAM-SHA-512"));
 
     /// <summary>Reads the first line of the input. A terminal does not show what the user types.</summary>
     private static string ReadPassword(CommandIo io)

@@ -18,7 +18,7 @@ internal sealed class AlarmFile(string directory)
     {
         var alarms = File.Exists(_path) ? JsonSerializer.Deserialize(File.ReadAllBytes(_path), AlarmJson.Default.ListAlarm) ?? [] : [];
         // The serializer enforces nullability for properties, but not for elements.
-        if (alarms.Exists(alarm => alarm is null)) throw new JsonException($"{_path} contains a null alarm.");
+        if (alarms.Exists(alarm => alarm is null)) throw new JsonException($"'{_path}' contains a null alert.");
         return _stored = alarms;
     }
 

@@ -30,7 +30,7 @@ internal sealed class ClusterProblems(ClusterHistory history, ProblemRules rules
     public List<Problem> Find() =>
     [
         .. history.Failure is { } failure
-            ? [new(UnreadableKind, "", $"The state of the cluster can't be read, so all values are stale: {failure}")]
+            ? [new(UnreadableKind, "", $"Cannot read the cluster state, so all values are stale: {failure}")]
             : Array.Empty<Problem>(),
         .. history.Health!.Findings,
         .. history.Disks.Select(disk => OfDisk(disk.Key.Broker, disk.Key.Directory, disk.Value)).OfType<Problem>(),
@@ -61,9 +61,9 @@ internal sealed class ClusterProblems(ClusterHistory history, ProblemRules rules
     public IEnumerable<string> Caveats()
     {
         if (!history.IsLoaded) yield break;
-        if (!history.HasAllConsumers) yield return "Some consumers may be missing, because their coordinator is unavailable.";
+        if (!history.HasAllConsumers) yield return "Some consumers may be missing because their coordinator is unavailable.";
         if (history.Consumers.Values.Count(each => !each.Latest.Total.IsAgeExact) is > 0 and var consumers)
-            yield return $"The lag of {Count(consumers, "consumer")} is not known exactly.";
+            yield return $"The exact lag is unknown for {Count(consumers, "consumer")}.";
         if (history.Topics.Values.Count(topic => topic.DeadLetters is null) is > 0 and var topics)
             yield return $"Not yet checked for dead letters: {Count(topics, "topic")}.";
     }
@@ -83,7 +83,7 @@ internal sealed class ClusterProblems(ClusterHistory history, ProblemRules rules
                 + $"{waiting} waiting.{idle}";
         }
         else if (uncommittedSeconds >= rules.LagThreshold.TotalSeconds && consumer.Consumer.Members > 0)
-            text = $"{NameOf(consumer)} has committed no offset in some partitions, although records have been arriving there for "
+            text = $"{NameOf(consumer)} has not committed offsets for some partitions, although records have been arriving there for "
                 + $"{Duration(uncommittedSeconds.Value)}.";
         else return null;
         return new(LagKind, consumer.Key, text, PageOf(consumer));
@@ -110,12 +110,12 @@ internal sealed class ClusterProblems(ClusterHistory history, ProblemRules rules
         var latest = disk.Latest;
         if (latest.ErrorCode != ErrorCode.None)
             return Problem.OfDisk(FailedDiskKind, broker, directory,
-                $"Data directory '{directory}' of broker {broker} has failed. Repair the disk, and restart the broker.");
+                $"Data directory '{directory}' on broker {broker} has failed. Repair the disk and restart the broker.");
         // The cluster's health reports a disk that is full.
         return latest.UsableBytes is > 0 and < LowBytes && latest.UsableBytes < LowShare * latest.TotalBytes
             ? Problem.OfDisk(LowDiskKind, broker, directory,
-                $"The disk of broker {broker} is almost full ({directory}): {ByteSize.Text(latest.UsableBytes)} are free. "
-                + "Delete records, lower the retention, or enlarge the disk.")
+                $"The disk on broker {broker} is almost full ({directory}): {ByteSize.Text(latest.UsableBytes)} free. Delete records, "
+                + "reduce retention, or expand the disk.")
             : null;
     }
 

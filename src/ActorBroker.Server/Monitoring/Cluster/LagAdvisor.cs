@@ -32,12 +32,12 @@ internal static class LagAdvisor
     private static readonly TimeSpan Stuck = TimeSpan.FromMinutes(1);
 
     private static readonly Advice MoreThreads = new(
-        "Use more threads in each member: process several records at once, and keep the order only for each key.");
+        "Use more threads in each member: process records concurrently, preserving order only within each key.");
 
     /// <summary>Advises on a sink or an exchange, which the broker itself runs.</summary>
     public static IEnumerable<Advice> ForOwner(ConsumerState owner) => owner.Failure is null
         ? []
-        : [new($"The {owner.Noun} keeps retrying, because {owner.Failure.TrimEnd('.')}.")];
+        : [new($"The {owner.Noun} keeps retrying because {owner.Failure.TrimEnd('.')}.")];
 
     public static List<Advice> ForGroup(ConsumerState group, IReadOnlyList<PartitionPace> partitions)
     {
@@ -46,10 +46,10 @@ internal static class LagAdvisor
         List<Advice> advice = [.. ForCommitted(group, partitions)];
         if (uncommitted is [var first, ..])
             advice.Add(new(
-                $"The group has not committed an offset in {first.Id}"
+                $"The group has not committed an offset for {first.Id}"
                 + (uncommitted.Count > 1 ? $" and {uncommitted.Count - 1} more, " : ", ")
-                + "so its lag is a range. If the application starts at the end of the log, this is harmless. Otherwise it has not finished "
-                + "the first record there.",
+                + "so its lag is shown as a range. This is harmless if the application starts at the end of the log. Otherwise, it has not "
+                + "finished processing its first record there.",
                 Partition: first.Id, Record: first.State.LogEnd - first.State.Lag.AtMost));
         return advice;
     }
@@ -63,7 +63,8 @@ internal static class LagAdvisor
         List<Advice> advice = [new("The group has no members. Start its application, or find out why it keeps stopping.")];
         if (group.Kind is not ConsumerKind.ShareGroup && behind is [{ State.Position: { } offset } only])
             advice.Add(Skip(
-                group.Name, only, $"Only {only.Id} is behind, from offset {offset}. If the application fails on that record, skip it."));
+                group.Name, only,
+                $"Only {only.Id} is behind, starting at offset {offset}. If the application is failing on that record, skip it."));
         return advice;
     }
 
@@ -74,8 +75,7 @@ internal static class LagAdvisor
         if (group.Kind is ConsumerKind.ShareGroup)
             return [new("The members are too slow. Add consumers: a share group can have more members than partitions.")];
         if (behind.Count > 1 && behind.TrueForAll(p => p.StandsStill >= Stuck))
-            return [new("No member has committed an offset for a while. They may be waiting for something that all of them need, "
-                + "such as a database.")];
+            return [new("No member has committed an offset for a while. They may be waiting on a shared dependency, such as a database.")];
         if (StuckPartition(behind) is { } stuck) return [StuckAt(group.Name, stuck)];
         if (SlowMember(behind, partitions) is { } slow) return [slow];
         if (FrequentKey(behind, partitions) is { } key) return [key];
@@ -96,8 +96,8 @@ internal static class LagAdvisor
 
     private static Advice StuckAt(string group, PartitionPace partition) => Skip(
         group, partition,
-        $"{partition.Id} is stuck at offset {partition.State.Position}. Member '{partition.Member!.ClientId}' may be failing on this "
-        + "record again and again. Inspect the record. To skip it, stop the group's members first.");
+        $"{partition.Id} is stuck at offset {partition.State.Position}. Member '{partition.Member!.ClientId}' may be repeatedly failing on "
+        + "this record. Inspect the record. To skip it, stop the group's members first.");
 
     private static Advice Skip(string group, PartitionPace partition, string text)
     {
@@ -119,8 +119,8 @@ internal static class LagAdvisor
 
         var slow = members[0].Member;
         var share = behind.Count(p => p.Member?.MemberId == slow.MemberId);
-        return new($"Member {slow.ClientId} at {slow.ClientHost.TrimStart('/')} is slower than the others: "
-            + $"its {share} partitions have most of the lag. Check this instance and its machine.");
+        return new($"Member {slow.ClientId} at {slow.ClientHost.TrimStart('/')} is slower than the others: its {share} partitions account "
+            + "for most of the lag. Check this instance and its host.");
     }
 
     private static Advice? FrequentKey(List<PartitionPace> behind, IReadOnlyList<PartitionPace> all)
@@ -129,15 +129,15 @@ internal static class LagAdvisor
         var others = all.Where(p => p != worst && p.Id.Topic == worst.Id.Topic).ToList();
         if (others.Count == 0 || worst.Arriving < 1 || worst.Arriving <= Much * others.Average(p => p.Arriving)) return null;
         return new(
-            $"{worst.Id} receives {worst.Arriving:F0} records/s, and the other partitions {others.Average(p => p.Arriving):F0} on "
-            + "average: many records have the same key. Use a key with higher cardinality, or no key.", Partition: worst.Id);
+            $"{worst.Id} receives {worst.Arriving:F0} records/s, while the other partitions average {others.Average(p => p.Arriving):F0}, "
+            + "which suggests a hot key. Use a key with higher cardinality, or no key.", Partition: worst.Id);
     }
 
     private static Advice MoreConsumers(int members, int partitions, string topic, int topicPartitions) => members < partitions
-        ? new($"Add consumers: this group has {members} member{(members == 1 ? "" : "s")}, and up to {partitions} can work at once.")
+        ? new($"Add consumers: this group has {members} member{(members == 1 ? "" : "s")}, and up to {partitions} can work in parallel.")
         : new(
-            "Add partitions, and then add consumers: each member already has at most one partition. This helps only with new records, "
-            + "and keys move to other partitions.",
+            "Add partitions, and then add consumers: each member already has at most one partition. This helps only with new records, and "
+            + "keys will map to different partitions.",
             ["topics", "alter", .. WithName(topic, "--partitions", $"{2 * topicPartitions}")]);
 
     /// <summary>Clients choose names, so one that looks like a flag must never act as one.</summary>
@@ -145,6 +145,6 @@ internal static class LagAdvisor
         name.StartsWith('-') ? [.. flags, "--", name] : [name, .. flags];
 
     private static Advice Forward(string topic, int partitions) => new(
-        $"Forward the backlog to a topic with more partitions, and let more consumers read that: create '{topic}-wide' with "
+        $"Forward the backlog to a topic with more partitions so that more consumers can read it: create '{topic}-wide' with "
         + $"{4 * partitions} partitions, and run: actorbroker topics copy {Shell.Quote(topic)} {Shell.Quote($"{topic}-wide")} --by-key");
 }

@@ -53,7 +53,8 @@ internal sealed class Series(int stepMs = 5_000)
         if (_points.Count < 2) return default;
         var from = _points.FindIndex(p => p.Ms >= _points[^1].Ms - over.TotalMilliseconds);
         var recent = _points[Math.Min(from, _points.Count - 2)..];
-        var (middleMs, middle) = (recent.Average(p => p.Ms - recent[0].Ms), recent.Average(p => p.Value));
+        var middleMs = recent.Average(p => p.Ms - recent[0].Ms);
+        var middle = recent.Average(p => p.Value);
         var centered = recent.ConvertAll(p => (Seconds: (p.Ms - recent[0].Ms - middleMs) / 1000, Value: p.Value - middle));
         var slope = centered.Sum(p => p.Seconds * p.Value) / centered.Sum(p => p.Seconds * p.Seconds);
         return (slope, centered[^1].Seconds - centered[0].Seconds, centered.Max(p => Math.Abs(p.Value - (slope * p.Seconds))));

@@ -33,7 +33,7 @@ internal sealed class LagReader(BrokerQueries queries, int maxReads)
             logs = await reader.LogsOfAsync(consumers, cancellation);
         }
         var lags = await reader.MeasureAsync(consumers, logs, cancellation);
-        foreach (var reason in reasons.Distinct()) warn($"Some lags are unknown: {reason}");
+        foreach (var reason in reasons.Distinct()) warn($"Some lag values are unavailable: {reason}");
         return lags;
     }
 

@@ -27,7 +27,8 @@ internal sealed class OffsetTimes
         var next = FirstFrom(offset);
         if (next < _timesMs.Count && _timesMs.Keys[next] == offset) return (_timesMs.Values[next], false);
         if (next == 0 || next == _timesMs.Count) return null;
-        var (lowMs, highMs) = (_timesMs.Values[next - 1], Math.Max(_timesMs.Values[next], _timesMs.Values[next - 1]));
+        var lowMs = _timesMs.Values[next - 1];
+        var highMs = Math.Max(_timesMs.Values[next], _timesMs.Values[next - 1]);
         double low = _timesMs.Keys[next - 1], high = _timesMs.Keys[next];
         var estimateMs = lowMs + (long)((highMs - lowMs) * ((offset - low) / (high - low)));
         return (estimateMs, highMs - lowMs > Math.Max(5_000, Tolerance * (nowMs - estimateMs)));
@@ -36,7 +37,8 @@ internal sealed class OffsetTimes
     /// <summary>The index of the first known offset that is not lower.</summary>
     private int FirstFrom(long offset)
     {
-        var (low, high) = (0, _timesMs.Count);
+        var low = 0;
+        var high = _timesMs.Count;
         while (low < high)
         {
             var middle = (low + high) / 2;

@@ -34,7 +34,12 @@ internal sealed class ClusterObserver : IAsyncDisposable
     private long _version;
     private long _lookedAt;
 
-    public ClusterObserver(KafkaClient client, ILogger<ClusterObserver> log) => (_client, _log, _time) = (client, log, client.Options.Time);
+    public ClusterObserver(KafkaClient client, ILogger<ClusterObserver> log)
+    {
+        _client = client;
+        _log = log;
+        _time = client.Options.Time;
+    }
 
     public T Read<T>(Func<ClusterHistory, T> read)
     {
@@ -79,7 +84,9 @@ internal sealed class ClusterObserver : IAsyncDisposable
         {
             _lookedAt = _time.GetTimestamp();
             if (_isReading) return;
-            (_isReading, _history, _rendered) = (true, new(), new()); // After a pause, an old history would be wrong.
+            _isReading = true;
+            _history = new();
+            _rendered = new(); // After a pause, an old history would be wrong.
             _reading = Task.Run(RunAsync, CancellationToken.None);
         }
     }
@@ -139,7 +146,8 @@ internal sealed class ClusterObserver : IAsyncDisposable
         {
             _version++;
             _rendered = new();
-            (published, _next) = (_next, new(TaskCreationOptions.RunContinuationsAsynchronously));
+            published = _next;
+            _next = new(TaskCreationOptions.RunContinuationsAsynchronously);
         }
         published.SetResult();
     }

@@ -31,7 +31,7 @@ internal sealed class CommandRunner(KafkaClient client) : IDisposable
             throw new BadHttpRequestException("The dashboard can't run this command.");
         var slots = isQuery ? _queries : _changes;
         if (!await slots.WaitAsync(QueryTimeout, cancellation))
-            throw new TimeoutException($"{MaxRunning} commands are still running. Try again when they have ended.");
+            throw new TimeoutException($"{MaxRunning} commands are still running. Try again when they have finished.");
         try
         {
             using var timeout = new CancellationTokenSource(isQuery ? QueryTimeout : ChangeTimeout, client.Options.Time);

@@ -7,7 +7,7 @@ namespace ActorBroker.Server.Web.Dashboard;
 /// the broker's machine, or connects to another machine, is safe by default.</summary>
 internal static class DashboardCommands
 {
-    private const string LetterFilters = "--vhost --origin --group --reason --key --since --until --offsets --cause";
+    private const string DeadLetterOptions = "--vhost --origin --group --reason --key --since --until --offsets --cause";
     private const string OffsetTargets = "--topic --to-earliest --to-latest --to-offset --to-datetime --shift-by --execute";
     private const string AclResources = "--topic --group --transactional-id --cluster";
     private const string AclEntries = $"{AclResources} --resource-pattern-type --operation "
@@ -23,7 +23,7 @@ internal static class DashboardCommands
         ["cluster voters"] = "",
         ["configs describe"] = "--all",
         ["connections list"] = "--protocol --user",
-        ["dlq show"] = $"{LetterFilters} --pending --values --max-messages",
+        ["dlq show"] = $"{DeadLetterOptions} --pending --values --max-messages",
         ["dlq summary"] = "--vhost",
         ["queues describe"] = "--vhost",
         ["queues peek"] = "--vhost --max-messages",
@@ -45,8 +45,8 @@ internal static class DashboardCommands
         ["cluster remove-voter"] = "",
         ["configs alter"] = "--add --delete",
         ["connections close"] = "--reason",
-        ["dlq discard"] = $"{LetterFilters} --all --dry-run",
-        ["dlq redrive"] = $"{LetterFilters} --to --edit --dry-run",
+        ["dlq discard"] = $"{DeadLetterOptions} --all --dry-run",
+        ["dlq redrive"] = $"{DeadLetterOptions} --to --edit --dry-run",
         ["exchanges reset-offsets"] = OffsetTargets,
         ["groups delete"] = "",
         ["groups reset-offsets"] = $"{OffsetTargets} --all-topics --dry-run",

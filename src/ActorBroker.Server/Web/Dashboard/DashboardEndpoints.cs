@@ -39,7 +39,7 @@ internal static class DashboardEndpoints
         api.MapGet("/live/{page}", (string page, HttpContext context, LivePages pages) =>
             pages.Follow(page, context.Request, context.RequestAborted) is { } events
                 ? Stream(context, events)
-                : Problems.Of(StatusCodes.Status404NotFound, $"There is no page {page}."));
+                : Problems.Of(StatusCodes.Status404NotFound, $"Page '{page}' does not exist."));
         api.MapGet("/history", async (string? topic, string? consumer, double hours, MonitorPages monitor, CancellationToken token) =>
             TypedResults.Json(await monitor.HistoryAsync(topic, consumer, hours, token), PageJson.Default.Charts));
         api.MapRecords();
@@ -82,7 +82,8 @@ internal static class DashboardEndpoints
         if (Interlocked.Increment(ref _streams) > MaxStreams)
         {
             Interlocked.Decrement(ref _streams);
-            return Problems.Of(StatusCodes.Status503ServiceUnavailable, $"{MaxStreams} dashboards are open already. Close some.");
+            return Problems.Of(StatusCodes.Status503ServiceUnavailable,
+                $"Too many dashboards are open (limit: {MaxStreams}). Close one and try again.");
         }
         context.Response.OnCompleted(() =>
         {
@@ -100,7 +101,7 @@ internal static class DashboardEndpoints
             query["text"].ToString(), ChoiceOf<MatchMode>("match"), ChoiceOf<RecordPart>("in"), TextOf("path"),
             query["ignoreCase"] == "true");
         return new(
-            TextOf("topic") ?? throw new UsageException("The topic is missing."), filter, NumberOf("partition"),
+            TextOf("topic") ?? throw new UsageException("A topic is required."), filter, NumberOf("partition"),
             ScanBound.Parse("From", TextOf("from") ?? "earliest"), ScanBound.Parse("To", TextOf("to") ?? "latest"),
             Math.Clamp(NumberOf("take") ?? 100, 1, SearchPages.MaxMatches), SearchPages.MaxBytes, query["includeLate"] == "true");
 

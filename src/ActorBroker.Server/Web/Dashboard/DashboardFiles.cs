@@ -32,7 +32,7 @@ internal static class DashboardFiles
 
     private static IResult Serve(HttpContext context, string name)
     {
-        if (!Assets.Value.TryGetValue(name, out var asset)) return Problems.Of(StatusCodes.Status404NotFound, "There is no such file.");
+        if (!Assets.Value.TryGetValue(name, out var asset)) return Problems.Of(StatusCodes.Status404NotFound, "File not found.");
         var headers = context.Response.Headers;
         headers.ContentSecurityPolicy = SecurityPolicy;
         headers.XContentTypeOptions = "nosniff";

@@ -30,12 +30,13 @@ internal sealed class LivePages(KafkaClient client, ClusterObserver observer, Em
                 json.TopicsPage, () => Read((_, rows) => rows.Topics.List(query), needsAll: query.Kind is not null)),
             "topic" => () => RenderAsync(json.TopicPage, () => Read(
                 (history, rows) => history.Topics.TryGetValue(name, out var topic) ? rows.Topics.Details(topic, query) : null,
-                missing: $"Topic '{name}' does not exist, or you may not describe it.")),
+                missing: $"Topic '{name}' does not exist, or you are not authorized to describe it.")),
             "groups" => () => RenderAsync(json.GroupsPage, () => Read((_, rows) => rows.Consumers.List(query))),
             "group" => () => RenderAsync(json.GroupPage, () => GroupAsync(name, query)),
             "queues" => () => RenderAsync(json.QueuesPage, () => Read((_, rows) => rows.Consumers.Queues(query))),
             "queue" => () => RenderAsync(json.QueuePage, () => Read(
-                (_, rows) => rows.Consumers.Queue(name), missing: $"Queue '{name}' does not exist, or you may not describe it.")),
+                (_, rows) => rows.Consumers.Queue(name), missing: $"Queue '{name}' does not exist, or you are not authorized to describe "
+                    + "it.")),
             "exchanges" => () => RenderAsync(json.RoutesPage, () => RoutesAsync(query)),
             "alarms" => () => RenderAsync(json.AlarmsPage, () => monitor.AlarmsAsync(CancellationToken.None)),
             _ => null,
@@ -84,7 +85,7 @@ internal sealed class LivePages(KafkaClient client, ClusterObserver observer, Em
 
     private async ValueTask<PageRows.Page<PageRows.GroupDetails>> GroupAsync(string key, RowQuery query)
     {
-        var missing = $"Consumer '{key}' does not exist, or you may not describe it.";
+        var missing = $"Consumer '{key}' does not exist, or you are not authorized to describe it.";
         var admin = new GroupAdmin(client);
         // The key differs from the ID if the ID looks like the key of another kind of consumer.
         var id = observer.Read(history => history.Consumers.GetValueOrDefault(key)?.Consumer is { IsGroup: true } each ? each.Name : null);

@@ -23,7 +23,7 @@ internal sealed class MonitorPages(KafkaClient client, ClusterObserver observer,
     /// <exception cref="KafkaException">The user may not describe the cluster.</exception>
     public async ValueTask<PageRows.Page<ClusterMonitor.Status>> AlarmsAsync(CancellationToken cancellation)
     {
-        if (monitor is null) return new(null, null, "This broker raises no alarms.");
+        if (monitor is null) return new(null, null, "Alerts are not enabled on this broker.");
         await RequireClusterAsync(cancellation);
         var status = monitor.Current;
         return new(status with { Alarms = [.. status.Alarms.Take(RowQuery.MaxRows)] }, null);
@@ -36,13 +36,13 @@ internal sealed class MonitorPages(KafkaClient client, ClusterObserver observer,
         string? topic, string? consumer, double hours, CancellationToken cancellation)
     {
         if (monitor?.History is not { } files)
-            throw new BadHttpRequestException("The history is disabled (monitor.history.bytes).", StatusCodes.Status404NotFound);
+            throw new BadHttpRequestException("History is disabled (monitor.history.bytes).", StatusCodes.Status404NotFound);
         if (!(hours > 0 && hours <= HistoryFiles.Length.TotalHours))
             throw new UsageException($"The number of hours must be greater than 0 and at most {HistoryFiles.Length.TotalHours}.");
         var series = await SeriesAsync(topic, consumer, cancellation);
 
         var nowMs = client.Options.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        if (!await Reading.WaitAsync(ReadTimeout, cancellation)) throw new TimeoutException("The disk with the history is busy.");
+        if (!await Reading.WaitAsync(ReadTimeout, cancellation)) throw new TimeoutException("The disk that stores the history is busy.");
         // The thread holds the semaphore until the read completes, even if the browser has disconnected.
         var reading = Task.Factory.StartNew(ReadCharts, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         return await reading.WaitAsync(ReadTimeout, cancellation);
@@ -72,10 +72,11 @@ internal sealed class MonitorPages(KafkaClient client, ClusterObserver observer,
             return observer.Read(history => history.Topics.GetValueOrDefault(topic)) is { } found
                 ? new() { ["rate"] = SeriesName.RateOf(found) }
                 : throw new KafkaException(
-                    ErrorCode.UnknownTopicOrPartition, $"Topic '{topic}' does not exist, or you may not describe it.");
+                    ErrorCode.UnknownTopicOrPartition, $"Topic '{topic}' does not exist, or you are not authorized to describe it.");
         return observer.Read(history => history.Consumers.GetValueOrDefault(consumer!)) is { } known
             ? new() { ["lag"] = SeriesName.LagOf(known), ["lagSeconds"] = SeriesName.LagSecondsOf(known) }
-            : throw new KafkaException(ErrorCode.GroupIdNotFound, $"Consumer '{consumer}' does not exist, or you may not describe it.");
+            : throw new KafkaException(ErrorCode.GroupIdNotFound,
+                $"Consumer '{consumer}' does not exist, or you are not authorized to describe it.");
     }
 
     /// <summary>Listing reassignments needs the permission to describe the cluster, as the metrics do.</summary>

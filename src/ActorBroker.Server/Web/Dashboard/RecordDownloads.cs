@@ -20,7 +20,7 @@ internal sealed class RecordDownloads(RecordPages records) : IDisposable
     public async Task SendAsync(HttpContext context, TopicPartition partition, long offset, string part)
     {
         if (!await _turn.WaitAsync(TurnWait, context.RequestAborted))
-            throw new TimeoutException("Another download is still running. Try again when it has ended.");
+            throw new TimeoutException("Another download is still running. Try again when it has finished.");
         try
         {
             var bytes = BytesOf(await records.OneAsync(partition, offset, context.RequestAborted), part)
@@ -46,7 +46,7 @@ internal sealed class RecordDownloads(RecordPages records) : IDisposable
         "json" when SizeOf(record) > MaxJsonBytes =>
             throw new UsageException("This record is too large to download as JSON. Download its value, or use 'actorbroker consume'."),
         "json" => [.. JsonSerializer.SerializeToUtf8Bytes(RecordPrinter.ToJson(record)), (byte)'\n'],
-        _ => throw new UsageException($"part: '{part}' is not key, value or json."),
+        _ => throw new UsageException($"part: invalid value '{part}'. Expected key, value or json."),
     };
 
     private static long SizeOf(ConsumedRecord record) => (record.Key?.Length ?? 0L) + (record.Value?.Length ?? 0)

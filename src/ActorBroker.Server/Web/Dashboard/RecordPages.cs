@@ -133,7 +133,7 @@ internal sealed class RecordPages(KafkaClient client, ClusterObserver observer, 
         }
     }
 
-    private static string Unavailable(TopicPartition partition) => $"{partition} can't be read, because it has no available leader.";
+    private static string Unavailable(TopicPartition partition) => $"{partition} can't be read because it has no available leader.";
 
     private static string Cursor(Dictionary<TopicPartition, long> positions) =>
         ScanBound.TextOf(positions.Select(position => (position.Key.Partition, position.Value)));

@@ -47,7 +47,7 @@ internal sealed class SearchPages(KafkaClient client, EmbeddedBroker broker, Rec
             RecordSearch? search = null;
             List<PageRows.Record> found = [];
             var failure = searches > MaxSearchesOfUser
-                ? $"{MaxSearchesOfUser} searches are already running. Cancel one, or wait until it ends."
+                ? $"{MaxSearchesOfUser} searches are already running. Cancel one, or wait for one to finish."
                 : await TryAsync(() => InTurnAsync(
                     async () => search = await RecordSearch.OpenAsync(client, parse(), cancellation), cancellation));
             while (failure is null && search!.State is SearchState.Running)

@@ -108,10 +108,10 @@ internal static class ClusterEndpoints
             return request.One(exists
                 ? ManagementJson.AddTotals(new() { ["name"] = host }, await request.Queues.ListAsync(host, name: null, request.Aborted))
                 : null);
-        if (!exists) return Reply.BadRequest($"Add '{host}' to amqp.virtual.hosts in the configuration of the brokers.");
+        if (!exists) return Reply.BadRequest($"Add '{host}' to amqp.virtual.hosts in the broker configuration.");
         var body = await request.ReadAsync();
         return body.Flag("tracing", false) || body.Text("default_queue_type") is not (null or "classic")
-            ? Reply.BadRequest("A virtual host has no tracing and no default queue type.")
+            ? Reply.BadRequest("Tracing and default queue types are not supported for virtual hosts.")
             : Reply.NoContent;
     }
 

@@ -68,7 +68,7 @@ internal static class ListQuery
     private static JsonObject Columns(ManagementRequest request, JsonObject item)
     {
         if (request.Query("columns")?.Split(',') is not { } columns) return item;
-        if (columns.Length > MaxColumns) throw new FormatException($"'columns' can have at most {MaxColumns} names.");
+        if (columns.Length > MaxColumns) throw new FormatException($"'columns' can contain at most {MaxColumns} names.");
         JsonObject selected = [];
         foreach (var path in columns.Select(column => column.Split('.')))
         {

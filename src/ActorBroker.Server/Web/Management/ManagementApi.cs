@@ -73,8 +73,8 @@ internal static class ManagementApi
             _ => "",
         };
         return Reply.NotFound(
-            "ActorBroker does not support this request of RabbitMQ's management API. It supports overview, health, vhosts, queues, "
-            + $"exchanges, bindings, policies, connections and definitions.{instead}");
+            "ActorBroker does not support this RabbitMQ management API request. It supports overview, health, vhosts, queues, exchanges, "
+            + $"bindings, policies, connections and definitions.{instead}");
     }
 
     /// <summary>As in RabbitMQ, a missing permission is 401, and a failed precondition is 400.</summary>

@@ -46,7 +46,7 @@ internal static class QueueEndpoints
     private static async Task<Reply> DeclareAsync(ManagementRequest request, string host, string name)
     {
         var body = await request.ReadAsync();
-        if (body.Text("node") is not null) return Reply.BadRequest("'node' is not supported: the cluster places the queue.");
+        if (body.Text("node") is not null) return Reply.BadRequest("'node' is not supported: queues are placed automatically.");
         var change = body.ToQueue(host, name, isDurable: false);
         return Reply.Declared((await request.Queues.AlterAsync(change, request.Aborted)).IsChanged);
     }

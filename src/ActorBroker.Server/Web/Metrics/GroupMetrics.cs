@@ -52,28 +52,31 @@ internal sealed class GroupMetrics : IAsyncDisposable
         _lagReader = new(_queries, MaxTimestamps);
         Meter.CreateObservableCounter(
             "actorbroker_scrape_errors_total", () => _errors.Count,
-            description: "Failures to read the metrics of groups, mostly of other brokers. Values are missing then, and the log says why");
+            description: "Failures to collect group metrics, usually from other brokers. The affected values are omitted; see the log for "
+                + "the cause");
         OfPartition("kafka_consumergroup_current_offset", "Committed offset", each => each.Position);
         OfPartition("kafka_consumergroup_lag", "Records after the committed offset", each => each.Lag.Records);
         OfTopic(
-            "kafka_consumergroup_current_offset_sum", "Sum of the committed offsets of all partitions",
+            "kafka_consumergroup_current_offset_sum", "Sum of committed offsets across all partitions",
             partitions => partitions.Any(IsCommitted) ? partitions.Sum(each => each.Position) : null);
         OfTopic(
-            "kafka_consumergroup_lag_sum", "Records after the committed offsets, in the partitions that have one",
+            "kafka_consumergroup_lag_sum", "Total lag across partitions that have a committed offset",
             partitions => partitions.Any(IsCommitted) ? Lag.Sum(partitions.Where(IsCommitted).Select(each => each.Lag)).Records : null);
         OfTopic(
             "actorbroker_consumergroup_uncommitted_records",
-            "Records in the partitions in which the group has not committed an offset. The lag omits them, and may be this much larger",
+            "Records in partitions with no committed offset. These are excluded from the lag, so the true lag may be higher by up to this "
+            + "amount",
             partitions => Lag.Sum(partitions.Where(each => !IsCommitted(each)).Select(each => each.Lag)).AtMost);
         OfPartition(
             "actorbroker_consumergroup_lag_seconds", "Age of the first record after the committed offset", each => each.Lag.Seconds);
-        OfPosition("actorbroker_position_lag", "Offsets after the position of a queue, an exchange or a sink", each => each.Lag.Records);
-        OfPosition("actorbroker_position_lag_seconds", "Age of the first record after that position", each => each.Lag.Seconds);
+        OfPosition("actorbroker_position_lag", "Offset lag of a queue, exchange or sink", each => each.Lag.Records);
+        OfPosition("actorbroker_position_lag_seconds",
+            "Age of the first record that a queue, exchange or sink has not yet consumed", each => each.Lag.Seconds);
         OfGroup("kafka_consumergroup_members", "Number of members", group => group.Members);
         Meter.CreateObservableGauge(
             "actorbroker_consumergroup_state",
             () => _groups.Select(group => new Measurement<int>(1, new("consumergroup", group.Id), new("state", group.State.ToString()))),
-            description: "1 for the state of the group");
+            description: "Set to 1 for the group's current state");
         Meter.CreateObservableCounter(
             "actorbroker_consumergroup_rebalances_total",
             () => _groups.Select(
@@ -101,7 +104,7 @@ internal sealed class GroupMetrics : IAsyncDisposable
             refresh = _refresh = _refresh.IsCompleted ? Task.Run(() => TryReadAsync(_disposed.Token), CancellationToken.None) : _refresh;
         if (await Task.WhenAny(refresh, Task.Delay(LongestWait, cancellation)) == refresh) await refresh;
         else if (!cancellation.IsCancellationRequested)
-            _errors.Add($"reading takes longer than {LongestWait.TotalSeconds} s, so they are old");
+            _errors.Add($"collection is taking longer than {LongestWait.TotalSeconds} s, so values are stale");
     }
 
     private async Task TryReadAsync(CancellationToken cancellation)
@@ -112,7 +115,7 @@ internal sealed class GroupMetrics : IAsyncDisposable
         }
         catch (Exception e) // Whatever is wrong with a group, the metrics of the broker are still needed.
         {
-            _errors.Add($"reading fails, so they are old: {e.Message}");
+            _errors.Add($"collection failed, so values are stale: {e.Message}");
         }
     }
 
@@ -152,7 +155,7 @@ internal sealed class GroupMetrics : IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            _errors.Add($"group {id} does not answer in time");
+            _errors.Add($"group '{id}' did not respond in time");
             return null;
         }
     }

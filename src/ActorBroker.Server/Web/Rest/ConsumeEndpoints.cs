@@ -39,8 +39,8 @@ internal static class ConsumeEndpoints
                 string topic, KafkaClient client, CancellationToken cancellation, int? partition, string from = "earliest", int max = 100,
                 int waitMs = 1000) =>
             Results.Ok(await ReadAsync(client, topic, partition, from, CheckMax(max), Wait(waitMs), cancellation)))
-            .WithSummary("Reads records. from: earliest, latest, a time, or `next` of the last answer. "
-                + "Without records the answer comes after waitMs.")
+            .WithSummary("Reads records. `from` is earliest, latest, a time, or the `next` value from the previous response. If no records "
+                + "are available, the request waits for up to waitMs.")
             .Produces<RecordPage>();
         api.MapPost("/groups/{group}/poll", (
                 string group, string topic, RestMembers members, HttpContext context, string member = DefaultMember, int max = 100,
@@ -50,8 +50,8 @@ internal static class ConsumeEndpoints
                 records => context.Response.WriteAsJsonAsync(
                     new RecordPage(records, null), RestJson.Default.RecordPage, null, context.RequestAborted),
                 context.RequestAborted))
-            .WithSummary("Reads the next records as a member of a group, which changes the group: so it is no GET. "
-                + "Programs that read at the same time have different values of member.")
+            .WithSummary("Reads the next records as a member of a group. This is a POST because it changes the group's state. Concurrent "
+                + "readers must use different `member` values.")
             .Produces<RecordPage>();
         api.MapPost("/groups/{group}/commit",
             async (string group, RestMembers members, CancellationToken cancellation, string member = DefaultMember) =>
@@ -59,13 +59,13 @@ internal static class ConsumeEndpoints
             await members.CommitAsync(new(group, member), cancellation);
             return Results.NoContent();
         }).WithSummary(
-            "Commits all records that the member has read. Others are read again after it has left, "
-            + "so leave after a poll whose answer was lost.");
+            "Commits all records that the member has read. Uncommitted records are redelivered after the member leaves, so leave the group "
+            + "if a poll response is lost.");
         api.MapDelete("/groups/{group}/members/{member}", async (string group, string member, RestMembers members) =>
         {
             await members.RemoveAsync(new(group, member));
             return Results.NoContent();
-        }).WithSummary("Leaves the group. A member without requests leaves it after a minute.");
+        }).WithSummary("Leaves the group. Idle members are removed automatically after one minute.");
     }
 
     private static async Task<RecordPage> ReadAsync(
@@ -80,9 +80,9 @@ internal static class ConsumeEndpoints
     }
 
     public static int CheckMax(int max) =>
-        max is > 0 and <= MaxRecords ? max : throw new BadHttpRequestException($"max: 1 to {MaxRecords}");
+        max is > 0 and <= MaxRecords ? max : throw new BadHttpRequestException($"max must be between 1 and {MaxRecords}");
 
     public static TimeSpan Wait(int ms) => ms >= 0 && ms <= MaxWait.TotalMilliseconds
         ? TimeSpan.FromMilliseconds(ms)
-        : throw new BadHttpRequestException($"waitMs: 0 to {MaxWait.TotalMilliseconds}");
+        : throw new BadHttpRequestException($"waitMs must be between 0 and {MaxWait.TotalMilliseconds}");
 }

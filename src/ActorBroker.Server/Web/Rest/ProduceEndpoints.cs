@@ -31,14 +31,14 @@ internal static class ProduceEndpoints
             request.HasFormContentType
                 ? Problems.Of(
                     StatusCodes.Status415UnsupportedMediaType,
-                    "A form is no record. Set the header Content-Type: application/json to send records, "
-                    + "or application/octet-stream to send a value.")
+                    "Form data is not supported. Use Content-Type: application/json to send records, or application/octet-stream to send a "
+                    + "value.")
                 : request.HasJsonContentType()
                 ? await SendAsync(topic, await ReadAsync(request, cancellation), producer, cancellation)
                 : Results.Ok(await StoreAsync(await BinaryAsync(
                     new RecordJson(key, Partition: partition).ToProduce(topic), request, cancellation), producer, cancellation)))
-            .WithSummary("Sends a record or an array of records. Another content type than JSON: the body is the value, "
-                + "?key= and ?partition= are optional, and headers that begin with Record- are headers of the record.")
+            .WithSummary("Sends a record or an array of records. For content types other than JSON, the body is the record value, ?key= "
+                + "and ?partition= are optional, and HTTP headers prefixed with Record- become record headers.")
             .Accepts<RecordJson>("application/json", "*/*").Produces<StoredRecord>();
     }
 
@@ -47,7 +47,8 @@ internal static class ProduceEndpoints
         if (json.ValueKind != JsonValueKind.Array) return Results.Ok(await StoreAsync(Parse(json, topic), producer, cancellation));
         if (json.GetArrayLength() > MaxRecords)
             throw new BadHttpRequestException(
-                $"There are more than {MaxRecords} records. Send some of them.", StatusCodes.Status413PayloadTooLarge);
+                $"The request contains more than {MaxRecords} records. Split it into smaller "
+                + "requests.", StatusCodes.Status413PayloadTooLarge);
         // All records are parsed before the first is sent.
         var records = json.EnumerateArray().Select(record => Parse(record, topic)).ToList();
         return Results.Ok(await Task.WhenAll(records.ConvertAll(record => StoreAsync(record, producer, cancellation))));
@@ -58,20 +59,20 @@ internal static class ProduceEndpoints
     {
         try
         {
-            if (json.ValueKind != JsonValueKind.Object) throw new JsonException("A record is an object");
+            if (json.ValueKind != JsonValueKind.Object) throw new JsonException("A record must be a JSON object");
             // An unknown field may be a mistyped "value". Without its value, the record would delete its key.
             foreach (var field in json.EnumerateObject())
                 if (!_fields.Contains(field.Name))
-                    throw new JsonException($"There is no field '{field.Name}', but {string.Join(", ", _fields)}");
+                    throw new JsonException($"Unknown field '{field.Name}'. Expected one of {string.Join(", ", _fields)}");
             return json.Deserialize(RestJson.Default.RecordJson)!.ToProduce(topic);
         }
         // These types mean a JSON value of another type, wrong Base64, and a string with half of a surrogate pair.
         catch (Exception e) when (e is JsonException or FormatException or InvalidOperationException)
         {
             var why = e is JsonException { Path: { } path }
-                ? $"{path} has the wrong type. Keys and headers are strings, partition and timestamp are numbers"
+                ? $"{path} has the wrong type. Keys and headers must be strings; partition and timestamp must be numbers"
                 : e.Message;
-            throw new BadHttpRequestException($"The body is no record: {why}");
+            throw new BadHttpRequestException($"The request body is not a valid record: {why}");
         }
     }
 
@@ -83,7 +84,7 @@ internal static class ProduceEndpoints
         }
         catch (JsonException e)
         {
-            throw new BadHttpRequestException($"The body is no JSON: {e.Message}");
+            throw new BadHttpRequestException($"The request body is not valid JSON: {e.Message}");
         }
     }
 
@@ -109,7 +110,7 @@ internal static class ProduceEndpoints
         catch (KafkaException e) when (e.Code == ErrorCode.ClusterAuthorizationFailed)
         {
             // The broker gives no producer id to a user without the right to write to any topic.
-            throw new KafkaException(ErrorCode.TopicAuthorizationFailed, $"There is no right to write to {record.Topic}", e);
+            throw new KafkaException(ErrorCode.TopicAuthorizationFailed, $"Not authorized to write to topic '{record.Topic}'", e);
         }
     }
 }

@@ -20,16 +20,17 @@ internal static class ReadPosition
         KafkaClient client, string topic, int? partition, string from, CancellationToken cancellation)
     {
         var bound = ScanBound.Parse("from", from);
-        if (bound.Offset is not null) throw new BadHttpRequestException($"from: '{from}' needs a partition, as in 0:{from}");
+        if (bound.Offset is not null) throw new BadHttpRequestException($"from: '{from}' must include a partition, as in 0:{from}");
         var offsets = bound.Offsets?.ToDictionary(each => new TopicPartition(topic, each.Key), each => new Offset(each.Value));
         var metadata = await Retry.RunAsync(client.Options, token => client.RefreshAsync([topic], token), cancellation);
         var all = metadata.RequireTopic(topic).Partitions.Select(p => new TopicPartition(topic, p.Index)).ToList();
         var partitions = partition is { } only ? [new(topic, only)] : offsets?.Keys.ToList() ?? all;
         if (partitions.FindIndex(p => !all.Contains(p)) is >= 0 and var missing)
-            throw new Client.KafkaException(ErrorCode.UnknownTopicOrPartition, $"{topic} has no partition {partitions[missing].Partition}");
+            throw new Client.KafkaException(ErrorCode.UnknownTopicOrPartition,
+                $"Topic '{topic}' has no partition {partitions[missing].Partition}");
         if (offsets is not null)
             return partitions.ToDictionary(p => p, p => offsets.TryGetValue(p, out var offset) ? offset
-                : throw new BadHttpRequestException($"from: '{from}' has no offset of partition {p.Partition}"));
+                : throw new BadHttpRequestException($"from: '{from}' is missing an offset for partition {p.Partition}"));
         var found = await OffsetQueries.ListAsync(
             client, partitions.ToDictionary(p => p, _ => bound.Timestamp!.Value), cancellation, IsolationLevel.ReadCommitted);
         // These partitions have no record that is so new.

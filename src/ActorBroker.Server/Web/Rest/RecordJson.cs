@@ -76,7 +76,8 @@ internal sealed record RecordJson(
         }
         catch (InvalidOperationException e)
         {
-            throw new FormatException("value: a text with half of a surrogate pair has no UTF-8. Send its bytes as valueBase64.", e);
+            throw new FormatException(
+                "value: text with an unpaired surrogate cannot be encoded as UTF-8. Send the bytes as valueBase64 instead.", e);
         }
     }
 

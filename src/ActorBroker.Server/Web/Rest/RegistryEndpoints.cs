@@ -17,7 +17,7 @@ internal static class RegistryEndpoints
         brokers.MapGet("/ids/{id:int}", async (int id, KafkaClient client, CancellationToken cancellation) =>
             await new ClusterRegistry(client).BrokerAsync(id, cancellation) is { } broker
                 ? Results.Ok(broker)
-                : Problems.Of(StatusCodes.Status404NotFound, $"Broker {id} does not run"));
+                : Problems.Of(StatusCodes.Status404NotFound, $"Broker {id} is not running"));
         brokers.MapGet("/topics", ViewEndpoints.TopicsAsync);
         brokers.MapGet("/topics/{topic}", async (string topic, KafkaClient client, CancellationToken cancellation) =>
             Results.Ok(await new ClusterRegistry(client).RequireTopicAsync(topic, cancellation)));
@@ -28,5 +28,5 @@ internal static class RegistryEndpoints
     private static async Task<IResult> PartitionAsync(string topic, int id, KafkaClient client, CancellationToken cancellation) =>
         await new ClusterRegistry(client).PartitionAsync(topic, id, cancellation) is { } partition
             ? Results.Ok(partition)
-            : Problems.Of(StatusCodes.Status404NotFound, $"There is no partition {id} of {topic}");
+            : Problems.Of(StatusCodes.Status404NotFound, $"Topic '{topic}' has no partition {id}");
 }

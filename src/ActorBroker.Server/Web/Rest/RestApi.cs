@@ -28,9 +28,9 @@ internal static class RestApi
         services.AddOpenApi().AddProblemDetails(problems => problems.CustomizeProblemDetails = problem =>
             problem.ProblemDetails.Detail ??= problem.ProblemDetails.Status switch
             {
-                StatusCodes.Status400BadRequest => "A parameter is missing or has a wrong type: /api/openapi.json describes them.",
+                StatusCodes.Status400BadRequest => "A parameter is missing or has the wrong type. See /api/openapi.json.",
                 StatusCodes.Status404NotFound or StatusCodes.Status405MethodNotAllowed =>
-                    "There is no such request: /api/openapi.json describes all of them.",
+                    "Unknown endpoint. See /api/openapi.json for the available endpoints.",
                 _ => null,
             });
     }

@@ -117,10 +117,12 @@ internal sealed class RestMembers : IAsyncDisposable
         RestMember member, string topic, Func<Session, TReader, Task> poll, CancellationToken cancellation)
     {
         if (Volatile.Read(ref _all) >= (_sessions.Count < FewMembers ? 2 * MaxMembers : MaxMembers) && !_sessions.ContainsKey(member))
-            throw new BadHttpRequestException($"{MaxMembers} members read over HTTP already", StatusCodes.Status429TooManyRequests);
+            throw new BadHttpRequestException(
+                $"The limit of {MaxMembers} HTTP group members has been reached", StatusCodes.Status429TooManyRequests);
         var session = _sessions.GetOrAdd(member, _ => new(topic, () => CreateReader(member, topic), _client.Options.Time));
         if (session.Topic != topic)
-            throw new BadHttpRequestException($"This member reads {session.Topic}. Use another name of a member for {topic}.");
+            throw new BadHttpRequestException(
+                $"This member is already reading topic '{session.Topic}'. Use a different member name for '{topic}'.");
         try
         {
             await session.UseAsync<TReader>(reader => poll(session, reader), cancellation);
@@ -142,7 +144,7 @@ internal sealed class RestMembers : IAsyncDisposable
         (await _client.RefreshAsync([topic], cancellation)).RequireTopic(topic);
 
     private Session SessionOf(RestMember member) => _sessions.GetValueOrDefault(member) ?? throw new BadHttpRequestException(
-        "There is no such member. It leaves its group after a minute without requests.", StatusCodes.Status404NotFound);
+        "Unknown member. Members are removed from their group after one minute of inactivity.", StatusCodes.Status404NotFound);
 
     private IAsyncDisposable CreateReader(RestMember member, string topic)
     {

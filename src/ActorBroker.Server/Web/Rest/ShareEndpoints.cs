@@ -19,14 +19,15 @@ internal static class ShareEndpoints
                 string group, string topic, RestMembers members, CancellationToken cancellation,
                 string member = ConsumeEndpoints.DefaultMember, int max = 10, int waitMs = 1000) =>
             {
-                var (limit, wait) = (ConsumeEndpoints.CheckMax(max), ConsumeEndpoints.Wait(waitMs));
+                var limit = ConsumeEndpoints.CheckMax(max);
+                var wait = ConsumeEndpoints.Wait(waitMs);
                 var records = await members.AcquireAsync(new(group, member, IsShare: true), topic, limit, wait, cancellation);
                 return Results.Ok(new RecordPage(
                     [.. records.Select(range => RecordJson.Of(range.Record!) with { DeliveryCount = range.DeliveryCount })], null));
             })
             .WithSummary(
-                "Acquires records as a member of a share group, and releases those of its last poll that have no acknowledgement. "
-                + "Programs that read at the same time have different values of member.")
+                "Acquires records as a member of a share group, and releases any unacknowledged records from the previous poll. Concurrent "
+                + "readers must use different `member` values.")
             .Produces<RecordPage>();
         api.MapPost("/share-groups/{group}/acknowledge", async (
             string group, Acknowledgement[] records, RestMembers members, CancellationToken cancellation,
@@ -34,12 +35,14 @@ internal static class ShareEndpoints
         {
             await members.AcknowledgeAsync(new(group, member, IsShare: true), reader => Answer(reader, records), cancellation);
             return Results.NoContent();
-        }).WithSummary("Accepts, releases, rejects or renews records of the member's last poll. After an error they may come again.");
+        }).WithSummary("Accepts, releases, rejects or renews records from the member's last poll. If the request fails, the records may be "
+            + "redelivered.");
         api.MapDelete("/share-groups/{group}/members/{member}", async (string group, string member, RestMembers members) =>
         {
             await members.RemoveAsync(new(group, member, IsShare: true));
             return Results.NoContent();
-        }).WithSummary("Leaves the share group, and releases the member's records. A member without requests leaves it after a minute.");
+        }).WithSummary(
+            "Leaves the share group and releases the member's records. Idle members are removed automatically after one minute.");
     }
 
     /// <summary>Gives all answers, or none if one of them is wrong.</summary>
@@ -48,8 +51,8 @@ internal static class ShareEndpoints
         var held = reader.Held.Where(range => range.Record is not null).ToLookup(range => (range.Partition.Partition, range.First.Value));
         var answers = Array.ConvertAll(records, each => each is { Partition: { } partition, Offset: { } offset }
             ? (Type: TypeOf(each.Type), Range: held[(partition, offset)].FirstOrDefault() ?? throw new BadHttpRequestException(
-                $"The member does not have the record of partition {partition} at offset {offset}", StatusCodes.Status409Conflict))
-            : throw new BadHttpRequestException("Each acknowledgement needs partition and offset"));
+                $"The member does not hold the record in partition {partition} at offset {offset}", StatusCodes.Status409Conflict))
+            : throw new BadHttpRequestException("Each acknowledgement must include a partition and an offset"));
         foreach (var (type, range) in answers) range.Answer = type;
     }
 
@@ -59,6 +62,6 @@ internal static class ShareEndpoints
         "release" => AcknowledgeType.Release,
         "reject" => AcknowledgeType.Reject,
         "renew" => AcknowledgeType.Renew,
-        _ => throw new BadHttpRequestException("type: accept, release, reject or renew"),
+        _ => throw new BadHttpRequestException("type must be accept, release, reject or renew"),
     };
 }

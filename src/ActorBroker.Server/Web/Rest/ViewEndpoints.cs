@@ -32,14 +32,15 @@ internal static class ViewEndpoints
             var cluster = await new ClusterAdmin(client).DescribeAsync(cancellation);
             return Results.Ok<BrokerView[]>([.. cluster.Brokers.OrderBy(b => b.BrokerId.Value)
                 .Select(b => new BrokerView(b.BrokerId.Value, b.Host, b.Port, b.BrokerId == cluster.ControllerId, b.IsFenced))]);
-        }).WithSummary("All brokers").Produces<BrokerView[]>();
-        api.MapGet("/topics", TopicsAsync).WithSummary("Names of all topics").Produces<string[]>();
+        }).WithSummary("Lists all brokers").Produces<BrokerView[]>();
+        api.MapGet("/topics", TopicsAsync).WithSummary("Lists all topic names").Produces<string[]>();
         api.MapGet("/topics/{topic}", async (string topic, KafkaClient client, CancellationToken cancellation) =>
-            Results.Ok(await DescribeAsync(client, topic, cancellation))).WithSummary("Partitions with leader, replicas and offsets")
+            Results.Ok(await DescribeAsync(client, topic, cancellation))).WithSummary(
+                "Lists a topic's partitions with their leader, replicas and offsets")
                 .Produces<TopicView>();
         api.MapGet("/groups", async (KafkaClient client, CancellationToken cancellation) =>
                 Results.Ok<string[]>([.. (await new GroupAdmin(client).ListAsync(cancellation)).Select(g => g.GroupId)]))
-            .WithSummary("Names of all groups").Produces<string[]>();
+            .WithSummary("Lists all group names").Produces<string[]>();
         api.MapGet("/groups/{group}", async (string group, KafkaClient client, CancellationToken cancellation) =>
         {
             var described = await new GroupAdmin(client).DescribeAsync(group, cancellation);
@@ -51,7 +52,7 @@ internal static class ViewEndpoints
                 [.. lag.Partitions.Select(each => new LagView(
                     each.Lag.Partition.Topic, each.Lag.Partition.Partition, each.Lag.Position, each.Lag.LogEnd, each.Lag.Lag.Records,
                     each.Lag.Lag.Seconds, each.Member?.MemberId))]));
-        }).WithSummary("Members and lag of a group").Produces<GroupView>();
+        }).WithSummary("Returns a group's members and lag").Produces<GroupView>();
     }
 
     public static async Task<IResult> TopicsAsync(KafkaClient client, CancellationToken cancellation) =>

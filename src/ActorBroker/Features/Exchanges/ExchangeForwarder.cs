@@ -302,19 +302,19 @@ internal sealed class ExchangeForwarder : UntypedActor, IWithTimers, IPositionOw
         Publish(deferred);
     }
 
-    private void Published(long ticket, Verdict verdict)
+    private void Published(long ticket, ApiResult result)
     {
         _publishing.Remove(ticket, out var outgoing);
-        var problem = verdict.IsOk ? null : verdict.Message ?? $"{verdict.Error}";
+        var problem = result.IsOk ? null : result.Message ?? $"{result.Error}";
         if (outgoing!.DeferredFor is { } queue) Deferred(queue, problem);
-        else if (problem is not null && !IsLeftBehind(outgoing.Target, verdict))
+        else if (problem is not null && !IsLeftBehind(outgoing.Target, result))
             Refused(outgoing.Target.Name, outgoing.Record.Offset, problem);
         if (_publisher!.IsIdle && _forwarding.State is Forwarding.States.Publishing) _forwarding.Published();
     }
 
     /// <summary>A deleted queue needs none of its records.</summary>
-    private bool IsLeftBehind(Target target, Verdict verdict) =>
-        verdict.Error is QueuePublisher.TakenBack && (Image.Queue(target.Name) is not { } queue || _forwarding.Lagging.Contains(queue.Id));
+    private bool IsLeftBehind(Target target, ApiResult result) =>
+        result.Error is QueuePublisher.TakenBack && (Image.Queue(target.Name) is not { } queue || _forwarding.Lagging.Contains(queue.Id));
 
     /// <param name="problem">Why the delay topic has rejected the copy, or null if it has stored the copy.</param>
     private void Deferred(string queue, string? problem)

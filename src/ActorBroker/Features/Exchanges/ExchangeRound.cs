@@ -113,7 +113,11 @@ internal sealed class ExchangeRound(
                     break;
             }
         }
-        if (codec != _codec) (_bytes, _codec) = (_bytes + CodecChangeBytes, codec);
+        if (codec != _codec)
+        {
+            _bytes = _bytes + CodecChangeBytes;
+            _codec = codec;
+        }
     }
 
     private bool IsLagging(string queue) => lagging.Count > 0 && image.Queue(queue) is { } found && lagging.Contains(found.Id);

@@ -31,7 +31,7 @@ internal sealed class QueueCatchUp : IRecordVisitor, IDisposable
     private readonly RecordRoutes _routes;
     private readonly PullLoop _pull;
     private readonly QueuePublisher _publisher;
-    private readonly Alarm _nextTurn;
+    private readonly ActorTimer _nextTurn;
     private readonly RepeatedEvent _warnings;
 
     /// <summary>Null between two turns.</summary>
@@ -59,7 +59,7 @@ internal sealed class QueueCatchUp : IRecordVisitor, IDisposable
 
     public void Receive(object message)
     {
-        if (_nextTurn.Rings(message)) return;
+        if (_nextTurn.Fires(message)) return;
         var result = _pull.Receive(message);
         if (result is PullResult.Ready) Publish(_turn!);
         else if (result is PullResult.Skipped) EndTurn();
@@ -135,11 +135,11 @@ internal sealed class QueueCatchUp : IRecordVisitor, IDisposable
         return true;
     }
 
-    private void Published(long ticket, Verdict verdict)
+    private void Published(long ticket, ApiResult result)
     {
         var turn = _turn!;
         var offset = new Offset(ticket);
-        if (!verdict.IsOk && offset < turn.Next) _rejected(turn.Lag.Queue.Name, offset, verdict.Message ?? $"{verdict.Error}");
+        if (!result.IsOk && offset < turn.Next) _rejected(turn.Lag.Queue.Name, offset, result.Message ?? $"{result.Error}");
         if (_publisher.IsIdle) EndTurn();
     }
 

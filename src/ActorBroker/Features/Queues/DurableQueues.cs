@@ -22,10 +22,10 @@ internal sealed class DurableQueues : PartitionRunner
     {
         _queues = queues;
         _positions = positions;
-        Receive<Letter>(letter =>
+        Receive<QueueEnvelope>(envelope =>
         {
-            if (ActorOf(new(letter.To.Id, 0)) is { } actor) actor.Tell(letter);
-            else queues.Refuse(letter);
+            if (ActorOf(new(envelope.To.Id, 0)) is { } actor) actor.Tell(envelope);
+            else queues.Refuse(envelope);
         });
     }
 

@@ -121,12 +121,12 @@ internal sealed class ExchangeTarget : IDeadLetterTarget
         return targets;
     }
 
-    private void Published(long ticket, Verdict verdict)
+    private void Published(long ticket, ApiResult result)
     {
         _pending.Remove(ticket, out var publication);
         var attempt = publication.Attempt;
-        if (verdict.IsOk) attempt.Stored.Add(publication.Target);
-        else attempt.Failure = new(verdict.Message?.TrimEnd('.') ?? $"{verdict.Error}");
+        if (result.IsOk) attempt.Stored.Add(publication.Target);
+        else attempt.Failure = new(result.Message?.TrimEnd('.') ?? $"{result.Error}");
         if (--attempt.Unanswered > 0) return;
         if (attempt is { Failure: not null, Stored.Count: > 0 } && _queue.Settings.KeepsDeadLetters)
             _partlyStored.Add(attempt.Offset, attempt.Stored);

@@ -68,7 +68,7 @@ internal sealed class LocalQueues(
     /// publish there at once: the answer to a request often goes to a queue that is a moment old.</summary>
     /// <param name="source">The client that asks for the change. By default, a deletion counts for the queue's user and owner.</param>
     /// <returns><see cref="ErrorCode.RequestTimedOut"/> if the outcome is unknown.</returns>
-    public async Task<Verdict> ChangeAsync(ControllerCommand.ChangeRoutes command, TimeSpan? timeout = null, CommandSource? source = null)
+    public async Task<ApiResult> ChangeAsync(ControllerCommand.ChangeRoutes command, TimeSpan? timeout = null, CommandSource? source = null)
     {
         var temporary = command is ControllerCommand.DeclareQueue { Queue: { IsDurable: false } queue } ? queue : null;
         if (temporary is not null) _wanted[temporary.Id] = true;
@@ -83,9 +83,9 @@ internal sealed class LocalQueues(
             }
 
             source ??= DefaultSourceOf(command);
-            var answer = (RoutesAnswer)await controller.AskAsync(command, timeout ?? ControllerTimeout, source).ConfigureAwait(false);
-            if (answer.Verdict.IsOk) await SpreadAsync(Image).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            return answer.Verdict;
+            var answer = (RoutesResponse)await controller.AskAsync(command, timeout ?? ControllerTimeout, source).ConfigureAwait(false);
+            if (answer.Result.IsOk) await SpreadAsync(Image).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return answer.Result;
         }
         catch (Exception e) when (e is TimeoutException or OperationCanceledException)
         {
@@ -99,9 +99,9 @@ internal sealed class LocalQueues(
 
     /// <summary>Runs a scan, which the caller may read when the task has ended.</summary>
     /// <inheritdoc cref="ScanActor.Props"/>
-    public Task<ScanActor.Result> ScanAsync(QueueImage queue, IQueueScan scan, TimeSpan timeout)
+    public Task<ScanActor.Completed> ScanAsync(QueueImage queue, IQueueScan scan, TimeSpan timeout)
     {
-        var result = new Promise<ScanActor.Result>(parts.Environment.Pool);
+        var result = new Promise<ScanActor.Completed>(parts.Environment.Pool);
         parts.System.ActorSystem.ActorOf(ScanActor.Props(queue, scan, timeout, this, result));
         return result.Task;
     }
@@ -115,8 +115,8 @@ internal sealed class LocalQueues(
         foreach (var some in names.Chunk(ConcurrentDeletions))
         {
             var deletions = some.Select(name => ChangeAsync(new ControllerCommand.DeleteQueue(name, routes.Queues[name].Id)));
-            var verdicts = await Task.WhenAll(deletions).ConfigureAwait(false);
-            if (!Array.TrueForAll(verdicts, static verdict => verdict.IsOk)) return;
+            var results = await Task.WhenAll(deletions).ConfigureAwait(false);
+            if (!Array.TrueForAll(results, static result => result.IsOk)) return;
         }
     }
 
@@ -139,16 +139,16 @@ internal sealed class LocalQueues(
     public bool MayExist(QueueAddress to) => to.Broker == Self ? _receivers.ContainsKey(to.Id) : Image.IsServing(to.Broker);
 
     /// <summary>Delivers a letter. If its receiver has not started yet, the receiver's parent starts it, or refuses the letter.</summary>
-    public void Send(Letter letter)
+    public void Send(QueueEnvelope envelope)
     {
-        var receiver = letter.To.Broker != Self ? _actors?.Remote
-            : _receivers.GetValueOrDefault(letter.To.Id) ?? (Image.Topic(letter.To.Id) is null ? _actors?.Temporary : _actors?.Durable);
-        receiver?.Tell(letter, ActorRefs.NoSender);
+        var receiver = envelope.To.Broker != Self ? _actors?.Remote
+            : _receivers.GetValueOrDefault(envelope.To.Id) ?? (Image.Topic(envelope.To.Id) is null ? _actors?.Temporary : _actors?.Durable);
+        receiver?.Tell(envelope, ActorRefs.NoSender);
     }
 
-    public void Refuse(Letter letter)
+    public void Refuse(QueueEnvelope envelope)
     {
-        if (letter.Message.Refusal() is { } refusal) Send(new(letter.To, letter.From, refusal));
+        if (envelope.Message.Refusal() is { } refusal) Send(new(envelope.To, envelope.From, refusal));
     }
 
     private CommandSource DefaultSourceOf(ControllerCommand command) =>

@@ -13,8 +13,10 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Queues;
 
-/// <summary>The storage of a durable queue: its topic has the messages, and the position store has its <see cref="QueuePosition"/>. It
-/// runs the <see cref="QueueReads"/> once that position is loaded.</summary>
+/// <summary>
+/// The storage of a durable queue: its topic holds the messages, and the position store holds its <see cref="QueuePosition"/>. It runs the
+/// <see cref="QueueReads"/> once that position is loaded.
+/// </summary>
 internal sealed class LogStorage : IQueueStorage, IPositionOwner
 {
     /// <summary>No consumer waits for its acknowledgement, so those of this time share one write.</summary>
@@ -31,8 +33,8 @@ internal sealed class LogStorage : IQueueStorage, IPositionOwner
     private readonly PositionStore _store;
     private readonly PositionClient _position;
     private readonly MemoryAccount _memory;
-    private readonly Alarm _storeDelay;
-    private readonly Alarm _memoryCheck;
+    private readonly ActorTimer _storeDelay;
+    private readonly ActorTimer _memoryCheck;
     private readonly TimeProvider _time;
     private readonly ILogger _log;
     private readonly string _displayName;
@@ -126,8 +128,8 @@ internal sealed class LogStorage : IQueueStorage, IPositionOwner
 
     public void Receive(object message)
     {
-        if (_position.Receive(message) || _memoryCheck.Rings(message)) return;
-        _isWriteDue |= _storeDelay.Rings(message);
+        if (_position.Receive(message) || _memoryCheck.Fires(message)) return;
+        _isWriteDue |= _storeDelay.Fires(message);
         for (var lane = QueueLane.Reload; lane <= QueueLane.Count; lane++)
         {
             var result = _lanes[(int)lane].Receive(message);

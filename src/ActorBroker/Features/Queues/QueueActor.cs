@@ -22,7 +22,8 @@ internal sealed class QueueActor : UntypedActor, IDisposable
     private readonly IQueueStorage _storage;
     private readonly QueueState _state;
     private readonly QueueGauges.OfQueue _gauges;
-    private readonly Alarm _wake, _heartbeat;
+    private readonly ActorTimer _wake;
+    private readonly ActorTimer _heartbeat;
     private QueueImage _queue;
     private DeadLetterSender? _deadLetters;
 
@@ -94,22 +95,23 @@ internal sealed class QueueActor : UntypedActor, IDisposable
         FollowPolicy(now);
         switch (message)
         {
-            case Letter letter when _isRestarting:
-                if (letter.Message.Refusal() is { } refusal) Send(letter.From, refusal);
+            case QueueEnvelope envelope when _isRestarting:
+                if (envelope.Message.Refusal() is { } refusal) Send(envelope.From, refusal);
                 break;
-            case Letter letter when letter.To == _address:
-                _state.Receive(letter.From, letter.Message, now);
-                if (letter.From.Broker != _queues.Self) _heartbeat.RingWithin(QueueSessions.HeartbeatInterval);
+            case QueueEnvelope envelope when envelope.To == _address:
+                _state.Receive(envelope.From, envelope.Message, now);
+                if (envelope.From.Broker != _queues.Self) _heartbeat.RingWithin(QueueSessions.HeartbeatInterval);
                 break;
             case NotDeleted:
-                (_state.Deletion, _isDeleting) = (null, false);
+                _state.Deletion = null;
+                _isDeleting = false;
                 _state.Lifetime.Keep(now.Elapsed);
                 break;
-            case Alarm when _heartbeat.Rings(message):
+            case ActorTimer when _heartbeat.Fires(message):
                 if (_state.Beat(_queues.Self, _queues.Image.IsServing, now)) _heartbeat.RingWithin(QueueSessions.HeartbeatInterval);
                 break;
             case PolicyChanged:
-            case Alarm when _wake.Rings(message): break;
+            case ActorTimer when _wake.Fires(message): break;
             default:
                 (_storage as LogStorage)?.Receive(message);
                 if (message is ISignal signal) _deadLetters?.Receive(signal);
@@ -156,7 +158,8 @@ internal sealed class QueueActor : UntypedActor, IDisposable
             return;
         }
 
-        (_isDeleting, _deleteBy) = (true, null);
+        _isDeleting = true;
+        _deleteBy = null;
         _ = DeleteAsync(deletion, Self);
     }
 
@@ -164,11 +167,11 @@ internal sealed class QueueActor : UntypedActor, IDisposable
     private async Task DeleteAsync(QueueDeletion deletion, IActorRef self)
     {
         var command = new ControllerCommand.DeleteQueue(_queue.Name, _queue.Id);
-        var verdict = await _queues.ChangeAsync(command, DeleteTimeout).ConfigureAwait(false);
+        var result = await _queues.ChangeAsync(command, DeleteTimeout).ConfigureAwait(false);
         if (deletion.Answer is { } answer)
-            Send(deletion.Client, verdict.IsOk ? answer : answer with { Result = new(QueueError.Unavailable) });
-        if (verdict.IsOk) return;
-        Log.NotDeleted(_queues.Log, _queue.DisplayName(), verdict.Message);
+            Send(deletion.Client, result.IsOk ? answer : answer with { Result = new(QueueError.Unavailable) });
+        if (result.IsOk) return;
+        Log.NotDeleted(_queues.Log, _queue.DisplayName(), result.Message);
         self.Tell(new NotDeleted(), ActorRefs.NoSender);
     }
 

@@ -10,11 +10,11 @@ namespace ActorBroker.Queues;
 /// <see cref="Receive"/>, and flushes the consumers after each of its messages. Callbacks run only within <see cref="Receive"/>.</summary>
 internal sealed class QueueClient : IQueueTransport, IDisposable
 {
-    public const string ReplyPrefix = ReplyOutlet.Prefix;
+    public const string ReplyPrefix = ReplyTarget.Prefix;
 
     private readonly LocalQueues _queues;
     private readonly QueueRequests _requests;
-    private readonly Alarm _heartbeat;
+    private readonly ActorTimer _heartbeat;
 
     /// <summary>The callback of <see cref="Close"/>, until it is called.</summary>
     private Action? _closed;
@@ -30,7 +30,7 @@ internal sealed class QueueClient : IQueueTransport, IDisposable
     public QueueConsumers Consumers { get; }
 
     /// <summary>A routing key of the default exchange that reaches this client without a queue. It can't be guessed.</summary>
-    public string ReplyAddress => field ??= ReplyOutlet.KeyOf(_requests.Address);
+    public string ReplyAddress => field ??= ReplyTarget.KeyOf(_requests.Address);
 
     BrokerId IQueueTransport.Self => _queues.Self;
 
@@ -46,9 +46,9 @@ internal sealed class QueueClient : IQueueTransport, IDisposable
     public void Receive(ISignal signal)
     {
         _requests.Receive(signal);
-        if (_heartbeat.Rings(signal)) Consumers.Beat();
-        if (signal is Letter letter && letter.To == _requests.Address && !Consumers.Receive(letter.From, letter.Message))
-            _queues.Refuse(letter);
+        if (_heartbeat.Fires(signal)) Consumers.Beat();
+        if (signal is QueueEnvelope envelope && envelope.To == _requests.Address && !Consumers.Receive(envelope.From, envelope.Message))
+            _queues.Refuse(envelope);
         if (_closed is not { } closed) return;
         Consumers.Flush();
         if (_requests.Count > 0) return;
@@ -68,7 +68,7 @@ internal sealed class QueueClient : IQueueTransport, IDisposable
     void IQueueTransport.Send(QueueAddress to, QueueMessage message) => _requests.Send(to, message);
 
     void IQueueTransport.Ask(
-        Func<QueuePlace?> locate, Func<long, QueueMessage> attempt, TimeSpan timeout, Action<QueueAnswer, QueuePlace?> answered,
+        Func<QueuePlace?> locate, Func<long, QueueMessage> attempt, TimeSpan timeout, Action<QueueResponse, QueuePlace?> answered,
         bool deletes) => _requests.Ask(locate, attempt, timeout, answered, deletes);
 
     void IQueueTransport.ScheduleBeat() => _heartbeat.RingWithin(QueueSessions.HeartbeatInterval);

@@ -17,13 +17,16 @@ namespace ActorBroker.Queues;
 /// <param name="Problem">Why the message must be rejected, or null.</param>
 internal readonly record struct Route(List<Target> Targets, QueueAddress? ReplyTo, string? Problem);
 
-/// <summary>Sends messages to queues and topics on any broker, in order for each target. One actor owns it, like a
-/// <see cref="QueueClient"/>.</summary>
-/// <remarks>It retries through failovers without a limit of time, so the owner must stop publishing when <see cref="PendingBytes"/> is
-/// high. A retry can store a message twice.</remarks>
+/// <summary>
+/// Sends messages to queues and topics on any broker, preserving order per target. One actor owns it, like a <see cref="QueueClient"/>.
+/// </summary>
+/// <remarks>
+/// It retries indefinitely across failovers, so the owner must stop publishing when <see cref="PendingBytes"/> is high. A retry can store a
+/// message twice.
+/// </remarks>
 /// <param name="published">Gets each ticket once, when all targets have answered. <see cref="ErrorCode.PolicyViolation"/> means that a
 /// queue is full.</param>
-internal sealed class QueuePublisher(LocalQueues queues, IActorRef owner, Action<long, Verdict> published) : IDisposable
+internal sealed class QueuePublisher(LocalQueues queues, IActorRef owner, Action<long, ApiResult> published) : IDisposable
 {
     /// <summary>The error of the messages that <see cref="TakesBack"/> has taken back.</summary>
     public const ErrorCode TakenBack = ErrorCode.ThrottlingQuotaExceeded;
@@ -39,11 +42,12 @@ internal sealed class QueuePublisher(LocalQueues queues, IActorRef owner, Action
     private static readonly List<Target> NoTargets = [];
 
     private readonly QueueRoutes _routes = new();
-    private readonly Alarm _alarm = new(queues.Parts.Environment.ClientTime, owner);
+    private readonly ActorTimer _timer = new(queues.Parts.Environment.ClientTime, owner);
 
     /// <summary>The targets with pending messages. Each is ready, paused, or has a batch in flight.</summary>
-    private readonly Dictionary<(TopicId, int Partition), Outlet> _outlets = [];
-    private readonly Queue<Outlet> _ready = new(), _paused = new();
+    private readonly Dictionary<(TopicId, int Partition), PublishTarget> _publishTargets = [];
+    private readonly Queue<PublishTarget> _ready = new();
+    private readonly Queue<PublishTarget> _paused = new();
     private readonly Queue<Publication> _done = new();
     private long _sendingBytes;
     private long _copyBytes;
@@ -82,7 +86,7 @@ internal sealed class QueuePublisher(LocalQueues queues, IActorRef owner, Action
     /// <param name="exchange">The exchange, or null for the default exchange, which also knows the addresses for replies.</param>
     public Route RouteOf(string virtualHost, ExchangeImage? exchange, ReadOnlySpan<string> keys, RecordCopy record)
     {
-        if (exchange is null && ReplyOutlet.AddressOf(keys[0]) is { } address)
+        if (exchange is null && ReplyTarget.AddressOf(keys[0]) is { } address)
             return new(NoTargets, queues.MayExist(address) ? address : null, Problem: null);
         var targets = _routes.Find(queues.Image, virtualHost, exchange, keys, record.View);
         return new(targets, ReplyTo: null, _routes.Problem);
@@ -94,14 +98,14 @@ internal sealed class QueuePublisher(LocalQueues queues, IActorRef owner, Action
         if (route.ReplyTo is { } address)
         {
             var reply = Begin(record, ticket, targets: 1);
-            (_outlets.GetValueOrDefault((address.Id, -1)) ?? Open(new ReplyOutlet(this, address))).Add(reply);
+            (_publishTargets.GetValueOrDefault((address.Id, -1)) ?? Open(new ReplyTarget(this, address))).Add(reply);
             return true;
         }
 
         if (route.Targets.Count > 0) Publish(CollectionsMarshal.AsSpan(route.Targets), record, ticket);
         if (route.Problem is not { } problem) return route.Targets.Count > 0;
         var refused = Begin(record, ticket, targets: 1);
-        refused.Verdict = new(ErrorCode.InvalidRecord, $"The message was rejected: {problem}.");
+        refused.Result = new(ErrorCode.InvalidRecord, $"The message was rejected: {problem}.");
         Complete(refused);
         return true;
     }
@@ -113,12 +117,13 @@ internal sealed class QueuePublisher(LocalQueues queues, IActorRef owner, Action
     /// <param name="targets">At least one queue or topic.</param>
     public void Publish(ReadOnlySpan<Target> targets, RecordCopy record, long ticket)
     {
-        var (publication, image) = (Begin(record, ticket, targets.Length), queues.Image);
+        var publication = Begin(record, ticket, targets.Length);
+        var image = queues.Image;
         foreach (var target in targets)
         {
-            if (OutletOf(target, record, image) is { } outlet)
+            if (PublishTargetOf(target, record, image) is { } publishTarget)
             {
-                outlet.Add(publication);
+                publishTarget.Add(publication);
                 continue;
             }
 
@@ -139,13 +144,13 @@ internal sealed class QueuePublisher(LocalQueues queues, IActorRef owner, Action
     public void Receive(ISignal signal)
     {
         Requests.Receive(signal);
-        if (signal is LogOutlet.Written written && written.Publisher == this) written.Outlet.Answered(written.Append);
-        if (_alarm.Rings(signal))
-            while (_paused.TryDequeue(out var outlet)) _ready.Enqueue(outlet);
+        if (signal is LogTarget.Written written && written.Publisher == this) written.PublishTarget.Answered(written.Append);
+        if (_timer.Fires(signal))
+            while (_paused.TryDequeue(out var target)) _ready.Enqueue(target);
         while (_done.TryDequeue(out var publication))
         {
             PendingBytes -= publication.Bytes;
-            published(publication.Ticket, publication.Verdict);
+            published(publication.Ticket, publication.Result);
         }
     }
 
@@ -153,21 +158,21 @@ internal sealed class QueuePublisher(LocalQueues queues, IActorRef owner, Action
     /// batches.</summary>
     public void Flush()
     {
-        while (MaySend && _ready.TryDequeue(out var outlet))
+        while (MaySend && _ready.TryDequeue(out var target))
         {
-            var bytes = outlet.NextBatch();
+            var bytes = target.NextBatch();
             _sendingBytes += bytes;
             Memory?.Reserve(bytes);
-            outlet.Send();
+            target.Send();
         }
 
-        if (_done.Count > 0) _alarm.RingWithin(TimeSpan.Zero);
+        if (_done.Count > 0) _timer.RingWithin(TimeSpan.Zero);
     }
 
     public void Dispose()
     {
         Requests.Dispose();
-        _alarm.Dispose();
+        _timer.Dispose();
         Memory?.Release(_sendingBytes);
     }
 
@@ -180,17 +185,17 @@ internal sealed class QueuePublisher(LocalQueues queues, IActorRef owner, Action
     /// <summary>One target of this message no longer exists.</summary>
     internal void MarkDeleted(Publication publication)
     {
-        if (FailsForDeletedTargets) publication.Verdict = new(ErrorCode.UnknownTopicOrPartition, "The target no longer exists.");
+        if (FailsForDeletedTargets) publication.Result = new(ErrorCode.UnknownTopicOrPartition, "The target no longer exists.");
     }
 
     /// <summary>The outlet has no batch in flight any more.</summary>
-    internal void Release(Outlet outlet, long bytes, bool pauses)
+    internal void Release(PublishTarget target, long bytes, bool pauses)
     {
         _sendingBytes -= bytes;
         Memory?.Release(bytes);
-        if (outlet.IsEmpty) _outlets.Remove(outlet.Key);
-        else (pauses ? _paused : _ready).Enqueue(outlet);
-        if (pauses) _alarm.RingWithin(RetryDelay);
+        if (target.IsEmpty) _publishTargets.Remove(target.Key);
+        else (pauses ? _paused : _ready).Enqueue(target);
+        if (pauses) _timer.RingWithin(RetryDelay);
     }
 
     private Publication Begin(RecordCopy record, long ticket, int targets)
@@ -202,23 +207,23 @@ internal sealed class QueuePublisher(LocalQueues queues, IActorRef owner, Action
         return publication;
     }
 
-    private Outlet? OutletOf(Target target, RecordCopy record, MetadataImage image)
+    private PublishTarget? PublishTargetOf(Target target, RecordCopy record, MetadataImage image)
     {
         if (target.Kind is TargetKind.Queue)
-            return image.Queue(target.Name) is not { } queue ? null : _outlets.GetValueOrDefault((queue.Id, 0))
-                ?? Open(queue.IsDurable ? new LogOutlet(this, queue.Id, new(queue.Name, 0), queue) : new MemoryOutlet(this, queue));
+            return image.Queue(target.Name) is not { } queue ? null : _publishTargets.GetValueOrDefault((queue.Id, 0))
+                ?? Open(queue.IsDurable ? new LogTarget(this, queue.Id, new(queue.Name, 0), queue) : new MemoryTarget(this, queue));
         if (image.Topic(target.Name) is not { } topic) return null;
         // Messages without a key keep their order in one partition, which differs between publishers.
         var view = record.View;
         var count = topic.Partitions.Length;
         var index = view.HasKey ? Murmur2.PartitionOf(view.Key, count) : (int)((uint)Requests.Address.Id.Value % count);
-        return _outlets.GetValueOrDefault((topic.Id, index)) ?? Open(new LogOutlet(this, topic.Id, new(topic.Name, index), queue: null));
+        return _publishTargets.GetValueOrDefault((topic.Id, index)) ?? Open(new LogTarget(this, topic.Id, new(topic.Name, index), queue: null));
     }
 
-    private Outlet Open(Outlet outlet)
+    private PublishTarget Open(PublishTarget target)
     {
-        _outlets.Add(outlet.Key, outlet);
-        _ready.Enqueue(outlet);
-        return outlet;
+        _publishTargets.Add(target.Key, target);
+        _ready.Enqueue(target);
+        return target;
     }
 }

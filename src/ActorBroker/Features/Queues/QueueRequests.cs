@@ -9,7 +9,8 @@ namespace ActorBroker.Queues;
 /// moved, or stays silent. Each request gets one answer, within <see cref="Receive"/>. One actor owns it.</summary>
 internal sealed class QueueRequests(LocalQueues queues, IActorRef owner) : IDisposable
 {
-    private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(2), LongestPause = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(2);
+    private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(200);
 
     /// <summary>A request to another broker may have been lost after this time.</summary>
     private static readonly TimeSpan RemoteSilence = TimeSpan.FromSeconds(5);
@@ -18,7 +19,7 @@ internal sealed class QueueRequests(LocalQueues queues, IActorRef owner) : IDisp
     private static readonly TimeSpan LocalSilence = TimeSpan.FromSeconds(20);
 
     private readonly Dictionary<long, Pending> _pending = [];
-    private readonly Alarm _alarm = new(queues.Parts.Environment.ClientTime, owner);
+    private readonly ActorTimer _timer = new(queues.Parts.Environment.ClientTime, owner);
     private long _lastId;
 
     public QueueAddress Address { get; } = queues.Register(new TopicId(queues.Parts.Environment.NewId()), owner);
@@ -32,15 +33,15 @@ internal sealed class QueueRequests(LocalQueues queues, IActorRef owner) : IDisp
     /// <param name="answered">Gets the answer, and the place of the last attempt.</param>
     /// <param name="deletes">True if the request may delete its queue, whose answer then follows the change of the metadata.</param>
     public void Ask(
-        Func<QueuePlace?> locate, Func<long, QueueMessage> attempt, TimeSpan timeout, Action<QueueAnswer, QueuePlace?> answered,
+        Func<QueuePlace?> locate, Func<long, QueueMessage> attempt, TimeSpan timeout, Action<QueueResponse, QueuePlace?> answered,
         bool deletes = false) => Attempt(new(locate, attempt, answered, Now, timeout, deletes));
 
     public void Send(QueueAddress to, QueueMessage message) => queues.Send(new(Address, to, message));
 
     public void Receive(ISignal signal)
     {
-        if (_alarm.Rings(signal)) Check();
-        if (signal is not Letter { Message: QueueMessage.Answer answer } letter || letter.To != Address) return;
+        if (_timer.Fires(signal)) Check();
+        if (signal is not QueueEnvelope { Message: QueueMessage.Answer answer } envelope || envelope.To != Address) return;
         if (!_pending.TryGetValue(answer.Id, out var pending)) return;
         if (answer.Result.Error is QueueError.Unavailable) Pause(pending);
         else if (_pending.Remove(answer.Id)) pending.Answered(answer.Result, pending.Place);
@@ -49,7 +50,7 @@ internal sealed class QueueRequests(LocalQueues queues, IActorRef owner) : IDisp
     public void Dispose()
     {
         queues.Unregister(Address.Id, owner);
-        _alarm.Dispose();
+        _timer.Dispose();
     }
 
     private void Attempt(Pending pending)
@@ -61,17 +62,19 @@ internal sealed class QueueRequests(LocalQueues queues, IActorRef owner) : IDisp
             return;
         }
 
-        (pending.Place, pending.RepeatAt) = (place, Now + (place.Address.Broker == queues.Self ? LocalSilence : RemoteSilence));
+        pending.Place = place;
+        pending.RepeatAt = Now + (place.Address.Broker == queues.Self ? LocalSilence : RemoteSilence);
         Send(place.Address, pending.Message(_lastId));
-        _alarm.RingWithin(LongestPause);
+        _timer.RingWithin(LongestPause);
     }
 
     /// <summary>The pause grows with the request's age, because a new queue serves within milliseconds, and a failover takes
     /// seconds.</summary>
     private void Pause(Pending pending)
     {
-        (pending.Place, pending.RepeatAt) = (null, Now);
-        _alarm.RingWithin(TimeSpan.FromTicks(Math.Clamp((Now - pending.Began).Ticks / 4, ShortestPause.Ticks, LongestPause.Ticks)));
+        pending.Place = null;
+        pending.RepeatAt = Now;
+        _timer.RingWithin(TimeSpan.FromTicks(Math.Clamp((Now - pending.Began).Ticks / 4, ShortestPause.Ticks, LongestPause.Ticks)));
     }
 
     private void Check()
@@ -86,11 +89,11 @@ internal sealed class QueueRequests(LocalQueues queues, IActorRef owner) : IDisp
             else Attempt(pending);
         }
 
-        if (_pending.Count > 0) _alarm.RingWithin(LongestPause);
+        if (_pending.Count > 0) _timer.RingWithin(LongestPause);
     }
 
     private sealed record Pending(
-        Func<QueuePlace?> Locate, Func<long, QueueMessage> Message, Action<QueueAnswer, QueuePlace?> Answered, TimeSpan Began,
+        Func<QueuePlace?> Locate, Func<long, QueueMessage> Message, Action<QueueResponse, QueuePlace?> Answered, TimeSpan Began,
         TimeSpan Timeout, bool Deletes)
     {
         public QueuePlace? Place { get; set; }

@@ -14,11 +14,13 @@ internal partial interface IRemoteQueueMessage;
 
 /// <summary>A message between a queue and a client, with both addresses.</summary>
 [Message("letter")]
-internal sealed record Letter(QueueAddress From, QueueAddress To, QueueMessage Message) : ISignal, IRemoteQueueMessage;
+internal sealed record QueueEnvelope(QueueAddress From, QueueAddress To, QueueMessage Message) : ISignal, IRemoteQueueMessage;
 
-/// <summary><c>/user/broker/queue-letters</c>: carries letters to and from other brokers, in order and at most once.</summary>
-/// <remarks>Akka.Remote limits the size of a message and has no back-pressure, so letters travel in pieces, within a window. The credit of
-/// sessions and the windows of publishers limit the letters that wait here.</remarks>
+/// <summary><c>/user/broker/queue-envelopes</c>: carries envelopes to and from other brokers, in order and at most once.</summary>
+/// <remarks>
+/// Akka.Remote limits the size of a message and has no back-pressure, so envelopes travel in pieces, within a window. The credit of
+/// sessions and the windows of publishers limit the envelopes that wait here.
+/// </remarks>
 internal sealed class RemoteQueues : ReceiveActor, IWithTimers
 {
     private const int PieceBytes = 256 << 10;
@@ -51,7 +53,7 @@ internal sealed class RemoteQueues : ReceiveActor, IWithTimers
     {
         public BrokerId Id => id;
 
-        public Queue<Letter> Unsent { get; } = new();
+        public Queue<QueueEnvelope> Unsent { get; } = new();
 
         /// <summary>The unsent bytes of the letter that is being sent.</summary>
         public ReadOnlyMemory<byte> Rest { get; set; }
@@ -71,11 +73,12 @@ internal sealed class RemoteQueues : ReceiveActor, IWithTimers
 
     public RemoteQueues(LocalQueues queues, Func<BrokerId, ICanTell?> brokerAt)
     {
-        (_queues, _brokerAt) = (queues, brokerAt);
-        Receive<Letter>(letter =>
+        _queues = queues;
+        _brokerAt = brokerAt;
+        Receive<QueueEnvelope>(envelope =>
         {
-            var peer = PeerOf(letter.To.Broker);
-            peer.Unsent.Enqueue(letter);
+            var peer = PeerOf(envelope.To.Broker);
+            peer.Unsent.Enqueue(envelope);
             Send(peer);
         });
         Receive<Piece>(Collect);
@@ -112,25 +115,28 @@ internal sealed class RemoteQueues : ReceiveActor, IWithTimers
             var rest = isFirst ? BytesOf(peer.Unsent.Dequeue()) : peer.Rest;
             var bytes = Math.Min(PieceBytes, rest.Length);
             broker.Tell(new Piece(_queues.Self, peer.Sent, isFirst, IsLast: bytes == rest.Length, rest[..bytes]), Self);
-            (peer.Sent, peer.Rest) = (peer.Sent + bytes, bytes == rest.Length ? default : rest[bytes..]);
+            peer.Sent = peer.Sent + bytes;
+            peer.Rest = bytes == rest.Length ? default : rest[bytes..];
         }
 
         if (!Timers.IsTimerActive(peer)) Timers.StartSingleTimer(peer, peer, StallLimit);
     }
 
-    private static byte[] BytesOf(Letter letter) => WireWriter.ToBytes(wire => IRemoteQueueMessage.Codec.WriteWithName(wire, letter));
+    private static byte[] BytesOf(QueueEnvelope envelope) => WireWriter.ToBytes(wire => IRemoteQueueMessage.Codec.WriteWithName(wire, envelope));
 
     private void Drop(Peer peer)
     {
-        while (peer.Unsent.TryDequeue(out var letter)) _queues.Refuse(letter);
-        (peer.Rest, peer.Confirmed) = (default, peer.Sent);
+        while (peer.Unsent.TryDequeue(out var envelope)) _queues.Refuse(envelope);
+        peer.Rest = default;
+        peer.Confirmed = peer.Sent;
     }
 
     private void Collect(Piece piece)
     {
         var peer = PeerOf(piece.From);
         var pieces = piece.IsFirst ? new() : piece.Position == peer.Received ? peer.Incoming : null;
-        (peer.Received, peer.Incoming) = (piece.Position + piece.Bytes.Length, piece.IsLast ? null : pieces);
+        peer.Received = piece.Position + piece.Bytes.Length;
+        peer.Incoming = piece.IsLast ? null : pieces;
         if (peer.Received / PieceBytes != piece.Position / PieceBytes) Sender.Tell(new Receipt(_queues.Self, peer.Received));
         pieces?.Write(piece.Bytes.Span);
         if (!piece.IsLast || pieces is null) return;
@@ -138,7 +144,7 @@ internal sealed class RemoteQueues : ReceiveActor, IWithTimers
         {
             var wire = new WireReader(pieces.WrittenSpan);
             // Another broker may have had this node's address before.
-            if (IRemoteQueueMessage.Codec.ReadWithName(ref wire) is Letter letter && letter.To.Broker == _queues.Self) _queues.Send(letter);
+            if (IRemoteQueueMessage.Codec.ReadWithName(ref wire) is QueueEnvelope envelope && envelope.To.Broker == _queues.Self) _queues.Send(envelope);
         }
         catch (Exception e) when (e is WireException or RecordFormatException)
         {

@@ -17,16 +17,16 @@ internal sealed class ScanActor : UntypedActor, IQueueEvents, IDisposable
 
     private readonly QueueImage _queue;
     private readonly LocalQueues _queues;
-    private readonly Promise<Result> _response;
+    private readonly Promise<Completed> _response;
     private readonly IQueueScan _scan;
     private readonly QueueClient _client;
     private readonly QueuePublisher _publisher;
     private readonly TimeSpan _timeout;
 
-    private readonly Alarm _scanDeadline;
+    private readonly ActorTimer _scanDeadline;
 
     /// <summary>Ends the wait for the targets. It starts when the scan ends.</summary>
-    private readonly Alarm _publishDeadline;
+    private readonly ActorTimer _publishDeadline;
 
     /// <summary>The messages without a copy, and how each is settled at the end.</summary>
     private readonly List<(QueueDelivery Delivery, Settlement Settlement)> _held = [];
@@ -44,13 +44,13 @@ internal sealed class ScanActor : UntypedActor, IQueueEvents, IDisposable
     private bool _isAvailable;
 
     /// <param name="PublishedBytes">The size of the messages that were sent to their targets.</param>
-    public sealed record Result(Verdict Verdict, long PublishedBytes);
+    public sealed record Completed(ApiResult Result, long PublishedBytes);
 
     /// <param name="timeout">The scan takes no further message after this time, and waits as long again for the targets.</param>
-    public static Props Props(QueueImage queue, IQueueScan scan, TimeSpan timeout, LocalQueues queues, Promise<Result> response) =>
+    public static Props Props(QueueImage queue, IQueueScan scan, TimeSpan timeout, LocalQueues queues, Promise<Completed> response) =>
         Akka.Actor.Props.Create(() => new ScanActor(queue, scan, timeout, queues, response));
 
-    public ScanActor(QueueImage queue, IQueueScan scan, TimeSpan timeout, LocalQueues queues, Promise<Result> response)
+    public ScanActor(QueueImage queue, IQueueScan scan, TimeSpan timeout, LocalQueues queues, Promise<Completed> response)
     {
         _queue = queue;
         _queues = queues;
@@ -116,8 +116,8 @@ internal sealed class ScanActor : UntypedActor, IQueueEvents, IDisposable
         if (message is not ISignal signal) return;
         _publisher.Receive(signal);
         _client.Receive(signal);
-        if (_scanDeadline.Rings(signal)) EndScan();
-        if (_publishDeadline.Rings(signal) && _phase is Phase.Publishing) TimedOut();
+        if (_scanDeadline.Fires(signal)) EndScan();
+        if (_publishDeadline.Fires(signal) && _phase is Phase.Publishing) TimedOut();
         Continue();
     }
 
@@ -140,7 +140,7 @@ internal sealed class ScanActor : UntypedActor, IQueueEvents, IDisposable
         _client.Consumers.Flush();
     }
 
-    private void Got(QueueAnswer answer, QueueDelivery? taken, RecordCopy? record)
+    private void Got(QueueResponse answer, QueueDelivery? taken, RecordCopy? record)
     {
         _isAsking = false;
         _isAvailable |= answer.Error is QueueError.None;
@@ -163,11 +163,11 @@ internal sealed class ScanActor : UntypedActor, IQueueEvents, IDisposable
         else _held.Add((delivery, _scan.Settlement));
     }
 
-    private void Published(long ticket, Verdict verdict)
+    private void Published(long ticket, ApiResult result)
     {
         if (!_moving.Remove(ticket, out var move)) return; // The request has timed out.
-        _scan.Published(move.Target, verdict.IsOk ? null : verdict.Message ?? $"{verdict.Error}");
-        if (verdict.IsOk) _client.Consumers.Settle(move.Delivery, Settlement.Accept);
+        _scan.Published(move.Target, result.IsOk ? null : result.Message ?? $"{result.Error}");
+        if (result.IsOk) _client.Consumers.Settle(move.Delivery, Settlement.Accept);
         else _held.Add((move.Delivery, Settlement.Unsent));
     }
 
@@ -185,7 +185,7 @@ internal sealed class ScanActor : UntypedActor, IQueueEvents, IDisposable
         Close();
     }
 
-    private void Respond(Verdict verdict) => _response.Set(new(verdict, _publishedBytes));
+    private void Respond(ApiResult result) => _response.Set(new(result, _publishedBytes));
 
     private void Close()
     {
@@ -193,7 +193,7 @@ internal sealed class ScanActor : UntypedActor, IQueueEvents, IDisposable
         foreach (var (delivery, settlement) in _held) _client.Consumers.Settle(delivery, settlement);
         _client.Close(() =>
         {
-            Respond(_isAvailable ? Verdict.Ok : new(ErrorCode.LeaderNotAvailable, $"Queue '{_queue.Label}' is not available."));
+            Respond(_isAvailable ? ApiResult.Ok : new(ErrorCode.LeaderNotAvailable, $"Queue '{_queue.Label}' is not available."));
             Context.Stop(Self);
         });
     }

@@ -20,13 +20,14 @@ internal sealed class TemporaryQueues : ReceiveActor
 
     public TemporaryQueues(LocalQueues queues)
     {
-        (_queues, _refusals) = (queues, new(queues.Parts.Environment.ClientTime));
+        _queues = queues;
+        _refusals = new(queues.Parts.Environment.ClientTime);
         Receive<MetadataImage>(_ => Update());
-        Receive<Letter>(letter =>
+        Receive<QueueEnvelope>(envelope =>
         {
             Update();
-            if (_running.TryGetValue(letter.To.Id, out var actor)) actor.Tell(letter);
-            else queues.Refuse(letter);
+            if (_running.TryGetValue(envelope.To.Id, out var actor)) actor.Tell(envelope);
+            else queues.Refuse(envelope);
         });
     }
 

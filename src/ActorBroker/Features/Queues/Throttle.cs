@@ -8,7 +8,7 @@ namespace ActorBroker.Queues;
 /// <param name="connection">The connection that the pauses count for, if there is one.</param>
 internal sealed class Throttle(TimeProvider time, IActorRef owner, ConnectionStatus? connection = null) : IDisposable
 {
-    private readonly Alarm _end = new(time, owner);
+    private readonly ActorTimer _end = new(time, owner);
 
     public bool IsPaused { get; private set; }
 
@@ -27,7 +27,7 @@ internal sealed class Throttle(TimeProvider time, IActorRef owner, ConnectionSta
         _end.RingWithin(length);
     }
 
-    public void Receive(ISignal signal) => IsPaused &= !_end.Rings(signal);
+    public void Receive(ISignal signal) => IsPaused &= !_end.Fires(signal);
 
     public void Dispose() => _end.Dispose();
 }

@@ -50,14 +50,17 @@ internal sealed class PartitionScheduler : ReceiveActor, IWithTimers
 
     public PartitionScheduler(Leadership partition, TopicPartition target, SchedulingEnvironment environment)
     {
-        (_log, _epoch, _target, _environment) = (partition.Log, partition.Epoch, target, environment);
+        _log = partition.Log;
+        _epoch = partition.Epoch;
+        _target = target;
+        _environment = environment;
         _rules = new(environment.Self, environment.Replicas.Metadata, environment.Settings);
         var skipped = environment.Skipped.ReporterFor(ConsumerKind.Scheduler, target.Topic, _log.Partition);
         _tail = new(partition, Self, environment.ClientTime, skipped, SkipDeletedTail) { CorruptSkipped = _machine.RecordsLost };
         _copier = new(partition, Self, environment.ClientTime, skipped, SkipDeletedCopies);
 
         Receive<LogReader.Request>(Pulled);
-        Receive<Alarm>(Pulled);
+        Receive<ActorTimer>(Pulled);
         Receive<OwnAppend>(append => Step(now => _machine.Appended(append.Step, append.Error, append.BaseOffset, now)));
         Receive<Retry>(retry => Step(now => _machine.Run(retry.Step, now)));
         Receive<Trim>(_ =>
@@ -177,7 +180,14 @@ internal sealed class PartitionScheduler : ReceiveActor, IWithTimers
         private readonly IActorRef _scheduler;
 
         public OwnAppend(AppendOrigin origin, IActorRef scheduler, SchedulerStep step, byte[] batch)
-            : base(origin) => (_scheduler, Step, Batch, Acks, Timeout) = (scheduler, step, batch, -1, AppendTimeout);
+            : base(origin)
+        {
+            _scheduler = scheduler;
+            Step = step;
+            Batch = batch;
+            Acks = -1;
+            Timeout = AppendTimeout;
+        }
 
         public SchedulerStep Step { get; }
 

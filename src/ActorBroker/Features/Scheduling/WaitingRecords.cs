@@ -42,7 +42,8 @@ internal sealed class WaitingRecords(int max)
     {
         var all = Count;
         if (all < max) return default;
-        var (own, topics) = (_topics.GetValueOrDefault(topic).Records, _topics.Count);
+        var own = _topics.GetValueOrDefault(topic).Records;
+        var topics = _topics.Count;
         return own * topics < max && all < 2L * max ? default : new(
             ErrorCode.PolicyViolation,
             $"Too many delayed records: {all} are pending on this broker ({own} for this topic), and scheduled.records.max is {max}.");

@@ -56,7 +56,8 @@ internal sealed class FileTarget(Sink sink, TopicId topic, TopicPartition source
         foreach (var ofDate in records.GroupBy(record => SinkFiles.DateOf(record.View.TimestampMs)))
         {
             stopped.ThrowIfCancellationRequested();
-            var (folder, first) = (Folder(own, SinkFiles.FolderOf(ofDate.Key)), ofDate.First().Offset);
+            var folder = Folder(own, SinkFiles.FolderOf(ofDate.Key));
+            var first = ofDate.First().Offset;
             var earlier = EarlierFilesIn(folder, from);
             var content = sink.Format == Sink.Parquet ? ParquetFile.Of(source, ofDate) : SinkJson.LinesOf(source, ofDate);
             Publish(folder, first, content.Span, earlier.Where(other => other >= from && other < end && other != first), stopped);

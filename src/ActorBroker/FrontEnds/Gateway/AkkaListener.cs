@@ -18,9 +18,11 @@ using Akka.Remote.Transport;
 
 namespace ActorBroker.Gateway;
 
-/// <summary>Accepts programs with stock Akka.Remote. It has an actor system of its own, so that their messages do not delay the messages
-/// between brokers, and never reach a broker's actors. The system starts while the broker starts, and peers that connect earlier
-/// wait.</summary>
+/// <summary>
+/// Accepts connections from applications that use standard Akka.Remote. It runs a separate actor system, so their messages never delay
+/// inter-broker traffic or reach the broker's actors. That system starts in parallel with the broker, and peers that connect early wait for
+/// it.
+/// </summary>
 internal sealed class AkkaListener : IClientListener
 {
     /// <summary>A stopping broker waits this long for subscribers to confirm, to commit and to leave their groups.</summary>
@@ -47,7 +49,10 @@ internal sealed class AkkaListener : IClientListener
     {
         _port = new PortListener(parts.Listener.Name, address, parts.Options.Sockets, parts.Time, parts.Log);
         var config = parts.Options.Config.GetValue("akka-gateway").AtKey("akka");
-        (_parts, _limits, _tls, _slots) = (parts, limits, tls, new(config.GetTimeSpan("akka.remote.retry-gate-closed-for"), parts.Time));
+        _parts = parts;
+        _limits = limits;
+        _tls = tls;
+        _slots = new(config.GetTimeSpan("akka.remote.retry-gate-closed-for"), parts.Time);
         _system = CreateSystemAsync(BootstrapSetup.Create().WithConfig(config)
             .And(new LoggingSetup(new ThrottledLogging(parts.Environment.Logging, parts.Time))).And(_transport));
     }
@@ -103,7 +108,9 @@ internal sealed class AkkaListener : IClientListener
     private bool Accept(Socket socket, ActorSystem system, IAssociationEventListener associations)
     {
         var address = (IPEndPoint)socket.RemoteEndPoint!;
-        var (name, host, id) = (address.ToString(), AddressText.Of(address.Address), ++_ids);
+        var name = address.ToString();
+        var host = AddressText.Of(address.Address);
+        var id = ++_ids;
         if (!_limits.HasHandle(socket, name) || _limits.LimitFor(name, host, _counts) is not null) return false;
         var local = socket.LocalEndPoint!;
         _counts.Add(host);

@@ -17,7 +17,8 @@ internal sealed record GatewayParts(
     ListenerOptions Listener, BrokerOptions Options, KernelEnvironment Environment, Logins? Logins, PeerClients Clients,
     ProduceOutcomes Outcomes, ReaderSlots Readers, MemoryBudget Memory, ConnectionRegistry Connections)
 {
-    private readonly RepeatedEvent _refused = new(Environment.ClientTime), _failed = new(Environment.ClientTime);
+    private readonly RepeatedEvent _refused = new(Environment.ClientTime);
+    private readonly RepeatedEvent _failed = new(Environment.ClientTime);
 
     public ILogger Log { get; } = Environment.Logging.CreateLogger<AkkaListener>();
 

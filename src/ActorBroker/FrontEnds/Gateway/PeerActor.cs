@@ -9,8 +9,10 @@ using Akka.Actor;
 
 namespace ActorBroker.Gateway;
 
-/// <summary>Answers the requests of one connection, and owns its login and its subscriptions. It ends with the connection, and a failure
-/// ends both.</summary>
+/// <summary>
+/// Handles one connection's requests, and owns its authentication state and subscriptions. It stops when the connection closes, and closes
+/// the connection if it fails.
+/// </summary>
 internal sealed class PeerActor : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan TickInterval = TimeSpan.FromSeconds(1);
@@ -24,7 +26,9 @@ internal sealed class PeerActor : ReceiveActor, IWithTimers
 
     public PeerActor(GatewayParts parts, Peer peer)
     {
-        (_parts, _peer, _login) = (parts, peer, new(parts, peer));
+        _parts = parts;
+        _peer = peer;
+        _login = new(parts, peer);
         Receive<Encoded>(Handle);
         Receive<Continuation>(continuation => continuation.Run());
         Receive<BrokerStopping>(_ => StopAfterDraining());
@@ -147,7 +151,8 @@ internal sealed class PeerActor : ReceiveActor, IWithTimers
 
     private (PeerRequests, PeerSubscriptions) StartWork()
     {
-        var (self, host) = (Self, AddressText.Of(_peer.Address.Address));
+        var self = Self;
+        var host = AddressText.Of(_peer.Address.Address);
         var clients = _parts.Clients.For(_login.User, host, _peer.System, _peer.Status.CountThrottled);
         Timers.StartPeriodicTimer(nameof(Tick), new Tick(), TickInterval);
         var tenant = _login.User is { } user ? $"User:{user}" : host;

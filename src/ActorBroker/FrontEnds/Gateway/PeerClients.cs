@@ -10,10 +10,14 @@ using Akka.Actor;
 
 namespace ActorBroker.Gateway;
 
-/// <summary>Creates the clients by which the gateway works for peers. So each request passes the checks, quotas and audit log of a Kafka
-/// client with the peer's user and host.</summary>
-/// <remarks>A client connects to this broker within the process. It connects to other brokers with this broker's rights, and drops these
-/// rights with <see cref="ActForUserRequest"/> before its first request.</remarks>
+/// <summary>
+/// Creates the clients through which the gateway acts on behalf of peers. Each request is therefore subject to the same checks, quotas and
+/// audit logging as a Kafka client with the peer's user and host.
+/// </summary>
+/// <remarks>
+/// A client connects to this broker within the process. It connects to other brokers with this broker's permissions, and drops these
+/// permissions with <see cref="ActForUserRequest"/> before its first request.
+/// </remarks>
 /// <param name="gateway">Returns the <see cref="InProcess.InProcessGateway"/>, which starts before the listeners.</param>
 internal sealed class PeerClients(BrokerOptions options, Func<IActorRef> gateway)
 {

@@ -16,7 +16,8 @@ internal sealed class InProcessGateway : ReceiveActor
     public InProcessGateway(ClientConnections connections, string host, int port) =>
         Receive<InProcessConnector.Open>(open =>
         {
-            var (client, clientHost) = (open.Address ?? Client, open.Address ?? ClientHost);
+            var client = open.Address ?? Client;
+            var clientHost = open.Address ?? ClientHost;
             if (connections.LimitFor(client, clientHost) is { } limit)
                 Sender.Tell(new InProcessConnector.Refused($"The broker has too many connections ({limit})."));
             else

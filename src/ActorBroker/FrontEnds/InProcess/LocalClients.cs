@@ -35,8 +35,12 @@ internal static class LocalClients
             _ => "SASL_SSL",
         };
         if (login is not null)
-            (settings["sasl.mechanism"], settings["sasl.username"], settings["sasl.password"]) =
-                (login.Mechanism, login.Name, login.Password);
+        {
+            settings["sasl.mechanism"] = login.Mechanism;
+            settings["sasl.username"] = login.Name;
+            settings["sasl.password"] = login.Password;
+        }
+
         return settings;
     }
 

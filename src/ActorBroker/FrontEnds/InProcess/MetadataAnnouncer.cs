@@ -19,7 +19,9 @@ internal sealed class MetadataAnnouncer : IDisposable
 
     public MetadataAnnouncer(MetadataCache metadata, ClientConnections clients, TimeProvider time)
     {
-        (_metadata, _clients, _announced) = (metadata, clients, metadata.Shown);
+        _metadata = metadata;
+        _clients = clients;
+        _announced = metadata.Shown;
         _timer = time.CreateTimer(_ => Announce(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         metadata.ShownChanged += Plan;
     }

@@ -38,8 +38,8 @@ internal sealed class ApiHandlers
     /// <summary>The log of what administrators change.</summary>
     public ILogger Audit { get; init; } = NullLogger.Instance;
 
-    /// <inheritdoc cref="ClientContext.Refusals"/>
-    public RefusalLines? Refusals { get; init; }
+    /// <inheritdoc cref="ClientContext.Rejections"/>
+    public DenialLogLimiter? Rejections { get; init; }
 
     /// <summary>The quotas, or null if clients have none.</summary>
     public ClientQuotas? Quotas { get; init; }
@@ -52,7 +52,7 @@ internal sealed class ApiHandlers
     public RequestCounts Requests { get; } = new();
 
     /// <summary>The APIs with their rights, in the order of their keys.</summary>
-    public IEnumerable<IApiRights> All => _byKey.OfType<IApiRights>().Prepend(Produce);
+    public IEnumerable<IApiPermissions> All => _byKey.OfType<IApiPermissions>().Prepend(Produce);
 
     public IApiHandler? Find(ApiKey key) => (uint)key < (uint)_byKey.Length ? _byKey[(int)key] : null;
 }

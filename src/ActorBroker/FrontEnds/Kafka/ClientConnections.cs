@@ -30,7 +30,11 @@ internal sealed class ClientConnections : IAsyncDisposable
     /// <param name="listener">The listener's name, for example <c>PLAINTEXT</c>.</param>
     public ClientConnections(string listener, SocketOptions options, ApiHandlers handlers, TimeProvider time, ILogger log)
     {
-        (_listener, _options, _handlers, _time, _log) = (listener, options, handlers, time, log);
+        _listener = listener;
+        _options = options;
+        _handlers = handlers;
+        _time = time;
+        _log = log;
         Buffers = new SocketBufferPool(IdleBufferBytes);
         _refused = new RepeatedEvent(time);
         _malformed = new RepeatedEvent(time);
@@ -67,7 +71,8 @@ internal sealed class ClientConnections : IAsyncDisposable
     {
         counts ??= _counts;
         var (max, maxPerHost) = Limits();
-        var (all, ofHost) = (counts.All, counts.Of(host));
+        var all = counts.All;
+        var ofHost = counts.Of(host);
         if (all >= max) return Refused(client, all, "max.connections", max);
         if (ofHost >= maxPerHost) return Refused(client, ofHost, "max.connections.per.ip", maxPerHost);
         return _handlers.Quotas?.ExceededConnectionRate(host) is { } rate

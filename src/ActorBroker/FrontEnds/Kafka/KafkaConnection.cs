@@ -16,12 +16,14 @@ using Microsoft.Extensions.Logging;
 namespace ActorBroker.Kafka;
 
 /// <summary>
-/// Serves one client: requests take effect and are answered in the order in which they arrive. Produce requests are pipelined; any
-/// other request waits until those before it are answered. While a client does not read its responses, its requests are not read.
+/// Serves one client connection. Requests take effect, and responses are sent, in arrival order. Produce requests are pipelined; any other
+/// request waits for earlier ones to complete. If the client stops reading responses, the connection stops reading requests.
 /// </summary>
-/// <remarks>An async loop, not an actor. It runs on the thread that completes the socket's operation. A replica that answers may continue
-/// the loop on the thread of another connection (<see cref="CallerThread"/>): there it sends the response and starts to receive, but
-/// handles no further request.</remarks>
+/// <remarks>
+/// This is an async loop, not an actor. It runs on the thread that completes the socket's operation. A replica that responds may resume the
+/// loop on the thread of another connection (<see cref="CallerThread"/>): there it sends the response and starts to receive, but handles no
+/// further request.
+/// </remarks>
 internal sealed class KafkaConnection : IDisposable
 {
     /// <summary>The memory of an idle connection: its objects, and its buffers for small requests and responses.</summary>
@@ -59,7 +61,13 @@ internal sealed class KafkaConnection : IDisposable
         TimeProvider time, ILogger log, RepeatedEvent malformed, WorkPool? pool = null, Login? login = null,
         Action<string>? hostChanged = null)
     {
-        (_socket, _options, _handlers, _log, _malformed, _time, Client) = (socket, options, handlers, log, malformed, time, client);
+        _socket = socket;
+        _options = options;
+        _handlers = handlers;
+        _log = log;
+        _malformed = malformed;
+        _time = time;
+        Client = client;
         _login = login;
         _pool = pool ?? WorkPool.Real;
         _idle = new IdleClock(time);
@@ -73,7 +81,7 @@ internal sealed class KafkaConnection : IDisposable
             Status = socket.Status,
             Authorizer = handlers.Authorizer,
             Audit = handlers.Audit,
-            Refusals = handlers.Refusals,
+            Rejections = handlers.Rejections,
             Login = login,
             HostChanged = hostChanged,
             Quotas = handlers.Quotas is { } quotas ? new ConnectionQuotas(quotas) : null,

@@ -83,7 +83,8 @@ internal sealed class KafkaListener : IClientListener
     private bool Serve(Socket socket)
     {
         var remote = (IPEndPoint)socket.RemoteEndPoint!;
-        var (client, host) = (remote.ToString(), AddressText.Of(remote.Address));
+        var client = remote.ToString();
+        var host = AddressText.Of(remote.Address);
         if (!_connections.HasHandle(socket, client) || _connections.LimitFor(client, host) is not null) return false;
         var local = (IPEndPoint)socket.LocalEndPoint!;
         var accepted = (ClientSocket?)Tls?.Open(socket) ?? new TcpClientSocket(socket);

@@ -7,8 +7,8 @@ using ActorBroker.Threads;
 namespace ActorBroker.Kafka;
 
 /// <summary>
-/// The unanswered Produce requests of one connection. Responses are sent in the order of the requests. The number of requests and their
-/// bytes are limited, and a request counts until its response is sent.
+/// The in-flight Produce requests of one connection. Responses are sent in request order. The number of requests and their bytes are
+/// limited, and a request counts until its response is sent.
 /// </summary>
 /// <remarks>
 /// The connection's loop adds requests and calls <see cref="Kick"/>. One drain at a time waits for the oldest request, writes its response
@@ -45,7 +45,13 @@ internal sealed class ProducePipeline : IDisposable
         TimeProvider time)
     {
         ArgumentOutOfRangeException.ThrowIfNotEqual(System.Numerics.BitOperations.IsPow2(maxRequests), true);
-        (_socket, _maxBytes, _idle, _failed, _pool, _counts, _time) = (socket, maxBytes, idle, failed, pool, counts, time);
+        _socket = socket;
+        _maxBytes = maxBytes;
+        _idle = idle;
+        _failed = failed;
+        _pool = pool;
+        _counts = counts;
+        _time = time;
         _ring = new PendingProduce[maxRequests];
     }
 

@@ -40,7 +40,9 @@ internal sealed record ConfigDocument(IReadOnlyList<GivenValue> Values, Config A
     /// <c>akka.actor.provider=cluster</c>.</summary>
     public static ConfigDocument Properties(string text, string file)
     {
-        var (values, akka, problems) = (new List<GivenValue>(), Config.Empty, new List<string>());
+        var values = new List<GivenValue>();
+        var akka = Config.Empty;
+        var problems = new List<string>();
         foreach (var line in PropertiesFile.Parse(text))
         {
             var given = new GivenValue(line.Key, line.Value, $"{file}:{line.Line}");

@@ -58,7 +58,8 @@ internal sealed partial class KafkaVariables(IReadOnlyDictionary<string, string>
     /// image.</summary>
     private void CompleteListeners(bool hasListeners)
     {
-        var (listeners, advertised) = (_values.FindLast(v => v.Key == "listeners"), _values.FindLast(v => v.Key == "advertised.listeners"));
+        var listeners = _values.FindLast(v => v.Key == "listeners");
+        var advertised = _values.FindLast(v => v.Key == "advertised.listeners");
         if (listeners.Value is not null && advertised.Value is null) _values.Add(new("advertised.listeners", null, listeners.Where));
         if (hasListeners || listeners.Value is not null || advertised.Value is null) return;
         var opened = IsOfBitnami(advertised.Where)
@@ -97,7 +98,8 @@ internal sealed partial class KafkaVariables(IReadOnlyDictionary<string, string>
     {
         if (!_left.Remove(usersName, out var users)) return;
         _left.Remove(passwordsName, out var passwords);
-        var (names, secrets) = (ConfigRule.Elements(users), ConfigRule.Elements(passwords ?? ""));
+        var names = ConfigRule.Elements(users);
+        var secrets = ConfigRule.Elements(passwords ?? "");
         if (names.Length != secrets.Length) problems.Add($"{passwordsName}: expected one password for each user in {usersName}.");
         foreach (var (name, secret) in names.Zip(secrets)) _values.Add(new(BrokerConfigs.UserPrefix + name, secret, passwordsName));
     }

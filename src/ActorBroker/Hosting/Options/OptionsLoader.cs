@@ -58,7 +58,8 @@ internal sealed class OptionsLoader
     /// <summary>Adds the keys of one source, which override the keys of earlier sources.</summary>
     private void Take(IReadOnlyList<GivenValue> source)
     {
-        var (node, broker) = (source.LastOrDefault(v => v.Key == "node.id"), source.LastOrDefault(v => v.Key == "broker.id"));
+        var node = source.LastOrDefault(v => v.Key == "node.id");
+        var broker = source.LastOrDefault(v => v.Key == "broker.id");
         if (node.Value is not null && broker.Value is not null && node.Value.Trim() != broker.Value.Trim())
             _problems.Add($"{node.Where}: node.id = {node.Value} and broker.id = {broker.Value} are conflicting values for the same "
                 + "setting. Remove one of them.");

@@ -33,7 +33,8 @@ internal abstract partial class ApiHandler<TRequest, TResponse>
             foreach (var check in _checks)
             {
                 var result = check(request, access);
-                (request, answer) = (result.Request, result.Answer);
+                request = result.Request;
+                answer = result.Answer;
                 complete.Push(result.Complete);
                 if (answer is not null) break;
             }
@@ -78,9 +79,9 @@ internal abstract partial class ApiHandler<TRequest, TResponse>
             {
                 if (parts(request) is not { Length: > 0 } all) return Pass(request);
                 if (orCluster && access.MayOnCluster(right.Operation)) return Pass(request);
-                var verdicts = Array.ConvertAll(all, part => may(part, access));
-                if (Array.TrueForAll(verdicts, static allowed => allowed)) return Pass(request);
-                TPart[] allowed = [.. all.Where((_, i) => verdicts[i])], refused = [.. all.Where((_, i) => !verdicts[i])];
+                var results = Array.ConvertAll(all, part => may(part, access));
+                if (Array.TrueForAll(results, static allowed => allowed)) return Pass(request);
+                TPart[] allowed = [.. all.Where((_, i) => results[i])], refused = [.. all.Where((_, i) => !results[i])];
                 return new(with(request, allowed), allowed.Length == 0 ? none : null, response => add(response, refused, need));
             });
         }

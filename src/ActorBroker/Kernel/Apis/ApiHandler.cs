@@ -6,14 +6,16 @@ using ActorBroker.Security.Acls;
 namespace ActorBroker.Apis;
 
 /// <summary>Answers the requests of one API, for all connections.</summary>
-internal interface IApiHandler : IApiRights
+internal interface IApiHandler : IApiPermissions
 {
     /// <summary>The connection calls this method when all its earlier requests are answered, and sends <see cref="RequestContext.Output"/>
     /// when the task ends. After an exception, the connection logs it and closes.</summary>
     ValueTask HandleAsync(RequestContext context);
 }
 
-/// <summary>Decodes the request, checks the client's rights, and encodes the response. All APIs except Produce and Fetch use it.</summary>
+/// <summary>
+/// Decodes the request, checks the client's permissions, and encodes the response. All APIs except Produce and Fetch use it.
+/// </summary>
 internal abstract partial class ApiHandler<TRequest, TResponse> : IApiHandler
     where TRequest : class, IRequest<TRequest, TResponse>
     where TResponse : class, IWireValue<TResponse>

@@ -8,7 +8,7 @@ using ActorBroker.Sockets;
 
 namespace ActorBroker.Apis;
 
-/// <summary>The current request of a connection, and its response. A connection has one context for all its requests.</summary>
+/// <summary>A connection's current request and its response. Each connection reuses a single context for all requests.</summary>
 internal sealed class RequestContext(ClientConnection client, ResponseStream stream, CancellationToken closed) : ClientContext(client)
 {
     private ReadOnlyMemory<byte> _frame;
@@ -79,7 +79,8 @@ internal sealed class RequestContext(ClientConnection client, ResponseStream str
     /// <param name="host">The address of that client without the port.</param>
     public void ActFor(KafkaPrincipal principal, string host)
     {
-        (Client, Principal) = (Client with { Address = $"{host} (through {Peer})", Host = $"/{host}" }, principal);
+        Client = Client with { Address = $"{host} (through {Peer})", Host = $"/{host}" };
+        Principal = principal;
         HostChanged?.Invoke(host);
         Status?.IsBroker = true;
     }
@@ -139,7 +140,8 @@ internal sealed class RequestContext(ClientConnection client, ResponseStream str
     internal void Start(in RequestHeader header, ReadOnlyMemory<byte> frame)
     {
         Identify(header);
-        (CorrelationId, _frame) = (header.CorrelationId, frame);
+        CorrelationId = header.CorrelationId;
+        _frame = frame;
         Idle?.Pause();
     }
 
@@ -147,7 +149,8 @@ internal sealed class RequestContext(ClientConnection client, ResponseStream str
     /// <exception cref="WireException">The client id has more than 32 KB, so that no record of a group could contain it.</exception>
     internal void Identify(in RequestHeader header)
     {
-        (Key, Version) = (header.Key, header.Version);
+        Key = header.Key;
+        Version = header.Version;
         if (!header.ClientIdUtf8.SequenceEqual(_clientIdUtf8)) SetClientId(header);
         if (IsMonitor) Status?.IsBroker = true;
         Quotas?.Identify(Principal, ClientId);

@@ -9,10 +9,10 @@ using Microsoft.Extensions.Logging;
 namespace ActorBroker.Appending;
 
 /// <summary>
-/// The one way into a log, for each protocol and for the broker itself. It checks the writer's rights, the batch's format and the topic's
-/// rules, applies the topic's codec and delay, and passes the batch to the leader's replica. The replica then checks the leader epoch and
-/// the producer's sequence, and waits for <c>flush.messages</c> and for the ISR. Thread-safe; it runs on the caller's thread and never
-/// throws because of a batch.
+/// The single write path to a log, used by every protocol and by the broker itself. It checks the writer's permissions, the batch's format
+/// and the topic's rules, applies the topic's codec and delay, and passes the batch to the leader's replica. The replica then checks the
+/// leader epoch and the producer's sequence, and waits for <c>flush.messages</c> and for the ISR. Thread-safe; it runs on the caller's
+/// thread and never throws because of a batch.
 /// </summary>
 internal sealed class LogAppender(BrokerId self, LocalReplicas replicas, IDelayedDelivery delays, TimeProvider time, ILogger log)
 {
@@ -24,7 +24,7 @@ internal sealed class LogAppender(BrokerId self, LocalReplicas replicas, IDelaye
 
     /// <summary>Appends to a replica on this broker. The request is answered exactly once.</summary>
     /// <param name="rights">The rights of the writer. Null means that the writer may write to all topics.</param>
-    public void Append(AppendRequest request, LocalReplica replica, ClientRights? rights = null)
+    public void Append(AppendRequest request, LocalReplica replica, ClientPermissions? rights = null)
     {
         var rules = replica.Rules;
         var error = Admit(request, replica, rules, rights);
@@ -52,13 +52,13 @@ internal sealed class LogAppender(BrokerId self, LocalReplicas replicas, IDelaye
     }
 
     /// <summary>Returns the error for a writer that may not write to the topic, whether the topic exists or not.</summary>
-    public static BatchError CheckRight(ClientRights? rights, string topic) =>
+    public static BatchError CheckRight(ClientPermissions? rights, string topic) =>
         rights is null || rights.Check(Write.Right, topic) ? default : new(Write.Error, Write.Message);
 
     private long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <remarks>It does not throw, because replicas may already have other batches of the same frame, and write into that frame.</remarks>
-    private BatchError Admit(AppendRequest request, LocalReplica replica, TopicRecordRules rules, ClientRights? rights)
+    private BatchError Admit(AppendRequest request, LocalReplica replica, TopicRecordRules rules, ClientPermissions? rights)
     {
         Invariant.Holds(request.Origin is not AppendOrigin.Coordinator || !request.KnownEpoch.IsNone);
         // Another coordinator may serve the clients already. If this broker led again, records that no client has seen would take effect.
@@ -88,14 +88,15 @@ internal sealed class LogAppender(BrokerId self, LocalReplicas replicas, IDelaye
         }
     }
 
-    private BatchError CheckProducer(AppendRequest request, LocalReplica replica, TopicRecordRules rules, ClientRights? rights)
+    private BatchError CheckProducer(AppendRequest request, LocalReplica replica, TopicRecordRules rules, ClientPermissions? rights)
     {
         var error = CheckRight(rights, replica.Partition.Topic);
         if (!error.IsNone) return error;
         if (replica.IsInternal) return new(ErrorCode.InvalidTopicException, "Clients can't write to internal topics.");
         error = RecordBatchValidator.CheckProduce(request.Batch.Span, out var header);
         if (!error.IsNone) return error;
-        (request.Header, request.Traffic) = (header, replica.Traffic);
+        request.Header = header;
+        request.Traffic = replica.Traffic;
         if (!header.Attributes.IsTransactional) request.TransactionalId = null;
         else if (string.IsNullOrEmpty(request.TransactionalId))
             return new(ErrorCode.TransactionalIdAuthorizationFailed,

@@ -8,10 +8,11 @@ using Akka.Actor;
 
 namespace ActorBroker.Appending;
 
-/// <summary>The broker's own producer: it appends records to users' topics for an actor, with acks=all and under all rules of these topics.
-/// It keeps the order in each partition. If a topic refuses a batch, the writer halves the batch until it has found the invalid records,
-/// and reports only these. The owning actor passes each <see cref="Append"/> that it receives to <see cref="Answered"/>. Not
-/// thread-safe.</summary>
+/// <summary>
+/// The broker's internal producer: it appends records to users' topics for an actor, with acks=all and subject to all topic rules. It
+/// preserves order within each partition. If a topic rejects a batch, the writer bisects it to isolate the invalid records, and reports
+/// only those. The owning actor passes each <see cref="Append"/> that it receives to <see cref="Answered"/>. Not thread-safe.
+/// </summary>
 /// <param name="timeout">How long a batch may wait for the ISR.</param>
 /// <param name="refused">Gets each record that its topic does not accept, with the reason.</param>
 internal sealed class RecordWriter(
@@ -61,7 +62,9 @@ internal sealed class RecordWriter(
     /// transaction, and then a retry may store the records twice.</param>
     public void Begin((string Id, ProducerIdentity Producer)? transaction = null)
     {
-        (_transaction, _unfinished, BeganMs) = (transaction, 0, time.GetUtcNow().ToUnixTimeMilliseconds());
+        _transaction = transaction;
+        _unfinished = 0;
+        BeganMs = time.GetUtcNow().ToUnixTimeMilliseconds();
         _partitions.Clear();
     }
 
@@ -154,7 +157,9 @@ internal sealed class RecordWriter(
 
     private void Advance(Outgoing outgoing)
     {
-        (outgoing.Next, outgoing.Count, outgoing.IsInDoubt) = (outgoing.Next + outgoing.Count, 0, false);
+        outgoing.Next = outgoing.Next + outgoing.Count;
+        outgoing.Count = 0;
+        outgoing.IsInDoubt = false;
         if (outgoing.Next < outgoing.Records.Count) _ready.Enqueue(outgoing);
         else _unfinished--;
     }
@@ -200,7 +205,8 @@ internal sealed class RecordWriter(
 
         public int CountFitting()
         {
-            var (count, bytes) = (1, (long)RecordBatchHeader.SizeBytes + Records[Next].Record.MaxBytes);
+            var count = 1;
+            var bytes = (long)RecordBatchHeader.SizeBytes + Records[Next].Record.MaxBytes;
             while (Next + count < Records.Count && Records[Next + count].Codec == Records[Next].Codec
                 && (bytes += Records[Next + count].Record.MaxBytes) <= maxBatchBytes) count++;
             return count;

@@ -102,7 +102,9 @@ internal sealed class RemoteAppends : ReceiveActor, IWithTimers
 
     public RemoteAppends(LogAppender appender, Func<BrokerId, ICanTell?> brokerAt, TimeProvider time)
     {
-        (_appender, _brokerAt, _time) = (appender, brokerAt, time);
+        _appender = appender;
+        _brokerAt = brokerAt;
+        _time = time;
         Receive<Forward>(Enqueue);
         Receive<BatchPart>(Collect);
         Receive<AppendBatch>(Append);
@@ -214,7 +216,8 @@ internal sealed class RemoteAppends : ReceiveActor, IWithTimers
 
     private static byte[] Joined(List<byte[]> parts)
     {
-        var (all, at) = (new byte[parts.Sum(static part => part.Length)], 0);
+        var all = new byte[parts.Sum(static part => part.Length)];
+        var at = 0;
         foreach (var part in parts)
         {
             part.CopyTo(all, at);

@@ -36,7 +36,8 @@ internal sealed record BrokerOptions(
     internal static BrokerOptions From(
         BrokerSettings settings, Config config, ImmutableArray<string> warnings, Action<string, string> problem)
     {
-        var (listeners, logs) = (ListenerOptions.From(settings, problem), LogOptions.From(settings, problem));
+        var listeners = ListenerOptions.From(settings, problem);
+        var logs = LogOptions.From(settings, problem);
         return new BrokerOptions(
             new BrokerId(BrokerConfigs.Id.Of(settings)), BrokerConfigs.BrokerRack.Of(settings), listeners, logs,
             new SocketOptions(settings), ClusterOptions.From(settings, config, problem), settings, config, warnings)

@@ -17,7 +17,8 @@ internal sealed record InterBrokerOptions(string Listener, TlsSettings? Tls, boo
     internal static InterBrokerOptions From(
         ImmutableArray<ListenerOptions> listeners, BrokerSettings settings, bool isClustered, Action<string, string> problem)
     {
-        var (name, protocol) = (InterBrokerListenerName.Of(settings), SecurityInterBrokerProtocol.Of(settings));
+        var name = InterBrokerListenerName.Of(settings);
+        var protocol = SecurityInterBrokerProtocol.Of(settings);
         if (name is not null && protocol is not null)
             problem(SecurityInterBrokerProtocol, "set either this or inter.broker.listener.name, but not both.");
         var listener = ListenerOf(listeners, settings);

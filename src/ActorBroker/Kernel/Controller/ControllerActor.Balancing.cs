@@ -32,7 +32,7 @@ internal sealed partial class ControllerActor
     }
 
     /// <summary>Stores reported sizes and logs the moves of a balance, after a command has been executed.</summary>
-    private void NoteForBalance(ControllerCommand command, ControllerAnswer answer)
+    private void NoteForBalance(ControllerCommand command, ControllerResponse answer)
     {
         if (command is ControllerCommand.ReportSizes report && _policy.Balance is not null)
             foreach (var (topic, partition, bytes) in report.Partitions) _sizes[(topic, partition)] = bytes;

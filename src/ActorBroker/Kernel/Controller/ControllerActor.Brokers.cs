@@ -8,7 +8,7 @@ using static ActorBroker.Controller.ControllerMessages;
 
 namespace ActorBroker.Controller;
 
-/// <summary>Sends metadata to the brokers, and fences those that don't answer.</summary>
+/// <summary>Sends metadata to the brokers, and fences those that don't respond.</summary>
 internal sealed partial class ControllerActor
 {
     /// <summary>A broker that lacks more events gets a snapshot.</summary>
@@ -23,7 +23,7 @@ internal sealed partial class ControllerActor
 
     /// <summary>The <c>MetadataFollower</c> of each node, the version that it had at its last heartbeat, and the number
     /// of its next heartbeats at which the changes are not sent again.</summary>
-    private readonly Dictionary<string, (IActorRef Actor, long Version, int Patience)> _followers = [];
+    private readonly Dictionary<string, (IActorRef Actor, long Version, int GraceBeats)> _followers = [];
 
     /// <summary>The version of each broker's last registration or fencing. A broker is unfenced when it has published it.</summary>
     private readonly Dictionary<BrokerId, long> _changedAt = [];
@@ -48,14 +48,14 @@ internal sealed partial class ControllerActor
     {
         if (!AcceptVersions(heartbeat)) return;
         var node = NodeOf(Sender).ToString();
-        var (_, before, patience) = _followers.TryGetValue(node, out var known) && known.Actor.Equals(Sender) ? known : (Sender, -1, 0);
+        var (_, before, graceBeats) = _followers.TryGetValue(node, out var known) && known.Actor.Equals(Sender) ? known : (Sender, -1, 0);
         // The last changes may still be in flight. They count as lost only if the broker lacks them at two heartbeats, and at one more for
         // each further message. Otherwise a slow snapshot would be followed by many copies.
-        var isLost = heartbeat.HasGap || before < 0 || (before == heartbeat.Version && patience == 0);
-        patience = heartbeat.Version >= _state.Image.Version ? 0
+        var isLost = heartbeat.HasGap || before < 0 || (before == heartbeat.Version && graceBeats == 0);
+        graceBeats = heartbeat.Version >= _state.Image.Version ? 0
             : isLost ? SendChangesSince(heartbeat.Version, Sender) - 1
-            : Math.Max(patience - 1, 0);
-        _followers[node] = (Sender, heartbeat.Version, patience);
+            : Math.Max(graceBeats - 1, 0);
+        _followers[node] = (Sender, heartbeat.Version, graceBeats);
         var session = _cluster?.Sessions.Heard(node, heartbeat.Broker, heartbeat.Incarnation, heartbeat.Node);
         var orders = session?.Report is null ? null : _cluster?.Nodes.OrdersFor(session, _state.Image);
         // The journal was restored or recovered while that broker ran. The next changes would not fit its image.
@@ -150,10 +150,10 @@ internal sealed partial class ControllerActor
         && _cluster?.Sessions.Of(registered) is { } session && session.Node != sender.ToString();
 
     /// <summary>True if this process was refused the id before, so that the refusal is logged only once.</summary>
-    private bool IsKnownRival(ControllerCommand command, ControllerAnswer answer)
+    private bool IsKnownRival(ControllerCommand command, ControllerResponse answer)
     {
         if (command is not ControllerCommand.RegisterBroker rival
-            || answer is not ControllerCommand.RegisterBroker.Answer { Verdict.Error: ErrorCode.DuplicateBrokerRegistration })
+            || answer is not ControllerCommand.RegisterBroker.Answer { Result.Error: ErrorCode.DuplicateBrokerRegistration })
             return false;
         var isKnown = _rivals.TryGetValue(rival.Broker, out var before) && before == rival.Incarnation;
         _rivals[rival.Broker] = rival.Incarnation;

@@ -53,7 +53,7 @@ internal sealed partial class ControllerActor
         if (_quorum.MayAppend) TickVoters();
     }
 
-    private void Answered(QuorumAnswer answer)
+    private void Answered(QuorumResponse answer)
     {
         var stage = _quorum.Stage;
         _quorum.Receive(answer, Now);

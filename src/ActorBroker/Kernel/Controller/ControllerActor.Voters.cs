@@ -26,7 +26,7 @@ internal sealed partial class ControllerActor
             AddVoter add => new Decision([], new AddVoter.Answer(Add(add))),
             RemoveVoter remove => (_policy.Voters.Contains(remove.Broker) ? null : VoterRules.StopAwaiting(_state.Image, remove.Broker))
                 ?? new Decision([], new RemoveVoter.Answer(_quorum.RemoveVoter(remove.Broker, remove.Disk, Now))),
-            _ => new Decision([], new DescribeQuorum.Answer(Verdict.Ok, _quorum.Status(Now))),
+            _ => new Decision([], new DescribeQuorum.Answer(ApiResult.Ok, _quorum.Status(Now))),
         };
         if (!decision.Events.IsEmpty) _quorum.Append([Encode(decision.Events)], Now);
         if (_quorum.End == end)

@@ -32,10 +32,11 @@ internal sealed record ControllerParts(
     public Func<TimeSpan> AllVotesTimeout { get; init; } = static () => TimeSpan.Zero;
 }
 
-/// <summary>The controller, or a candidate for it. It runs <see cref="QuorumCandidate"/> until it wins the election, restores
-/// <see cref="ClusterState"/> from the voters' journal, and then decides commands. The voters commit each change before the brokers receive
-/// it, and then the sender of the command is answered. The commands that arrive meanwhile form the next
-/// <see cref="CommandBatch"/>.</summary>
+/// <summary>
+/// The controller, or a candidate for it. It runs <see cref="QuorumCandidate"/> until it wins the election, restores
+/// <see cref="ClusterState"/> from the voters' journal, and then processes commands. The voters commit each change before the brokers
+/// receive it, and only then does the sender get a response. Commands that arrive in the meantime form the next <see cref="CommandBatch"/>.
+/// </summary>
 /// <remarks>
 /// <list type="table">
 /// <listheader><term>state</term><description>transitions</description></listheader>
@@ -92,7 +93,9 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
 
     public ControllerActor(ControllerParts parts)
     {
-        (_parts, _policy, _log) = (parts, parts.Policy, parts.Log);
+        _parts = parts;
+        _policy = parts.Policy;
+        _log = parts.Log;
         _started = parts.Time.GetTimestamp();
         _requests = new WaitingRequests(parts.Retry, parts.Time, WaitingRequests.MaxAtController);
         _quorum = new QuorumCandidate(new CandidateId(parts.Self, parts.NewRun()), parts.RequestTimeout, parts.Limits)
@@ -102,7 +105,7 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
         _electionTimer = new ElectionTimer(parts.Self, parts.ElectionTimeout);
         if (parts.Node is { } here && new BrokerSessions(_policy.BrokerSessionTimeout) is var ofBrokers)
             _cluster = (ofBrokers, new NodeRules(ofBrokers, here.ToString()));
-        Receive<QuorumAnswer>(Answered);
+        Receive<QuorumResponse>(Answered);
         Receive<Tick>(_ => CampaignAgainOrTick());
         Receive<Campaign>(_ => StartCampaign());
         Receive<Request>(request =>
@@ -330,7 +333,7 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
         if (change is MetadataEvent.BrokerChanged { IsFenced: true } fenced) _changedAt[fenced.Broker] = _history.End;
     }
 
-    private void Respond(Work work, ControllerAnswer answer)
+    private void Respond(Work work, ControllerResponse answer)
     {
         NoteForBalance(work.Command, answer);
         if (work.Request is not { } request) return;
@@ -345,11 +348,11 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
         if (work.Request is { } request) work.Sender.Tell(new Failed(request.Number, reason));
     }
 
-    private void LogRefusals(ControllerAnswer answer, Address sender)
+    private void LogRefusals(ControllerResponse answer, Address sender)
     {
         var count = 0;
-        foreach (var (what, verdict) in Refusals.Of(answer))
-            if (++count <= LoggedRefusals) Log.Refuses(_log, sender, what, verdict.Error, verdict.Message);
+        foreach (var (what, result) in Rejections.Of(answer))
+            if (++count <= LoggedRefusals) Log.Refuses(_log, sender, what, result.Error, result.Message);
         if (count > LoggedRefusals) Log.RefusesMore(_log, count - LoggedRefusals);
     }
 }

@@ -11,16 +11,16 @@ internal interface IController
     /// <summary>Sends a command to the controller. When the task ends, the changes are durable, and this broker has published them: a
     /// client that has received the response to CreateTopics finds the topic.</summary>
     /// <exception cref="TimeoutException">No answer arrived in time. The command may have taken effect.</exception>
-    Task<ControllerAnswer> AskAsync(ControllerCommand command, TimeSpan timeout);
+    Task<ControllerResponse> AskAsync(ControllerCommand command, TimeSpan timeout);
 
     /// <summary>Sends a command on behalf of a client, whose other commands then can't delay those of other clients.</summary>
     /// <inheritdoc cref="AskAsync(ControllerCommand, TimeSpan)"/>
-    Task<ControllerAnswer> AskAsync(ControllerCommand command, TimeSpan timeout, CommandSource source) => AskAsync(command, timeout);
+    Task<ControllerResponse> AskAsync(ControllerCommand command, TimeSpan timeout, CommandSource source) => AskAsync(command, timeout);
 
     /// <inheritdoc cref="AskAsync(ControllerCommand, TimeSpan)"/>
-    /// <typeparam name="TAnswer">The command's own answer.</typeparam>
-    async Task<TAnswer> AskAsync<TAnswer>(ControllerCommand command, TimeSpan timeout)
-        where TAnswer : ControllerAnswer => (TAnswer)await AskAsync(command, timeout).ConfigureAwait(false);
+    /// <typeparam name="TResponse">The command's own answer.</typeparam>
+    async Task<TResponse> AskAsync<TResponse>(ControllerCommand command, TimeSpan timeout)
+        where TResponse : ControllerResponse => (TResponse)await AskAsync(command, timeout).ConfigureAwait(false);
 }
 
 /// <summary>Sends commands to the controller through this broker's <see cref="ControllerNode"/>. Retries an unanswered command within the
@@ -32,9 +32,9 @@ internal sealed class ControllerClient(
 {
     private long _numbers;
 
-    public Task<ControllerAnswer> AskAsync(ControllerCommand command, TimeSpan timeout) => AskAsync(command, timeout, CommandSource.None);
+    public Task<ControllerResponse> AskAsync(ControllerCommand command, TimeSpan timeout) => AskAsync(command, timeout, CommandSource.None);
 
-    public async Task<ControllerAnswer> AskAsync(ControllerCommand command, TimeSpan timeout, CommandSource source)
+    public async Task<ControllerResponse> AskAsync(ControllerCommand command, TimeSpan timeout, CommandSource source)
     {
         var started = time.GetTimestamp();
         var response = await SendAsync(command, timeout, source: source).ConfigureAwait(false);

@@ -27,7 +27,7 @@ internal static partial class ControllerMessages
     /// <param name="Number">The number of the request.</param>
     /// <param name="Version">The version of the first image with the changes.</param>
     [Message("response")]
-    public sealed record Response(long Number, ControllerAnswer Answer, [Before(nameof(Answer))] long Version) : IControllerMessage;
+    public sealed record Response(long Number, ControllerResponse Answer, [Before(nameof(Answer))] long Version) : IControllerMessage;
 
     /// <summary>The request has failed: the controller stops or can't store the changes. They may still be in the journal.</summary>
     [Message("failed")]
@@ -87,12 +87,12 @@ internal static partial class ControllerMessages
     /// <see cref="ControllerElected"/> or <see cref="FoundController"/>.</summary>
     /// <param name="ClusterId">The id of the cluster. It is empty if the sender has not registered yet.</param>
     [Message("find-controller")]
-    public sealed record FindController(BrokerId Broker, ControllerSight Sight, string ClusterId = "") : IControllerMessage;
+    public sealed record FindController(BrokerId Broker, ControllerVisibility Sight, string ClusterId = "") : IControllerMessage;
 
     /// <param name="Broker">The sender.</param>
     /// <param name="Controller">The controller's node, or null if there is no controller or it runs the previous release.</param>
     [Message("found-controller")]
-    public sealed record FoundController(BrokerId Broker, ControllerSight Sight, string? Controller, string ClusterId = "")
+    public sealed record FoundController(BrokerId Broker, ControllerVisibility Sight, string? Controller, string ClusterId = "")
         : IControllerMessage;
 
     /// <summary>The sender was elected controller in this epoch. A higher epoch replaces a lower one.</summary>

@@ -53,8 +53,8 @@ internal sealed partial class ControllerNode
 
     private sealed record Tick;
 
-    private ControllerSight Sight =>
-        !_controller.IsNobody() ? ControllerSight.Follows : _own.IsNobody() ? ControllerSight.Seeks : ControllerSight.Campaigns;
+    private ControllerVisibility Sight =>
+        !_controller.IsNobody() ? ControllerVisibility.Follows : _own.IsNobody() ? ControllerVisibility.Seeks : ControllerVisibility.Campaigns;
 
     private Search StartSearch(ControllerCluster cluster)
     {
@@ -107,7 +107,7 @@ internal sealed partial class ControllerNode
         foreach (var old in _member?.State.OfLastRelease ?? [])
         {
             if (IsController) search.Cluster.NodeAt(old.Address).Tell(new ControllerElected(_epoch), _own);
-            else if (old.IsYounger && _controller.IsNobody()) search.PreVote.Heard(old.Broker, ControllerSight.Seeks, Now);
+            else if (old.IsYounger && _controller.IsNobody()) search.PreVote.Heard(old.Broker, ControllerVisibility.Seeks, Now);
         }
         if (_controller.IsNobody()) Seek();
         else if (!IsController && search.PreVote.IsControllerSilent(Now))
@@ -151,7 +151,7 @@ internal sealed partial class ControllerNode
     {
         if (!_controller.IsNobody() || (found.ClusterId.Length > 0 && IsForeign(search, found.ClusterId))) return;
         search.PreVote.Heard(found.Broker, found.Sight, Now);
-        if (found is not { Sight: ControllerSight.Follows, Controller: null }) search.Member.Tell(ClusterMember.OrdersWillCome.Instance);
+        if (found is not { Sight: ControllerVisibility.Follows, Controller: null }) search.Member.Tell(ClusterMember.OrdersWillCome.Instance);
         // The controller may be on a broker that this broker does not know, such as a new voter.
         if (found.Controller is { } text && Address.Parse(text) is var node && !search.Cluster.Seeds().Contains(node))
             search.Cluster.NodeAt(node).Tell(new FindController(_parts.Self, Sight, search.Cluster.Id()), Self);

@@ -19,7 +19,7 @@ internal sealed record ControllerNodeParts(
 
 /// <summary>
 /// <c>/user/controller</c> on each broker: forwards the broker's messages to the controller, wherever it runs, and runs a
-/// <see cref="ControllerActor"/> when there is none. It needs nothing but Akka.Remote and a majority of the voters.
+/// <see cref="ControllerActor"/> when there is none. It depends only on Akka.Remote and a majority of the voters.
 /// </summary>
 /// <remarks>
 /// <list type="table">
@@ -67,7 +67,8 @@ internal sealed partial class ControllerNode : ReceiveActor, IWithTimers
 
     public ControllerNode(ControllerNodeParts parts)
     {
-        (_parts, _started) = (parts, parts.Time.GetTimestamp());
+        _parts = parts;
+        _started = parts.Time.GetTimestamp();
         _waiting = new WaitingRequests(parts.Retry, parts.Time, WaitingRequests.MaxWithoutController);
         Receive<Start>(_ => CampaignIfAllowed());
         Receive<ResetDelay>(_ => _delays = 1);
@@ -144,7 +145,9 @@ internal sealed partial class ControllerNode : ReceiveActor, IWithTimers
     {
         if (epoch < _epoch || _controller.Equals(controller)) return;
         if (!controller.Equals(_own)) StopOwn();
-        (_epoch, _controller, _controllerBroker) = (epoch, controller, broker);
+        _epoch = epoch;
+        _controller = controller;
+        _controllerBroker = broker;
         _search?.PreVote.ControllerAnswered(Now);
         _parts.ControllerIs(broker);
         SendHeartbeat(); // Without a heartbeat, the controller does not know where to send metadata.
@@ -153,7 +156,8 @@ internal sealed partial class ControllerNode : ReceiveActor, IWithTimers
 
     private void LoseController()
     {
-        (_controller, _seeksSince) = (ActorRefs.Nobody, Now);
+        _controller = ActorRefs.Nobody;
+        _seeksSince = Now;
         _parts.ControllerIs(BrokerId.None);
         Seek();
     }

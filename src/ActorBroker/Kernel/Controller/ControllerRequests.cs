@@ -11,7 +11,7 @@ internal static class ControllerRequests
     private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan MaxTimeout = TimeSpan.FromMinutes(5);
 
-    public static readonly Verdict TimedOut = new(
+    public static readonly ApiResult TimedOut = new(
         ErrorCode.RequestTimedOut,
         "The controller did not respond in time; the change may still take effect. Check its result before you try again.");
 
@@ -24,14 +24,14 @@ internal static class ControllerRequests
     /// <param name="context">The request, for the audit log.</param>
     /// <param name="timeoutMs">See <see cref="TimeoutOf"/>.</param>
     /// <param name="failed">Makes the answer if the controller does not answer in time.</param>
-    public static async ValueTask<TAnswer> AskAsync<TAnswer>(
-        this IController controller, RequestContext context, ControllerCommand command, int timeoutMs, Func<Verdict, TAnswer> failed)
-        where TAnswer : ControllerAnswer
+    public static async ValueTask<TResponse> AskAsync<TResponse>(
+        this IController controller, RequestContext context, ControllerCommand command, int timeoutMs, Func<ApiResult, TResponse> failed)
+        where TResponse : ControllerResponse
     {
-        TAnswer answer;
+        TResponse answer;
         try
         {
-            answer = (TAnswer)await controller.AskAsync(command, TimeoutOf(timeoutMs), context.AsCommandSource()).ConfigureAwait(false);
+            answer = (TResponse)await controller.AskAsync(command, TimeoutOf(timeoutMs), context.AsCommandSource()).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {

@@ -14,20 +14,20 @@ internal static class NewTopics
         : topic.NumPartitions > 0 ? topic.NumPartitions
         : BrokerConfigs.NumPartitions.Of(settings);
 
-    public static Verdict Read(CreateTopicsRequest.Topic topic, TopicId id, out NewTopic? created)
+    public static ApiResult Read(CreateTopicsRequest.Topic topic, TopicId id, out NewTopic? created)
     {
         created = null;
         var assignment = ImmutableSortedDictionary.CreateBuilder<int, ImmutableArray<BrokerId>>();
         foreach (var (partition, brokers) in topic.Assignments)
         {
             if (!assignment.TryAdd(partition, [.. brokers]))
-                return new Verdict(ErrorCode.InvalidReplicaAssignment, $"Partition {partition} is assigned more than once.");
+                return new ApiResult(ErrorCode.InvalidReplicaAssignment, $"Partition {partition} is assigned more than once.");
         }
         foreach (var repeated in topic.Configs.GroupBy(c => c.Name, StringComparer.Ordinal).Where(g => g.Count() > 1))
-            return new Verdict(ErrorCode.InvalidConfig, $"Config '{repeated.Key}' is specified more than once.");
+            return new ApiResult(ErrorCode.InvalidConfig, $"Config '{repeated.Key}' is specified more than once.");
         created = new NewTopic(
             topic.Name, id, topic.NumPartitions, topic.ReplicationFactor, assignment.ToImmutable(),
             [.. topic.Configs.Select(c => KeyValuePair.Create(c.Name, c.Value))]);
-        return Verdict.Ok;
+        return ApiResult.Ok;
     }
 }

@@ -24,7 +24,7 @@ internal sealed class RecentResponses
     public void Add(Request request, Response response)
     {
         if (!_responses.TryAdd((request.Incarnation, request.Number), response)) return;
-        var (order, max) = response.Answer is RoutesAnswer ? (_ofRoutes, MaxOfRoutes) : (_others, MaxOthers);
+        var (order, max) = response.Answer is RoutesResponse ? (_ofRoutes, MaxOfRoutes) : (_others, MaxOthers);
         order.Enqueue((request.Incarnation, request.Number));
         if (order.Count > max) _responses.Remove(order.Dequeue());
     }

@@ -18,9 +18,15 @@ internal sealed class RepeatedEvent(TimeProvider time, TimeSpan? interval = null
         lock (_gate)
         {
             count = ++_count;
-            if (_began is not { } began || time.GetElapsedTime(began) >= _interval) (_began, _linesLeft) = (time.GetTimestamp(), lines);
+            if (_began is not { } began || time.GetElapsedTime(began) >= _interval)
+            {
+                _began = time.GetTimestamp();
+                _linesLeft = lines;
+            }
+
             if (_linesLeft == 0) return false;
-            (_count, _linesLeft) = (0, _linesLeft - 1);
+            _count = 0;
+            _linesLeft = _linesLeft - 1;
             return true;
         }
     }

@@ -10,9 +10,11 @@ namespace ActorBroker.Leading;
 /// <summary>This broker leads the partition of <paramref name="Log"/> in <paramref name="Epoch"/>.</summary>
 internal sealed record Leadership(Epoch Epoch, LocalReplica Log);
 
-/// <summary>The one way to run an actor for each partition that this broker leads. A run lasts for one leader epoch and one actor of the
-/// replica. The runner ends the run when either changes, and begins another run if the broker still leads the partition. It does the same,
-/// after a pause, when the run's actor stops or fails. The runner must subscribe to the metadata.</summary>
+/// <summary>
+/// Runs an actor for each partition that this broker leads. A run lasts for one leader epoch and one incarnation of the replica actor. The
+/// runner ends the run when either changes, and begins another run if the broker still leads the partition. It does the same, after a
+/// pause, when the run's actor stops or fails. The runner must subscribe to the metadata.
+/// </summary>
 internal abstract class PartitionRunner : ReceiveActor, IWithTimers
 {
     private static readonly string[] OneRun = [""];
@@ -30,7 +32,9 @@ internal abstract class PartitionRunner : ReceiveActor, IWithTimers
 
     protected PartitionRunner(BrokerId self, LocalReplicas replicas, ILogger log)
     {
-        (_self, _replicas, _log) = (self, replicas, log);
+        _self = self;
+        _replicas = replicas;
+        _log = log;
         Receive<MetadataImage>(Update);
         Receive<BeginAgain>(again => BeginIfWanted(again.Key));
         Receive<Terminated>(stopped =>

@@ -23,7 +23,7 @@ internal sealed partial class DataDirectories : IDataDirectories
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly Lock _gate = new();
-    private readonly PartitionHomes _homes = new();
+    private readonly PartitionLocations _homes = new();
 
     /// <summary>Partitions whose directory could not be opened.</summary>
     private readonly HashSet<TopicPartition> _unopened = [];
@@ -42,7 +42,12 @@ internal sealed partial class DataDirectories : IDataDirectories
         ImmutableArray<string> paths, ImmutableArray<LogDirectory> directories, Dictionary<string, Exception> failures,
         ILogFileSystem files, TimeProvider time, ILogger logger)
     {
-        (_paths, _directories, _failures, _files, _time, _logger) = (paths, directories, failures, files, time, logger);
+        _paths = paths;
+        _directories = directories;
+        _failures = failures;
+        _files = files;
+        _time = time;
+        _logger = logger;
         _withDeleted = [.. directories];
         _losses = new(files, directories, logger);
         if (failures.Count == 0) ResolveCopies();

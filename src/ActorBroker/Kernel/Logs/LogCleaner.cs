@@ -12,9 +12,10 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Logs;
 
-/// <summary>Compacts the logs of one data directory one after the other, starting with the log that has the highest share of uncompacted
-/// bytes. Leaders and followers compact on their own, but remove tombstones and markers only below
-/// <see cref="PartitionLog.RemovableBelow"/>.</summary>
+/// <summary>
+/// Compacts the logs in one data directory one at a time, starting with the log that has the highest ratio of uncompacted bytes. Leaders
+/// and followers compact independently, but remove tombstones and markers only below <see cref="PartitionLog.RemovableBelow"/>.
+/// </summary>
 /// <remarks>It reads and writes files on <c>log-dispatcher</c>, about a megabyte at a time, so that the disk's other work continues in
 /// between. The log's owner, the replica, only replaces the old segments by the new ones (<see cref="Replica.ReplaceSegments"/>).</remarks>
 internal sealed class LogCleaner : ReceiveActor, IWithTimers
@@ -79,7 +80,9 @@ internal sealed class LogCleaner : ReceiveActor, IWithTimers
 
     public LogCleaner(CleanerParts parts, CleanerOptions options)
     {
-        (_parts, _options, _disk) = (parts, options, parts.Disks.Of(parts.Directory));
+        _parts = parts;
+        _options = options;
+        _disk = parts.Disks.Of(parts.Directory);
         Receive<Tick>(tick =>
         {
             if (tick == Tick.Continue) Continue();

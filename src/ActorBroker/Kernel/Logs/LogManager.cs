@@ -13,10 +13,9 @@ using Microsoft.Extensions.Logging;
 namespace ActorBroker.Logs;
 
 /// <summary>
-/// <c>/user/broker/logs</c>: starts the periodic work on logs: maintenance, checkpoints, the removal of deleted partitions, the
-/// check for a full disk, and a <see cref="LogCleaner"/> for each data directory.
-/// When a directory fails, it sends <see cref="Replica.StorageFailed"/> to its replicas; when all have failed, it stops, and with
-/// it the broker. It never waits for a disk itself.
+/// <c>/user/broker/logs</c>: schedules periodic log tasks: maintenance, checkpoints, the removal of deleted partitions, disk space checks,
+/// and a <see cref="LogCleaner"/> for each data directory. When a directory fails, it sends <see cref="Replica.StorageFailed"/> to its
+/// replicas; when all have failed, it stops and takes the broker down with it. It never blocks on disk I/O.
 /// </summary>
 internal sealed class LogManager : ReceiveActor, IWithTimers
 {
@@ -64,7 +63,12 @@ internal sealed class LogManager : ReceiveActor, IWithTimers
         ClusterClock clock)
     {
         _clock = clock;
-        (_directories, _disks, _region, _options, _time, _log) = (directories, disks, region, options, time, log);
+        _directories = directories;
+        _disks = disks;
+        _region = region;
+        _options = options;
+        _time = time;
+        _log = log;
         Receive<DirectoryFailed>(On);
         Receive<MetadataImage>(UpdateCleaners);
         Receive<Done>(done =>
@@ -142,7 +146,8 @@ internal sealed class LogManager : ReceiveActor, IWithTimers
         foreach (var directory in _directories.Healthy)
         {
             if (!_running.Add((directory, tick))) continue;
-            var (self, done) = (Self, new Done(directory, tick));
+            var self = Self;
+            var done = new Done(directory, tick);
             _disks.Of(directory.Path).Schedule(() =>
             {
                 try
@@ -164,7 +169,7 @@ internal sealed class LogManager : ReceiveActor, IWithTimers
         _roomChanges[directory] = changes;
         if (directory.Reserve.IsFull) Log.DirectoryIsFull(_log, directory.Path);
         else Log.DirectoryHasRoom(_log, directory.Path);
-        TellAll(directory, Replica.RoomChanged.Instance);
+        TellAll(directory, Replica.FreeSpaceChanged.Instance);
     }
 
     /// <summary>The order is always the same, so that a simulation can be replayed.</summary>

@@ -12,8 +12,10 @@ namespace ActorBroker.Logs;
 internal sealed record MoverParts(
     DataDirectories Directories, DiskQueues Disks, IReplicaRegion Region, RateQuota Quota, TimeProvider Time, ILogger Log);
 
-/// <summary>Moves logs between the data directories, one after the other. It copies a log on <c>log-dispatcher</c>, a few megabytes at a
-/// time, while the replica serves. The replica only copies the rest, and switches to the copy (<see cref="Replica.SwitchLog"/>).</summary>
+/// <summary>
+/// Moves logs between the data directories, one at a time. It copies a log on <c>log-dispatcher</c>, a few megabytes at a time, while the
+/// replica serves. The replica only copies the rest, and switches to the copy (<see cref="Replica.SwitchLog"/>).
+/// </summary>
 internal sealed class LogMover : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
@@ -87,7 +89,8 @@ internal sealed class LogMover : ReceiveActor, IWithTimers
 
     private void Next()
     {
-        (_move, _state) = (_parts.Directories.NextMove(), State.Idle);
+        _move = _parts.Directories.NextMove();
+        _state = State.Idle;
         if (_move is null) return;
         Log.Moves(_parts.Log, _move.Log.Partition, _move.Log.SizeBytes, _move.Target.Path);
         Continue();

@@ -40,7 +40,7 @@ internal sealed class SizeReports : ReceiveActor, IWithTimers
         });
         Receive<ControllerCommand.ReportSizes.Answer>(answer =>
         {
-            if (answer.Verdict.Message is { } refusal) Log.SizesNotReported(log, refusal);
+            if (answer.Result.Message is { } refusal) Log.SizesNotReported(log, refusal);
         });
         Receive<Status.Failure>(failed => Log.SizesNotReported(log, failed.Cause.Message));
     }

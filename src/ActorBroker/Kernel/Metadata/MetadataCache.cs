@@ -4,8 +4,9 @@ using ActorBroker.Threads;
 
 namespace ActorBroker.Metadata;
 
-/// <summary>The image that this broker has published. Any thread reads it; only <see cref="MetadataSync.MetadataActor"/>
-/// publishes.</summary>
+/// <summary>
+/// Holds this broker's published metadata image. Any thread can read it; only <see cref="MetadataSync.MetadataActor"/> publishes.
+/// </summary>
 /// <param name="pool">Runs the continuations that await an image. Null means the thread pool.</param>
 internal sealed class MetadataCache(WorkPool? pool = null)
 {

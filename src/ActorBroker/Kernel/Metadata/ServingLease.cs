@@ -25,7 +25,9 @@ internal sealed class ServingLease
     public ServingLease(BrokerId self, TimeSpan limit, TimeProvider? time, WorkPool? pool = null)
     {
         _begun = new Promise<bool>(pool);
-        (Self, Limit, _time) = (self, limit, time);
+        Self = self;
+        Limit = limit;
+        _time = time;
         _started = time?.GetTimestamp() ?? 0;
         if (time is null) Publish(TimeSpan.MaxValue);
     }

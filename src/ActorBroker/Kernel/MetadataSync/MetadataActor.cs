@@ -10,13 +10,16 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.MetadataSync;
 
-/// <summary><c>/user/broker/metadata</c>: applies each new image to this broker's replicas, and publishes it when they have answered. So a
-/// client that finds a partition can use it. Only new leaders are shown at once, as in Kafka: a client that has found the new leader
-/// through another broker must not find the old leader here (librdkafka 2.0 to 2.15 then may stay with the old leader until the next
-/// election).</summary>
-/// <remarks>A replica that does not answer, for example because its disk hangs, delays the image only for
-/// <see cref="MetadataParts.MaxWait"/>. Then the image is published without a leader for its partition, and connections no longer find the
-/// replica, until it answers.</remarks>
+/// <summary>
+/// <c>/user/broker/metadata</c>: applies each new image to this broker's replicas, and publishes it once they have responded, so any
+/// partition that a client discovers is ready for use. Only leader changes are published immediately, as in Kafka: a client that has found
+/// the new leader through another broker must not find the old leader here (librdkafka 2.0 to 2.15 may then stay with the old leader until
+/// the next election).
+/// </summary>
+/// <remarks>
+/// A replica that does not respond, for example because its disk hangs, delays the image only for <see cref="MetadataParts.MaxWait"/>. Then
+/// the image is published without a leader for its partition, and connections no longer find the replica, until it responds.
+/// </remarks>
 internal sealed class MetadataActor : ReceiveActor, IWithTimers
 {
     private readonly MetadataParts _parts;

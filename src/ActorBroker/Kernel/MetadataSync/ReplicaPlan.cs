@@ -43,7 +43,8 @@ internal sealed class ReplicaPlan(BrokerId broker, BrokerSettings settings)
     {
         if (!topic.Partitions.Any(p => p.Replicas.Contains(broker))) return [];
         var values = new TopicSettings(topic.Name, image, broker, settings);
-        var (rules, minInSync) = (values.RecordRules, TopicConfigs.MinInSyncReplicas.Of(values));
+        var rules = values.RecordRules;
+        var minInSync = TopicConfigs.MinInSyncReplicas.Of(values);
         var log = LogOf(values, rules.TimestampType, BrokerConfigs.ProducerIdExpirationMs.Of(image, broker, settings)) with
         {
             DeletesConsumed = TopicConfigs.RetentionConsumed.Of(image, topic.Name),

@@ -8,12 +8,14 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Reading;
 
-/// <summary>The one way out of a log for the broker's own actors. It returns only batches with a valid CRC and plausible offsets, and only
-/// while this broker leads the partition in the given epoch. The owning actor calls <see cref="Read"/>, passes each <see cref="Request"/>
-/// that it receives to <see cref="IsReady"/>, and then enumerates <see cref="Batches"/>. Not thread-safe.</summary>
+/// <summary>
+/// The single log read path for the broker's own actors. It returns only batches with a valid CRC and plausible offsets, and only while
+/// this broker leads the partition in the given epoch. The owning actor calls <see cref="Read"/>, passes each <see cref="Request"/> that it
+/// receives to <see cref="IsReady"/>, and then enumerates <see cref="Batches"/>. Not thread-safe.
+/// </summary>
 /// <remarks>
 /// The reader continues at the log's start if retention has deleted its position. At corrupt offsets it stops, until they are repaired from
-/// another replica or an operator gives them up. If the partition has no other replica, it logs the lost offsets and skips them.
+/// another replica or an operator accepts the loss. If the partition has no other replica, it logs the lost offsets and skips them.
 /// </remarks>
 internal sealed class LogReader(Leadership partition, IActorRef owner, ILogger log) : IDisposable
 {
@@ -57,7 +59,8 @@ internal sealed class LogReader(Leadership partition, IActorRef owner, ILogger l
     public void Read(Offset from, bool waits = false)
     {
         Dispose();
-        (Position, _waits) = (from, waits);
+        Position = from;
+        _waits = waits;
         _request = new Request(owner)
         {
             From = from,
@@ -105,7 +108,7 @@ internal sealed class LogReader(Leadership partition, IActorRef owner, ILogger l
 
     private bool MayLose()
     {
-        partition.Log.Actor.Tell(new Replica.DamageFound(Position), ActorRefs.NoSender);
+        partition.Log.Actor.Tell(new Replica.CorruptionFound(Position), ActorRefs.NoSender);
         return partition.Log.ReplicaCount <= 1;
     }
 

@@ -7,8 +7,10 @@ using Akka.Actor;
 
 namespace ActorBroker.Repair;
 
-/// <summary><c>/user/broker/repair</c>: repairs the corrupt logs of this broker one after the other, and runs a <see cref="LogScrubber"/>
-/// for each data directory. A log that stays corrupt is tried again, because a replica with the missing records may return.</summary>
+/// <summary>
+/// <c>/user/broker/repair</c>: repairs the corrupt logs of this broker one at a time, and runs a <see cref="LogScrubber"/> for each data
+/// directory. A log that stays corrupt is tried again, because a replica with the missing records may return.
+/// </summary>
 internal sealed class LogRepairer : ReceiveActor, IWithTimers
 {
     /// <summary>Offsets count as unrepairable after this many attempts. A replica that a first attempt finds corrupt may need a moment to

@@ -10,8 +10,10 @@ using Akka.Actor;
 
 namespace ActorBroker.Repair;
 
-/// <summary>Verifies each log of one data directory once per <c>log.scrub.interval.ms</c>, in small steps and throttled. It only
-/// finds damage; the replica asks for the repair.</summary>
+/// <summary>
+/// Verifies each log in one data directory once per <c>log.scrub.interval.ms</c>, in small, throttled steps. It only detects corruption;
+/// the replica requests the repair.
+/// </summary>
 /// <remarks>Logs that something has cast doubt on come first. After a start, the scrubber also checks where each closed segment ends,
 /// which finds lost and truncated files without reading them.</remarks>
 internal sealed class LogScrubber : ReceiveActor, IWithTimers
@@ -164,7 +166,7 @@ internal sealed class LogScrubber : ReceiveActor, IWithTimers
         if (_environment.Replicas.TryFind(log.TopicId, log.Partition.Partition, out var replica) && !log.IsClosed)
         {
             if (stepped.Failure is { } cause && LogStorageException.IsOfLog(cause)) replica.Actor.Tell(new Replica.StorageFailed(cause));
-            if (!log.Damage.Ranges.IsEmpty || log.Damage.IsStale) replica.Actor.Tell(new Replica.DamageFound(Offset.None));
+            if (!log.Damage.Ranges.IsEmpty || log.Damage.IsStale) replica.Actor.Tell(new Replica.CorruptionFound(Offset.None));
             if (stepped.HasEnded && scrub.HasFoundWrongIndex) replica.Actor.Tell(Replica.Maintain.Instance);
         }
         _environment.Counts.Scrubbed(stepped.Bytes);

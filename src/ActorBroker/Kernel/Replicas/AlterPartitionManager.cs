@@ -10,8 +10,8 @@ using Microsoft.Extensions.Logging;
 namespace ActorBroker.Replicas;
 
 /// <summary>
-/// <c>/user/broker/alter-partition</c>: sends the ISRs that this broker's leaders propose to the controller (AlterPartition). One
-/// request is in flight at a time, with all proposals that wait. Also makes the leaders check regularly which followers lag.
+/// <c>/user/broker/alter-partition</c>: sends the ISRs that this broker's leaders propose to the controller (AlterPartition). One request
+/// is in flight at a time, carrying all pending proposals. It also prompts leaders to check periodically for lagging followers.
 /// </summary>
 /// <remarks>Each proposal is answered by <see cref="Decided"/>.</remarks>
 internal sealed class AlterPartitionManager : ReceiveActor, IWithTimers
@@ -52,7 +52,8 @@ internal sealed class AlterPartitionManager : ReceiveActor, IWithTimers
 
     public AlterPartitionManager(BrokerId self, TimeSpan maxLag, LocalReplicas replicas, ILogger log)
     {
-        (_self, _log) = (self, log);
+        _self = self;
+        _log = log;
         _checkInterval = maxLag / 2; // As in Kafka, a follower that stops leaves the ISR after at most 1.5 times the allowed lag.
         Receive<Use>(use => _controller = use.Controller);
         Receive<MetadataImage>(image => _brokerEpoch = image.Brokers.GetValueOrDefault(_self)?.Epoch ?? -1);

@@ -5,8 +5,8 @@ using ActorBroker.Protocol.Records;
 namespace ActorBroker.Replicas;
 
 /// <summary>
-/// A request to a replica to append one batch, and its answer. The replica answers exactly once. Until then it owns the batch's
-/// bytes, and writes offset and leader epoch into them.
+/// A request for a replica to append one batch, together with its result. The replica completes it exactly once. Until then, the replica
+/// owns the batch's bytes and writes the offset and leader epoch into them.
 /// </summary>
 /// <remarks>Only <see cref="Appending.LogAppender"/> sends it to a replica, after it has checked the batch's format, its CRC and the
 /// topic's rules. The replica checks role, leader epoch, acks and sequence.</remarks>
@@ -31,7 +31,7 @@ internal abstract class AppendRequest(AppendOrigin origin)
     public TimeSpan Timeout { get; set; }
 
     /// <summary>The error with which the broker currently refuses all appends. The replica still gets the request, so that it remembers the
-    /// refusal (<see cref="Core.Replicas.RefusedBatches"/>).</summary>
+    /// refusal (<see cref="Core.Replicas.RejectedBatches"/>).</summary>
     public ErrorCode Refusal { get; set; }
 
     /// <summary>The leader epoch in which the batch may be appended. None means any epoch.</summary>
@@ -93,8 +93,11 @@ internal abstract class AppendRequest(AppendOrigin origin)
     protected void Reset()
     {
         IsAnswered = false;
-        (Refusal, RecordErrors, ScannedBytes) = (ErrorCode.None, default, 0);
-        (TransactionalId, AddsPartition) = (null, false);
+        Refusal = ErrorCode.None;
+        RecordErrors = default;
+        ScannedBytes = 0;
+        TransactionalId = null;
+        AddsPartition = false;
         LogAppendTimeMs = -1;
         // A connection keeps this object, but not the memory of a large batch.
         if (Conditions is { Capacity: > 16 }) Conditions = null;
@@ -103,7 +106,10 @@ internal abstract class AppendRequest(AppendOrigin origin)
     private void Answer(ErrorCode error, string? message, Offset baseOffset, Offset logStart)
     {
         IsAnswered = true;
-        (Error, Message, BaseOffset, LogStart) = (error, message, baseOffset, logStart);
+        Error = error;
+        Message = message;
+        BaseOffset = baseOffset;
+        LogStart = logStart;
         Answered();
     }
 }

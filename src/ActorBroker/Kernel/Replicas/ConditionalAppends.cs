@@ -85,7 +85,8 @@ internal sealed class ConditionalAppends(LocalReplica replica, ReplicaDisk disk,
     {
         var log = disk.PartitionLog!;
         if (log.StagedCount > 0 || ((_sequences.Count <= MaxKeys || _hasForgottenForFirst) && log.KeysVersion() == _version)) return;
-        (_version, _hasForgottenForFirst) = (log.KeysVersion(), _waiting.Count > 0);
+        _version = log.KeysVersion();
+        _hasForgottenForFirst = _waiting.Count > 0;
         Forget();
     }
 

@@ -5,8 +5,10 @@ using Akka.Dispatch;
 
 namespace ActorBroker.Replicas;
 
-/// <summary>Work that may block on a disk, on <c>log-dispatcher</c>. Each data directory has its own queue and a limit of
-/// threads, so a slow disk delays only its own logs.</summary>
+/// <summary>
+/// Runs blocking disk I/O on <c>log-dispatcher</c>. Each data directory has its own queue and thread limit, so a slow disk delays only its
+/// own logs.
+/// </summary>
 internal sealed class DiskQueues(MessageDispatcher dispatcher, int threadsPerDirectory, TimeProvider time)
 {
     private readonly ConcurrentDictionary<string, DiskQueue> _queues = new(StringComparer.Ordinal);
@@ -48,7 +50,9 @@ internal sealed class DiskQueue
 
     public DiskQueue(MessageDispatcher dispatcher, int maxThreads, TimeProvider time)
     {
-        (_dispatcher, _maxThreads, _run) = (dispatcher, maxThreads, Run);
+        _dispatcher = dispatcher;
+        _maxThreads = maxThreads;
+        _run = Run;
         Calls = new DiskCalls(time, MaxMeasuredCalls);
         _bulkCalls = new DiskCalls(time, maxConcurrent: 1);
         Maintenance = new DiskCalls(time, maxThreads);

@@ -8,8 +8,8 @@ using Akka.Dispatch;
 namespace ActorBroker.Replicas;
 
 /// <summary>
-/// Group commit: flushes that replicas request while another flush runs go to the disk together. A group has its own thread, so a
-/// flush never waits behind reads or maintenance.
+/// Group commit: flushes requested while another flush is running are batched together. A group has its own thread, so a flush never waits
+/// behind reads or maintenance.
 /// </summary>
 /// <param name="durations">Counts the durations of the flushes. A group counts as one flush, and write-back as none.</param>
 /// <param name="calls">Measures each call to the disk.</param>

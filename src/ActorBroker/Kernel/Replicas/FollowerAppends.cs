@@ -37,7 +37,8 @@ internal sealed class FollowerAppends(
             Stop();
             return;
         }
-        (_isThrottled, _reportedCleaned) = (isThrottled, PartitionLog.CleanedUpTo);
+        _isThrottled = isThrottled;
+        _reportedCleaned = PartitionLog.CleanedUpTo;
         var position = new FollowedPartition(
             replica.Topic, replica.Partition.Partition, follower.LeaderEpoch, follower.LogEnd, PartitionLog.LastEpoch)
         {
@@ -260,7 +261,9 @@ internal sealed class FollowerAppends(
         }
         Log.Truncates(
             environment.Log, replica.Partition, follower.LogEnd, end, follower.HighWatermark, follower.Leader, follower.LeaderEpoch);
-        var (lastEpoch, logEnd, highWatermark) = (PartitionLog.LastEpoch, PartitionLog.LogEndOffset, follower.HighWatermark);
+        var lastEpoch = PartitionLog.LastEpoch;
+        var logEnd = PartitionLog.LogEndOffset;
+        var highWatermark = follower.HighWatermark;
         // The high watermark lags, so after an unclean election the records above it may have been committed too. Other uncommitted
         // records are truncated at any change of leaders, which is no loss.
         var isLoss = discardsCommitted || lastEpoch < uncleanEpoch;

@@ -61,7 +61,8 @@ internal sealed class KeyLookup(ReplicaEnvironment environment, LocalReplica rep
 
         bool Step()
         {
-            var (result, error) = (default(T), default(BatchError));
+            var result = default(T);
+            var error = default(BatchError);
             try
             {
                 if (TryIndex(log, end)) return false;
@@ -84,7 +85,8 @@ internal sealed class KeyLookup(ReplicaEnvironment environment, LocalReplica rep
         var log = disk.PartitionLog!;
         if (!log.Config.HasKeyIndex || _isIndexing || (_hasFailed && !isMaintenance) || disk.IsFull) return;
         if (log.IsOffline || !log.KeysAreBehind(onlyNewest: !isMaintenance)) return;
-        (_isIndexing, _hasFailed) = (true, false);
+        _isIndexing = true;
+        _hasFailed = false;
         Index(log);
     }
 

@@ -8,10 +8,10 @@ using Akka.Actor;
 namespace ActorBroker.Replicas;
 
 /// <summary>
-/// The appends of a leader in one leader epoch, from their arrival to their answer. An append is staged when it arrives. A
-/// <see cref="WriteStaged"/> message, sent with the first staged append, arrives after the other appends in the mailbox and
-/// writes all of them with one call. An append is then answered, or waits until its records are flushed (<c>flush.messages</c>)
-/// and committed (acks=all).
+/// Handles a leader's appends during one leader epoch, from arrival to response. An append is staged when it arrives. A
+/// <see cref="WriteStaged"/> message, sent with the first staged append, arrives after the other appends in the mailbox and writes all of
+/// them with one call. An append then either completes immediately, or waits until its records are flushed (<c>flush.messages</c>) and
+/// committed (acks=all).
 /// </summary>
 internal sealed class LeaderAppends
 {
@@ -22,7 +22,7 @@ internal sealed class LeaderAppends
     private readonly IActorRef _replica;
     private readonly LeaderState _leader;
     private readonly ReplicaDisk _disk;
-    private readonly RefusedBatches _refused;
+    private readonly RejectedBatches _refused;
     private readonly Action<Exception?> _written;
 
     // An append leaves its queue before it is answered, because its connection then uses the request object for another batch.
@@ -47,10 +47,15 @@ internal sealed class LeaderAppends
     }
 
     public LeaderAppends(
-        ReplicaEnvironment environment, IActorRef replica, LeaderState leader, ReplicaDisk disk, RefusedBatches refused,
+        ReplicaEnvironment environment, IActorRef replica, LeaderState leader, ReplicaDisk disk, RejectedBatches refused,
         ConditionalAppends conditions)
     {
-        (_environment, _replica, _leader, _disk, _refused, _conditions) = (environment, replica, leader, disk, refused, conditions);
+        _environment = environment;
+        _replica = replica;
+        _leader = leader;
+        _disk = disk;
+        _refused = refused;
+        _conditions = conditions;
         _written = Written;
         _transactions = new TransactionVerifier(environment, disk, replica);
     }
@@ -92,12 +97,12 @@ internal sealed class LeaderAppends
             AddMarker(request);
             return;
         }
-        var verdict = PartitionLog.Producers.Check(request.Header);
-        if (verdict.IsDuplicate) AnswerAfter(new(request, verdict.Earlier.BaseOffset, verdict.Earlier.LastOffset + 1, Bytes: 0));
+        var result = PartitionLog.Producers.Check(request.Header);
+        if (result.IsDuplicate) AnswerAfter(new(request, result.Earlier.BaseOffset, result.Earlier.LastOffset + 1, Bytes: 0));
         else if (request.TransactionalId is not null && _transactions.Delays(request)) return;
-        else if (verdict.IsGap)
-            request.Refused(_refused.ErrorForGap(request.Header, verdict.Earlier.LastOffset < _leader.EpochStart, _environment.Now));
-        else if (!verdict.MayAppend) request.Refused(verdict.Error);
+        else if (result.IsGap)
+            request.Refused(_refused.ErrorForGap(request.Header, result.Earlier.LastOffset < _leader.EpochStart, _environment.Now));
+        else if (!result.MayAppend) request.Refused(result.Error);
         else if (FollowsRefused(request, out var error)) request.Refused(error);
         else if (request.Conditions is { Count: > 0 } && _conditions.Accept(request) is { IsNone: false } conflict)
             AnswerAfter(new(request, Offset.None, PartitionLog.NextOffset, Bytes: 0, conflict.Records[0]));

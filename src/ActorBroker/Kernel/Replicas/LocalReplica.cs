@@ -5,7 +5,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Replicas;
 
-/// <summary>What connections know of a replica on this broker. The replica's actor writes it, any thread reads it.</summary>
+/// <summary>The view of a local replica that connections use. Only the replica's actor writes it; any thread can read it.</summary>
 internal sealed class LocalReplica(TopicPartition partition, TopicId topic, IActorRef actor, TopicRecordRules rules)
 {
     private TopicRecordRules _rules = rules;

@@ -6,8 +6,7 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Replicas;
 
 /// <summary>
-/// The replicas on this broker by topic and partition, for any thread and without allocations. Replicas add and remove
-/// themselves.
+/// A thread-safe, allocation-free lookup of this broker's replicas by topic and partition. Replicas add and remove themselves.
 /// </summary>
 internal sealed class LocalReplicas
 {

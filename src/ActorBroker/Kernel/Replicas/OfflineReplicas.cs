@@ -46,7 +46,8 @@ internal sealed class OfflineReplicas : ReceiveActor, IWithTimers
 
     public OfflineReplicas(BrokerId self, ILogger log)
     {
-        (_self, _log) = (self, log);
+        _self = self;
+        _log = log;
         Receive<AlterPartitionManager.Use>(use => _controller = use.Controller);
         Receive<MetadataImage>(image => _brokerEpoch = image.Brokers.GetValueOrDefault(_self)?.Epoch ?? -1);
         Receive<Changed>(changed =>

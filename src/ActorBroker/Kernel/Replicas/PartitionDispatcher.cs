@@ -9,7 +9,7 @@ namespace ActorBroker.Replicas;
 
 /// <summary>
 /// <c>partition-dispatcher</c>: runs a replica on the caller's thread when the replica is idle and the caller lends its thread
-/// (<see cref="CallerThread"/>), else on the thread pool.
+/// (<see cref="CallerThread"/>), and otherwise on the thread pool.
 /// </summary>
 /// <remarks><c>throughput-deadline-time</c> is not supported: Akka compares it with the time since the process started, so each
 /// run would end after one message.</remarks>

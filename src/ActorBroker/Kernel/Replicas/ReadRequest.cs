@@ -7,7 +7,7 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Replicas;
 
 /// <summary>
-/// A request to a replica for records, and its answer: a range of a file, never the bytes. The replica calls
+/// A request to a replica for records, and its result: a file range rather than the bytes themselves. The replica calls
 /// <see cref="Answered"/> exactly once. A reader that waits for more records sets <see cref="Watches"/> or then sends <see cref="Delay"/>,
 /// and at the end <see cref="EndDelay"/>.
 /// </summary>
@@ -137,13 +137,22 @@ internal abstract class ReadRequest
 
     internal void Answer(ErrorCode error, Offset highWatermark, Offset lastStable, Offset logStart, Offset seenUpTo)
     {
-        (IsAnswered, Replaces) = (true, null);
-        (Error, HighWatermark, LastStable, LogStart, SeenUpTo) = (error, highWatermark, lastStable, logStart, seenUpTo);
+        IsAnswered = true;
+        Replaces = null;
+        Error = error;
+        HighWatermark = highWatermark;
+        LastStable = lastStable;
+        LogStart = logStart;
+        SeenUpTo = seenUpTo;
         Answered();
     }
 
-    internal void Found(LogRange? range, bool endsEarly, EpochEnd? diverging) =>
-        (Range, EndsEarly, Diverging) = (range, endsEarly, diverging);
+    internal void Found(LogRange? range, bool endsEarly, EpochEnd? diverging)
+    {
+        Range = range;
+        EndsEarly = endsEarly;
+        Diverging = diverging;
+    }
 
     /// <summary>Releases the file.</summary>
     public void Release()

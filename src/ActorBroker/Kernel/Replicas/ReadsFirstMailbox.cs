@@ -5,8 +5,10 @@ using Akka.Dispatch.MessageQueues;
 
 namespace ActorBroker.Replicas;
 
-/// <summary>The mailbox of replicas, in which reads come before all other messages. A connection may have hundreds of unanswered appends,
-/// but only one fetch. In one queue, consumers and followers would wait for all appends of all producers.</summary>
+/// <summary>
+/// The replica mailbox, which prioritizes reads over all other messages. A connection can have hundreds of appends in flight but only one
+/// fetch, so with a single queue, consumers and followers would wait behind every producer's appends.
+/// </summary>
 /// <remarks>After <see cref="MaxReads"/> reads in a row another message follows, so that very many readers can't stop the replica's other
 /// work.</remarks>
 internal sealed class ReadsFirstMailbox(Settings settings, Config config)

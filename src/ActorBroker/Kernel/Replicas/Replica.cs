@@ -39,9 +39,9 @@ internal static class Replica
     }
 
     /// <summary>The replica's data directory has become full, or has room again.</summary>
-    public sealed record RoomChanged
+    public sealed record FreeSpaceChanged
     {
-        public static readonly RoomChanged Instance = new();
+        public static readonly FreeSpaceChanged Instance = new();
     }
 
     /// <summary>A read has failed, maybe because the disk has failed.</summary>
@@ -49,7 +49,7 @@ internal static class Replica
 
     /// <summary>A reader or the scrubber has found corruption.</summary>
     /// <param name="At">An offset to verify, or none if the log's damage has the offsets already.</param>
-    public sealed record DamageFound(Offset At);
+    public sealed record CorruptionFound(Offset At);
 
     /// <summary>Lends the log to a step of its repair. The answer is <see cref="RepairStepDone"/>.</summary>
     public sealed record RepairStep(PartitionLog Log, Func<bool> Work);

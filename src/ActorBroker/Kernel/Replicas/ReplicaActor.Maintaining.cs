@@ -26,7 +26,9 @@ internal sealed partial class ReplicaActor
 
     private void ReplaceSegments(Replica.ReplaceSegments replace)
     {
-        var (log, segment, asker) = (_disk?.PartitionLog, replace.By, _asker);
+        var log = _disk?.PartitionLog;
+        var segment = replace.By;
+        var asker = _asker;
         if (_state is null or OfflineState || _isStopping || log != segment.Log)
         {
             asker.Tell(new Replica.SegmentsReplaced(segment, false), Self);
@@ -93,7 +95,7 @@ internal sealed partial class ReplicaActor
     private void Verify(Offset at)
     {
         if (_state is null or OfflineState || _isStopping || at.IsNone || _disk!.PartitionLog!.Damage.Contains(at)) return;
-        if (WritesInBackground(new Replica.DamageFound(at))) return;
+        if (WritesInBackground(new Replica.CorruptionFound(at))) return;
         var log = _disk.PartitionLog;
         _disk.TryRun("verifying records", () => log.Verify(at, bytes: 1), static _ => { });
     }

@@ -84,7 +84,8 @@ internal sealed partial class ReplicaActor
     /// <summary>Takes the role that the newest metadata assign. The log must be open.</summary>
     private void TakeRole(ReplicaState state)
     {
-        var (log, image) = (_disk!.PartitionLog!, _assigned!.Image);
+        var log = _disk!.PartitionLog!;
+        var image = _assigned!.Image;
         _reads!.ThrottlesFollowers = _assigned.Throttle.HasFlag(ReplicaThrottle.Leader);
         if (log.IsOffline) return;
         _health!.Assigned(_assigned);

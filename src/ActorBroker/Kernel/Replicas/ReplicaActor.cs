@@ -8,15 +8,14 @@ using Akka.Actor;
 namespace ActorBroker.Replicas;
 
 /// <summary>
-/// One replica of one partition. It runs <see cref="ReplicaState"/> on a log, whose only owner it is, and passes each message to
-/// the type that handles it: <see cref="LeaderAppends"/>, <see cref="IsrProposer"/>, <see cref="FollowerAppends"/>,
+/// The actor for a partition replica. It runs <see cref="ReplicaState"/> on a log that it owns exclusively, and passes each message to the
+/// type that handles it: <see cref="LeaderAppends"/>, <see cref="IsrProposer"/>, <see cref="FollowerAppends"/>,
 /// <see cref="ReplicaHealth"/>, <see cref="ReplicaReads"/>, <see cref="OffsetLookup"/>, <see cref="KeyLookup"/>, <see cref="ReplicaDisk"/>.
 /// </summary>
 /// <remarks>
-/// It runs on <c>partition-dispatcher</c>, mostly on threads of connections, so it only writes to the page cache. Work that may wait
-/// for the disk runs in the background. Meanwhile the log is lent to it, and messages that would change the log are deferred. An
-/// exception other than a storage failure stops the actor, and <see cref="Regions.ReplicaSupervisor"/> starts another one from the
-/// log.
+/// It runs on <c>partition-dispatcher</c>, mostly on connection threads, so it only writes to the page cache. Work that may block on the
+/// disk runs in the background. Meanwhile the log is lent to it, and messages that would change the log are deferred. An exception other
+/// than a storage failure stops the actor, and <see cref="Regions.ReplicaSupervisor"/> starts another one from the log.
 /// </remarks>
 internal sealed partial class ReplicaActor : UntypedActor, IWithTimers
 {
@@ -25,7 +24,7 @@ internal sealed partial class ReplicaActor : UntypedActor, IWithTimers
     private static readonly TimeSpan OpenRetryDelay = TimeSpan.FromSeconds(5);
 
     private readonly ReplicaEnvironment _environment;
-    private readonly RefusedBatches _refused = new();
+    private readonly RejectedBatches _refused = new();
     private readonly Queue<(object Message, IActorRef Sender)> _deferred = new();
 
     /// <summary>The sender of the message that is being handled, which may be a deferred message.</summary>
@@ -142,8 +141,8 @@ internal sealed partial class ReplicaActor : UntypedActor, IWithTimers
                 break;
             case Replica.Assign assign: Assign(assign); break;
             case Replica.StorageFailed failed: _disk?.TakesOffline(failed.Cause); break;
-            case Replica.RoomChanged: if (_state is not null) ReportStorage(); break;
-            case Replica.DamageFound damage: Verify(damage.At); break;
+            case Replica.FreeSpaceChanged: if (_state is not null) ReportStorage(); break;
+            case Replica.CorruptionFound damage: Verify(damage.At); break;
             case Replica.RepairStep step: RunRepairStep(step); break;
             case Replica.Unrepairable unrepairable: _health?.SetUnrepairable(unrepairable.Ranges); break;
             case RetryOpen: if (_state is null && _stop is null) Assign(_assigned!); break;
@@ -315,7 +314,8 @@ internal sealed partial class ReplicaActor : UntypedActor, IWithTimers
         var isOnlyFull = isOffline && !_isOffline;
         // The controller may have ignored the report of a full disk.
         if (_isReportedOffline == isOffline && !(_isReportedFull && _isOffline)) return;
-        (_isReportedOffline, _isReportedFull) = (isOffline, isOnlyFull);
+        _isReportedOffline = isOffline;
+        _isReportedFull = isOnlyFull;
         _environment.Offline.Tell(new OfflineReplicas.Changed(_replica!.Id, isOffline, isOnlyFull), Self);
     }
 

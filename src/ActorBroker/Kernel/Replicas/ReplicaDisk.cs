@@ -81,7 +81,9 @@ internal sealed class ReplicaDisk(ReplicaEnvironment environment, LocalReplica r
     /// <param name="completed">Receives whether the log has moved, and the failure of the move.</param>
     public void Move(ILogMove move, Action<bool, Exception?> completed)
     {
-        var (old, hasMoved, cause) = (PartitionLog!, false, default(Exception));
+        var old = PartitionLog!;
+        var hasMoved = false;
+        var cause = default(Exception);
         IsMoving = true;
         Run("moving the log", () =>
         {
@@ -162,7 +164,8 @@ internal sealed class ReplicaDisk(ReplicaEnvironment environment, LocalReplica r
 
     public void Complete(WorkDone done)
     {
-        (IsBusy, _hasFailed) = (false, false);
+        IsBusy = false;
+        _hasFailed = false;
         if (done.Failure is { } failure && !LogStorageException.IsStorageError(failure))
             throw new InvalidOperationException($"{replica.Partition}: {done.Name} failed", done.Failure);
         done.Completed(done.Failure);

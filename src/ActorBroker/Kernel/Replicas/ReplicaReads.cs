@@ -11,8 +11,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Replicas;
 
-/// <summary>Serves the reads of one replica: finds the records in the log's files, and keeps the fetches that wait for
-/// more.</summary>
+/// <summary>Serves one replica's reads: locates records in the log files, and parks fetches that are waiting for more data.</summary>
 internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica replica, ReplicaDisk disk)
 {
     private readonly TicketTable<ReadRequest> _delayed = new();

@@ -7,9 +7,11 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Replicas;
 
-/// <summary><c>/user/broker/silent-followers</c>: runs <see cref="ReachabilityRules"/> when a follower's broker sends no fetches at all.
-/// The controller still receives that broker's heartbeats, so the link between the two brokers is cut, and writes need not wait for
-/// <c>replica.lag.time.max.ms</c> as they do in Kafka.</summary>
+/// <summary>
+/// <c>/user/broker/silent-followers</c>: runs <see cref="ReachabilityRules"/> when a follower's broker sends no fetches at all. The
+/// controller still receives that broker's heartbeats, so the link between the two brokers must be down, and writes need not wait for
+/// <c>replica.lag.time.max.ms</c> as they do in Kafka.
+/// </summary>
 internal sealed class SilentFollowers : ReceiveActor, IWithTimers
 {
     private readonly BrokerId _self;

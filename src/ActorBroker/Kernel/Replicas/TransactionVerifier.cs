@@ -21,7 +21,8 @@ internal sealed class TransactionVerifier(ReplicaEnvironment environment, Replic
     /// <returns>Whether the batch waits until <see cref="Take"/>.</returns>
     public bool Delays(AppendRequest request)
     {
-        var (id, epoch) = (request.Header.ProducerId, request.Header.ProducerEpoch);
+        var id = request.Header.ProducerId;
+        var epoch = request.Header.ProducerEpoch;
         if (_waiting.TryGetValue(id, out var waiting))
         {
             waiting.Enqueue(request);

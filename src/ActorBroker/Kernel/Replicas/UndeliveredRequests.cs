@@ -8,8 +8,8 @@ using Akka.Event;
 namespace ActorBroker.Replicas;
 
 /// <summary>
-/// Answers requests that were sent to a replica or coordinator that has stopped meanwhile. The client then looks for the leader
-/// again; without an answer its connection would wait forever.
+/// Fails requests that were sent to a replica or coordinator that has since stopped. The client then rediscovers the leader; without a
+/// response, its connection would hang.
 /// </summary>
 internal sealed class UndeliveredRequests : ReceiveActor
 {

@@ -23,9 +23,9 @@ internal static partial class AuditLog
     }
 
     /// <summary>Logs each change of a command, including the refused changes.</summary>
-    public static void Changed(ClientContext context, ControllerCommand command, ControllerAnswer answer)
+    public static void Changed(ClientContext context, ControllerCommand command, ControllerResponse answer)
     {
-        foreach (var (what, verdict) in ChangesOf(command, answer)) Changed(context, what, verdict.Error);
+        foreach (var (what, result) in ChangesOf(command, answer)) Changed(context, what, result.Error);
     }
 
     public static void Changed(ClientContext context, string what, ErrorCode error)
@@ -51,7 +51,7 @@ internal static partial class AuditLog
 
     private static bool AdmitsRefusal(ClientContext context)
     {
-        if (context.Refusals is not { } limit) return true;
+        if (context.Rejections is not { } limit) return true;
         if (!limit.Admits(context.Principal, out var omitted)) return false;
         if (omitted > 0) Omitted(context.Audit, Printable($"{context.Principal}"), omitted);
         return true;
@@ -78,7 +78,7 @@ internal static partial class AuditLog
         "{Principal} at {Address} failed to authenticate over HTTP. Failed attempts since last logged: {Count}")]
     private static partial void LoginFailed(ILogger log, KafkaPrincipal principal, string address, int count);
 
-    private static IEnumerable<(string What, Verdict Verdict)> ChangesOf(ControllerCommand command, ControllerAnswer answer) =>
+    private static IEnumerable<(string What, ApiResult Result)> ChangesOf(ControllerCommand command, ControllerResponse answer) =>
         (command, answer) switch
         {
             (ControllerCommand.CreateTopics { ValidateOnly: true } or ControllerCommand.CreatePartitions { ValidateOnly: true }
@@ -87,17 +87,17 @@ internal static partial class AuditLog
             (ControllerCommand.ChangeConfigs c, ControllerCommand.ChangeConfigs.Answer a) =>
                 c.Resources.Zip(a.Resources, (change, result) => (
                 $"change of {string.Join(", ", change.Edits.Select(edit => edit.Key))} on {change.Resource.Type} {change.Resource.Name}",
-                result.Verdict)),
+                result.Result)),
             (ControllerCommand.CreateAcls c, ControllerCommand.CreateAcls.Answer a) =>
-                c.Acls.Zip(a.Verdicts, (acl, verdict) => ($"creation of ACL {TextOf(acl)}", verdict)),
+                c.Acls.Zip(a.Results, (acl, outcome) => ($"creation of ACL {TextOf(acl)}", outcome)),
             (_, ControllerCommand.DeleteAcls.Answer a) =>
-                a.Results.SelectMany(result => result.Acls.Select(acl => ($"deletion of ACL {TextOf(acl)}", result.Verdict))),
-            (ControllerCommand.ChangeRoutes c, RoutesAnswer a) => [(c.Describe(), a.Verdict)],
+                a.Results.SelectMany(result => result.Acls.Select(acl => ($"deletion of ACL {TextOf(acl)}", result.Result))),
+            (ControllerCommand.ChangeRoutes c, RoutesResponse a) => [(c.Describe(), a.Result)],
             (ControllerCommand.ChangeSink c, ControllerCommand.ChangeSink.Answer a) =>
-                [($"{c.Operation} of sink {c.Name} on topic {c.Topic}", a.Verdict)],
+                [($"{c.Operation} of sink {c.Name} on topic {c.Topic}", a.Result)],
             (ControllerCommand.ChangeTopicKind c, ControllerCommand.ChangeTopicKind.Answer a) =>
-                [($"change of the kind of topic {c.Topic} to {c.Kind.Name()}", a.Verdict)],
-            _ => Refusals.All(answer),
+                [($"change of the kind of topic {c.Topic} to {c.Kind.Name()}", a.Result)],
+            _ => Rejections.All(answer),
         };
 
     private static string TextOf(Acl acl) =>

@@ -10,7 +10,7 @@ namespace ActorBroker.Security;
 /// <summary>The identity, rights and quotas of a client of any protocol. Not thread-safe.</summary>
 internal class ClientContext(ClientConnection client)
 {
-    private ClientRights? _rights;
+    private ClientPermissions? _rights;
 
     public ClientConnection Client { get; protected set; } = client;
 
@@ -18,7 +18,11 @@ internal class ClientContext(ClientConnection client)
     public KafkaPrincipal Principal
     {
         get;
-        set => (field, _rights) = (value, null);
+        set
+        {
+            field = value;
+            _rights = null;
+        }
     } = KafkaPrincipal.Anonymous;
 
     /// <summary>The name by which the client gets its share of a limit. Anonymous clients differ only by their hosts.</summary>
@@ -28,7 +32,7 @@ internal class ClientContext(ClientConnection client)
     public Authorizer? Authorizer { get; init; }
 
     /// <summary>The client's rights, or null without an <see cref="Authorizer"/>.</summary>
-    public ClientRights? Rights => _rights ??= Authorizer?.RightsOf(this);
+    public ClientPermissions? Rights => _rights ??= Authorizer?.RightsOf(this);
 
     /// <inheritdoc cref="Rights"/>
     public Access? Access => Rights is { } rights ? Authorizer!.AccessOf(rights) : null;
@@ -36,7 +40,7 @@ internal class ClientContext(ClientConnection client)
     public ILogger Audit { get; init; } = NullLogger.Instance;
 
     /// <summary>Limits the lines of <see cref="Audit"/>, for all connections together. Null means no limit.</summary>
-    public RefusalLines? Refusals { get; init; }
+    public DenialLogLimiter? Rejections { get; init; }
 
     /// <summary>The connection's quotas, or null if clients have none.</summary>
     public ConnectionQuotas? Quotas { get; init; }

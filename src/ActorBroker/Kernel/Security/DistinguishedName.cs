@@ -26,8 +26,8 @@ internal static class DistinguishedName
     /// <summary>A part is SET { SEQUENCE { type, value }, ... }. .NET reads only parts with one element.</summary>
     private static string Part(X500RelativeDistinguishedName part)
     {
-        var (set, elements) =
-            (new AsnReader(part.RawData, AsnEncodingRules.DER).ReadSetOf(skipSortOrderValidation: true), new List<string>());
+        var set = new AsnReader(part.RawData, AsnEncodingRules.DER).ReadSetOf(skipSortOrderValidation: true);
+        var elements = new List<string>();
         while (set.HasData) elements.Add(Element(set.ReadSequence()));
         return string.Join('+', elements);
     }
@@ -56,7 +56,8 @@ internal static class DistinguishedName
     /// <summary>Escapes as Java does, which escapes more characters than the RFC demands.</summary>
     private static string Escape(string value)
     {
-        var (first, end) = (value.Length - value.AsSpan().TrimStart(' ').Length, value.AsSpan().TrimEnd(' ').Length);
+        var first = value.Length - value.AsSpan().TrimStart(' ').Length;
+        var end = value.AsSpan().TrimEnd(' ').Length;
         var escaped = new StringBuilder();
         for (var i = 0; i < value.Length; i++)
         {

@@ -22,7 +22,10 @@ internal sealed class ListenerTls
     /// <inheritdoc cref="TlsCertificates(TlsSettings, TimeProvider, Action{Exception})" path="/exception"/>
     public ListenerTls(string listener, TlsOptions options, TimeSpan timeout, TimeProvider time, WorkPool pool, ILogger log)
     {
-        (_options, _timeout, _time, _pool) = (options, timeout, time, pool);
+        _options = options;
+        _timeout = timeout;
+        _time = time;
+        _pool = pool;
         _certificates = new TlsCertificates(options.Settings, time, e => Log.CertificatesNotRead(log, e, listener));
     }
 

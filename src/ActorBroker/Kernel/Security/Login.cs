@@ -9,8 +9,10 @@ using ActorBroker.Threads;
 
 namespace ActorBroker.Security;
 
-/// <summary>The login of one client by SASL: a handshake chooses the mechanism, then tokens are exchanged. After
-/// <see cref="SaslOptions.MaxSession"/> the client must repeat it on the same connection (KIP-368).</summary>
+/// <summary>
+/// Authenticates one client with SASL: a handshake chooses the mechanism, then tokens are exchanged. After
+/// <see cref="SaslOptions.MaxSession"/> the client must reauthenticate on the same connection (KIP-368).
+/// </summary>
 internal sealed class Login(SaslOptions options, UserDirectory users, TokenCheck? tokens, TimeProvider time, WorkPool pool)
 {
     private const string WrongPassword = "Authentication failed: invalid user name, password or token.";
@@ -59,7 +61,8 @@ internal sealed class Login(SaslOptions options, UserDirectory users, TokenCheck
         if (_server is OAuthBearerServer) await tokens!.PrepareAsync().ConfigureAwait(false);
         var step = _server.Next(token);
         if (step is SaslStep.Continue(var challenge)) return new(ErrorCode.None, null, challenge);
-        (_server, ExpectsToken) = (null, false);
+        _server = null;
+        ExpectsToken = false;
         if (step is SaslStep.Accepted accepted && Accept(accepted) is { } lifetime)
             return new(ErrorCode.None, null, accepted.Reply, (long)lifetime.TotalMilliseconds);
         Refusal ??= Shorten(((SaslStep.Refused)step).Why);

@@ -173,7 +173,9 @@ internal sealed class FrameReader(
         _buffer.Bytes.AsSpan(_start, have).CopyTo(next.Bytes);
         if (_isAdmitted) (next.Reservation, _buffer.Reservation) = (_buffer.Reservation, next.Reservation); // It moves with the frame.
         _buffer.Release();
-        (_buffer, _start, _end) = (next, 0, have);
+        _buffer = next;
+        _start = 0;
+        _end = have;
     }
 }
 

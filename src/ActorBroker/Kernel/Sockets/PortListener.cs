@@ -25,7 +25,10 @@ internal sealed class PortListener : IAsyncDisposable
     /// <exception cref="SocketException">The address is in use, or does not belong to this machine.</exception>
     public PortListener(string name, IPEndPoint address, SocketOptions options, TimeProvider time, ILogger log)
     {
-        (_name, _options, _time, _log) = (name, options, time, log);
+        _name = name;
+        _options = options;
+        _time = time;
+        _log = log;
         _socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         if (address.Address.Equals(IPAddress.IPv6Any)) _socket.DualMode = true; // As in Kafka, all interfaces include those of IPv4.
         // ReuseAddress is not set, because on Linux it also sets SO_REUSEPORT, and two brokers would share a port. A port in TIME_WAIT can

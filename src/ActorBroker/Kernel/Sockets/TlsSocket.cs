@@ -16,7 +16,8 @@ internal class TlsSocket : ClientSocket
 
     public TlsSocket(Socket socket, WorkPool pool)
     {
-        (_socket, _pool) = (socket, pool);
+        _socket = socket;
+        _pool = pool;
         _encrypted = new EncryptedStream(socket, pool);
         _stream = new SslStream(_encrypted);
     }

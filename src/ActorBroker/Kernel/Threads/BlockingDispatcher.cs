@@ -3,8 +3,10 @@ using Akka.Dispatch;
 
 namespace ActorBroker.Threads;
 
-/// <summary>A dispatcher for work that waits for a disk. Each piece of work gets a thread at once, unless <c>max-threads</c> are busy.
-/// Threads start when they are needed, and end after <c>keep-alive-time</c> without work.</summary>
+/// <summary>
+/// A dispatcher for blocking disk I/O. Each work item gets a thread immediately unless <c>max-threads</c> are already busy. Threads start
+/// on demand and exit after being idle for <c>keep-alive-time</c>.
+/// </summary>
 /// <remarks>Akka's <c>ForkJoinDispatcher</c> wakes at most one thread for each processor at a time. If these threads then block, the next
 /// work stays in its queue although other threads are idle.</remarks>
 internal sealed class BlockingDispatcher : MessageDispatcher

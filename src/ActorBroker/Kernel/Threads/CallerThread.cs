@@ -2,7 +2,7 @@ namespace ActorBroker.Threads;
 
 /// <summary>
 /// Lends the thread of a connection to <see cref="Replicas.PartitionDispatcher"/> while the connection sends messages to replicas. An idle
-/// replica runs on it at once. Then the connections that the replica has answered send their responses on it.
+/// replica runs on it immediately, and the connections whose requests it completed then send their responses on the same thread.
 /// </summary>
 /// <remarks>
 /// A hand-off to another thread costs more than such work itself. These bounds keep the lender from waiting for long: a thread is
@@ -44,7 +44,8 @@ internal static class CallerThread
     public static Loan Lend(int followUps = 0)
     {
         if (t_mode != Mode.NotLent) return new Loan(outermost: false);
-        (t_mode, t_followUpsLeft) = (Mode.Lent, followUps);
+        t_mode = Mode.Lent;
+        t_followUpsLeft = followUps;
         return new Loan(outermost: true);
     }
 
@@ -119,7 +120,8 @@ internal static class CallerThread
         public void Dispose()
         {
             if (!outermost) return;
-            (t_mode, t_followUpsLeft) = (Mode.NotLent, 0);
+            t_mode = Mode.NotLent;
+            t_followUpsLeft = 0;
             Continue(isLent: true);
         }
     }

@@ -28,7 +28,11 @@ internal sealed class TimeProviderScheduler : SchedulerBase, IDisposable
 
     /// <summary>Akka calls this constructor; see <c>akka.scheduler.implementation</c>.</summary>
     public TimeProviderScheduler(Config config, ILoggingAdapter log)
-        : base(config, log) => (_start, _ticks) = (_time.GetTimestamp(), new SharedTicks(_time));
+        : base(config, log)
+    {
+        _start = _time.GetTimestamp();
+        _ticks = new SharedTicks(_time);
+    }
 
     public override TimeSpan MonotonicClock => _time.GetElapsedTime(_start);
 

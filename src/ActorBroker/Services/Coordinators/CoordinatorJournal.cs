@@ -15,8 +15,8 @@ namespace ActorBroker.Coordinators;
 internal sealed record JournalPartition(Leadership Leadership, LogAppender Appender, TimeSpan Timeout, ILogger Log, ReplayRules? Replay);
 
 /// <summary>
-/// The Akka.Persistence plugin of all coordinators. An atomic write is one batch with acks=all, which the log refuses in any later leader
-/// epoch. A <see cref="JournalReplay"/> recovers an actor. Compaction keeps the log short, so there are no snapshots.
+/// The Akka.Persistence plugin used by all coordinators. An atomic write is one batch with acks=all, which the log rejects in any later
+/// leader epoch. A <see cref="JournalReplay"/> recovers an actor. Compaction keeps the log short, so there are no snapshots.
 /// </summary>
 /// <remarks>It is not an <c>AsyncWriteJournal</c>, whose resequencer and circuit breaker would let one slow partition delay and fail all
 /// others. An actor may have many writes in flight, and gets their results in the order of the log.</remarks>

@@ -28,8 +28,12 @@ internal abstract class PersistentCoordinator : UntypedPersistentActor, IWithTim
     private readonly JournalPartition _partition;
     private ICancelable? _wait;
 
-    protected PersistentCoordinator(JournalPartition partition) =>
-        (_partition, JournalPluginId, SnapshotPluginId) = (partition, CoordinatorJournal.Id, CoordinatorJournal.Id);
+    protected PersistentCoordinator(JournalPartition partition)
+    {
+        _partition = partition;
+        JournalPluginId = CoordinatorJournal.Id;
+        SnapshotPluginId = CoordinatorJournal.Id;
+    }
 
     private sealed record WaitIsOver;
 

@@ -9,10 +9,11 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.DeadLetters;
 
-/// <summary>The one writer of dead letters in the broker. It runs a <see cref="DeadLetterFlow"/> for one partition or queue, and makes
-/// each wait and each loss visible in the log and the metrics. One actor owns it: the actor calls <see cref="Write"/> and
-/// <see cref="Flush"/>, and passes each <see cref="ISignal"/> to <see cref="Receive"/>. Callbacks run only within <see cref="Receive"/>.
-/// Not thread-safe.</summary>
+/// <summary>
+/// Writes all of the broker's dead letters. It runs a <see cref="DeadLetterFlow"/> for one partition or queue, and makes each wait and each
+/// loss visible in the log and the metrics. One actor owns it: the actor calls <see cref="Write"/> and <see cref="Flush"/>, and passes each
+/// <see cref="ISignal"/> to <see cref="Receive"/>. Callbacks run only within <see cref="Receive"/>. Not thread-safe.
+/// </summary>
 /// <param name="answered">Gets one result for each <see cref="Write"/>.</param>
 /// <param name="isAtMostOnce">True only for a queue with RabbitMQ's at-most-once strategy.</param>
 internal sealed class DeadLetterWriter(
@@ -25,10 +26,10 @@ internal sealed class DeadLetterWriter(
     private readonly DeadLetterMetrics.Gauge _waiting = environment.Metrics.Add(source);
 
     /// <summary>Rings when the target has answered at once, and when a retry is due.</summary>
-    private readonly Alarm _wake = new(environment.ClientTime, owner);
+    private readonly ActorTimer _wake = new(environment.ClientTime, owner);
 
     /// <summary>Rings while letters are unanswered, to find those that take too long.</summary>
-    private readonly Alarm _check = new(environment.ClientTime, owner);
+    private readonly ActorTimer _check = new(environment.ClientTime, owner);
 
     /// <summary>The time before which no further wait is logged.</summary>
     private TimeSpan _logsWaitAt = TimeSpan.MinValue;
@@ -69,7 +70,7 @@ internal sealed class DeadLetterWriter(
     public void EndPass()
     {
         _flow.EndPass(Now);
-        SetAlarms();
+        SetTimers();
     }
 
     /// <summary>Makes one attempt to store a letter, beginning at the next <see cref="Flush"/>.</summary>
@@ -83,17 +84,17 @@ internal sealed class DeadLetterWriter(
     public void Flush()
     {
         target.Flush();
-        SetAlarms();
+        SetTimers();
     }
 
     public void Receive(ISignal signal)
     {
-        _wake.Rings(signal);
+        _wake.Fires(signal);
         target.Receive(signal);
         while (target.Answers.TryDequeue(out var answer)) Handle(answer.Offset, answer.Failure);
-        if (_check.Rings(signal) && _flow.IsSlow(Now)) ReportWait($"no response within {DeadLetterFlow.SlowAnswer.TotalSeconds} seconds");
+        if (_check.Fires(signal) && _flow.IsSlow(Now)) ReportWait($"no response within {DeadLetterFlow.SlowAnswer.TotalSeconds} seconds");
         if (_flow.TryRetry(Now)) RetryDue?.Invoke();
-        SetAlarms();
+        SetTimers();
     }
 
     /// <summary>Reports that the owner can't read its originals at the moment. The writer has no room until the next retry.</summary>
@@ -101,7 +102,7 @@ internal sealed class DeadLetterWriter(
     {
         _flow.Pause(Now);
         ReportWait(cause);
-        SetAlarms();
+        SetTimers();
     }
 
     /// <summary>Reports originals that are gone although their letters are not stored.</summary>
@@ -145,7 +146,7 @@ internal sealed class DeadLetterWriter(
         _dropped = 0;
     }
 
-    private void SetAlarms()
+    private void SetTimers()
     {
         if (target.Answers.Count > 0) _wake.RingWithin(TimeSpan.Zero);
         else if (_flow.RetryAt is { } due) _wake.RingWithin(due - Now);

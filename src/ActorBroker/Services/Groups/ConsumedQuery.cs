@@ -21,8 +21,13 @@ internal sealed class ConsumedQuery
     /// <summary>The topics of the query, or null until the first group responds.</summary>
     private HashSet<TopicId>? _wanted;
 
-    private ConsumedQuery(FindConsumed find, IActorRef asker, MetadataImage image, int groups) =>
-        (_find, _asker, _image, _missing) = (find, asker, image, groups);
+    private ConsumedQuery(FindConsumed find, IActorRef asker, MetadataImage image, int groups)
+    {
+        _find = find;
+        _asker = asker;
+        _image = image;
+        _missing = groups;
+    }
 
     /// <param name="asker">Receives <see cref="ConsumedFound"/>.</param>
     public static void Send(FindConsumed find, IActorRef asker, MetadataImage image, IReadOnlyDictionary<string, IActorRef> groups)

@@ -8,7 +8,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Groups;
 
-/// <summary>Sends requests to the groups that this broker coordinates, and refuses those for other groups.</summary>
+/// <summary>Sends requests to the groups that this broker coordinates, and rejects those for other groups.</summary>
 internal sealed class GroupGateway(BrokerId self, MetadataCache metadata, LocalCoordinators coordinators, WorkPool? pool = null)
 {
     public LocalCoordinators Coordinators => coordinators;

@@ -44,7 +44,7 @@ internal sealed class PositionClient(PositionKey key, Leadership leadership, Pos
     private static readonly TimeSpan WatchInterval = TimeSpan.FromMilliseconds(250);
 
     private readonly PositionWriter _writer = new(leadership.Epoch, verifiesLog: key.Kind is not OwnerKind.ShareGroup);
-    private readonly Alarm _retry = new(store.Time, self);
+    private readonly ActorTimer _retry = new(store.Time, self);
     private readonly string _coordinatorKey = key.CoordinatorKey();
 
     /// <summary>When the request in flight times out, and the leader epoch of its coordinator. Null without such a request.</summary>
@@ -95,7 +95,7 @@ internal sealed class PositionClient(PositionKey key, Leadership leadership, Pos
             case PositionWritten written: _writer.WriteCompleted(written.Error, written.Sequence); break;
             case Replica.EpochEndFound found: _writer.EpochEndFound(found.End.EndOffset); break;
             case PositionStore.WasReset: _writer.Fence(ErrorCode.FencedStateEpoch); break;
-            case Alarm when _retry.Rings(message): RetryOrWait(isLoading); break;
+            case ActorTimer when _retry.Fires(message): RetryOrWait(isLoading); break;
             default: return false;
         }
         Run();

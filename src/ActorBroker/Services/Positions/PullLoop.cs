@@ -25,15 +25,17 @@ internal enum PullResult
     Failed,
 }
 
-/// <summary>The one way in which share groups, queues, exchanges, sinks and schedulers pull records from a log. It retries failed reads,
+/// <summary>
+/// The common loop through which share groups, queues, exchanges, sinks and schedulers pull records from a log. It retries failed reads,
 /// and has one rule for records that are deleted or unreadable before they are consumed: they are logged, counted and skipped. The owning
-/// actor passes its messages to <see cref="Receive"/>. Not thread-safe.</summary>
+/// actor passes its messages to <see cref="Receive"/>. Not thread-safe.
+/// </summary>
 internal sealed class PullLoop : IPulledRecords, IDisposable
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
     private readonly LogReader _reader;
-    private readonly Alarm _retry;
+    private readonly ActorTimer _retry;
     private readonly SkippedOffsets.Reporter _reporter;
     private readonly Func<Offset, long> _skipDeleted;
     private bool _waits;
@@ -91,7 +93,7 @@ internal sealed class PullLoop : IPulledRecords, IDisposable
 
     public PullResult Receive(object message)
     {
-        if (_retry.Rings(message)) _reader.Read(_reader.Position, _waits);
+        if (_retry.Fires(message)) _reader.Read(_reader.Position, _waits);
         if (message is not LogReader.Request request || !_reader.IsCurrent(request)) return PullResult.None;
         var knowsLogStart = !request.IsWaiting && request.Error is ErrorCode.None or ErrorCode.OffsetOutOfRange;
         if (knowsLogStart && SkipsDeleted(request.LogStart)) return PullResult.Skipped;

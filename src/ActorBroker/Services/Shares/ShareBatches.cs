@@ -21,7 +21,9 @@ internal static class ShareBatches
     {
         var batches = new PooledBuffer(initialBytes: reader.Answer.Range?.LengthBytes ?? 0);
         List<AcquiredRecords> acquired = [];
-        var (now, count, cursor) = (time.MonotonicNow(), 0L, from);
+        var now = time.MonotonicNow();
+        var count = 0L;
+        var cursor = from;
         foreach (var batch in reader.Batches)
         {
             var header = batch.Header;

@@ -108,7 +108,8 @@ internal sealed class ShareReads(
 
     private void Found(PullResult result, bool onlyCommitted)
     {
-        var ((acquire, from), answer) = (_read!.Value, _reader.Answer); // Only Read starts the reader.
+        var (acquire, from) = _read!.Value;
+        var answer = _reader.Answer; // Only Read starts the reader.
         var found = result is PullResult.Failed ? new(ClientErrorOf(answer.Error), default, [])
             : acquire.IsCancelled ? Acquisition.None
             : ShareBatches.Acquire(acquire, _reader, from, partition, _timeToLive, environment.Time, environment.Metadata.Clock);
@@ -150,7 +151,8 @@ internal sealed class ShareReads(
         if (next < partition.End && next < _replica.HighWatermark && !onlyCommitted) _waiting.CallAll();
         else if (_watched != next)
         {
-            (_watched, _watcher.OnlyCommitted) = (next, onlyCommitted);
+            _watched = next;
+            _watcher.OnlyCommitted = onlyCommitted;
             _watcher.Pull(next, maxBytes: 0, waits: true);
         }
     }

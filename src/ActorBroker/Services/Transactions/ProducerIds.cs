@@ -48,7 +48,8 @@ internal sealed class ProducerIds(IController controller, BrokerId broker, WorkP
                     .ConfigureAwait(false);
                 lock (_gate)
                 {
-                    (_next, _end) = (block.First, block.First + block.Count);
+                    _next = block.First;
+                    _end = block.First + block.Count;
                     while (_next < _end && _waiting.TryDequeue(out var waiter)) waiter.Set(_next++);
                     _isAllocating = _waiting.Count > 0;
                     if (!_isAllocating) return;

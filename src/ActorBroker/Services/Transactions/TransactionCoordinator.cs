@@ -14,7 +14,7 @@ namespace ActorBroker.Transactions;
 
 /// <summary>
 /// Coordinates the transactions of one partition of <c>__transaction_state</c> while this broker leads it. It runs a
-/// <see cref="TransactionalProducer"/> for each transactional id, stores their states, and has the partitions' leaders write the markers.
+/// <see cref="TransactionalProducer"/> for each transactional ID, stores their states, and has the partitions' leaders write the markers.
 /// </summary>
 internal sealed class TransactionCoordinator(Leadership leadership, TransactionsEnvironment environment) : PersistentCoordinator(
     new(leadership, environment.Appender, environment.AppendTimeout, environment.Log, new(Decode, environment.LoadBufferBytes)))
@@ -169,7 +169,8 @@ internal sealed class TransactionCoordinator(Leadership leadership, Transactions
     /// <summary>Sends each leader its partitions. A partition without a leader gets its marker when it has a leader again.</summary>
     private void Write(string id, TransactionEffect.WriteMarkers markers)
     {
-        var (request, metadata) = (new MarkerRequest(id, Leadership.Epoch, markers.Attempt), environment.Metadata.Current);
+        var request = new MarkerRequest(id, Leadership.Epoch, markers.Attempt);
+        var metadata = environment.Metadata.Current;
         var partitions = markers.Partitions.Select(partition => (Partition: partition, Image: metadata.Partition(partition))).ToList();
         ImmutableArray<TopicPartition> deleted = [.. partitions.Where(each => each.Image is null).Select(each => each.Partition)];
         if (!deleted.IsEmpty) Self.Tell(new MarkersWritten(request, deleted, HasRefused: false));

@@ -29,7 +29,8 @@ internal sealed class TransactionCoordinators : CoordinatorRunner
         TransactionsEnvironment environment, LocalReplicas replicas, LocalCoordinators coordinators, TransactionMarkers markers)
         : base(environment.Self, replicas, coordinators, environment.Log)
     {
-        (_environment, _markers) = (environment, markers);
+        _environment = environment;
+        _markers = markers;
         Receive<VerifyPartition>(Verify);
         Receive<WriteMarkers>(write => WriteAsync(write).PipeTo(Sender, Self));
         Receive<TransactionCoordinator.CheckTimeouts>(TellAll);

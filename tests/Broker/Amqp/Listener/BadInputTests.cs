@@ -89,7 +89,9 @@ public sealed class BadInputTests
     [Fact]
     public async Task Damaged_conversations_cause_no_failure_and_leave_nothing()
     {
-        var (options, log, random) = (Options("connection.failed.authentication.delay.ms=0"), new Errors(), new Random(1));
+        var options = Options("connection.failed.authentication.delay.ms=0");
+        var log = new Errors();
+        var random = new Random(1);
         options.Logging = log;
         await using var broker = await EmbeddedBroker.StartAsync(options);
         var rules = FieldTable.Of(("x-max-length", 2), ("x-dead-letter-exchange", "e"), ("x-message-ttl", 5), ("x-delivery-limit", 1));

@@ -62,7 +62,8 @@ public sealed class PressureTests
         using var admin = await BrokerClient.ConnectAsync(broker);
         await admin.AskAsync(new AlterClientQuotasRequest([new([new("user", "ANONYMOUS")], [new(key, rate, Remove: false)])]));
         using var client = await OpenAsync(broker);
-        var (watch, count) = (Stopwatch.StartNew(), 10 * (3 + (int)ActorBroker.Security.Quotas.ClientQuotas.Burst.TotalSeconds));
+        var watch = Stopwatch.StartNew();
+        var count = 10 * (3 + (int)ActorBroker.Security.Quotas.ClientQuotas.Burst.TotalSeconds);
         await client.SendAsync([.. Enumerable.Range(0, count).Select(i => new QueueDeclare($"q{i}")), new BasicConsume("q0")]);
         await client.PublishAsync("q0", count, 10_000);
         for (var i = 0; i < count; i++) await client.SkipToAsync<BasicDeliver>();

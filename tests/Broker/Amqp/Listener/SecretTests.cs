@@ -45,7 +45,8 @@ public sealed class SecretTests : IDisposable
     public async Task A_secret_must_be_valid_and_belong_to_the_same_user()
     {
         await using var broker = await EmbeddedBroker.StartAsync(WithTokens("sasl.users.bob=secret", "connections.max.reauth.ms=600000"));
-        var (valid, foreign) = (_provider.Token(seconds: 600), _provider.Token("another audience"));
+        var valid = _provider.Token(seconds: 600);
+        var foreign = _provider.Token("another audience");
         (int Code, string User, string Password, string Secret)[] cases =
         [
             (403, "guest", "guest", ""), (403, "alice", foreign, valid), (200, "alice", valid, valid), (530, "alice", valid, foreign),

@@ -13,7 +13,7 @@ namespace ActorBroker.Tests.Broker.Client.Forwarding;
 
 public sealed class LocalStoreTests : IAsyncLifetime
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
     private static readonly string FirstSegment = Path.Combine("store", "orders-0", "00000000000000000000.log");
 
     private readonly int _port = Ports.Free();
@@ -38,11 +38,11 @@ public sealed class LocalStoreTests : IAsyncLifetime
     {
         await using var store = Open();
         var orders = store.CreateProducer<string>();
-        for (var i = 0; i < 100; i++) await orders.SendAsync(new("orders", $"k{i % 5}", $"{i}")).WaitAsync(Patience);
+        for (var i = 0; i < 100; i++) await orders.SendAsync(new("orders", $"k{i % 5}", $"{i}")).WaitAsync(MaxWait);
         Assert.Equal(100, store.WaitingRecords);
 
         await StartBrokerAsync();
-        await store.FlushAsync().WaitAsync(Patience);
+        await store.FlushAsync().WaitAsync(MaxWait);
         Assert.Equal(0, store.WaitingRecords);
         await AssertStoredAsync(Enumerable.Range(0, 100));
     }
@@ -55,7 +55,7 @@ public sealed class LocalStoreTests : IAsyncLifetime
         {
             await LocalStore.Get(client).CreateProducer<string>().SendAsync(new("orders", "k", "0"));
             await StartBrokerAsync();
-            await LocalStore.Get(client).FlushAsync().WaitAsync(Patience);
+            await LocalStore.Get(client).FlushAsync().WaitAsync(MaxWait);
         }
         await AssertStoredAsync([0]);
         Directory.Delete(directory, recursive: true);
@@ -70,7 +70,7 @@ public sealed class LocalStoreTests : IAsyncLifetime
         await using (var store = Open())
         {
             await store.CreateProducer<string>().SendAsync(new("orders", "k", "1"));
-            await store.FlushAsync().WaitAsync(Patience);
+            await store.FlushAsync().WaitAsync(MaxWait);
         }
         await AssertStoredAsync([0, 1]);
     }
@@ -81,8 +81,8 @@ public sealed class LocalStoreTests : IAsyncLifetime
         await StartBrokerAsync();
         await using var store = Open(_options with { MaxBytes = 100_000, Flush = false });
         var values = store.CreateProducer<byte[]>();
-        for (var i = 0; i < 100; i++) await values.SendAsync(new("orders", null, new byte[10_000])).WaitAsync(Patience);
-        await store.FlushAsync().WaitAsync(Patience);
+        for (var i = 0; i < 100; i++) await values.SendAsync(new("orders", null, new byte[10_000])).WaitAsync(MaxWait);
+        await store.FlushAsync().WaitAsync(MaxWait);
         Assert.Equal(100, (await StoredAsync("orders")).Count);
     }
 
@@ -96,9 +96,9 @@ public sealed class LocalStoreTests : IAsyncLifetime
         await using var store = new LocalStore(client, _options);
         await store.CreateProducer<string>().SendAsync(new("t", null, "v"));
         await UntilAsync(() => broker.MaxInFlight == 1);
-        await client.RefreshAsync([], CancellationToken.None).WaitAsync(Patience);
+        await client.RefreshAsync([], CancellationToken.None).WaitAsync(MaxWait);
         gate.SetResult();
-        await store.FlushAsync().WaitAsync(Patience);
+        await store.FlushAsync().WaitAsync(MaxWait);
     }
 
     [Fact]
@@ -114,7 +114,7 @@ public sealed class LocalStoreTests : IAsyncLifetime
         Assert.Contains("store.max.bytes = 5000", full.Message);
         Assert.InRange(stored, 3, 5);
         await StartBrokerAsync();
-        await store.FlushAsync().WaitAsync(Patience);
+        await store.FlushAsync().WaitAsync(MaxWait);
         await UntilAsync(async () =>
         {
             try
@@ -127,7 +127,7 @@ public sealed class LocalStoreTests : IAsyncLifetime
                 return false; // The store deletes the forwarded records soon.
             }
         });
-        await store.FlushAsync().WaitAsync(Patience);
+        await store.FlushAsync().WaitAsync(MaxWait);
         await AssertStoredAsync(Enumerable.Range(0, stored + 1));
     }
 
@@ -143,7 +143,7 @@ public sealed class LocalStoreTests : IAsyncLifetime
         _disk.FreeBytes = long.MaxValue;
         await values.SendAsync(new("orders", "k", "1"));
         await StartBrokerAsync();
-        await store.FlushAsync().WaitAsync(Patience);
+        await store.FlushAsync().WaitAsync(MaxWait);
         await AssertStoredAsync([0, 1]);
     }
 
@@ -161,7 +161,7 @@ public sealed class LocalStoreTests : IAsyncLifetime
         await store.DisposeAsync();
         _disk.CutPower();
         await StartBrokerAsync();
-        await using (var next = Open()) await next.FlushAsync().WaitAsync(Patience);
+        await using (var next = Open()) await next.FlushAsync().WaitAsync(MaxWait);
         await AssertStoredAsync([0, 1]);
     }
 
@@ -172,7 +172,7 @@ public sealed class LocalStoreTests : IAsyncLifetime
             for (var i = 0; i < 3; i++) await store.CreateProducer<string>().SendAsync(new("orders", "k", $"{i}"));
         _disk.FlipBit(FirstSegment, (_disk.ReadAll(FirstSegment).Length / 2) * 8); // In the second of three batches with the same size.
         await StartBrokerAsync();
-        await using (var store = Open()) await store.FlushAsync().WaitAsync(Patience);
+        await using (var store = Open()) await store.FlushAsync().WaitAsync(MaxWait);
         await AssertStoredAsync([0, 2]);
     }
 
@@ -194,7 +194,7 @@ public sealed class LocalStoreTests : IAsyncLifetime
         _disk.FlipBit(FirstSegment, (8L * ((damaged * batchBytes) + headerByte)) + bit);
 
         await StartBrokerAsync();
-        await using (var store = Open()) await store.FlushAsync().WaitAsync(Patience);
+        await using (var store = Open()) await store.FlushAsync().WaitAsync(MaxWait);
 
         await AssertStoredAsync(Enumerable.Range(0, Batches).Where(value => value != damaged));
     }
@@ -218,7 +218,7 @@ public sealed class LocalStoreTests : IAsyncLifetime
         Assert.Equal(4, store.WaitingRecords);
 
         _disk.MakeUnreadable(FirstSegment, 0..0);
-        await store.FlushAsync().WaitAsync(Patience);
+        await store.FlushAsync().WaitAsync(MaxWait);
         await AssertStoredAsync([0, 1, 2, 3]);
     }
 
@@ -229,12 +229,12 @@ public sealed class LocalStoreTests : IAsyncLifetime
         await using var store = Open();
         var values = store.CreateProducer<string>();
         await values.SendAsync(new("orders", "k", "0") { Headers = [new("filler", new byte[200_000])] });
-        await store.FlushAsync().WaitAsync(Patience);
+        await store.FlushAsync().WaitAsync(MaxWait);
 
         _disk.MakeUnreadable(FirstSegment, 100_000..100_001);
         await values.SendAsync(new("orders", "k", "1"));
         await values.SendAsync(new("orders", "k", "2"));
-        await store.FlushAsync().WaitAsync(Patience);
+        await store.FlushAsync().WaitAsync(MaxWait);
 
         await AssertStoredAsync([0, 1, 2]);
     }
@@ -248,8 +248,8 @@ public sealed class LocalStoreTests : IAsyncLifetime
         var waiting = values.SendAsync(new("orders", "k", new byte[4000]));
         var flush = store.FlushAsync();
         await store.DisposeAsync();
-        await Assert.ThrowsAsync<ObjectDisposedException>(() => waiting.WaitAsync(Patience));
-        await Assert.ThrowsAsync<ObjectDisposedException>(() => flush.WaitAsync(Patience));
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => waiting.WaitAsync(MaxWait));
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => flush.WaitAsync(MaxWait));
     }
 
     [Fact]
@@ -270,8 +270,8 @@ public sealed class LocalStoreTests : IAsyncLifetime
         var sent = Enumerable.Range(0, 50).Select(i => values.SendAsync(
             new("orders", "k", i % 10 == 7 ? $"{i}{large}{large}" : i % 10 == 8 ? $"{i}{large}" : $"{i}"))).ToArray();
         await Task.WhenAll(sent);
-        await store.FlushAsync().WaitAsync(Patience);
-        await store.FlushAsync().WaitAsync(Patience);
+        await store.FlushAsync().WaitAsync(MaxWait);
+        await store.FlushAsync().WaitAsync(MaxWait);
 
         Assert.Equal(
             Enumerable.Range(0, 50).Where(i => i % 10 != 7), (await StoredAsync("orders")).Select(r => int.Parse(r.Value.TrimEnd('x'))));
@@ -332,7 +332,7 @@ public sealed class LocalStoreTests : IAsyncLifetime
         await using var client = new KafkaClient(_client.Options with { BootstrapServers = [broker.Address] });
         await using var store = new LocalStore(client, _options);
         await store.CreateProducer<string>().SendAsync(new("t", null, "v"));
-        await store.FlushAsync().WaitAsync(Patience);
+        await store.FlushAsync().WaitAsync(MaxWait);
         Assert.Equal(["v"], broker.ValuesOf(0));
     }
 
@@ -344,12 +344,12 @@ public sealed class LocalStoreTests : IAsyncLifetime
         await topics.CreateAsync(new() { Name = "orders", NumPartitions = 7, ReplicationFactor = 1 }, default);
         await using var store = Open();
         await store.CreateProducer<string>().SendAsync(new("orders", "k", "old"));
-        await store.FlushAsync().WaitAsync(Patience);
+        await store.FlushAsync().WaitAsync(MaxWait);
         await topics.DeleteAsync("orders", default);
         await topics.CreateAsync(new() { Name = "orders", NumPartitions = 2, ReplicationFactor = 1 }, default);
         var keys = Enumerable.Range(0, 100).Select(i => $"{i}").Where(key => PartitionOf(key, 7) >= 2).ToList();
         await Task.WhenAll(keys.Select(key => store.CreateProducer<string>().SendAsync(new("orders", key, key))));
-        await store.FlushAsync().WaitAsync(Patience);
+        await store.FlushAsync().WaitAsync(MaxWait);
         Assert.Equal(
             keys.Select(key => (key, PartitionOf(key, 2))).Order(), (await StoredAsync("orders")).Select(r => (r.Value, r.Partition))
                 .Order());
@@ -377,7 +377,7 @@ public sealed class LocalStoreTests : IAsyncLifetime
         {
             broker.HasTopic(isLed: true);
             await SendAsync(store, 3);
-            await store.FlushAsync().WaitAsync(Patience);
+            await store.FlushAsync().WaitAsync(MaxWait);
             Assert.Equal(0, store.WaitingRecords);
         }
         for (var partition = 0; partition < 2; partition++)
@@ -401,7 +401,8 @@ public sealed class LocalStoreTests : IAsyncLifetime
     [InlineData(2)]
     public async Task While_leaders_change_and_the_program_restarts_each_record_is_stored_once_and_in_order(int seed)
     {
-        var (random, errors) = (new Random(seed), new Random(seed));
+        var random = new Random(seed);
+        var errors = new Random(seed);
         await using var broker = new StoringBroker(partitions: 3);
         broker.Refuse = _ => errors.Next(8) == 0 ? ErrorCode.NotLeaderOrFollower : ErrorCode.None;
         await using var client = new KafkaClient(
@@ -429,7 +430,7 @@ public sealed class LocalStoreTests : IAsyncLifetime
             }
         }
         broker.HasTopic(isLed: true);
-        await using (var store = new LocalStore(client, _options)) await store.FlushAsync().WaitAsync(Patience);
+        await using (var store = new LocalStore(client, _options)) await store.FlushAsync().WaitAsync(MaxWait);
         var stored = Enumerable.Range(0, 3).SelectMany(broker.ValuesOf).ToLookup(KeyOf);
         Assert.Equal(sent.Count, stored.Sum(values => values.Count()));
         foreach (var values in sent.GroupBy(KeyOf))
@@ -445,7 +446,7 @@ public sealed class LocalStoreTests : IAsyncLifetime
         await StartBrokerAsync(("num.partitions", "3"));
         await using var store = Open();
         for (var i = 0; i < 3; i++) await store.CreateProducer<string>().SendAsync(new("orders", "k", $"{i}") { Partition = i });
-        await store.FlushAsync().WaitAsync(Patience);
+        await store.FlushAsync().WaitAsync(MaxWait);
         Assert.Equal([(0, "0"), (1, "1"), (2, "2")], (await StoredAsync("orders")).Select(r => (r.Partition, r.Value)));
     }
 
@@ -468,14 +469,14 @@ public sealed class LocalStoreTests : IAsyncLifetime
             _disk.PowerFails = () => changes-- == 0;
             while (changes > 0)
             {
-                await values.SendAsync(new("orders", "k", $"{next}")).WaitAsync(Patience);
+                await values.SendAsync(new("orders", "k", $"{next}")).WaitAsync(MaxWait);
                 if (changes > 0) stored.Add(next);
                 next++;
             }
             await store.DisposeAsync();
             _disk.CutPower(random);
         }
-        await using (var store = Open()) await store.FlushAsync().WaitAsync(Patience);
+        await using (var store = Open()) await store.FlushAsync().WaitAsync(MaxWait);
         var found = (await StoredAsync("orders")).Select(r => int.Parse(r.Value)).ToList();
         Assert.Empty(stored.Except(found));
         Assert.Equal(found.Distinct().Order(), found.Distinct());

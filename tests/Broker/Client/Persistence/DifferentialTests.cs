@@ -29,12 +29,15 @@ public sealed class DifferentialTests(PersistenceBroker broker) : PersistenceTes
 
     private static async IAsyncEnumerable<string> RunAsync(Node node, int seed)
     {
-        var (random, entities, highest) = (new Random(seed), new Dictionary<string, Entity>(), Ids.ToDictionary(id => id, _ => 0));
+        var random = new Random(seed);
+        var entities = new Dictionary<string, Entity>();
+        var highest = Ids.ToDictionary(id => id, _ => 0);
         foreach (var id in Ids) entities[id] = await node.EntityAsync(id);
         for (var step = 0; step < 150; step++)
         {
             var id = Ids[random.Next(Ids.Length)];
-            var (low, high) = (random.Next(highest[id] + 1), random.Next(highest[id] + 1));
+            var low = random.Next(highest[id] + 1);
+            var high = random.Next(highest[id] + 1);
             switch (random.Next(10))
             {
                 case 0:

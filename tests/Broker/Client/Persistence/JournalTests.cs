@@ -62,7 +62,7 @@ public sealed class JournalTests(PersistenceBroker broker) : PersistenceTest(bro
         long[] times = [new DateTime(2020, 1, 1).Ticks + 1234, DateTime.UtcNow.AddYears(1).Ticks, 5];
         var writes = times.Select((time, i) => new AtomicWrite(new Persistent("red:old", i + 1, "a", timestamp: time))).ToList();
         var journal = Akka.Persistence.Persistence.Instance.Apply(node.System).JournalFor(ActorBrokerPersistence.JournalId);
-        await journal.Ask<WriteMessagesSuccessful>(replyTo => new WriteMessages(writes, replyTo, 1), Node.Patience, default);
+        await journal.Ask<WriteMessagesSuccessful>(replyTo => new WriteMessages(writes, replyTo, 1), Node.MaxWait, default);
 
         Assert.Equal(times, await node.ListAsync(node.Queries.CurrentEventsByTag("red").Select(each => each.Timestamp)));
         Assert.Equal(times, await node.ListAsync(node.Queries.CurrentEventsByPersistenceId("a", 0, 9).Select(each => each.Timestamp)));
@@ -90,7 +90,8 @@ public sealed class JournalTests(PersistenceBroker broker) : PersistenceTest(bro
     [InlineData(true)]
     public async Task A_second_writer_fails_also_if_a_rejection_has_given_it_the_next_number(bool hasRejection)
     {
-        var (first, second) = (await Start().EntityAsync("a"), await Start().EntityAsync("a"));
+        var first = await Start().EntityAsync("a");
+        var second = await Start().EntityAsync("a");
         if (hasRejection) Assert.Single(await second.PersistAsync(new Picky("unwritable")));
         await first.PersistAsync("first");
 
@@ -116,7 +117,7 @@ public sealed class JournalTests(PersistenceBroker broker) : PersistenceTest(bro
         var entity = await node.EntityAsync("a");
         var stopped = entity.Actor.WatchAsync();
         Assert.IsType<NotSupportedException>(Assert.Single(await entity.PersistAsync("1", "unadaptable")));
-        await stopped.WaitAsync(Node.Patience);
+        await stopped.WaitAsync(Node.MaxWait);
         Assert.Empty((await node.EntityAsync("a")).Recovered.Events);
     }
 
@@ -352,7 +353,7 @@ public sealed class JournalTests(PersistenceBroker broker) : PersistenceTest(bro
     {
         var first = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
         system.EventStream.Subscribe(system.ActorOf(Handler<T>.Props(each => first.TrySetResult(each))), typeof(T));
-        return first.Task.WaitAsync(Node.Patience);
+        return first.Task.WaitAsync(Node.MaxWait);
     }
 
     /// <summary>The records of the topic, as any client reads them.</summary>

@@ -68,7 +68,8 @@ internal sealed class LossyRelay : IDisposable
             {
                 if (Interlocked.Add(ref _bytesToPass, -count) < 0)
                 {
-                    (_bytesToPass, HasStalled) = (long.MaxValue, true);
+                    _bytesToPass = long.MaxValue;
+                    HasStalled = true;
                     await client.GetStream().CopyToAsync(Stream.Null);
                     return;
                 }

@@ -88,7 +88,7 @@ public abstract class PersistenceTest(PersistenceBroker broker) : IClassFixture<
 
 internal sealed class Node(ActorSystem system, Func<ActorSystem, IReadJournal> queries)
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+    public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(90);
 
     public ActorSystem System => system;
 
@@ -105,11 +105,11 @@ internal sealed class Node(ActorSystem system, Func<ActorSystem, IReadJournal> q
     {
         var recovered = new TaskCompletionSource<Recovered>(TaskCreationOptions.RunContinuationsAsynchronously);
         var actor = system.ActorOf(Props.Create(() => new EntityActor(id, recovery ?? Recovery.Default, recovered)));
-        return new(actor, await recovered.Task.WaitAsync(Patience));
+        return new(actor, await recovered.Task.WaitAsync(MaxWait));
     }
 
     public async Task<List<T>> ListAsync<T>(Source<T, Akka.NotUsed> source) =>
-        [.. await source.RunWith(Sink.Seq<T>(), system.Materializer()).WaitAsync(Patience)];
+        [.. await source.RunWith(Sink.Seq<T>(), system.Materializer()).WaitAsync(MaxWait)];
 
     public async Task<List<object>> EventsAsync(Source<EventEnvelope, Akka.NotUsed> source) =>
         await ListAsync(source.Select(envelope => envelope.Event));
@@ -119,7 +119,7 @@ internal sealed class Node(ActorSystem system, Func<ActorSystem, IReadJournal> q
     {
         var queue = source.RunWith(Sink.Queue<T>().WithAttributes(Attributes.CreateInputBuffer(1, 1)), system.Materializer());
         return async () =>
-            await queue.PullAsync().WaitAsync(Patience) is { HasValue: true } next ? next.Value : throw new EndOfStreamException();
+            await queue.PullAsync().WaitAsync(MaxWait) is { HasValue: true } next ? next.Value : throw new EndOfStreamException();
     }
 }
 
@@ -129,10 +129,10 @@ internal sealed record Entity(IActorRef Actor, Recovered Recovered)
 {
     /// <summary>Persists each event by a write of its own, without waiting in between. An array is one atomic write.</summary>
     /// <returns>The exceptions of the rejected events, or that of the failure after which the actor has stopped.</returns>
-    public Task<List<Exception>> PersistAsync(params object[] events) => Actor.Ask<List<Exception>>(events, Node.Patience);
+    public Task<List<Exception>> PersistAsync(params object[] events) => Actor.Ask<List<Exception>>(events, Node.MaxWait);
 
     /// <summary>Calls a method of the actor, and returns the plugin's answer.</summary>
-    public Task<object> DoAsync(Action<Eventsourced> action) => Actor.Ask(action, Node.Patience);
+    public Task<object> DoAsync(Action<Eventsourced> action) => Actor.Ask(action, Node.MaxWait);
 }
 
 internal sealed class EntityActor(string id, Recovery recovery, TaskCompletionSource<Recovered> recovered) : UntypedPersistentActor
@@ -158,7 +158,8 @@ internal sealed class EntityActor(string id, Recovery recovery, TaskCompletionSo
         switch (message)
         {
             case object[] writes:
-                (_asker, _errors) = (Sender, []);
+                _asker = Sender;
+                _errors = [];
                 foreach (var write in writes) PersistAllAsync(write as object[] ?? [write], _ => { });
                 DeferAsync("done", _ => _asker.Tell(_errors));
                 break;

@@ -128,7 +128,7 @@ public sealed class QueryContractTests(PersistenceBroker broker) : PersistenceTe
 
         public async Task<List<object>> TakeAsync(int count)
         {
-            if (count > 0) (await _subscription.Task.WaitAsync(Node.Patience)).Request(count);
+            if (count > 0) (await _subscription.Task.WaitAsync(Node.MaxWait)).Request(count);
             var taken = new List<object>();
             while (taken.Count < count) taken.Add(await NextAsync());
             return taken;
@@ -144,6 +144,6 @@ public sealed class QueryContractTests(PersistenceBroker broker) : PersistenceTe
 
         public void OnComplete() => _signals.Writer.TryWrite(Completed);
 
-        private Task<object> NextAsync() => _signals.Reader.ReadAsync().AsTask().WaitAsync(Node.Patience);
+        private Task<object> NextAsync() => _signals.Reader.ReadAsync().AsTask().WaitAsync(Node.MaxWait);
     }
 }

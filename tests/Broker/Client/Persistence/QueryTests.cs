@@ -10,11 +10,13 @@ public sealed class QueryTests(PersistenceBroker broker) : PersistenceTest(broke
     public async Task Live_queries_return_the_stored_events_and_then_the_new_ones()
     {
         var node = Start();
-        var (a, b) = (await node.EntityAsync("a"), await node.EntityAsync("b"));
+        var a = await node.EntityAsync("a");
+        var b = await node.EntityAsync("b");
         await a.PersistAsync("red:1", "blue:2");
-        var (byId, byTag, all, ids) = (
-            node.Pull(node.Queries.EventsByPersistenceId("a", 2, 3)), node.Pull(node.Queries.EventsByTag("red")),
-            node.Pull(node.Queries.AllEvents()), node.Pull(node.Queries.PersistenceIds()));
+        var byId = node.Pull(node.Queries.EventsByPersistenceId("a", 2, 3));
+        var byTag = node.Pull(node.Queries.EventsByTag("red"));
+        var all = node.Pull(node.Queries.AllEvents());
+        var ids = node.Pull(node.Queries.PersistenceIds());
         Assert.Equal(("blue:2", "red:1", "red:1", "a"), ((await byId()).Event, (await byTag()).Event, (await all()).Event, await ids()));
 
         await b.PersistAsync("red:b");

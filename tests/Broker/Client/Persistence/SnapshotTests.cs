@@ -40,7 +40,7 @@ public sealed class SnapshotTests(PersistenceBroker broker) : PersistenceTest(br
         ];
         foreach (var (request, newest) in steps)
         {
-            Assert.True(await store.Actor.Ask(request, Node.Patience) is DeleteSnapshotSuccess or DeleteSnapshotsSuccess);
+            Assert.True(await store.Actor.Ask(request, Node.MaxWait) is DeleteSnapshotSuccess or DeleteSnapshotsSuccess);
             Assert.Equal(newest, (await store.LoadAsync(SnapshotSelectionCriteria.Latest))?.Snapshot);
         }
         await store.SaveAsync(1, "again");
@@ -52,7 +52,8 @@ public sealed class SnapshotTests(PersistenceBroker broker) : PersistenceTest(br
     [InlineData(5 << 20)]
     public async Task A_snapshot_may_be_empty_or_larger_than_a_record(int size)
     {
-        var (store, bytes) = (StoreOf(Start()), new byte[size]);
+        var store = StoreOf(Start());
+        var bytes = new byte[size];
         new Random(1).NextBytes(bytes);
         await store.SaveAsync(1, bytes);
         var loaded = (byte[])(await store.LoadAsync(SnapshotSelectionCriteria.Latest))!.Snapshot;
@@ -88,7 +89,7 @@ public sealed class SnapshotTests(PersistenceBroker broker) : PersistenceTest(br
 
         var store = StoreOf(Start(config));
         Assert.Equal("whole", (await store.LoadAsync(SnapshotSelectionCriteria.Latest))!.Snapshot);
-        await store.Actor.Ask<DeleteSnapshotsSuccess>(new DeleteSnapshots("a", SnapshotSelectionCriteria.Latest), Node.Patience);
+        await store.Actor.Ask<DeleteSnapshotsSuccess>(new DeleteSnapshots("a", SnapshotSelectionCriteria.Latest), Node.MaxWait);
 
         await using var client = await ActorBrokerClient.ConnectAsync(relay.Address);
         await using var consumer = client.CreateConsumer<byte[]>(new ConsumerOptions());
@@ -128,9 +129,9 @@ public sealed class SnapshotTests(PersistenceBroker broker) : PersistenceTest(br
     private sealed record Store(IActorRef Actor)
     {
         public async Task SaveAsync(int number, object snapshot) =>
-            Assert.IsType<SaveSnapshotSuccess>(await Actor.Ask(new SaveSnapshot(At(number), snapshot), Node.Patience));
+            Assert.IsType<SaveSnapshotSuccess>(await Actor.Ask(new SaveSnapshot(At(number), snapshot), Node.MaxWait));
 
         public async Task<SelectedSnapshot?> LoadAsync(SnapshotSelectionCriteria criteria) =>
-            (await Actor.Ask<LoadSnapshotResult>(new LoadSnapshot("a", criteria, long.MaxValue), Node.Patience)).Snapshot;
+            (await Actor.Ask<LoadSnapshotResult>(new LoadSnapshot("a", criteria, long.MaxValue), Node.MaxWait)).Snapshot;
     }
 }

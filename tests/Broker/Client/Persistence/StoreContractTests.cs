@@ -72,11 +72,11 @@ public sealed class StoreContractTests(PersistenceBroker broker) : PersistenceTe
     {
         var store = Akka.Persistence.Persistence.Instance.Apply(Start().System).SnapshotStoreFor(null);
         var load = new LoadSnapshot("a", SnapshotSelectionCriteria.Latest, long.MaxValue);
-        Assert.Null((await store.Ask<LoadSnapshotResult>(load, Node.Patience)).Snapshot);
+        Assert.Null((await store.Ask<LoadSnapshotResult>(load, Node.MaxWait)).Snapshot);
         var saves = Enumerable.Range(0, 10).Select(i => new SaveSnapshot(new("a", 0, DateTime.UtcNow), i)).ToList();
-        var results = await Task.WhenAll(saves.Select(save => store.Ask<SaveSnapshotSuccess>(save, Node.Patience)));
+        var results = await Task.WhenAll(saves.Select(save => store.Ask<SaveSnapshotSuccess>(save, Node.MaxWait)));
         Assert.Equal(saves.Select(save => save.Metadata), results.Select(result => result.Metadata));
-        Assert.Equal(9, (await store.Ask<LoadSnapshotResult>(load, Node.Patience)).Snapshot.Snapshot);
+        Assert.Equal(9, (await store.Ask<LoadSnapshotResult>(load, Node.MaxWait)).Snapshot.Snapshot);
     }
 
     private static IPersistentRepresentation Event(int number) =>
@@ -120,6 +120,6 @@ public sealed class StoreContractTests(PersistenceBroker broker) : PersistenceTe
             return events;
         }
 
-        private Task<object> NextAsync() => _responses.Reader.ReadAsync().AsTask().WaitAsync(Node.Patience);
+        private Task<object> NextAsync() => _responses.Reader.ReadAsync().AsTask().WaitAsync(Node.MaxWait);
     }
 }

@@ -72,7 +72,8 @@ public sealed class PipelineTests : IAsyncLifetime
     [Fact]
     public async Task Records_have_the_context_of_their_trace_and_measurements_have_OpenTelemetrys_names()
     {
-        var (ended, measured) = (new ConcurrentBag<Activity>(), new ConcurrentDictionary<string, double>());
+        var ended = new ConcurrentBag<Activity>();
+        var measured = new ConcurrentDictionary<string, double>();
         // A listener is for the whole process, and each sampled record gets a header that other tests do not expect.
         var isThisTest = new AsyncLocal<bool> { Value = true };
         using var traces = new ActivityListener

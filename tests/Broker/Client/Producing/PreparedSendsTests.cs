@@ -31,7 +31,9 @@ public sealed class PreparedSendsTests(ConsumerBroker broker) : IClassFixture<Co
             "wrong" => Task.FromException(new FormatException()),
             _ => Task.CompletedTask,
         }));
-        var (first, wrong, last) = (Send("slow"), Send("wrong"), Send("fast"));
+        var first = Send("slow");
+        var wrong = Send("wrong");
+        var last = Send("fast");
         Task<Stored> Send(string value) => producer.SendAsync(new(_name, "key", value), _limit);
         var flush = producer.FlushAsync(_limit);
         await Assert.ThrowsAsync<FormatException>(() => wrong);

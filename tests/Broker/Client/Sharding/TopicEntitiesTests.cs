@@ -38,7 +38,8 @@ public sealed class TopicEntitiesTests(ConsumerBroker broker) : IClassFixture<Co
     [Trait("Category", "Process")]
     public async Task Entities_on_two_nodes_get_each_record_in_order_although_one_node_ends()
     {
-        var (seen, lost) = (new ConcurrentQueue<(string Node, string Key, int Cents, bool IsRemote)>(), new ConcurrentQueue<int>());
+        var seen = new ConcurrentQueue<(string Node, string Key, int Cents, bool IsRemote)>();
+        var lost = new ConcurrentQueue<int>();
         var isSecondDying = false;
         Task<IHost> StartAsync(string node) => StartNodeAsync<Paid, Record<Paid>>(new() { DeliversRecords = true }, (entity, delivery) =>
         {
@@ -55,7 +56,8 @@ public sealed class TopicEntitiesTests(ConsumerBroker broker) : IClassFixture<Co
 
         using var first = await StartAsync("first");
         using var second = await StartAsync("second");
-        var (cluster, other) = (await JoinAsync(first, first), await JoinAsync(second, first));
+        var cluster = await JoinAsync(first, first);
+        var other = await JoinAsync(second, first);
         var sent = 0;
         async Task SendUntilAsync(Func<bool> condition)
         {
@@ -127,7 +129,8 @@ public sealed class TopicEntitiesTests(ConsumerBroker broker) : IClassFixture<Co
     {
         using var program = await broker.StartAsync(_ => { });
         var system = (ExtendedActorSystem)program.Services.GetRequiredService<ActorSystem>();
-        var (serializer, self) = (new DeliverySerializer(system), system.ActorOf(Props.Empty));
+        var serializer = new DeliverySerializer(system);
+        var self = system.ActorOf(Props.Empty);
         void Check<T>(T value)
         {
             DeliverySerializer.TypesFor<T>();

@@ -106,7 +106,8 @@ public sealed class ShareProgramTests(ConsumerBroker broker) : IClassFixture<Con
     public async Task A_worker_that_ignores_or_never_confirms_a_record_is_replaced()
     {
         await _client.CreateProducer<int>().SendAsync(new(_name, "key", 7) { Headers = [new("from", "test"u8.ToArray())] }, _limit);
-        var (workers, got) = (0, new TaskCompletionSource<Record<int>>());
+        var workers = 0;
+        var got = new TaskCompletionSource<Record<int>>();
         using var program = await broker.StartAsync(akka => akka.WithShareWorkers<int>(
             _name, _name,
             _ => ++workers switch

@@ -14,7 +14,8 @@ public sealed class OpenRecordsTests(ConsumerBroker broker) : IClassFixture<Cons
     public async Task A_record_that_is_overtaken_for_30_seconds_fails_only_a_stream_that_keeps_its_order(string arrivals, bool fails)
     {
         await using var consumer = broker.Consumer("open");
-        var (time, id) = (new FakeTimeProvider(), new TopicPartition("open", 0));
+        var time = new FakeTimeProvider();
+        var id = new TopicPartition("open", 0);
         consumer.Records.Partitions.Add([id], areStarting: true);
         var partition = consumer.Records.Partitions.Get(id, assigned => assigned);
         var open = new OpenRecords(consumer.Records, maxProcessing: TimeSpan.FromMinutes(5), time);

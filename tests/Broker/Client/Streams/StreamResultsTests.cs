@@ -66,7 +66,8 @@ public sealed class StreamResultsTests(ConsumerBroker broker) : IClassFixture<Co
     public async Task A_record_that_others_overtake_is_not_committed_before_its_result(bool isTransactional)
     {
         await broker.ProduceAsync(_name, [0, 1, 2]);
-        var (slow, overtaken) = (new TaskCompletionSource(), new TaskCompletionSource());
+        var slow = new TaskCompletionSource();
+        var overtaken = new TaskCompletionSource();
         _ = Source()
             .SelectAsyncUnordered(4, async r =>
             {

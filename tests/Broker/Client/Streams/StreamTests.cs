@@ -10,7 +10,7 @@ namespace ActorBroker.Tests.Broker.Client.Streams;
 /// <summary>Streams between the topics of a real broker.</summary>
 public sealed class StreamTests : IAsyncLifetime
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
     private EmbeddedBroker _broker = null!;
     private ActorSystem _system = null!;
@@ -32,7 +32,7 @@ public sealed class StreamTests : IAsyncLifetime
             .Run(_materializer);
         await UntilAsync(async () => (await ValuesAsync("invoices")).Count == 100);
         stop.Shutdown();
-        await done.WaitAsync(Patience);
+        await done.WaitAsync(MaxWait);
         Assert.Equal(Enumerable.Range(0, 100).Select(i => $"invoice {i}"), await ValuesAsync("invoices"));
     }
 
@@ -57,7 +57,7 @@ public sealed class StreamTests : IAsyncLifetime
             .Run(_materializer);
         await UntilAsync(async () => (await ValuesAsync("invoices")).Distinct().Count() == 50);
         stop.Shutdown();
-        await done.WaitAsync(Patience);
+        await done.WaitAsync(MaxWait);
         Assert.True(failures < 0);
     }
 
@@ -71,11 +71,11 @@ public sealed class StreamTests : IAsyncLifetime
                 if (record.Record.Value!.Id != 7) record.Commit(); // 8 and 9 are processed, but 7 is not.
                 return record.Record.Value!.Id;
             })
-            .Take(10).RunWith(Sink.Seq<int>(), _materializer).WaitAsync(Patience);
+            .Take(10).RunWith(Sink.Seq<int>(), _materializer).WaitAsync(MaxWait);
         Assert.Equal(Enumerable.Range(0, 10), first);
         await using var next = ActorBrokerClient.Get(_system).CreateConsumer<Order>("billing");
         next.Subscribe("orders");
-        var second = await next.ReadAsync().Select(record => record.Value!.Id).Take(3).ToListAsync().AsTask().WaitAsync(Patience);
+        var second = await next.ReadAsync().Select(record => record.Value!.Id).Take(3).ToListAsync().AsTask().WaitAsync(MaxWait);
         Assert.Equal([7, 8, 9], second);
     }
 
@@ -88,7 +88,7 @@ public sealed class StreamTests : IAsyncLifetime
         await SendAsync(1);
         await Topics.CommittableSource<Order>(
                 _system, "orders", "billing", all => all with { FailurePolicy = FailurePolicy.DeadLetter("dead", maxAttempts: 1) })
-            .Take(2).RunForeach(record => record.Commit(), _materializer).WaitAsync(Patience);
+            .Take(2).RunForeach(record => record.Commit(), _materializer).WaitAsync(MaxWait);
         Assert.Equal(["not JSON"], await ValuesAsync("dead"));
         await UntilAsync(async () => (await client.Admin.ListGroupOffsetsAsync("billing")).Values.Sum() == 3);
     }
@@ -97,7 +97,7 @@ public sealed class StreamTests : IAsyncLifetime
     public async Task A_sink_fails_with_its_first_record_that_is_refused()
     {
         var sending = Source.Single(new Record<string>("not a topic", "k", "v")).RunWith(Topics.Sink<string>(_system), _materializer);
-        await Assert.ThrowsAnyAsync<Exception>(() => sending.WaitAsync(Patience));
+        await Assert.ThrowsAnyAsync<Exception>(() => sending.WaitAsync(MaxWait));
     }
 
     [Fact]
@@ -106,7 +106,7 @@ public sealed class StreamTests : IAsyncLifetime
         var reading = Topics.CommittableSource<Order>(_system, "orders", group: "billing")
             .RunWith(Sink.Ignore<CommittableRecord<Order>>(), _materializer);
         await _system.Terminate();
-        await Assert.ThrowsAnyAsync<Exception>(() => reading.WaitAsync(Patience));
+        await Assert.ThrowsAnyAsync<Exception>(() => reading.WaitAsync(MaxWait));
         Assert.True(reading.IsFaulted);
     }
 
@@ -133,7 +133,7 @@ public sealed class StreamTests : IAsyncLifetime
 
         await _system.Terminate();
         Assert.Equal([("Empty", 10), ("Empty", 10)], seen);
-        await Task.WhenAny(Task.WhenAll(streams)).WaitAsync(Patience);
+        await Task.WhenAny(Task.WhenAll(streams)).WaitAsync(MaxWait);
         Assert.All(streams, stream => Assert.True(stream.IsFaulted)); // A stream that completed would claim to have read everything.
 
         void Count(Action answer)
@@ -163,7 +163,7 @@ public sealed class StreamTests : IAsyncLifetime
 
     private Task<Done> SendAsync(int count) =>
         Source.From(Enumerable.Range(0, count)).Select(i => new Record<Order>("orders", "k", new(i)))
-            .RunWith(Topics.Sink<Order>(_system), _materializer).WaitAsync(Patience);
+            .RunWith(Topics.Sink<Order>(_system), _materializer).WaitAsync(MaxWait);
 
     private async Task<List<string>> ValuesAsync(string topic)
     {

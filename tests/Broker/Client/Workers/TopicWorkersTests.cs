@@ -17,7 +17,7 @@ namespace ActorBroker.Tests.Broker.Client.Workers;
 public sealed class TopicWorkersTests()
     : Akka.TestKit.Xunit2.TestKit("""akka.scheduler.implementation = "Akka.TestKit.TestScheduler, Akka.TestKit" """)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
 
     private readonly Source _source = new();
     private readonly ConcurrentQueue<Record<byte[]>> _deadLetters = [];
@@ -99,7 +99,7 @@ public sealed class TopicWorkersTests()
         _source.Send("a", "a2");
         Fail(await DeliveryAsync("a1"));
         await EventFilter.Warning(contains: "attempt 2 failed; skipping")
-            .ExpectOneAsync(Patience, async () => Fail(await LaterAsync("a1")));
+            .ExpectOneAsync(MaxWait, async () => Fail(await LaterAsync("a1")));
         await DeliveryAsync("a2");
         Assert.Equal([0L], _source.Finished);
     }
@@ -125,14 +125,14 @@ public sealed class TopicWorkersTests()
         var a1 = await DeliveryAsync("a1");
         _source.Send("b", "b1");
         var b1 = await DeliveryAsync("b1");
-        await EventFilter.Error(contains: "stopping the consumer").ExpectOneAsync(Patience, () =>
+        await EventFilter.Error(contains: "stopping the consumer").ExpectOneAsync(MaxWait, () =>
         {
             Fail(b1);
             return Task.CompletedTask;
         });
         Assert.False(_source.IsDisposed);
         Confirm(a1);
-        await ExpectTerminatedAsync(workers, Patience);
+        await ExpectTerminatedAsync(workers, MaxWait);
         Assert.Single(_stopCauses);
         Assert.Equal([0L], _source.Finished);
         Assert.True(_source.IsDisposed);
@@ -149,11 +149,11 @@ public sealed class TopicWorkersTests()
         var a1 = await DeliveryAsync("a1");
         await LaterAsync(() => _source.IsPaused);
         Scheduler.Advance(TimeSpan.FromSeconds(1));
-        await workers.Ask<ActorIdentity>(new Identify(null), Patience);
+        await workers.Ask<ActorIdentity>(new Identify(null), MaxWait);
         Assert.False(_source.IsBlocked); // So far the key is only slow.
 
         await EventFilter.Warning(contains: "orders-0 is paused in group 'workers' behind the failing record at offset 0, key a")
-            .ExpectOneAsync(Patience, () =>
+            .ExpectOneAsync(MaxWait, () =>
             {
                 Fail(a1);
                 return LaterAsync(() => _source.IsBlocked);
@@ -211,7 +211,7 @@ public sealed class TopicWorkersTests()
         await UntilAsync(async () =>
         {
             Scheduler.Advance(TimeSpan.FromSeconds(1));
-            await workers.Ask<ActorIdentity>(new Identify(null), Patience);
+            await workers.Ask<ActorIdentity>(new Identify(null), MaxWait);
             return _source.Attempts == 2;
         });
         var again = await DeliveryAsync("a1");
@@ -293,7 +293,7 @@ public sealed class TopicWorkersTests()
         _source.Send("a", "a1");
         _source.Send("a", "a2");
         var a1 = await DeliveryAsync("a1");
-        var stopping = workers.GracefulStop(Patience, new StopGracefully(TimeSpan.FromSeconds(5)));
+        var stopping = workers.GracefulStop(MaxWait, new StopGracefully(TimeSpan.FromSeconds(5)));
         await ExpectNoMsgAsync(TimeSpan.FromMilliseconds(50));
         Assert.False(_source.IsDisposed);
         Confirm(a1);
@@ -318,7 +318,7 @@ public sealed class TopicWorkersTests()
         Start(new() { DeliversRecords = true, FailurePolicy = FailurePolicy.DeadLetter("dead", maxAttempts: 1) });
         // The log line about the dead letter repeats this text after its own.
         var report = new Regex("^akka://.* no handler for ConsumerController.Delivery<Record<String>>");
-        await EventFilter.Error(report).ExpectOneAsync(Patience, () =>
+        await EventFilter.Error(report).ExpectOneAsync(MaxWait, () =>
         {
             _source.Send("a", "a1");
             return UntilAsync(() => !_deadLetters.IsEmpty);
@@ -354,7 +354,7 @@ public sealed class TopicWorkersTests()
 
     private async Task<ConsumerController.Delivery<string>> DeliveryAsync(string message)
     {
-        var delivery = await ExpectMsgAsync<ConsumerController.Delivery<string>>(Patience);
+        var delivery = await ExpectMsgAsync<ConsumerController.Delivery<string>>(MaxWait);
         Assert.Equal(message, delivery.Message);
         return delivery;
     }

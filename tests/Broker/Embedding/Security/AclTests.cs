@@ -50,7 +50,7 @@ public sealed class AclTests : IAsyncLifetime
         Assert.Equal(
             ErrorCode.GroupAuthorizationFailed, Assert.Throws<ConsumeException>(() => Consume("others", "orders")).Error.Code);
         using var alice = new AdminClientBuilder(ConfigOf("alice")).Build();
-        Assert.Equal(["orders"], alice.GetMetadata(Clients.Patience).Topics.Select(topic => topic.Topic));
+        Assert.Equal(["orders"], alice.GetMetadata(Clients.MaxWait).Topics.Select(topic => topic.Topic));
         Assert.Empty((await alice.DescribeAclsAsync(OfAlice)).AclBindings); // Confluent's client does not tell the error.
     }
 
@@ -102,7 +102,7 @@ public sealed class AclTests : IAsyncLifetime
         using var consumer = new ConsumerBuilder<Ignore, string>(
             new ConsumerConfig(ConfigOf("alice")) { GroupId = group, AutoOffsetReset = AutoOffsetReset.Earliest }).Build();
         consumer.Subscribe(topic);
-        return consumer.Consume(Clients.Patience).Message.Value;
+        return consumer.Consume(Clients.MaxWait).Message.Value;
     }
 
     private ClientConfig ConfigOf(string user) => new()

@@ -28,7 +28,7 @@ public sealed class OAuthTests : IDisposable
         using var other = RSA.Create(2048);
         var refused = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using var producer = Producer(broker, _provider.Token(audience, seconds, hasRightKey ? null : other), refused);
-        await refused.Task.WaitAsync(Clients.Patience);
+        await refused.Task.WaitAsync(Clients.MaxWait);
     }
 
     private Task<EmbeddedBroker> StartAsync() => EmbeddedBroker.StartAsync(new() { Configs = _provider.BrokerConfigs });

@@ -44,7 +44,7 @@ public sealed class SaslTests
             {
                 if (error.Code == ErrorCode.Local_Authentication) refused.TrySetResult(error);
             }).Build();
-        var error = await refused.Task.WaitAsync(Clients.Patience);
+        var error = await refused.Task.WaitAsync(Clients.MaxWait);
         Assert.Contains("invalid user name, password or token", error.Reason, StringComparison.Ordinal);
     }
 
@@ -159,7 +159,7 @@ public sealed class SaslTests
     /// <summary>Reads a response; false: the broker has closed the connection.</summary>
     private static async Task<bool> AnswersAsync(Socket client)
     {
-        using var patience = new CancellationTokenSource(Clients.Patience);
+        using var timeout = new CancellationTokenSource(Clients.MaxWait);
         try
         {
             var size = new byte[sizeof(int)];
@@ -174,7 +174,7 @@ public sealed class SaslTests
         {
             for (var filled = 0; filled < buffer.Length;)
             {
-                var received = await client.ReceiveAsync(buffer.AsMemory(filled), patience.Token);
+                var received = await client.ReceiveAsync(buffer.AsMemory(filled), timeout.Token);
                 if (received == 0) return false;
                 filled += received;
             }

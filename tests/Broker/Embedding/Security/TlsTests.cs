@@ -30,7 +30,7 @@ public sealed class TlsTests : IDisposable
         using var consumer = new ConsumerBuilder<Ignore, byte[]>(
             new ConsumerConfig(config) { GroupId = "g", AutoOffsetReset = AutoOffsetReset.Earliest }).Build();
         consumer.Subscribe("t");
-        for (var i = 0; i < 5; i++) Assert.Equal(large, consumer.Consume(Clients.Patience).Message.Value);
+        for (var i = 0; i < 5; i++) Assert.Equal(large, consumer.Consume(Clients.MaxWait).Message.Value);
     }
 
     [Fact]
@@ -56,7 +56,7 @@ public sealed class TlsTests : IDisposable
             ("ssl.client.auth", "required"));
         var refused = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using (new ProducerBuilder<Null, string>(ConfigOf(broker)).SetErrorHandler((_, _) => refused.TrySetResult()).Build())
-            await refused.Task.WaitAsync(Clients.Patience);
+            await refused.Task.WaitAsync(Clients.MaxWait);
 
         var alice = _certificates.Issue("alice.pem", "CN=alice");
         using var producer = new ProducerBuilder<Null, string>(
@@ -113,10 +113,10 @@ public sealed class TlsTests : IDisposable
         });
         foreach (var client in clients)
         {
-            using var patience = new CancellationTokenSource(Clients.Patience);
+            using var timeout = new CancellationTokenSource(Clients.MaxWait);
             try
             {
-                while (await client.ReceiveAsync(new byte[100], patience.Token) > 0)
+                while (await client.ReceiveAsync(new byte[100], timeout.Token) > 0)
                 {
                     // An alert of TLS.
                 }
@@ -153,7 +153,7 @@ public sealed class TlsTests : IDisposable
         await using var tls = new SslStream(client.GetStream());
         await tls.AuthenticateAsClientAsync(
             new SslClientAuthenticationOptions { TargetHost = "localhost", CertificateChainPolicy = _certificates.Trust })
-            .WaitAsync(Clients.Patience);
+            .WaitAsync(Clients.MaxWait);
         return ((X509Certificate2)tls.RemoteCertificate!).Subject;
     }
 }

@@ -49,7 +49,7 @@ public sealed class SerializedMessagesTests() : Akka.TestKit.Xunit2.TestKit($"{S
         await broker.CreateProbe<string>("in").SendAsync(null, "a");
         await Topics.CommittableSource<string>(Sys, "in", "g").Take(1)
             .Select(input => input.To("out", input.Record.Key, input.Record.Value))
-            .RunWith(Topics.CommittableSink<string>(Sys), Sys.Materializer()).WaitAsync(Clients.Patience);
+            .RunWith(Topics.CommittableSink<string>(Sys), Sys.Materializer()).WaitAsync(Clients.MaxWait);
         await broker.CreateProbe<string>("out").ExpectRecordAsync("a");
     }
 
@@ -57,11 +57,14 @@ public sealed class SerializedMessagesTests() : Akka.TestKit.Xunit2.TestKit($"{S
     public async Task Workers_confirm_and_fail_their_records()
     {
         await using var broker = await TestBroker.StartAsync(options => options.Configs["group.share.auto.offset.reset"] = "earliest");
-        var (orders, jobs) = (broker.CreateProbe<Order>("orders"), broker.CreateProbe<Order>("jobs"));
+        var orders = broker.CreateProbe<Order>("orders");
+        var jobs = broker.CreateProbe<Order>("jobs");
         await orders.SendAsync("ada", new("ada", 1));
         await orders.SendAsync("ada", new("ada", 2));
         await jobs.SendAsync(null, new("bob", 3));
-        var (ofOrders, ofJobs, errors) = (CreateTestProbe(), CreateTestProbe(), CreateTestProbe());
+        var ofOrders = CreateTestProbe();
+        var ofJobs = CreateTestProbe();
+        var errors = CreateTestProbe();
         var policy = FailurePolicy.Skip() with { Backoff = TimeSpan.FromMilliseconds(10) };
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddAkka("shop", akka => akka

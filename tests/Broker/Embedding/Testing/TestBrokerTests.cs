@@ -144,7 +144,7 @@ public sealed class TestBrokerTests(TestBrokerTests.Shared shared) : IClassFixtu
         broker.Clock.Advance(TimeSpan.FromHours(2));
         await probe.ExpectNoRecordAsync();
         broker.Clock.Advance(TimeSpan.FromHours(1));
-        await probe.ExpectRecordAsync("later", Clients.Patience);
+        await probe.ExpectRecordAsync("later", Clients.MaxWait);
         Assert.Equal(member, Assert.Single((await broker.Client.Admin.DescribeGroupAsync("g")).Members).Id);
     }
 
@@ -153,17 +153,17 @@ public sealed class TestBrokerTests(TestBrokerTests.Shared shared) : IClassFixtu
     {
         await using var broker = await TestBroker.StartAsync(options => options.Configs["group.share.auto.offset.reset"] = "earliest");
         await broker.CreateProbe<string>("t").SendAsync(null, "job");
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(25)); // Less than the lock's 30 seconds.
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(25)); // Less than the lock's 30 seconds.
         await using var silent = new ShareReading(broker.Client.Options, "g", "t");
-        Assert.Single(await silent.ReceiveAsync(patience.Token));
+        Assert.Single(await silent.ReceiveAsync(timeout.Token));
         broker.Clock.Advance(TimeSpan.FromMinutes(1));
         await using var other = new ShareReading(broker.Client.Options, "g", "t");
-        Assert.Equal(2, Assert.Single(await other.ReceiveAsync(patience.Token)).DeliveryCount);
+        Assert.Equal(2, Assert.Single(await other.ReceiveAsync(timeout.Token)).DeliveryCount);
 
         broker.Clock.Advance(TimeSpan.FromDays(400));
         await using var reader = broker.Client.CreateConsumer<string>(new ConsumerOptions());
         await reader.AssignAsync([new("t", 0)]);
-        while (reader.Position(new("t", 0)) != 1) await reader.SeekToBeginningAsync(patience.Token);
+        while (reader.Position(new("t", 0)) != 1) await reader.SeekToBeginningAsync(timeout.Token);
     }
 
     /// <summary>The broker's periodic timers do so, and a test may advance the clock twice in a row.</summary>
@@ -171,7 +171,8 @@ public sealed class TestBrokerTests(TestBrokerTests.Shared shared) : IClassFixtu
     public async Task A_timer_that_starts_again_in_its_callback_does_not_miss_an_advance_meanwhile()
     {
         await using var broker = await TestBroker.StartAsync();
-        var (ticks, hour) = (0, TimeSpan.FromHours(1));
+        var ticks = 0;
+        var hour = TimeSpan.FromHours(1);
         ITimer? timer = null;
         timer = broker.Clock.CreateTimer(_ => Tick(), null, hour, Timeout.InfiniteTimeSpan);
         broker.Clock.Advance(hour);
@@ -198,7 +199,7 @@ public sealed class TestBrokerTests(TestBrokerTests.Shared shared) : IClassFixtu
         for (var i = 0; i < 2; i++)
         {
             broker.Clock.Advance(5 * hour);
-            Assert.True(await fired.WaitAsync(Clients.Patience));
+            Assert.True(await fired.WaitAsync(Clients.MaxWait));
             Assert.False(await fired.WaitAsync(Moment));
         }
         Assert.Throws<ArgumentOutOfRangeException>(() => broker.Clock.Advance(-hour));
@@ -215,7 +216,7 @@ public sealed class TestBrokerTests(TestBrokerTests.Shared shared) : IClassFixtu
     private TopicProbe<T> Probe<T>(TestBroker? broker = null)
     {
         var probe = (broker ?? _broker).CreateProbe<T>(_topic);
-        probe.DefaultTimeout = Clients.Patience;
+        probe.DefaultTimeout = Clients.MaxWait;
         return probe;
     }
 

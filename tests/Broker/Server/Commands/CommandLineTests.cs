@@ -56,12 +56,12 @@ public sealed class CommandLineTests
     }
 
     [Theory]
-    [InlineData("group list", "There is no command group. Did you mean groups?", "actorbroker")]
-    [InlineData("topics lst --json", "There is no command lst. Did you mean list?", "actorbroker topics")]
-    [InlineData("topics create t --partition=3", "There is no option --partition. Did you mean --partitions?", "actorbroker topics create")]
-    [InlineData("consume t --from-begining", "There is no option --from-begining. Did you mean --from-beginning?", "actorbroker consume")]
-    [InlineData("serve --confg f", "There is no option --confg. Did you mean --config?", "actorbroker serve")]
-    [InlineData("dance", "There is no command dance", "actorbroker")]
+    [InlineData("group list", "Unknown command 'group'. Did you mean groups?", "actorbroker")]
+    [InlineData("topics lst --json", "Unknown command 'lst'. Did you mean list?", "actorbroker topics")]
+    [InlineData("topics create t --partition=3", "Unknown option '--partition'. Did you mean --partitions?", "actorbroker topics create")]
+    [InlineData("consume t --from-begining", "Unknown option '--from-begining'. Did you mean --from-beginning?", "actorbroker consume")]
+    [InlineData("serve --confg f", "Unknown option '--confg'. Did you mean --config?", "actorbroker serve")]
+    [InlineData("dance", "Unknown command 'dance'", "actorbroker")]
     public async Task An_unknown_word_is_the_only_error_with_similar_words_and_the_help_of_the_command_before_it(
         string line, string error, string command)
     {

@@ -59,7 +59,7 @@ public sealed class LogDumpTests : IDisposable
     {
         var (exit, io) = await TestIo.RunAsync("", "log", "dump", _folder);
         Assert.Equal(ExitCode.Usage, exit);
-        Assert.Contains($"{_folder} is a directory", io.Error, StringComparison.Ordinal);
+        Assert.Contains($"'{_folder}' is a directory", io.Error, StringComparison.Ordinal);
     }
 
     [Fact]

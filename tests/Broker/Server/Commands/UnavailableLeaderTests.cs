@@ -69,7 +69,7 @@ public sealed class UnavailableLeaderTests : IAsyncLifetime
         var topic = Assert.Single(await LogRanges.WithoutEmptyAsync(client, topics, default));
 
         Assert.False(await DeadLetterTopics.HasLettersAsync(client, topic, _warnings.Add, default));
-        Assert.Equal(["orders may have dead letters, but a partition has no leader"], _warnings);
+        Assert.Equal(["Could not check 'orders' for dead letters: a partition has no leader"], _warnings);
     }
 
     /// <summary>Makes the broker report that its partition is empty.</summary>

@@ -58,9 +58,9 @@ public sealed class AclCommandsTests : IAsyncLifetime
         Assert.Equal(2, (await TestIo.RunAsync("", line.Split(' '))).Exit);
 
     [Theory]
-    [InlineData("acls add --allow-principal user:alice --topic t", "principals begin with User:")]
-    [InlineData("acls add --allow-principal User:alice --topic team-*", "is no wildcard")]
-    [InlineData("quotas alter --user User:alice --add producer_byte_rate=1000", "without User:")]
+    [InlineData("acls add --allow-principal user:alice --topic t", "Principals must start with 'User:'")]
+    [InlineData("acls add --allow-principal User:alice --topic team-*", "is not a wildcard")]
+    [InlineData("quotas alter --user User:alice --add producer_byte_rate=1000", "without the 'User:' prefix")]
     public async Task A_rule_that_matches_no_client_gets_a_warning(string line, string warning) =>
         Assert.Contains(warning, (await RunAsync(line)).Error, StringComparison.Ordinal);
 

@@ -8,7 +8,11 @@ internal sealed class BrokerProcess
 {
     private readonly Process _process;
 
-    private BrokerProcess(Process process, HostAndPort address) => (_process, Address) = (process, address);
+    private BrokerProcess(Process process, HostAndPort address)
+    {
+        _process = process;
+        Address = address;
+    }
 
     public HostAndPort Address { get; }
 

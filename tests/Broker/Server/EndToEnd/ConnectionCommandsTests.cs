@@ -93,7 +93,7 @@ public sealed class ConnectionCommandsTests
 
         await cluster.StopAsync(3);
         var listed = await RunAsync(cluster[1], "connections", "list", "--json");
-        Assert.Contains("warning: The connections of broker 3 are missing", listed.Error, StringComparison.Ordinal);
+        Assert.Contains("warning: Could not retrieve connections from broker 3", listed.Error, StringComparison.Ordinal);
         Assert.Equal([1, 2], listed.Json.EnumerateArray().Select(each => each.GetProperty("broker").GetInt32()).Distinct().Order());
     }
 

@@ -14,7 +14,9 @@ public sealed class ConsumingTests : ClientTest
     public async Task Each_group_reads_all_records_and_the_members_of_a_group_share_them()
     {
         await CreateAsync("t", 2);
-        var (one, two, alone) = (Subscribe("group1", "t"), Subscribe("group1", "t"), Subscribe("group2", "t"));
+        var one = Subscribe("group1", "t");
+        var two = Subscribe("group1", "t");
+        var alone = Subscribe("group2", "t");
         await UntilAsync(() => one.Assigned.Count == 1 && two.Assigned.Count == 1 && alone.Assigned.Count == 2, one, two, alone);
         await ProduceAsync("t", [.. Enumerable.Range(0, 20).Select(i => $"{i}")]);
         var read = await Task.WhenAll(TakeAsync(one, 10), TakeAsync(two, 10), TakeAsync(alone, 20));

@@ -48,7 +48,7 @@ public sealed class DeclaredExchangesTests(WebFixture web) : IClassFixture<WebFi
         new(name, "/", name, ExchangeType.Topic, null, IsDurable: true, AutoDelete: false, IsInternal: false, delays, "", ""), new(20)));
 
     private async Task ChangeAsync(ControllerCommand command) =>
-        Assert.Empty(Refusals.Of(await web.Broker.Host.Controller.AskAsync(command, TimeSpan.FromMinutes(1))));
+        Assert.Empty(Rejections.Of(await web.Broker.Host.Controller.AskAsync(command, TimeSpan.FromMinutes(1))));
 
     private async Task<string> RunAsync(string command, string input = "", int exit = 0)
     {

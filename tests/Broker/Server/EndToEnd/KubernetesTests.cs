@@ -5,7 +5,7 @@ namespace ActorBroker.Tests.Broker.Server.EndToEnd;
 /// <summary>Brokers with hocon/kubernetes.conf, each at its own address like a pod.</summary>
 public sealed class KubernetesTests : IAsyncLifetime
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(120);
 
     private readonly string _folder = Directory.CreateTempSubdirectory("pods").FullName;
     private readonly int _port = Ports.Free();
@@ -35,7 +35,7 @@ public sealed class KubernetesTests : IAsyncLifetime
 
     private async Task StartAsync(params int[] pods)
     {
-        _running.AddRange(await Task.WhenAll(pods.Select(StartAsync)).WaitAsync(Patience));
+        _running.AddRange(await Task.WhenAll(pods.Select(StartAsync)).WaitAsync(MaxWait));
     }
 
     private Task<EmbeddedBroker> StartAsync(int pod) => EmbeddedBroker.StartAsync(new()

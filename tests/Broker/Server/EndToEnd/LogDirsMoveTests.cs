@@ -58,9 +58,9 @@ public sealed class LogDirsMoveTests : IAsyncLifetime
         await RunAsync("topics create t");
         await RunAsync($"configs alter broker 0 --add {Rate}=0");
         await RunAsync($"log-dirs move t --broker 0 --to {_folder}/b");
-        Assert.Contains($"Broker 0 moves t-0 to {_folder}/b", (await RunAsync("log-dirs describe")).Out, StringComparison.Ordinal);
+        Assert.Contains($"Broker 0 is moving t-0 to {_folder}/b", (await RunAsync("log-dirs describe")).Out, StringComparison.Ordinal);
         await RunAsync($"log-dirs move t --broker 0 --to {_folder}/a --wait");
-        Assert.DoesNotContain("moves t-0", (await RunAsync("log-dirs describe")).Out, StringComparison.Ordinal);
+        Assert.DoesNotContain("is moving t-0", (await RunAsync("log-dirs describe")).Out, StringComparison.Ordinal);
 
         var (exit, io) = await TestIo.RunAsync(
             "", "log-dirs", "move", "t", "--broker", "0", "--to", "/nowhere", "-b", _broker.BootstrapServers);
@@ -77,7 +77,7 @@ public sealed class LogDirsMoveTests : IAsyncLifetime
             $$"""{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[0],"log_dirs":["{{_folder}}/b"]}]}""");
         var reassign = $"kafka-reassign-partitions.sh --reassignment-json-file {_folder}/plan.json";
         var (exit, io) = await TestIo.RunAsync("", [.. reassign.Split(' '), "--verify", "-b", _broker.BootstrapServers]);
-        Assert.Equal((1, true), (exit, io.Out.Contains("it is not in", StringComparison.Ordinal)));
+        Assert.Equal((1, true), (exit, io.Out.Contains(" is not in ", StringComparison.Ordinal)));
         await RunAsync($"{reassign} --execute --wait");
         await RunAsync($"{reassign} --verify");
         Assert.True(Directory.Exists($"{_folder}/b/t-0"));

@@ -93,7 +93,8 @@ public sealed class OtlpTests : IAsyncLifetime
     /// <summary>The fields with this number that are messages, strings or 8 bytes long.</summary>
     private static List<byte[]> Fields(byte[] message, int number)
     {
-        var (found, input) = (new List<byte[]>(), new CodedInputStream(message));
+        var found = new List<byte[]>();
+        var input = new CodedInputStream(message);
         while (input.ReadTag() is > 0 and var tag)
         {
             if (WireFormat.GetTagFieldNumber(tag) != number) input.SkipLastField();

@@ -65,7 +65,7 @@ public sealed class RegistryShellTests(RunningBroker broker) : IClassFixture<Run
     [InlineData("ls -R /", 2, "no option")]
     [InlineData("get brokers", 2, "starts with '/'")]
     [InlineData("list", 2, "Unknown command 'list'")]
-    [InlineData("--json", 2, "--json needs a command")]
+    [InlineData("--json", 2, "--json requires a command")]
     public async Task Writes_and_unknown_paths_are_errors(string command, int expectedExit, string expectedError)
     {
         var (exit, io) = await TestIo.RunAsync("", ["cluster", "registry", "-b", broker.Servers, .. command.Split(' ')]);

@@ -97,7 +97,8 @@ public sealed class ServeTests : IDisposable
     [Fact]
     public async Task A_stop_signal_ends_a_broker_that_is_waiting_for_its_cluster()
     {
-        var (port, unused) = (Ports.Free(), Ports.Free());
+        var port = Ports.Free();
+        var unused = Ports.Free();
         using var stop = new CancellationTokenSource();
         var serving = Cli.RunAsync(
             ["serve", "--no-http", "--log-level", "None", "--data", _folder, "--listen", "127.0.0.1:0", "--set",

@@ -45,14 +45,15 @@ public sealed class ShareGroupCommandTests(RunningBroker broker) : IClassFixture
         await broker.RunAsync("consume both --share-group sharers --max-messages 1");
         await broker.RunAsync("consume both --group readers --from-beginning --max-messages 1");
 
-        Assert.Contains("sharers is a share group", await broker.FailAsync("consume both --group sharers"), StringComparison.Ordinal);
         Assert.Contains(
-            "readers is a consumer group", await broker.FailAsync("consume both --share-group readers"), StringComparison.Ordinal);
+            "'sharers' is either a share group", await broker.FailAsync("consume both --group sharers"), StringComparison.Ordinal);
+        Assert.Contains(
+            "'readers' is a consumer group", await broker.FailAsync("consume both --share-group readers"), StringComparison.Ordinal);
         Assert.Equal(["readers"], (await broker.RunAsync("kafka-consumer-groups.sh --list")).Lines);
         Assert.DoesNotContain("readers", (await broker.RunAsync("kafka-share-groups.sh --list")).Lines);
         foreach (var verb in (string[])["--reset-offsets --to-earliest --execute", "--delete-offsets"])
             Assert.Contains(
-                "readers is not a share group", await broker.FailAsync($"kafka-share-groups.sh {verb} --group readers --topic both"),
+                "'readers' is not a share group", await broker.FailAsync($"kafka-share-groups.sh {verb} --group readers --topic both"),
                 StringComparison.Ordinal);
     }
 

@@ -92,8 +92,8 @@ public sealed class ThreeBrokersTests : IAsyncLifetime
 
         await _brokers[2].DisposeAsync();
         _brokers.RemoveAt(2);
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(120));
-        while (await DescribedAsync("--under-min-isr-partitions") is not ["strict"]) patience.Token.ThrowIfCancellationRequested();
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(120));
+        while (await DescribedAsync("--under-min-isr-partitions") is not ["strict"]) timeout.Token.ThrowIfCancellationRequested();
         Assert.Empty(await DescribedAsync("--at-min-isr-partitions"));
         var (exit, io) = await TestIo.RunAsync("", "cluster", "status", "--bootstrap-server", one, "--json");
         Assert.Equal(1, exit);

@@ -53,7 +53,9 @@ public sealed class AccessTests(WebFixture web) : IClassFixture<WebFixture>
     public void Other_machines_can_monitor_and_read(string method, string path, string host, bool isAllowed, string? header = null)
     {
         var context = new DefaultHttpContext { Connection = { RemoteIpAddress = IPAddress.Loopback } };
-        (context.Request.Method, context.Request.Path, context.Request.Host) = (method, path, new(host));
+        context.Request.Method = method;
+        context.Request.Path = path;
+        context.Request.Host = new(host);
         if (header is not null) context.Request.Headers[header] = "10.0.0.2";
         Assert.Equal(isAllowed, new WebAccess("0.0.0.0", names: ["advertised"]).Refuse(context.Request) is null);
     }
@@ -66,8 +68,10 @@ public sealed class AccessTests(WebFixture web) : IClassFixture<WebFixture>
     public async Task If_Kafka_clients_must_log_in_HTTP_without_a_login_only_monitors(string path, string client, bool isAllowed)
     {
         var context = new DefaultHttpContext { Connection = { RemoteIpAddress = IPAddress.Parse(client) } };
-        (context.Request.Method, context.Request.Path, context.Request.Host) = ("GET", path, new("10.0.0.1"));
-        Assert.Equal(isAllowed, await new WebAccess("0.0.0.0", whyLogin: "Kafka clients must log in").RefuseAsync(context) is null);
+        context.Request.Method = "GET";
+        context.Request.Path = path;
+        context.Request.Host = new("10.0.0.1");
+        Assert.Equal(isAllowed, await new WebAccess("0.0.0.0", whyLogin: "Kafka clients must authenticate").RefuseAsync(context) is null);
     }
 
     [Fact]
@@ -87,15 +91,15 @@ public sealed class AccessTests(WebFixture web) : IClassFixture<WebFixture>
 
         static async Task UntilServedAsync(HttpClient http)
         {
-            using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+            using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(60));
             while (true)
             {
                 try
                 {
-                    Assert.Equal(HttpStatusCode.OK, (await http.GetAsync("/healthz/live", patience.Token)).StatusCode);
+                    Assert.Equal(HttpStatusCode.OK, (await http.GetAsync("/healthz/live", timeout.Token)).StatusCode);
                     return;
                 }
-                catch (HttpRequestException) when (!patience.IsCancellationRequested)
+                catch (HttpRequestException) when (!timeout.IsCancellationRequested)
                 {
                     // The earlier connection is still open.
                 }

@@ -15,10 +15,10 @@ public sealed class DashboardQueuesTests(WebFixture web) : IClassFixture<WebFixt
         await web.RunAsync("__dlq.errors.topic:orders\t1\n", "produce", "q-of-program", "--property", "parse.headers=true");
         (string, long?, long?)[] expected = [("q-later", 3, 0), ("q-of-group", 0, 2), ("q-of-program", 0, 1)];
 
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(90));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(90));
         using var events = new StreamReader(
-            await web.Http.GetStreamAsync("/api/dashboard/live/topics?filter=q-&sort=name", patience.Token));
-        while (!RowsOf(await events.ReadLineAsync(patience.Token)).SequenceEqual(expected))
+            await web.Http.GetStreamAsync("/api/dashboard/live/topics?filter=q-&sort=name", timeout.Token));
+        while (!RowsOf(await events.ReadLineAsync(timeout.Token)).SequenceEqual(expected))
         {
             // The page is sent again after each reading of the cluster.
         }

@@ -153,7 +153,7 @@ public sealed class ManagementApiTests : IAsyncLifetime
         var lost = cluster.ControllerId() == 3 ? 2 : 3;
         await cluster[1].Host.Controller.AskAsync(
             new ControllerCommand.AlterReassignments([new(new("jobs.down", 0), [new(lost)]), new(new("jobs.up", 0), [new(1)])]),
-            BrokerCluster.Patience);
+            BrokerCluster.MaxWait);
         await cluster.UntilAsync(image => image.Topic("jobs.down")!.ReplicationFactor + image.Topic("jobs.up")!.ReplicationFactor == 2);
         await cluster.CrashAsync(lost);
         await cluster.UntilAsync(image => image.Partition(new("jobs.down", 0))!.Leader.IsNone);
@@ -256,7 +256,7 @@ public sealed class ManagementApiTests : IAsyncLifetime
 
         async Task<string> GroupsPageAsync()
         {
-            using var timeout = new CancellationTokenSource(BrokerCluster.Patience);
+            using var timeout = new CancellationTokenSource(BrokerCluster.MaxWait);
             using var events = new StreamReader(await _http.GetStreamAsync("/api/dashboard/live/groups?filter=Error", timeout.Token));
             while (await events.ReadLineAsync(timeout.Token) is { } line)
             {

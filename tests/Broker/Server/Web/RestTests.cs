@@ -69,7 +69,8 @@ public sealed class RestTests(WebFixture web) : IClassFixture<WebFixture>
     {
         await PostAsync("/api/topics/unsent/records", """{ "value": "0" }""");
         await using var members = new RestMembers(web.Client);
-        var (member, wait) = (new RestMember("unsent", "m"), TimeSpan.FromSeconds(60));
+        var member = new RestMember("unsent", "m");
+        var wait = TimeSpan.FromSeconds(60);
         await Assert.ThrowsAsync<IOException>(
             () => members.ReadAsync(member, "unsent", 1, wait, static _ => throw new IOException(), default));
         await Assert.ThrowsAsync<Microsoft.AspNetCore.Http.BadHttpRequestException>(() => members.CommitAsync(member, default));

@@ -83,7 +83,7 @@ public sealed class SearchTests(WebFixture web) : IClassFixture<WebFixture>
         var (exit, quick) = await SearchAsync("backfilled --to 2023-11-14T22:13:28Z");
         Assert.Equal([5], IdsOf(quick));
         Assert.Equal(0, exit);
-        Assert.Contains("may be missing. To find them, repeat the search from its original start with --include-late", quick.Error);
+        Assert.Contains("may be missing. To find them, rerun the search from its original starting point with --include-late", quick.Error);
 
         var (_, thorough) = await SearchAsync("backfilled --to 2023-11-14T22:13:28Z --include-late");
         Assert.Equal([5, 6], IdsOf(thorough));
@@ -139,7 +139,7 @@ public sealed class SearchTests(WebFixture web) : IClassFixture<WebFixture>
         {
             var (exit, io) = await SearchAsync($"open 4711 {range}");
             Assert.Equal((1, ""), (exit, io.Out));
-            Assert.Contains("open-0 was not searched from offset 1 on, because a transaction is still open", io.Error);
+            Assert.Contains("open-0 was not searched from offset 1 onward, because a transaction is still open", io.Error);
         }
     }
 

@@ -265,7 +265,11 @@ public sealed class WebLoginTests : IDisposable
         var page = "";
         for (var events = 0; events < 3;) // The first one may only have a part.
             if (await reader.ReadLineAsync().WaitAsync(TimeSpan.FromSeconds(90)) is { Length: > 0 } line)
-                (page, events) = (line, events + 1);
+            {
+                page = line;
+                events = events + 1;
+            }
+
         return page;
     }
 

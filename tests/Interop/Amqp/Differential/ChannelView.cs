@@ -57,7 +57,12 @@ internal sealed class ChannelView
     {
         Confirms |= method == Method.ConfirmSelectOk;
         IsTransactional |= method == Method.TxSelectOk;
-        if (method == Method.BasicConsumeOk) (HasConsumer, _consumerAcknowledges) = (true, step["noAck"] is false);
+        if (method == Method.BasicConsumeOk)
+        {
+            HasConsumer = true;
+            _consumerAcknowledges = step["noAck"] is false;
+        }
+
         if (method == Method.BasicConsumeOk && step["consumer"] is string consumer) ConsumerTag = consumer;
         if (method is Method.BasicCancel or Method.BasicCancelOk) HasConsumer = false;
         return method switch

@@ -56,12 +56,17 @@ internal sealed class Choices(int seed, string prefix)
         if (!HasCopies && !Queues.Contains(queue))
         {
             // Dead letters that are rejected again return to their first queue.
-            (arguments["x-dead-letter-exchange"], arguments["x-dead-letter-routing-key"]) = ("", Queues.Single(q => DeadOf(q) == queue));
+            arguments["x-dead-letter-exchange"] = "";
+            arguments["x-dead-letter-routing-key"] = Queues.Single(q => DeadOf(q) == queue);
             return shape;
         }
         if (!HasCopies && Percent(35)) arguments["x-dead-letter-exchange"] = DeadOf(queue);
         else if (!HasCopies && Percent(70))
-            (arguments["x-dead-letter-exchange"], arguments["x-dead-letter-routing-key"]) = ("", DeadOf(queue));
+        {
+            arguments["x-dead-letter-exchange"] = "";
+            arguments["x-dead-letter-routing-key"] = DeadOf(queue);
+        }
+
         if (Percent(30)) arguments["x-max-length"] = OneOf<object>(0, 1, 2, 2L, (short)3);
         if (Percent(15)) arguments["x-max-length-bytes"] = OneOf(0, 2, 7);
         if (Percent(30)) arguments["x-overflow"] = OneOf("drop-head", "reject-publish", "reject-publish-dlx");
@@ -88,7 +93,8 @@ internal sealed class Choices(int seed, string prefix)
 
     public Binding Binding()
     {
-        var (toQueue, arguments) = (Percent(65), Matched());
+        var toQueue = Percent(65);
+        var arguments = Matched();
         if (Percent(40)) arguments["x-match"] = OneOf("all", "any", "all-with-x", "any-with-x");
         var key = Percent(50) ? Key() : OneOf("#", "*", "a.*", "a.#", "#.c", "*.*.c", "#.b.#");
         return new(toQueue, toQueue ? OneOf(Queues) : Exchange(), Exchange(), key, arguments);

@@ -4,8 +4,8 @@ using System.Text;
 namespace ActorBroker.Tests.Interop.Amqp.Differential;
 
 /// <summary>Sends each step to both brokers, and observes them until they agree and nothing changes any more.</summary>
-/// <param name="patience">How long the brokers may disagree after a step.</param>
-internal sealed class Comparison(Uri rabbit, AmqpBroker ours, TimeSpan patience) : IDisposable
+/// <param name="timeout">How long the brokers may disagree after a step.</param>
+internal sealed class Comparison(Uri rabbit, AmqpBroker ours, TimeSpan timeout) : IDisposable
 {
     /// <summary>RabbitMQ's work passes from a channel to a queue, to its dead-letter queue and to another channel. An observation visits
     /// each of these processes, so the work advances by at least one hop, and only the first hop can be invisible.</summary>
@@ -73,7 +73,7 @@ internal sealed class Comparison(Uri rabbit, AmqpBroker ours, TimeSpan patience)
             else if (++quiet == QuietObservations) return seen;
             // Our dead letters travel beside the observations, and a target may drop them without a trace.
             else if (ours.HasDeadLettersUnderway()) quiet = 0;
-            if (quiet == 0 && Stopwatch.GetElapsedTime(started) > patience)
+            if (quiet == 0 && Stopwatch.GetElapsedTime(started) > timeout)
                 return seen.Expected == seen.Actual ? (seen.Expected, "      The brokers agree, but do not become idle.\n") : seen;
         }
     }

@@ -4,7 +4,7 @@ namespace ActorBroker.Tests.Interop.Amqp.Differential;
 /// <c>docs/reference/amqp-differences.md</c> lists. Each runs once, so any mismatch fails the test.</summary>
 public sealed class DifferentialTests(AmqpBroker broker, Oracle rabbit) : IClassFixture<AmqpBroker>, IClassFixture<Oracle>
 {
-    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(Setting("PATIENCE", 30));
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(Setting("PATIENCE", 30));
     private static readonly Step[] _mistakes = Mistakes.All(new(0, 1));
 
     public static TheoryData<int> Seeds { get; } = [.. Enumerable.Range(Setting("FROM", 0), Setting("SEEDS", 30))];
@@ -24,7 +24,7 @@ public sealed class DifferentialTests(AmqpBroker broker, Oracle rabbit) : IClass
     [MemberData(nameof(MistakeNumbers))]
     public void A_mistake_gets_the_same_error(int number)
     {
-        using var comparison = new Comparison(rabbit.Uri, broker, _patience);
+        using var comparison = new Comparison(rabbit.Uri, broker, _timeout);
         if (comparison.Run([_mistakes[number]]) is { } story) Assert.Fail(story);
     }
 
@@ -42,7 +42,7 @@ public sealed class DifferentialTests(AmqpBroker broker, Oracle rabbit) : IClass
 
     private void Compare(int seed, Func<Choices, Session, ISequence> sequenceOf, bool ignoresConsumers = false)
     {
-        using var comparison = new Comparison(rabbit.Uri, broker, _patience) { IgnoresConsumers = ignoresConsumers };
+        using var comparison = new Comparison(rabbit.Uri, broker, _timeout) { IgnoresConsumers = ignoresConsumers };
         var prefix = AmqpBroker.NewName("run");
         var sequence = sequenceOf(new(seed, prefix), comparison.Rabbit);
         var story = comparison.Run(sequence.All());

@@ -13,7 +13,8 @@ internal static class Frames
         var method = Frame(MethodType, Fields([(short)classId, (short)methodId, .. ValuesOf(step.Fields)]));
         if (step.Content is null) return method;
 
-        var (properties, body) = (ValuesOf(step.Content.Properties), Encoding.UTF8.GetBytes(step.Content.Body));
+        var properties = ValuesOf(step.Content.Properties);
+        var body = Encoding.UTF8.GetBytes(step.Content.Body);
         var flags = (short)properties.Select((value, index) => value is null ? 0 : 0x8000 >> index).Sum();
         var header = Fields([(short)classId, (short)0, body.LongLength, flags, .. properties]);
         return [.. method, .. Frame(HeaderType, header), .. Frame(BodyType, body)];
@@ -25,7 +26,8 @@ internal static class Frames
 
     private static byte[] Fields(object?[] values)
     {
-        var (bytes, bits) = (new List<byte>(), 0);
+        var bytes = new List<byte>();
+        var bits = 0;
         foreach (var value in values)
         {
             if (value is bool flag && bits > 0) bytes[^1] |= (byte)(flag ? 1 << bits : 0); // Consecutive flags share a byte.

@@ -12,7 +12,7 @@ internal sealed class RawConnection : IDisposable
 
     public RawConnection(Uri broker)
     {
-        _socket = new(broker.Host, broker.Port) { NoDelay = true, ReceiveTimeout = (int)ChildProcess.Patience.TotalMilliseconds };
+        _socket = new(broker.Host, broker.Port) { NoDelay = true, ReceiveTimeout = (int)ChildProcess.MaxWait.TotalMilliseconds };
         _input = new(_socket.GetStream());
         _socket.Client.Send("AMQP\0\0\u0009\u0001"u8);
         Receive();
@@ -39,7 +39,8 @@ internal sealed class RawConnection : IDisposable
     /// <summary>Receives the properties and the body that follow a method, as text.</summary>
     public string ReceiveContent()
     {
-        var (header, body) = (Receive(Frames.HeaderType).Fields, new List<byte>());
+        var header = Receive(Frames.HeaderType).Fields;
+        var body = new List<byte>();
         Assert.Equal(60 << 16, header.Number(4));
         for (var size = header.Number(8); body.Count < size;) body.AddRange(Receive(Frames.BodyType).Fields.Rest());
         return $"body={Encoding.UTF8.GetString([.. body])} {header.Properties()}";

@@ -62,7 +62,8 @@ internal sealed class Sequence(Choices choose, Session known) : ISequence
         var holders = _places.Where(place => known[place].Unsettled.Count > 0).ToList();
         if (holders.Count > 0 && choose.Percent(25)) return Settle(choose.OneOf(holders));
 
-        var (at, mandatory) = (choose.OneOf(_places), choose.Percent(50));
+        var at = choose.OneOf(_places);
+        var mandatory = choose.Percent(50);
         var queue = choose.Percent(70) ? choose.Queues[at.Channel - 1] : Choices.DeadOf(choose.Queues[at.Channel - 1]);
         if (!known.HasQueue(queue) && choose.Percent(50)) return DeclareQueue(at, queue);
         return choose.Below(100) switch

@@ -76,7 +76,8 @@ internal sealed class Session(Uri broker) : IDisposable
         while (step.HasReply)
         {
             var (channel, fields) = connection.Receive();
-            var (place, method) = (step.Place with { Channel = channel }, fields.Method());
+            var place = step.Place with { Channel = channel };
+            var method = fields.Method();
             var texts = this[place].Received(method, fields, connection, step);
             Close(place, method, connection);
             var isEvent = method is Method.BasicDeliver or Method.BasicReturn or Method.BasicAck or Method.BasicNack or Method.BasicCancel

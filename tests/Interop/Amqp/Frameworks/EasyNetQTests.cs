@@ -21,7 +21,7 @@ public sealed class EasyNetQTests(AmqpBroker broker) : FrameworkTests(broker)
 
     protected override void Configure(HostApplicationBuilder builder, Uri uri)
     {
-        builder.Services.AddEasyNetQ($"host={uri.Authority};timeout={ChildProcess.Patience.TotalSeconds}");
+        builder.Services.AddEasyNetQ($"host={uri.Authority};timeout={ChildProcess.MaxWait.TotalSeconds}");
         builder.Services.AddSingleton<DefaultConsumeErrorStrategy>().AddSingleton<IConsumeErrorStrategy, RequeueAfterTimeout>();
     }
 

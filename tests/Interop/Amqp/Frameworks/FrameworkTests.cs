@@ -56,7 +56,7 @@ public abstract class FrameworkTests(AmqpBroker broker) : IClassFixture<AmqpBrok
         builder.Services.AddSingleton(Shop);
         Configure(builder, broker.Uri);
         _host = builder.Build();
-        await _host.StartAsync().WaitAsync(ChildProcess.Patience);
+        await _host.StartAsync().WaitAsync(ChildProcess.MaxWait);
     }
 
     public async Task DisposeAsync()

@@ -30,7 +30,7 @@ public sealed class MassTransitTests(AmqpBroker broker) : FrameworkTests(broker)
     protected override Task ScheduleAsync(Order order, TimeSpan delay) => Bus.CreateDelayedMessageScheduler().SchedulePublish(delay, order);
 
     protected override async Task<Price> AskAsync(Quote quote) =>
-        (await Bus.Request<Quote, Price>(quote, timeout: ChildProcess.Patience)).Message;
+        (await Bus.Request<Quote, Price>(quote, timeout: ChildProcess.MaxWait)).Message;
 
     private sealed class ShopConsumer(Shop shop) : IConsumer<Order>, IConsumer<Quote>
     {

@@ -27,7 +27,7 @@ public sealed class WolverineTests(AmqpBroker broker) : FrameworkTests(broker)
     protected override async Task ScheduleAsync(Order order, TimeSpan delay) => await Bus.ScheduleAsync(order, delay);
 
     protected override Task<Price> AskAsync(Quote quote) =>
-        Bus.EndpointFor(new Uri($"rabbitmq://queue/{typeof(Quote).FullName}")).InvokeAsync<Price>(quote, timeout: ChildProcess.Patience);
+        Bus.EndpointFor(new Uri($"rabbitmq://queue/{typeof(Quote).FullName}")).InvokeAsync<Price>(quote, timeout: ChildProcess.MaxWait);
 }
 
 public static class ShopHandler

@@ -20,7 +20,8 @@ internal sealed class BlockedLinks
         lock (_gate)
         {
             _blocked = [.. links];
-            (changed, _changed) = (_changed, new(TaskCreationOptions.RunContinuationsAsynchronously));
+            changed = _changed;
+            _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
         }
         changed.SetResult();
     }

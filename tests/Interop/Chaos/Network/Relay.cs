@@ -25,7 +25,10 @@ internal sealed class Relay : IAsyncDisposable
     /// <param name="brokers">Broker ids by process id.</param>
     public Relay(int port, int target, int targetPort, BlockedLinks blocked, Func<IReadOnlyDictionary<int, int>> brokers)
     {
-        (_target, _targetAddress, _blocked, _brokers) = (target, new(IPAddress.Loopback, targetPort), blocked, brokers);
+        _target = target;
+        _targetAddress = new(IPAddress.Loopback, targetPort);
+        _blocked = blocked;
+        _brokers = brokers;
         _listener.Bind(new IPEndPoint(IPAddress.Loopback, port));
         _listener.Listen();
         _accepting = AcceptAsync();

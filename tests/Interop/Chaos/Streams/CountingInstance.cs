@@ -49,6 +49,7 @@ internal sealed class CountingInstance(string bootstrap, string stateDirectory) 
     {
         if (_process is null) return;
         await _process.DisposeAsync();
-        (_earlierLogs, _process) = ($"{Log}--- The process has ended.\n", null);
+        _earlierLogs = $"{Log}--- The process has ended.\n";
+        _process = null;
     }
 }

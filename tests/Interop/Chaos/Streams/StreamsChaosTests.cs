@@ -61,12 +61,15 @@ public sealed class StreamsChaosTests(ITestOutputHelper output)
     private async Task InjectAllAsync(ChaosCluster cluster, CountingInstance[] instances, Views views)
     {
         foreach (var instance in instances) await CatchUpAsync(instance, views);
-        var (kinds, running) = (Enum.GetValues<Kind>(), Stopwatch.StartNew());
+        var kinds = Enum.GetValues<Kind>();
+        var running = Stopwatch.StartNew();
         var duration = ChaosTests.Duration < _longest ? ChaosTests.Duration : _longest;
         for (var count = 0; count < kinds.Length || running.Elapsed < duration; count++)
         {
             if (count % kinds.Length == 0) _random.Shuffle(kinds);
-            var (kind, victim, node) = (kinds[count % kinds.Length], _random.Next(2), cluster[cluster.Ids[_random.Next(3)]]);
+            var kind = kinds[count % kinds.Length];
+            var victim = _random.Next(2);
+            var node = cluster[cluster.Ids[_random.Next(3)]];
             // The faults come at any moment of a commit, and some also during the rebalance or restore after the previous fault.
             if (_random.Next(3) > 0) await CatchUpAsync(instances[victim], views);
             await Task.Delay(_random.Next(1500));

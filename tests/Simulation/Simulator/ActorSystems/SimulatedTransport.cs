@@ -21,7 +21,9 @@ internal sealed class SimulatedTransport : Transport
 
     public SimulatedTransport(ActorSystem system, Config config)
     {
-        (System, Config, SchemeIdentifier) = (system, config, "tcp");
+        System = system;
+        Config = config;
+        SchemeIdentifier = "tcp";
         MaximumPayloadBytes = system.Settings.Config.GetByteSize("akka.remote.dot-netty.tcp.maximum-frame-size", null) ?? 128000;
         _port = system.Settings.Config.GetInt("akka.remote.dot-netty.tcp.port", 0);
         _node.Adopt(system);

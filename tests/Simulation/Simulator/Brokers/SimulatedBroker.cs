@@ -31,7 +31,10 @@ internal sealed class SimulatedBroker : IDisposable
 
     public SimulatedBroker(SimulatedWorld world, int id, int brokers, Features features, LeaderLog leaders)
     {
-        (_world, _brokers, _features, _leaders) = (world, brokers, features, leaders);
+        _world = world;
+        _brokers = brokers;
+        _features = features;
+        _leaders = leaders;
         Id = new BrokerId(id);
         var clock = new WorldTime(world);
         Disk = features.PowerMayFail ? new FaultyFileSystem(clock) : new FaultyFileSystem(new InMemoryFileSystem(clock));
@@ -107,7 +110,10 @@ internal sealed class SimulatedBroker : IDisposable
     /// <summary>Starts the process.</summary>
     public void Start()
     {
-        (_broker, StartFailed, HasSystem, _stop) = (null, null, false, new());
+        _broker = null;
+        StartFailed = null;
+        HasSystem = false;
+        _stop = new();
         Voter.Starts();
         Node = _world.StartProcess(Host, node => _ = RunAsync(node));
         Node.Time.SetRate(1 + ((_world.Random.NextDouble() - 0.5) * 0.002)); // Real clocks are ten times better.
@@ -147,16 +153,20 @@ internal sealed class SimulatedBroker : IDisposable
     /// <summary>Makes writes and flushes of a disk fail, or only flushes.</summary>
     public void FailDisk(string folder, bool onFlush)
     {
-        (_failing, HasFailedDisk) = (folder, true);
+        _failing = folder;
+        HasFailedDisk = true;
         bool Fails(string path) => path.StartsWith(folder + "/", StringComparison.Ordinal);
-        (Disk.FailWrite, Disk.FailFlush) = (onFlush ? null : Fails, Fails);
+        Disk.FailWrite = onFlush ? null : Fails;
+        Disk.FailFlush = Fails;
     }
 
     /// <summary>Ends all errors of the disks.</summary>
     public void RepairDisks()
     {
         _failing = null;
-        (Disk.FailWrite, Disk.FailFlush, Disk.FreeBytes) = (null, null, long.MaxValue);
+        Disk.FailWrite = null;
+        Disk.FailFlush = null;
+        Disk.FreeBytes = long.MaxValue;
     }
 
     /// <summary>Stops the broker like SIGTERM, also during its start.</summary>
@@ -167,7 +177,9 @@ internal sealed class SimulatedBroker : IDisposable
 
     private async Task RunAsync(SimulatedNode node)
     {
-        var (stop, failedAt, hadFault) = (_stop.Token, DiskFailedAt, HasFailedDisk || HasFullDisk);
+        var stop = _stop.Token;
+        var failedAt = DiskFailedAt;
+        var hadFault = HasFailedDisk || HasFullDisk;
         try
         {
             var time = node.Time;

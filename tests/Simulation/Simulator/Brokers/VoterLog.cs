@@ -24,7 +24,8 @@ internal sealed class VoterLog
                 _isOpen = true;
                 break;
             case nameof(Controller.Log.VoterIsNew):
-                (_isOpen, _isNew) = (true, true);
+                _isOpen = true;
+                _isNew = true;
                 break;
             case nameof(Controller.Log.VoterCounts):
                 _isNew = false;

@@ -30,7 +30,7 @@ internal sealed partial class Administrator
     private async Task AttackAsync(Link link)
     {
         var request = new MetadataRequest { AllowAutoTopicCreation = false, IncludeKinds = true };
-        var topics = (await link.AskAsync(request, MetadataVersion, Patience)).Topics;
+        var topics = (await link.AskAsync(request, MetadataVersion, MaxWait)).Topics;
         if (!Array.Exists(topics, each => each.Name == Owned)) await CreateOwnedAsync(link);
         var managed = Array.FindAll(topics, each => each.Kind != TopicKind.Plain);
         if (managed.Length == 0) return;
@@ -53,7 +53,7 @@ internal sealed partial class Administrator
             ReplicationFactor = (short)brokers,
             Kind = kinds[Random.Next(kinds.Length)],
         };
-        var answer = await link.AskAsync(new CreateTopicsRequest([owned], TimeoutMs), CreateTopicsVersion, Patience);
+        var answer = await link.AskAsync(new CreateTopicsRequest([owned], TimeoutMs), CreateTopicsVersion, MaxWait);
         Check($"topic {Owned}", answer.Topics[0].ErrorCode, answer.Topics[0].ErrorMessage);
     }
 
@@ -63,13 +63,13 @@ internal sealed partial class Administrator
         if (Random.Next(2) == 0)
         {
             var replace = new AlterConfigsRequest([new(ConfigResourceType.Topic, target.Name!, [new(key, value)])]);
-            var replaced = await link.AskAsync(replace, ConfigsVersion, Patience);
+            var replaced = await link.AskAsync(replace, ConfigsVersion, MaxWait);
             Rejected($"only {key}={value}", target, replaced.Responses[0].ErrorCode);
         }
         else if (!TopicKinds.Of(target.Kind).AllowsChange(key, value) && !IsOwnSetting(target, key))
         {
             var set = new IncrementalAlterConfigsRequest([new(ConfigResourceType.Topic, target.Name!, [new(key, default, value)])]);
-            Rejected($"{key}={value}", target, (await link.AskAsync(set, ConfigsVersion, Patience)).Responses[0].ErrorCode);
+            Rejected($"{key}={value}", target, (await link.AskAsync(set, ConfigsVersion, MaxWait)).Responses[0].ErrorCode);
         }
     }
 
@@ -87,16 +87,16 @@ internal sealed partial class Administrator
             // A broker sees a redrive or a copy only as a Produce request.
             TopicOperation.Produce or TopicOperation.RedriveTo or TopicOperation.CopyTo => await ProduceIfForbiddenAsync(target),
             TopicOperation.RouteTo => (await link.AskAsync(
-                new CreateExchangeRequest(new() { Name = "forbidden" }, ExchangeType.Fanout, null, [new(name)]), 0, Patience)).ErrorCode,
+                new CreateExchangeRequest(new() { Name = "forbidden" }, ExchangeType.Fanout, null, [new(name)]), 0, MaxWait)).ErrorCode,
             TopicOperation.AddSink => (await link.AskAsync(
-                new AlterSinkRequest(SinkOperation.Create, "forbidden", name, [new("format", "jsonl")]), 0, Patience)).ErrorCode,
+                new AlterSinkRequest(SinkOperation.Create, "forbidden", name, [new("format", "jsonl")]), 0, MaxWait)).ErrorCode,
             TopicOperation.AddPartitions => (await link.AskAsync(
-                new CreatePartitionsRequest([new(name, target.Partitions.Length + 1, null)], TimeoutMs), CreatePartitionsVersion, Patience))
+                new CreatePartitionsRequest([new(name, target.Partitions.Length + 1, null)], TimeoutMs), CreatePartitionsVersion, MaxWait))
                 .Results[0].ErrorCode,
             TopicOperation.DeleteRecords => await DeleteAllRecordsAsync(target),
             TopicOperation.DeleteTopic => (await link.AskAsync(
-                new DeleteTopicsRequest([new(name)], TimeoutMs), DeleteTopicsVersion, Patience)).Responses[0].ErrorCode,
-            TopicOperation.RemoveKind => (await link.AskAsync(new AlterTopicKindRequest(name, TopicKind.Plain, ""), 0, Patience)).ErrorCode,
+                new DeleteTopicsRequest([new(name)], TimeoutMs), DeleteTopicsVersion, MaxWait)).Responses[0].ErrorCode,
+            TopicOperation.RemoveKind => (await link.AskAsync(new AlterTopicKindRequest(name, TopicKind.Plain, ""), 0, MaxWait)).ErrorCode,
         };
         if (error is { } answered) Rejected($"{operation}", target, answered);
     }
@@ -114,7 +114,7 @@ internal sealed partial class Administrator
             TimeoutMs = TimeoutMs,
             TopicData = [new(target.Name!, default, [new(0, builder.Build())])],
         };
-        return (await link.AskAsync(request, ProduceVersion, Patience)).Responses[0].PartitionResponses[0].ErrorCode;
+        return (await link.AskAsync(request, ProduceVersion, MaxWait)).Responses[0].PartitionResponses[0].ErrorCode;
     }
 
     /// <inheritdoc cref="ProduceIfForbiddenAsync"/>
@@ -123,7 +123,7 @@ internal sealed partial class Administrator
         if (target.Partitions[0].LeaderId.IsNone) return null;
         using var link = await cluster.ConnectAsync(target.Partitions[0].LeaderId);
         var request = new DeleteRecordsRequest([new(target.Name!, [new(0, DeleteRecordsRequest.HighWatermark)])], TimeoutMs);
-        return (await link.AskAsync(request, DeleteRecordsVersion, Patience)).Topics[0].Partitions[0].ErrorCode;
+        return (await link.AskAsync(request, DeleteRecordsVersion, MaxWait)).Topics[0].Partitions[0].ErrorCode;
     }
 
     /// <summary>Resets or deletes a group with a name under which an earlier release stored the position of a queue, an exchange or a
@@ -140,8 +140,8 @@ internal sealed partial class Administrator
             var offset = new OffsetCommitRequest.Partition(0, new(Random.Next(2) * 1_000_000), Epoch.None, "");
             var commit = new OffsetCommitRequest { GroupId = group, Topics = [new(target.Name!, [offset])] };
             var error = Random.Next(2) == 0
-                ? (await link.AskAsync(commit, CommitVersion, Patience)).Topics[0].Partitions[0].ErrorCode
-                : (await link.AskAsync(new DeleteGroupsRequest([group]), DeleteGroupsVersion, Patience)).Results[0].ErrorCode;
+                ? (await link.AskAsync(commit, CommitVersion, MaxWait)).Topics[0].Partitions[0].ErrorCode
+                : (await link.AskAsync(new DeleteGroupsRequest([group]), DeleteGroupsVersion, MaxWait)).Results[0].ErrorCode;
             Check($"a change of group {group}", error);
         }
         finally

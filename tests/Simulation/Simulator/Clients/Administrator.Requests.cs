@@ -13,13 +13,13 @@ internal sealed partial class Administrator
 
     private const int TimeoutMs = 5000;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(10);
 
     private async Task MoveAsync(Link link, TopicPartition partition, BrokerId[]? replicas)
     {
         var answer = await link.AskAsync(
             new AlterPartitionReassignmentsRequest([new(partition.Topic, [new(partition.Partition, replicas)])], TimeoutMs),
-            ReassignVersion, Patience);
+            ReassignVersion, MaxWait);
         var where = replicas is null ? "nowhere else" : string.Join(',', replicas);
         Check($"{partition} to {where}", answer.ErrorCode, answer.ErrorMessage);
         foreach (var result in answer.Topics.SelectMany(t => t.Partitions))
@@ -29,10 +29,11 @@ internal sealed partial class Administrator
     /// <summary>Moves all replicas of a topic on one broker to one of its disks.</summary>
     private async Task MoveToDiskAsync(Link link)
     {
-        var (name, directory) = (Any().Topic, view.Directories[Random.Next(view.Directories.Count)]);
+        var name = Any().Topic;
+        var directory = view.Directories[Random.Next(view.Directories.Count)];
         int[] partitions = [.. Enumerable.Range(0, Math.Max(1, cluster.PartitionsOf(name)))];
         var answer = await link.AskAsync(
-            new AlterReplicaLogDirsRequest([new(directory, [new(name, partitions)])]), LogDirsVersion, Patience);
+            new AlterReplicaLogDirsRequest([new(directory, [new(name, partitions)])]), LogDirsVersion, MaxWait);
         Check($"{name} to {directory}", answer.Results[0].Partitions[0].ErrorCode);
     }
 
@@ -41,7 +42,7 @@ internal sealed partial class Administrator
         var partition = Any();
         ElectLeadersRequest.Topic[]? which = Random.Next(2) == 0 ? null : [new(partition.Topic, [partition.Partition])];
         var answer = await link.AskAsync(
-            new ElectLeadersRequest(ElectLeadersRequest.Preferred, which, TimeoutMs), ElectVersion, Patience);
+            new ElectLeadersRequest(ElectLeadersRequest.Preferred, which, TimeoutMs), ElectVersion, MaxWait);
         Check("an election", answer.ErrorCode);
         foreach (var result in answer.Topics.SelectMany(t => t.Partitions))
             Check("an election", result.ErrorCode, result.ErrorMessage);
@@ -54,7 +55,7 @@ internal sealed partial class Administrator
         if (index is 0 or >= MaxPartitions) return;
         CreatePartitionsRequest.Assignment[]? assignments = Random.Next(2) == 0 ? null : [new(Replicas())];
         var answer = await link.AskAsync(
-            new CreatePartitionsRequest([new(topic, index + 1, assignments)], TimeoutMs), CreatePartitionsVersion, Patience);
+            new CreatePartitionsRequest([new(topic, index + 1, assignments)], TimeoutMs), CreatePartitionsVersion, MaxWait);
         Check("another partition", answer.Results[0].ErrorCode, answer.Results[0].ErrorMessage);
         if (answer.Results[0].ErrorCode == ErrorCode.None) view.MadePartition(new(topic, index));
     }
@@ -71,7 +72,7 @@ internal sealed partial class Administrator
         var operation = value is null ? ConfigOperation.Delete : ConfigOperation.Set;
         var answer = await link.AskAsync(
             new IncrementalAlterConfigsRequest([new(ConfigResourceType.Topic, topic, [new(name, operation, value)])]),
-            ConfigsVersion, Patience);
+            ConfigsVersion, MaxWait);
         Check($"{name}={value}", answer.Responses[0].ErrorCode, answer.Responses[0].ErrorMessage);
     }
 
@@ -85,14 +86,14 @@ internal sealed partial class Administrator
             NumPartitions = 1 + Random.Next(2),
             ReplicationFactor = (short)(least + Random.Next(brokers + 1 - least)),
         };
-        var answer = await link.AskAsync(new CreateTopicsRequest([made], TimeoutMs), CreateTopicsVersion, Patience);
+        var answer = await link.AskAsync(new CreateTopicsRequest([made], TimeoutMs), CreateTopicsVersion, MaxWait);
         Check($"topic {name}", answer.Topics[0].ErrorCode, answer.Topics[0].ErrorMessage);
         if (isUsed) await WriteAsync(new(name, 0));
     }
 
     private async Task DeleteTopicAsync(Link link, string name)
     {
-        var answer = await link.AskAsync(new DeleteTopicsRequest([new(name)], TimeoutMs), DeleteTopicsVersion, Patience);
+        var answer = await link.AskAsync(new DeleteTopicsRequest([new(name)], TimeoutMs), DeleteTopicsVersion, MaxWait);
         Check($"no topic {name}", answer.Responses[0].ErrorCode, answer.Responses[0].ErrorMessage);
     }
 
@@ -113,7 +114,7 @@ internal sealed partial class Administrator
                 TimeoutMs = TimeoutMs,
                 TopicData = [new(partition.Topic, default, [new(partition.Partition, builder.Build())])],
             },
-            ProduceVersion, Patience);
+            ProduceVersion, MaxWait);
         var part = answer.Responses[0].PartitionResponses[0];
         Check($"a record for {partition}", part.ErrorCode);
         if (part.ErrorCode == ErrorCode.None) recorder.Acknowledged(attempt, partition, part.BaseOffset);
@@ -127,7 +128,7 @@ internal sealed partial class Administrator
         using var link = await cluster.ConnectAsync(leader);
         var answer = await link.AskAsync(
             new DeleteRecordsRequest([new(partition.Topic, [new(partition.Partition, before)])], TimeoutMs),
-            DeleteRecordsVersion, Patience);
+            DeleteRecordsVersion, MaxWait);
         Check($"no records of {partition} before {before}", answer.Topics[0].Partitions[0].ErrorCode);
     }
 }

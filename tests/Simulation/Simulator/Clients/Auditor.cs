@@ -83,7 +83,8 @@ internal sealed class Auditor(ClusterClient cluster, Recorder recorder, IReadOnl
     private static Offset Take(
         ReadOnlySpan<byte> batches, FetchResponse.AbortedTransaction[] aborted, Offset position, List<string> transfers)
     {
-        var (next, aborting) = (0, new HashSet<long>());
+        var next = 0;
+        var aborting = new HashSet<long>();
         foreach (var slice in new RecordBatches(batches))
         {
             var header = slice.Header;

@@ -64,7 +64,8 @@ internal sealed class ClassicMember(GroupMember.Place place, string protocol) : 
     private void Revoke()
     {
         Release(Owned);
-        (Generation, _leads) = (-1, false);
+        Generation = -1;
+        _leads = false;
     }
 
     /// <summary>The leader sometimes checks for new partitions.</summary>

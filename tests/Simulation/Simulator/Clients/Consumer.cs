@@ -65,7 +65,8 @@ internal sealed class Consumer(
         if (_link is null or { IsClosed: true } || replica != _linked)
         {
             _link?.Dispose();
-            (_link, _linked) = (null, replica);
+            _link = null;
+            _linked = replica;
             _link = await cluster.ConnectAsync(replica);
             if (_isStopped) _link.Dispose();
         }
@@ -103,7 +104,8 @@ internal sealed class Consumer(
         if (head.ErrorCode == ErrorCode.OffsetOutOfRange && IsDeleted(head))
         {
             // Another member has consumed these records: this one has lost the partition, but has not received the rebalance yet.
-            (Position, PositionEpoch) = (head.LogStartOffset, epoch);
+            Position = head.LogStartOffset;
+            PositionEpoch = epoch;
             return true;
         }
         if (head.ErrorCode == ErrorCode.OffsetOutOfRange)
@@ -136,7 +138,8 @@ internal sealed class Consumer(
                         $"broker {_linked} gave offset {record.Offset} of {partition} out, with its high watermark at {highWatermark}");
                 if (!_preferred.IsNone) recorder.FollowerReads++;
                 recorder.Consumed(group, partition, record.Offset, Encoding.UTF8.GetString(record.Value));
-                (Position, PositionEpoch) = (record.Offset + 1, slice.Header.LeaderEpoch);
+                Position = record.Offset + 1;
+                PositionEpoch = slice.Header.LeaderEpoch;
             }
         }
     }

@@ -28,11 +28,13 @@ internal sealed class ConsumerMember(GroupMember.Place place) : GroupMember(plac
         if (Generation > 0) await Cluster.PauseAsync(1);
         var all = _sendsAll || Generation == 0;
         var saysOwned = all || _hasNews;
-        (_sendsAll, _hasNews) = (true, false); // If there is no response.
+        _sendsAll = true;
+        _hasNews = false; // If there is no response.
         var sent = Cluster.Node.World.Now;
         var revokedAt = _mayRevokeSince ??= sent;
         var beat = await BeatAsync(link, Generation, all, saysOwned);
-        (_sendsAll, _hasNews) = (beat.ErrorCode != ErrorCode.None, false);
+        _sendsAll = beat.ErrorCode != ErrorCode.None;
+        _hasNews = false;
         if (beat.ErrorCode != ErrorCode.None)
         {
             await FailedAsync(beat.ErrorCode);

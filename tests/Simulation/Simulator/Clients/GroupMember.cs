@@ -16,7 +16,11 @@ internal abstract class GroupMember
     private readonly SortedDictionary<int, Consumer> _reading = [];
     private readonly Dictionary<int, Ownership> _owned = [];
 
-    protected GroupMember(Place place) => (_place, _coordinator) = (place, new Coordinator(place.Cluster));
+    protected GroupMember(Place place)
+    {
+        _place = place;
+        _coordinator = new Coordinator(place.Cluster);
+    }
 
     /// <param name="Instance">Its instance id, if it is a static member (KIP-345).</param>
     /// <param name="Watch">Reports a task that fails.</param>

@@ -17,7 +17,8 @@ internal sealed class Link : IDisposable
 
     private Link(SimulatedNode node, SimulatedSocket socket)
     {
-        (_node, _socket) = (node, socket);
+        _node = node;
+        _socket = socket;
         _ = ReceiveAllAsync();
     }
 

@@ -75,7 +75,10 @@ internal sealed class Producer(ClusterClient cluster, Recorder recorder, string 
                 var answer = await link.AskAsync(new InitProducerIdRequest(null, int.MaxValue), InitVersion, TimeSpan.FromSeconds(20));
                 if (answer.ErrorCode == ErrorCode.None)
                 {
-                    (_id, _epoch, _nextSequence, _batchesLeft) = (answer.ProducerId, answer.ProducerEpoch, 0, Batches);
+                    _id = answer.ProducerId;
+                    _epoch = answer.ProducerEpoch;
+                    _nextSequence = 0;
+                    _batchesLeft = Batches;
                     _lives++;
                     return;
                 }

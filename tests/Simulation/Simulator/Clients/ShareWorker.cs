@@ -18,7 +18,7 @@ internal sealed class ShareWorker(ClusterClient cluster, Recorder recorder, Lead
     /// <summary>Always released, so that the group gives them up.</summary>
     private const char Poison = '7';
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(12);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(12);
 
     private readonly Coordinator _coordinator = new(cluster);
     private readonly List<(int Delivery, Offset Offset, AcknowledgeType Type)> _answers = [];
@@ -70,7 +70,7 @@ internal sealed class ShareWorker(ClusterClient cluster, Recorder recorder, Lead
                 MemberEpoch = memberEpoch,
                 SubscribedTopicNames = memberEpoch == 0 ? [partition.Topic] : null,
             },
-            HeartbeatVersion, Patience); // The first one creates a topic.
+            HeartbeatVersion, MaxWait); // The first one creates a topic.
         if (beat.ErrorCode is not ErrorCode.None) _coordinator.Drop();
         return beat;
     }
@@ -78,7 +78,9 @@ internal sealed class ShareWorker(ClusterClient cluster, Recorder recorder, Lead
     private async Task WorkAsync(BrokerId leader)
     {
         using var link = await cluster.ConnectAsync(leader);
-        (_epoch, _leader, var rounds) = (0, SimulatedBroker.HostOf(leader.Value), Random.Next(30));
+        _epoch = 0;
+        _leader = SimulatedBroker.HostOf(leader.Value);
+        var rounds = Random.Next(30);
         _answers.Clear();
         cluster.Say($"{_member} of {group} reads {partition} from broker {leader}");
         while (rounds-- > 0 || recorder.IsEnding)
@@ -94,7 +96,9 @@ internal sealed class ShareWorker(ClusterClient cluster, Recorder recorder, Lead
 
     private async Task<bool> TryFetchAsync(Link link)
     {
-        var (started, answered, acknowledged) = (cluster.Node.World.Now.Ticks, Taken(), ErrorCode.None);
+        var started = cluster.Node.World.Now.Ticks;
+        var answered = Taken();
+        var acknowledged = ErrorCode.None;
         var isAnswered = false;
         try
         {
@@ -110,7 +114,7 @@ internal sealed class ShareWorker(ClusterClient cluster, Recorder recorder, Lead
                     ShareAcquireMode = (ShareAcquireMode)Random.Next(2),
                     Topics = [new(_topic, [new(partition.Partition, BatchesOf(answered))])],
                 },
-                Version, Patience);
+                Version, MaxWait);
             var found = response.Responses.SelectMany(each => each.Partitions).FirstOrDefault();
             acknowledged = response.ErrorCode is ErrorCode.None ? found?.AcknowledgeErrorCode ?? ErrorCode.None : response.ErrorCode;
             isAnswered = true;
@@ -154,7 +158,8 @@ internal sealed class ShareWorker(ClusterClient cluster, Recorder recorder, Lead
 
     private async Task<bool> TryAcknowledgeAsync(Link link, bool isLast)
     {
-        var (started, answered) = (cluster.Node.World.Now.Ticks, Taken());
+        var started = cluster.Node.World.Now.Ticks;
+        var answered = Taken();
         if (answered.Length == 0 && !isLast) return true;
         ErrorCode? error = null;
         try
@@ -162,7 +167,7 @@ internal sealed class ShareWorker(ClusterClient cluster, Recorder recorder, Lead
             var response = await link.AskAsync(
                 new ShareAcknowledgeRequest(
                     group, _member, isLast ? -1 : _epoch++, [new(_topic, [new(partition.Partition, BatchesOf(answered))])]),
-                Version, Patience);
+                Version, MaxWait);
             error = response.ErrorCode is not ErrorCode.None ? response.ErrorCode
                 : response.Responses.SelectMany(each => each.Partitions).Select(each => each.ErrorCode).FirstOrDefault();
             Check("an acknowledgement", error.Value);
@@ -199,7 +204,7 @@ internal sealed class ShareWorker(ClusterClient cluster, Recorder recorder, Lead
     {
         if (await _coordinator.LinkAsync(group) is not { } link) return false;
         var response = await link.AskAsync(
-            new DescribeShareGroupOffsetsRequest([new(group, [new(partition.Topic, [partition.Partition])])]), OffsetsVersion, Patience);
+            new DescribeShareGroupOffsetsRequest([new(group, [new(partition.Topic, [partition.Partition])])]), OffsetsVersion, MaxWait);
         var found = response.Groups[0];
         if (found.ErrorCode is not ErrorCode.None) _coordinator.Drop();
         return found.ErrorCode is ErrorCode.None && found.Topics[0].Partitions[0].StartOffset >= recorder.AcknowledgedEnd(partition);

@@ -62,7 +62,8 @@ internal sealed class Teller(ClusterClient cluster, Recorder recorder, string na
         var init = await link.AskAsync(new InitProducerIdRequest(name, TransactionTimeoutMs), 4, LongRequest);
         cluster.Say($"{name}: {init.ErrorCode}, producer {init.ProducerId} in epoch {init.ProducerEpoch}");
         if (init.ErrorCode != ErrorCode.None) return Dropped(_transactions);
-        (_id, _epoch) = (init.ProducerId, init.ProducerEpoch);
+        _id = init.ProducerId;
+        _epoch = init.ProducerEpoch;
         Array.Clear(_sequences);
 
         if (await _group.LinkAsync(name) is not { } group) return false;
@@ -117,7 +118,8 @@ internal sealed class Teller(ClusterClient cluster, Recorder recorder, string na
         var value = string.Create(CultureInfo.InvariantCulture, $"{name} {number} {amount}");
         var text = Encoding.UTF8.GetBytes(value); // The value is also the key, so compaction keeps all committed transfers.
         builder.Append(cluster.Node.Time.GetUtcNow().ToUnixTimeMilliseconds(), text, text);
-        var (partition, batch) = (new TopicPartition(Topic, account), builder.Build());
+        var partition = new TopicPartition(Topic, account);
+        var batch = builder.Build();
         for (var attempt = 0; attempt < 5; attempt++)
         {
             if (cluster.TryLeader(partition, out var leader, out _))
@@ -175,7 +177,8 @@ internal sealed class Teller(ClusterClient cluster, Recorder recorder, string na
         if (commits) Committed = number;
         if (hasEpochs)
         {
-            (_id, _epoch) = (ended.ProducerId, ended.ProducerEpoch);
+            _id = ended.ProducerId;
+            _epoch = ended.ProducerEpoch;
             Array.Clear(_sequences);
         }
         return true;

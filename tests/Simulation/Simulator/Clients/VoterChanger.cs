@@ -14,7 +14,7 @@ internal sealed class VoterChanger(ClusterClient cluster, Recorder recorder, int
     /// checks.</summary>
     private const int CompleteChecks = 15;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(10);
 
     private int _completeChecks;
 
@@ -48,7 +48,7 @@ internal sealed class VoterChanger(ClusterClient cluster, Recorder recorder, int
 
     private async Task CompleteAsync(Link link)
     {
-        var answer = await link.AskAsync(DescribeQuorumRequest.OfMetadata(), DescribeVersion, Patience);
+        var answer = await link.AskAsync(DescribeQuorumRequest.OfMetadata(), DescribeVersion, MaxWait);
         var counting = answer.Topics.SelectMany(t => t.Partitions).SelectMany(p => p.CurrentVoters)
             .Where(v => v.LastCaughtUpTimestamp >= 0);
         var missing = Enumerable.Range(1, brokers).Select(id => new BrokerId(id)).Except(counting.Select(v => v.Id)).ToList();
@@ -59,8 +59,8 @@ internal sealed class VoterChanger(ClusterClient cluster, Recorder recorder, int
     private async Task ChangeAsync(Link link, BrokerId broker, bool adds)
     {
         var answer = await (adds
-            ? link.AskAsync(new AddRaftVoterRequest(null, TimeoutMs, broker, TopicId.None, []), 0, Patience)
-            : link.AskAsync(new RemoveRaftVoterRequest(null, broker, TopicId.None), 0, Patience));
+            ? link.AskAsync(new AddRaftVoterRequest(null, TimeoutMs, broker, TopicId.None, []), 0, MaxWait)
+            : link.AskAsync(new RemoveRaftVoterRequest(null, broker, TopicId.None), 0, MaxWait));
         cluster.Say(
             $"administrator: {answer.ErrorCode} for the {(adds ? "addition" : "removal")} of voter {broker}. {answer.ErrorMessage}");
         if (answer.ErrorCode == ErrorCode.None) Changes++;

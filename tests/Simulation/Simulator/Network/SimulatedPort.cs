@@ -37,7 +37,8 @@ internal sealed class SimulatedPort(SimulatedNetwork network, SimulatedNode node
         SimulatedNetwork network, SimulatedNode from, string host, int port, TaskCompletionSource<SimulatedConnection> dialed)
     {
         var world = from.World;
-        var (there, back) = (network.LinkOf(from.Name, host), network.LinkOf(host, from.Name));
+        var there = network.LinkOf(from.Name, host);
+        var back = network.LinkOf(host, from.Name);
         world.Add(new ActionEvent(null, () =>
         {
             if (dialed.Task.IsCompleted || from.State == NodeState.Ended) return;

@@ -23,7 +23,8 @@ internal sealed class SimulatedSocket : ClientSocket, IFrameReceiver
 
     public SimulatedSocket(SimulatedNode node, IConnection connection)
     {
-        (_node, _connection) = (node, connection);
+        _node = node;
+        _connection = connection;
         connection.Start(this);
     }
 
@@ -71,7 +72,8 @@ internal sealed class SimulatedSocket : ClientSocket, IFrameReceiver
 
     public void Closed(Exception? cause)
     {
-        (_isClosed, _isBroken) = (true, cause is not null);
+        _isClosed = true;
+        _isBroken = cause is not null;
         if (_received.Count > 0) ReceivedAll();
         else Wake();
     }

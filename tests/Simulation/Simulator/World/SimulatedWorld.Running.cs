@@ -132,7 +132,8 @@ internal sealed partial class SimulatedWorld
     // With the synchronization context of a test framework, continuations would run on other threads.
     private static T InWorld<T>(Func<T> action)
     {
-        var (context, node) = (SynchronizationContext.Current, SimulatedNode.Current);
+        var context = SynchronizationContext.Current;
+        var node = SimulatedNode.Current;
         SynchronizationContext.SetSynchronizationContext(null);
         try
         {

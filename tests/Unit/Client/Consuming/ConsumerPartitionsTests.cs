@@ -33,7 +33,8 @@ public sealed class ConsumerPartitionsTests
     [Fact]
     public void The_time_without_progress_begins_with_the_first_look_also_at_offset_0()
     {
-        var (time, partition) = (new FakeTimeProvider(), new AssignedPartition(new("t", 0)));
+        var time = new FakeTimeProvider();
+        var partition = new AssignedPartition(new("t", 0));
         partition.Seek(Offset.Zero);
         Assert.Equal(TimeSpan.Zero, partition.StuckFor(hasRecords: true, time));
         time.Advance(TimeSpan.FromSeconds(1));

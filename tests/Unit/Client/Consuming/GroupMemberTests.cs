@@ -85,7 +85,11 @@ public sealed class GroupMemberTests
             {
                 if (_owner[i] == member && _isRevoked[i] && request.TopicPartitions is { } owned
                     && !owned.Any(t => t.Partitions.Contains(i)))
-                    (_owner[i], _isRevoked[i]) = (null, false);
+                {
+                    _owner[i] = null;
+                    _isRevoked[i] = false;
+                }
+
                 if (_owner[i] == member && _target[i] != member) _isRevoked[i] = true;
                 if (_owner[i] is null && _target[i] == member) _owner[i] = member;
             }

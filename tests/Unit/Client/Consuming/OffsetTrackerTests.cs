@@ -42,7 +42,8 @@ public sealed class OffsetTrackerTests
         Check.One(Runs.Of(500), Prop.ForAll(steps, list =>
         {
             var tracker = new OffsetTracker(new(5));
-            var (next, unfinished) = (5L, new SortedSet<long>());
+            var next = 5L;
+            var unfinished = new SortedSet<long>();
             foreach (var step in list)
             {
                 var before = tracker.Committable;

@@ -10,7 +10,7 @@ namespace ActorBroker.Tests.Unit.Client.Producing;
 /// <summary>Random records, answers, errors, broken connections, moves of leaders and timeouts.</summary>
 public sealed class AccumulatorProperties
 {
-    private static readonly ErrorCode[] Refusals =
+    private static readonly ErrorCode[] Rejections =
         [ErrorCode.NotEnoughReplicas, ErrorCode.RequestTimedOut, ErrorCode.InvalidRecord, ErrorCode.KafkaStorageError,
             ErrorCode.NotLeaderOrFollower];
 
@@ -18,12 +18,14 @@ public sealed class AccumulatorProperties
     [Fact]
     public void Each_record_is_stored_once_and_in_order_or_has_an_error()
     {
-        var (delivered, failed) = (0, 0);
+        var delivered = 0;
+        var failed = 0;
         var acts = Arb.From(Gen.ListOf(Gen.Choose(0, 9999), 300).Select(each => each.ToList()), Halves);
         Check.One(Runs.Of(2000), Prop.ForAll(acts, list =>
         {
             var counts = Run(list);
-            (delivered, failed) = (delivered + counts.Delivered, failed + counts.Failed);
+            delivered = delivered + counts.Delivered;
+            failed = failed + counts.Failed;
         }));
         // Otherwise the test proves nothing.
         Assert.True(delivered > 100_000 && failed > 1000, $"Only {delivered} delivered and {failed} failed");
@@ -78,7 +80,7 @@ public sealed class AccumulatorProperties
                     cluster.Answer();
                     break;
                 case < 67:
-                    cluster.Answer(Refusals[arg % Refusals.Length]);
+                    cluster.Answer(Rejections[arg % Rejections.Length]);
                     break;
                 case < 77:
                     cluster.Break(processed: arg % 5, answered: arg / 5 % 3);

@@ -91,7 +91,7 @@ internal sealed class ModelCluster(Accumulator accumulator)
     private void Lose(BrokerQueue broker, Request request)
     {
         foreach (var (batch, _) in request)
-            if (accumulator.Refused(batch, null, isRetriable: true, Now) == Verdict.Failed) batch.Fail(new IOException());
+            if (accumulator.Refused(batch, null, isRetriable: true, Now) == BatchOutcome.Failed) batch.Fail(new IOException());
         accumulator.Answered(broker);
     }
 
@@ -104,7 +104,7 @@ internal sealed class ModelCluster(Accumulator accumulator)
                 accumulator.Stored(batch, Now);
                 batch.Succeed(first);
             }
-            else if (accumulator.Refused(batch, error, ErrorTexts.IsRetriable(error), Now) == Verdict.Failed)
+            else if (accumulator.Refused(batch, error, ErrorTexts.IsRetriable(error), Now) == BatchOutcome.Failed)
                 batch.Fail(new KafkaException(error));
         }
         accumulator.Answered(broker);

@@ -72,8 +72,10 @@ public class ReplicaBalanceProperties
     {
         load = new(
             [.. load.Brokers.Select(b => b with { Use = BrokerUse.Usable })], [.. load.Partitions.Select(p => p with { SizeBytes = 1 })]);
-        var (counts, moves) = (Sums(load, _ => 1), ReplicaBalance.Plan(load));
-        var (fewest, most) = (counts.Sum() / counts.Length, (counts.Sum() + counts.Length - 1) / counts.Length);
+        var counts = Sums(load, _ => 1);
+        var moves = ReplicaBalance.Plan(load);
+        var fewest = counts.Sum() / counts.Length;
+        var most = (counts.Sum() + counts.Length - 1) / counts.Length;
         var needed = Math.Max(counts.Sum(count => Math.Max(fewest - count, 0)), counts.Sum(count => Math.Max(count - most, 0)));
         Assert.Equal(needed, moves.Sum(move => move.CopiedBytes));
     }).Check(Runs.Of(300));

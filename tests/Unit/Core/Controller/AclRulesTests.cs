@@ -16,7 +16,7 @@ public class AclRulesTests
         var prefixed = Read with { ResourceName = "ord", PatternType = AclPatternType.Prefixed };
         var wildcard = Read with { ResourceName = "*" };
         var other = Read with { ResourceName = "payments" };
-        Assert.All(Create(cluster, Read, prefixed, wildcard, other, Read), verdict => Assert.True(verdict.IsOk));
+        Assert.All(Create(cluster, Read, prefixed, wildcard, other, Read), result => Assert.True(result.IsOk));
         var version = cluster.Image.Version;
         Create(cluster, Read);
         Assert.Equal(version, cluster.Image.Version);
@@ -39,10 +39,10 @@ public class AclRulesTests
             Read with { PermissionType = AclPermission.Any }, Read with { ResourceName = "" }, Read with { Principal = "alice" },
             Read with { Principal = "User:" }, Read with { Host = "" }, Read with { ResourceType = AclResourceType.Cluster },
         ];
-        var verdicts = Create(cluster, [.. invalid, Read]);
-        Assert.All(verdicts[..^1], verdict => Assert.Equal(ErrorCode.InvalidRequest, verdict.Error));
+        var results = Create(cluster, [.. invalid, Read]);
+        Assert.All(results[..^1], result => Assert.Equal(ErrorCode.InvalidRequest, result.Error));
         Assert.Equal<Acl>([Read], cluster.Image.Acls.All);
-        Assert.Equal(ErrorCode.InvalidRequest, Delete(cluster, AclFilter.All with { Operation = AclOperation.Unknown }).Verdict.Error);
+        Assert.Equal(ErrorCode.InvalidRequest, Delete(cluster, AclFilter.All with { Operation = AclOperation.Unknown }).Result.Error);
         Assert.Equal<Acl>([Read], cluster.Image.Acls.All);
     }
 
@@ -60,8 +60,8 @@ public class AclRulesTests
             Read with { ResourceType = AclResourceType.Group, Operation = AclOperation.Write },
         ];
         var denying = Array.ConvertAll(useless, acl => acl with { PermissionType = AclPermission.Deny });
-        Assert.All(Create(Clusters.Of(1), denying), verdict => Assert.Equal(ErrorCode.InvalidRequest, verdict.Error));
-        Assert.All(Create(Clusters.Of(1), useless), verdict => Assert.True(verdict.IsOk));
+        Assert.All(Create(Clusters.Of(1), denying), result => Assert.Equal(ErrorCode.InvalidRequest, result.Error));
+        Assert.All(Create(Clusters.Of(1), useless), result => Assert.True(result.IsOk));
     }
 
     [Theory]
@@ -85,11 +85,11 @@ public class AclRulesTests
         var answer =
             (ControllerCommand.DeleteAcls.Answer)cluster.Do(new ControllerCommand.DeleteAcls([.. Enumerable.Repeat(AclFilter.All, 1000)]));
         Assert.Equal(10_100, answer.Results.Sum(result => result.Acls.Length));
-        Assert.Equal(ErrorCode.PolicyViolation, answer.Results[^1].Verdict.Error);
+        Assert.Equal(ErrorCode.PolicyViolation, answer.Results[^1].Result.Error);
     }
 
-    private static Verdict[] Create(Clusters cluster, params Acl[] acls) =>
-        [.. Assert.IsType<ControllerCommand.CreateAcls.Answer>(cluster.Do(new ControllerCommand.CreateAcls([.. acls]))).Verdicts];
+    private static ApiResult[] Create(Clusters cluster, params Acl[] acls) =>
+        [.. Assert.IsType<ControllerCommand.CreateAcls.Answer>(cluster.Do(new ControllerCommand.CreateAcls([.. acls]))).Results];
 
     private static DeletedAcls Delete(Clusters cluster, AclFilter filter) => Assert.Single(
         Assert.IsType<ControllerCommand.DeleteAcls.Answer>(cluster.Do(new ControllerCommand.DeleteAcls([filter]))).Results);

@@ -119,7 +119,7 @@ public class BalanceRulesTests
         var cluster = Clusters.Of(3) with { Policy = Policy with { Voters = [new(0), new(1), new(2)] } };
         cluster.Change(2, BrokerChange.Fence);
         var answer = (ControllerCommand.UnregisterBroker.Answer)cluster.Do(new ControllerCommand.UnregisterBroker(new(2)));
-        Assert.Contains("is a voter", answer.Verdict.Message, StringComparison.Ordinal);
+        Assert.Contains("is a voter", answer.Result.Message, StringComparison.Ordinal);
     }
 
     private static ImmutableArray<ReplicaMove> Balance(Clusters cluster, int? dead = null) =>

@@ -95,7 +95,7 @@ internal sealed record Clusters
     public void CreateOn(string name, params int[] replicas) => Assert.True(Create(new NewTopic(
         name, new TopicId(_nextId++), -1, -1,
         ImmutableSortedDictionary<int, ImmutableArray<BrokerId>>.Empty.Add(0, [.. replicas.Select(r => new BrokerId(r))]), []))
-        .Verdict.IsOk);
+        .Result.IsOk);
 
     /// <summary>The leader proposes this ISR, with the current epochs.</summary>
     public ErrorCode Alter(string topic, params int[] isr)
@@ -135,16 +135,16 @@ internal sealed record Clusters
 
     public ErrorCode Elect(ElectionType type, string topic) =>
         Assert.Single(Assert.IsType<ControllerCommand.ElectLeaders.Answer>(
-            Do(new ControllerCommand.ElectLeaders(type, [new TopicPartition(topic, 0)]))).Partitions).Verdict.Error;
+            Do(new ControllerCommand.ElectLeaders(type, [new TopicPartition(topic, 0)]))).Partitions).Result.Error;
 
     /// <param name="replicas">None: cancels the reassignment.</param>
     public ErrorCode Move(string topic, params int[] replicas) =>
         Assert.Single(Assert.IsType<ControllerCommand.AlterReassignments.Answer>(Do(new ControllerCommand.AlterReassignments([
             new Reassignment(
                 new TopicPartition(topic, 0), replicas.Length == 0 ? default : [.. replicas.Select(r => new BrokerId(r))])])))
-            .Partitions).Verdict.Error;
+            .Partitions).Result.Error;
 
-    public ControllerAnswer Do(ControllerCommand command)
+    public ControllerResponse Do(ControllerCommand command)
     {
         if (command is ControllerCommand.RegisterBroker registration) command = registration with { Versions = Versions };
         var decision = State.Handle(command, Policy);
@@ -168,10 +168,10 @@ internal sealed record Clusters
             Assert.IsType<ControllerCommand.DeleteTopics.Answer>(
                 Do(new ControllerCommand.DeleteTopics([new TopicRef(name, TopicId.None)]))).Topics);
 
-    public Verdict Route(ControllerCommand.ChangeRoutes command) => Assert.IsType<RoutesAnswer>(Do(command)).Verdict;
+    public ApiResult Route(ControllerCommand.ChangeRoutes command) => Assert.IsType<RoutesResponse>(Do(command)).Result;
 
-    public Verdict SetKind(string topic, TopicKind kind, string owner = "") =>
-        Assert.IsType<ControllerCommand.ChangeTopicKind.Answer>(Do(new ControllerCommand.ChangeTopicKind(topic, kind, owner))).Verdict;
+    public ApiResult SetKind(string topic, TopicKind kind, string owner = "") =>
+        Assert.IsType<ControllerCommand.ChangeTopicKind.Answer>(Do(new ControllerCommand.ChangeTopicKind(topic, kind, owner))).Result;
 
     /// <summary>Commits events as an earlier release has decided them.</summary>
     public void Replay(params MetadataEvent[] events)
@@ -183,9 +183,9 @@ internal sealed record Clusters
         Assert.Single(Assert.IsType<ControllerCommand.CreatePartitions.Answer>(
             Do(new ControllerCommand.CreatePartitions([new MorePartitions(name, count, assignment)]))).Topics);
 
-    public Verdict Configure(ConfigResource resource, bool replace, params ConfigEdit[] edits) =>
+    public ApiResult Configure(ConfigResource resource, bool replace, params ConfigEdit[] edits) =>
         Assert.Single(Assert.IsType<ControllerCommand.ChangeConfigs.Answer>(
-            Do(new ControllerCommand.ChangeConfigs([new ConfigChange(resource, [.. edits], replace)]))).Resources).Verdict;
+            Do(new ControllerCommand.ChangeConfigs([new ConfigChange(resource, [.. edits], replace)]))).Resources).Result;
 
     public static string Show(PartitionImage p) =>
         $"{p.Index} {Ids(p.Replicas)} isr {Ids(p.Isr)} elr {Ids(p.Elr)} +{Ids(p.Adding)} -{Ids(p.Removing)} "

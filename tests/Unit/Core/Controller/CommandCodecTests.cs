@@ -32,7 +32,7 @@ public class CommandCodecTests
         cluster.CreateOn("t", 0, 1, 2);
         var topic = cluster.Image.Topic("t")!;
         var stalled = PartitionHealth.Healthy with { Faults = [new(new(2), ReplicaFaultKind.Stalled, Offset.None, Offset.None)] };
-        ControllerAnswer answer = new ControllerCommand.AlterPartition.Answer(
+        ControllerResponse answer = new ControllerCommand.AlterPartition.Answer(
             ErrorCode.None,
             [
                 new(topic.Id, 1, ErrorCode.UnknownTopicOrPartition, null),
@@ -81,14 +81,14 @@ public class CommandCodecTests
     [Fact]
     public void Answers_about_the_voters_are_equal_after_a_round_trip()
     {
-        var verdict = new Verdict(ErrorCode.RequestTimedOut, "why");
-        ControllerAnswer[] answers =
+        var result = new ApiResult(ErrorCode.RequestTimedOut, "why");
+        ControllerResponse[] answers =
         [
             new ControllerCommand.DescribeQuorum.Answer(
-                Verdict.Ok,
+                ApiResult.Ok,
                 new(new(1), new Epoch(2), new Offset(3), [new(new(new(4), "h", 5), 6, new Offset(7), TimeSpan.FromSeconds(8), true)])),
-            new ControllerCommand.DescribeQuorum.Answer(verdict, null),
-            new ControllerCommand.AddVoter.Answer(new(verdict, IsPending: true)),
+            new ControllerCommand.DescribeQuorum.Answer(result, null),
+            new ControllerCommand.AddVoter.Answer(new(result, IsPending: true)),
             new ControllerCommand.RemoveVoter.Answer(default),
         ];
         foreach (var answer in answers) Assert.Equal(answer.ToString(), Again(answer).ToString());
@@ -117,11 +117,11 @@ public class CommandCodecTests
         return ControllerCommand.Codec.Read(kind, ref wire);
     }
 
-    private static ControllerAnswer Again(ControllerAnswer answer)
+    private static ControllerResponse Again(ControllerResponse answer)
     {
         using var wire = new WireWriter();
-        ControllerAnswer.Codec.Write(wire, answer);
+        ControllerResponse.Codec.Write(wire, answer);
         var reader = new WireReader(wire.WrittenSpan.ToArray().AsSpan());
-        return ControllerAnswer.Codec.Read(ControllerAnswer.Codec.NameOf(answer), ref reader);
+        return ControllerResponse.Codec.Read(ControllerResponse.Codec.NameOf(answer), ref reader);
     }
 }

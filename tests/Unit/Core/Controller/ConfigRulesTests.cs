@@ -117,7 +117,8 @@ public class ConfigRulesTests
     public void Unused_broker_configs_are_stored_and_listed_except_those_for_security()
     {
         var cluster = WithTopic();
-        var (all, one) = (ConfigResource.AllBrokers, ConfigResource.Broker(new(0)));
+        var all = ConfigResource.AllBrokers;
+        var one = ConfigResource.Broker(new(0));
         Assert.Equal(ErrorCode.None, cluster.Configure(all, false, Set("log.cleaner.threads", "2")).Error);
         Assert.Equal(ErrorCode.None, cluster.Configure(one, false, Set("num.io.threads", "4")).Error);
         Assert.Equal("2", cluster.Image.ConfigsOf(all)["log.cleaner.threads"]);

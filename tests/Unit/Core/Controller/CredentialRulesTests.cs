@@ -54,5 +54,5 @@ public class CredentialRulesTests
     private static ErrorCode[] Alter(Clusters cluster, params MetadataEvent.CredentialChanged[] changes) =>
         [.. Assert.IsType<ControllerCommand.AlterCredentials.Answer>(
             cluster.Do(new ControllerCommand.AlterCredentials([.. changes], Secret)))
-            .Users.Select(user => user.Verdict.Error)];
+            .Users.Select(user => user.Result.Error)];
 }

@@ -14,7 +14,7 @@ public sealed class ExchangeRulesTests
 
     public ExchangeRulesTests()
     {
-        foreach (var topic in (string[])["a", "b", "c"]) Assert.True(_cluster.Create(topic).Verdict.IsOk);
+        foreach (var topic in (string[])["a", "b", "c"]) Assert.True(_cluster.Create(topic).Result.IsOk);
     }
 
     public static TheoryData<ExchangeType, Binding, string> WrongBindings => new()
@@ -54,7 +54,7 @@ public sealed class ExchangeRulesTests
     public void The_former_configs_are_refused_with_the_right_command(string key, string command)
     {
         Assert.EndsWith(command, Change("a", key, "b").Message, StringComparison.Ordinal);
-        Assert.EndsWith(command, _cluster.Create("x", configs: [new(key, "b")]).Verdict.Message, StringComparison.Ordinal);
+        Assert.EndsWith(command, _cluster.Create("x", configs: [new(key, "b")]).Result.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -93,7 +93,7 @@ public sealed class ExchangeRulesTests
     public void A_deleted_topic_is_no_longer_bound()
     {
         Assert.True(_cluster.Route(Inbox("x", ExchangeType.Topic, alternate: "a", "a?1", "b?%2C", "a?2", "c")).IsOk);
-        Assert.True(_cluster.Delete("a").Verdict.IsOk);
+        Assert.True(_cluster.Delete("a").Result.IsOk);
         Assert.Equal([new("b", ","), new("c")], _cluster.Image.Exchange("x")!.Bindings.Select(binding => binding.ToBinding()));
         Assert.Null(_cluster.Image.Exchange("x")!.Alternate);
     }
@@ -107,8 +107,8 @@ public sealed class ExchangeRulesTests
         Assert.Single(_cluster.Image.Exchange("x")!.Bindings);
     }
 
-    private Verdict Create(string name, params string[] topics) => _cluster.Route(Inbox(name, bindings: topics));
+    private ApiResult Create(string name, params string[] topics) => _cluster.Route(Inbox(name, bindings: topics));
 
-    private Verdict Change(string topic, string key, string value) =>
+    private ApiResult Change(string topic, string key, string value) =>
         _cluster.Configure(ConfigResource.Topic(topic), false, new ConfigEdit(key, ConfigOperation.Set, value));
 }

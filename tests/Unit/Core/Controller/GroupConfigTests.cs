@@ -92,7 +92,7 @@ public sealed class GroupConfigTests
         Assert.Equal(ErrorCode.InvalidConfig, _cluster.Configure(Group, false, Set(key, "dlq")).Error);
         Assert.True(_cluster.Configure(ConfigResource.Topic("dlq"), false, Set("errors.deadletterqueue.group.enable", "true")).IsOk);
         Assert.True(_cluster.Configure(Group, false, Set(key, "dlq")).IsOk);
-        Assert.True(_cluster.Delete("dlq").Verdict.IsOk);
+        Assert.True(_cluster.Delete("dlq").Result.IsOk);
         Assert.True(_cluster.Configure(Group, false, Set("share.delivery.count.limit", "3")).IsOk);
         Assert.True(_cluster.Configure(Group, false, Set(key, "")).IsOk);
     }
@@ -111,7 +111,7 @@ public sealed class GroupConfigTests
         Assert.True(_cluster.Configure(ConfigResource.Group("1"), true).IsOk);
         Assert.True(Configure("one more").IsOk);
 
-        Verdict Configure(string id) => _cluster.Configure(ConfigResource.Group(id), false, Set("group.assignment", "client"));
+        ApiResult Configure(string id) => _cluster.Configure(ConfigResource.Group(id), false, Set("group.assignment", "client"));
         static ConfigChange Change(int id) => new(ConfigResource.Group($"{id}"), [Set("group.assignment", "client")], false);
     }
 

@@ -67,7 +67,8 @@ public class IsrRulesTests
         var cluster = Clusters.Of(2);
         var topic = cluster.Create("t", 6, 2).Topic!;
         var led = topic.Partitions.Where(p => p.Leader.Value == 0).ToList();
-        var (events, unknown) = (cluster.Events.Count, new IsrChange(topic.Id, 9, Epoch.Zero, 0, [At(0, 1)]));
+        var events = cluster.Events.Count;
+        var unknown = new IsrChange(topic.Id, 9, Epoch.Zero, 0, [At(0, 1)]);
         var answer = (ControllerCommand.AlterPartition.Answer)cluster.Do(new ControllerCommand.AlterPartition(
             new(0), 1, [unknown, .. led.Select(p => new IsrChange(topic.Id, p.Index, p.LeaderEpoch, p.PartitionEpoch, [At(0, 1)]))]));
         Assert.Equal((ErrorCode.UnknownTopicOrPartition, null), (answer.Partitions[0].Error, answer.Partitions[0].Now));

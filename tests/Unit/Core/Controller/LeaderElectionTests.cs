@@ -43,7 +43,8 @@ public class LeaderElectionTests
         var cluster = With("1");
         cluster.Alter("t", 0);
         cluster.Change(1, BrokerChange.Fence);
-        var (before, count) = (cluster.Image, cluster.Events.Count);
+        var before = cluster.Image;
+        var count = cluster.Events.Count;
         Assert.Null(LeaderLoss.In(before, [.. cluster.Events]));
         cluster.Change(0, BrokerChange.Fence);
         var loss = LeaderLoss.In(before, [.. cluster.Events.Skip(count)]);
@@ -212,7 +213,7 @@ public class LeaderElectionTests
         cluster.Register(0);
         var answer = (ControllerCommand.ChangeBroker.Answer)cluster.Do(
             new ControllerCommand.ChangeBroker(new BrokerId(0), 1, BrokerChange.Fence));
-        Assert.Equal(ErrorCode.StaleBrokerEpoch, answer.Verdict.Error);
+        Assert.Equal(ErrorCode.StaleBrokerEpoch, answer.Result.Error);
         Assert.True(cluster.Image.IsActive(new BrokerId(0)));
     }
 
@@ -225,7 +226,7 @@ public class LeaderElectionTests
         Assert.Equal(1, ((ControllerCommand.RegisterBroker.Answer)cluster.Do(register with { RivalIsAlive = true })).BrokerEpoch);
         var other = register with { Incarnation = 8, RivalIsAlive = true };
         Assert.Equal(
-            ErrorCode.DuplicateBrokerRegistration, ((ControllerCommand.RegisterBroker.Answer)cluster.Do(other)).Verdict.Error);
+            ErrorCode.DuplicateBrokerRegistration, ((ControllerCommand.RegisterBroker.Answer)cluster.Do(other)).Result.Error);
         Assert.Equal(2, ((ControllerCommand.RegisterBroker.Answer)cluster.Do(other with { RivalIsAlive = false })).BrokerEpoch);
     }
 

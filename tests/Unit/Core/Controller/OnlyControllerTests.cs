@@ -30,8 +30,8 @@ public class OnlyControllerTests
     {
         var cluster = Clusters.Of(1);
         Assert.Equal(ErrorCode.None, Register(cluster, 7));
-        Assert.True(cluster.Create(cluster.New("t", partitions: 4, replicas: 1)).Verdict.IsOk);
-        Assert.Equal(ErrorCode.InvalidReplicationFactor, cluster.Create(cluster.New("u", replicas: 2)).Verdict.Error);
+        Assert.True(cluster.Create(cluster.New("t", partitions: 4, replicas: 1)).Result.IsOk);
+        Assert.Equal(ErrorCode.InvalidReplicationFactor, cluster.Create(cluster.New("u", replicas: 2)).Result.Error);
         Assert.Equal(ErrorCode.InvalidReplicaAssignment, cluster.Move("t", 7));
         Assert.False(cluster.Image.HasReplicas(new(7)));
         Assert.Single(BalanceRules.LoadOf(cluster.Image, leaving: []).Brokers);
@@ -54,7 +54,7 @@ public class OnlyControllerTests
     {
         var cluster = OfBrokersWith(minInSync: [2, 2, 2]);
         Assert.Equal((4, 3), cluster.Create("t").Topic!.Partitions is var all ? (all.Length, all[0].Replicas.Length) : default);
-        Assert.Equal(ErrorCode.TopicDeletionDisabled, cluster.Delete("t").Verdict.Error);
+        Assert.Equal(ErrorCode.TopicDeletionDisabled, cluster.Delete("t").Result.Error);
     }
 
     /// <summary>Without an eligible replica, the last leader would lead again also with an empty disk.</summary>
@@ -108,5 +108,5 @@ public class OnlyControllerTests
             _ => "");
 
     private static ErrorCode Register(Clusters cluster, int id) =>
-        ((ControllerCommand.RegisterBroker.Answer)cluster.Do(new ControllerCommand.RegisterBroker(new(id), [], null, "c"))).Verdict.Error;
+        ((ControllerCommand.RegisterBroker.Answer)cluster.Do(new ControllerCommand.RegisterBroker(new(id), [], null, "c"))).Result.Error;
 }

@@ -25,7 +25,7 @@ public class PartitionRulesTests
     {
         var cluster = Clusters.Of(1);
         cluster.Create("t", 3);
-        Assert.Equal(ErrorCode.InvalidPartitions, cluster.Grow("t", count).Verdict.Error);
+        Assert.Equal(ErrorCode.InvalidPartitions, cluster.Grow("t", count).Result.Error);
         Assert.Equal(3, cluster.Image.Topic("t")!.Partitions.Length);
     }
 
@@ -34,8 +34,8 @@ public class PartitionRulesTests
     {
         var cluster = Clusters.Of(3);
         cluster.Create("t", 1, 2);
-        Assert.Equal(ErrorCode.InvalidReplicaAssignment, cluster.Grow("t", 3, [[new(0), new(1)]]).Verdict.Error);
-        Assert.Equal(ErrorCode.InvalidReplicaAssignment, cluster.Grow("t", 2, [[new(0)]]).Verdict.Error);
+        Assert.Equal(ErrorCode.InvalidReplicaAssignment, cluster.Grow("t", 3, [[new(0), new(1)]]).Result.Error);
+        Assert.Equal(ErrorCode.InvalidReplicaAssignment, cluster.Grow("t", 2, [[new(0)]]).Result.Error);
         Assert.Equal(new BrokerId(2), cluster.Grow("t", 2, [[new(2), new(1)]]).Topic!.Partitions[1].Leader);
     }
 
@@ -44,7 +44,7 @@ public class PartitionRulesTests
     {
         var cluster = Clusters.Of(1);
         cluster.Create(TopicImage.ConsumerOffsets, 50);
-        Assert.Equal(ErrorCode.InvalidTopicException, cluster.Grow(TopicImage.ConsumerOffsets, 60).Verdict.Error);
-        Assert.Equal(ErrorCode.UnknownTopicOrPartition, cluster.Grow("unknown", 2).Verdict.Error);
+        Assert.Equal(ErrorCode.InvalidTopicException, cluster.Grow(TopicImage.ConsumerOffsets, 60).Result.Error);
+        Assert.Equal(ErrorCode.UnknownTopicOrPartition, cluster.Grow("unknown", 2).Result.Error);
     }
 }

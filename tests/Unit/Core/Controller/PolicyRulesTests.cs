@@ -126,6 +126,6 @@ public sealed class PolicyRulesTests
 
     private QueueSettings SettingsOf(string queue) => _cluster.Image.Queue(queue)!.Settings;
 
-    private Verdict Set(string name, string pattern, string definition, int priority = 0, string applyTo = "all") =>
-        ((RoutesAnswer)_cluster.Do(new ChangePolicy("/", name, new("/", name, pattern, applyTo, priority, definition)))).Verdict;
+    private ApiResult Set(string name, string pattern, string definition, int priority = 0, string applyTo = "all") =>
+        ((RoutesResponse)_cluster.Do(new ChangePolicy("/", name, new("/", name, pattern, applyTo, priority, definition)))).Result;
 }

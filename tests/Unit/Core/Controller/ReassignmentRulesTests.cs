@@ -111,7 +111,7 @@ public class ReassignmentRulesTests
         Assert.Equal(ErrorCode.UnknownTopicOrPartition, cluster.Move("unknown", 0));
         var answer = (ControllerCommand.AlterReassignments.Answer)cluster.Do(new ControllerCommand.AlterReassignments(
             [new Reassignment(new TopicPartition("t", 0), [new(0), new(1), new(2)])], AllowReplicationFactorChange: false));
-        Assert.Equal(ErrorCode.InvalidReplicationFactor, Assert.Single(answer.Partitions).Verdict.Error);
+        Assert.Equal(ErrorCode.InvalidReplicationFactor, Assert.Single(answer.Partitions).Result.Error);
     }
 
     [Fact]
@@ -135,7 +135,7 @@ public class ReassignmentRulesTests
         var cluster = Clusters.Of(4);
         cluster.Create("t", 12, 2);
         var answer = (ControllerCommand.DecommissionBroker.Answer)cluster.Do(new ControllerCommand.DecommissionBroker(new(3)));
-        Assert.Equal((ErrorCode.None, 6), (answer.Verdict.Error, answer.Moving));
+        Assert.Equal((ErrorCode.None, 6), (answer.Result.Error, answer.Moving));
         foreach (var p in cluster.Image.Topic("t")!.Partitions.Where(p => p.IsMoving))
             cluster.Alter(p.Leader.Value, new IsrChange(
                 cluster.Image.Topic("t")!.Id, p.Index, p.LeaderEpoch, p.PartitionEpoch,
@@ -143,7 +143,7 @@ public class ReassignmentRulesTests
         var counts = cluster.Image.Topic("t")!.Partitions.SelectMany(p => p.Replicas).CountBy(r => r.Value).ToDictionary();
         Assert.Equal([8, 8, 8], counts.OrderBy(c => c.Key).Select(c => c.Value));
         Assert.DoesNotContain(cluster.Create("u", 4, 1).Topic!.Partitions, p => p.Leader.Value == 3);
-        Assert.Equal(ErrorCode.InvalidReplicationFactor, cluster.Create("v", 1, 4).Verdict.Error);
+        Assert.Equal(ErrorCode.InvalidReplicationFactor, cluster.Create("v", 1, 4).Result.Error);
 
         Assert.Equal(ErrorCode.InvalidRequest, Unregister(3));
         cluster.Change(3, BrokerChange.Fence);
@@ -151,7 +151,7 @@ public class ReassignmentRulesTests
         Assert.Equal(ErrorCode.BrokerIdNotRegistered, Unregister(3));
 
         ErrorCode Unregister(int id) =>
-            ((ControllerCommand.UnregisterBroker.Answer)cluster.Do(new ControllerCommand.UnregisterBroker(new(id)))).Verdict.Error;
+            ((ControllerCommand.UnregisterBroker.Answer)cluster.Do(new ControllerCommand.UnregisterBroker(new(id)))).Result.Error;
     }
 
     [Fact]
@@ -196,7 +196,7 @@ public class ReassignmentRulesTests
         var cluster = Clusters.Of(3);
         cluster.Create("t", 2, 3);
         var answer = (ControllerCommand.DecommissionBroker.Answer)cluster.Do(new ControllerCommand.DecommissionBroker(new(1)));
-        Assert.Equal(ErrorCode.InvalidReplicationFactor, answer.Verdict.Error);
+        Assert.Equal(ErrorCode.InvalidReplicationFactor, answer.Result.Error);
         Assert.False(cluster.Image.Brokers[new(1)].IsDraining);
     }
 
@@ -205,11 +205,11 @@ public class ReassignmentRulesTests
     {
         var cluster = Clusters.Of(4) with { Policy = Clusters.DefaultPolicy with { Voters = [new(0), new(1), new(2)] } };
         var answer = (ControllerCommand.DecommissionBroker.Answer)cluster.Do(new ControllerCommand.DecommissionBroker(new(1)));
-        Assert.Equal(ErrorCode.InvalidRequest, answer.Verdict.Error);
-        Assert.Contains("cluster remove-voter 1", answer.Verdict.Message, StringComparison.Ordinal);
+        Assert.Equal(ErrorCode.InvalidRequest, answer.Result.Error);
+        Assert.Contains("cluster remove-voter 1", answer.Result.Message, StringComparison.Ordinal);
         Assert.False(cluster.Image.Brokers[new(1)].IsDraining);
         var other = (ControllerCommand.DecommissionBroker.Answer)cluster.Do(new ControllerCommand.DecommissionBroker(new(3)));
-        Assert.Equal(ErrorCode.None, other.Verdict.Error);
+        Assert.Equal(ErrorCode.None, other.Result.Error);
     }
 
     [Fact]
@@ -221,7 +221,7 @@ public class ReassignmentRulesTests
         Assert.Equal(
             ["reassignment of t-0 InvalidRequest", "reassignment of t-0 InvalidRequest",
                 "reassignment of none-0 UnknownTopicOrPartition"],
-            Refusals.Of(answer).Select(r => $"{r.What} {r.Verdict.Error}"));
+            Rejections.Of(answer).Select(r => $"{r.What} {r.Result.Error}"));
     }
 
     private static Clusters On(int brokers, params int[] replicas)

@@ -37,11 +37,11 @@ public sealed class RouteRulesTests
         Do(Queue("q"), Fanout("q", delays: true));
         foreach (var topic in (string[])["q", "__delay_q"])
         {
-            Assert.Equal(ErrorCode.InvalidPartitions, _cluster.Grow(topic, 2).Verdict.Error);
+            Assert.Equal(ErrorCode.InvalidPartitions, _cluster.Grow(topic, 2).Result.Error);
             Assert.Equal(ErrorCode.TopicAlreadyExists, Try(Inbox(topic)));
             Assert.Equal(ErrorCode.InvalidConfig, Set(topic, "delivery.delay.ms", "5"));
         }
-        Assert.False(_cluster.Delete("__delay_q").Verdict.IsOk);
+        Assert.False(_cluster.Delete("__delay_q").Result.IsOk);
         Do(new DeleteExchange("q", IfUnused: true));
         Assert.Equal(["q", "t"], Image.Topics.Keys.Order());
     }
@@ -146,7 +146,8 @@ public sealed class RouteRulesTests
     {
         Do(Fanout("x", delays: true), Fanout("y", delays: true), Queue("q"), Bound("x", "exchange:y"), Bound("y", "queue:q"));
         Assert.Equal(["queue:q"], Route("x"));
-        var (router, exchange) = (new ExchangeRouter(), Image.Exchange("x")!);
+        var router = new ExchangeRouter();
+        var exchange = Image.Exchange("x")!;
         Assert.Equal([Target.Parse("__delay_x")], router.Route(Image, exchange, "", Delayed.View));
         Assert.Equal([Target.Parse("queue:q")], router.Forward(Image, exchange, "__delay_x", "", Delayed.View));
     }

@@ -82,7 +82,7 @@ public class ScheduledTopicRulesTests
 
     [Fact]
     public void Clients_can_not_create_a_topic_with_such_a_name() => Assert.Equal(
-        ErrorCode.InvalidTopicException, Clusters.Of(1).Create(ScheduledTopic.NameOf(new TopicId(5))).Verdict.Error);
+        ErrorCode.InvalidTopicException, Clusters.Of(1).Create(ScheduledTopic.NameOf(new TopicId(5))).Result.Error);
 
     private static TopicImage? Waiting(Clusters cluster, TopicImage topic) => cluster.Image.Topic(ScheduledTopic.NameOf(topic.Id));
 }

@@ -24,7 +24,7 @@ public sealed class SinkRulesTests
     public SinkRulesTests()
     {
         _cluster.Register(0);
-        foreach (var topic in (string[])["a", "b"]) Assert.True(_cluster.Create(topic).Verdict.IsOk);
+        foreach (var topic in (string[])["a", "b"]) Assert.True(_cluster.Create(topic).Result.IsOk);
     }
 
     [Theory]
@@ -32,7 +32,7 @@ public sealed class SinkRulesTests
     [InlineData("s?url=HTTPS://API.example.com:443")]
     [InlineData("s-1_a?url=http://10.0.0.5:8080&batch.records=1")]
     [InlineData("s?format=parquet&linger.ms=0")]
-    public void An_allowed_target_is_accepted(string sink) => Assert.Equal(Verdict.Ok, Add("a", sink));
+    public void An_allowed_target_is_accepted(string sink) => Assert.Equal(ApiResult.Ok, Add("a", sink));
 
     [Theory]
     [InlineData("s?url=http://api.example.com", "is not in sinks.http.allowed.origins")]
@@ -83,7 +83,7 @@ public sealed class SinkRulesTests
         ImmutableArray<SinkImage> Changed(SinkOperation operation, string sink)
         {
             var before = _cluster.Image;
-            Assert.Equal(Verdict.Ok, Change(_cluster, operation, "a", sink));
+            Assert.Equal(ApiResult.Ok, Change(_cluster, operation, "a", sink));
             Assert.Equal(topic, Assert.Single(_cluster.Image.TopicsChangedSince(before)).Id);
             return _cluster.Image.SinksOf(topic);
         }
@@ -133,12 +133,12 @@ public sealed class SinkRulesTests
         Assert.StartsWith("A cluster can have at most", Add("a", "s?format=jsonl").Message, StringComparison.Ordinal);
     }
 
-    private static Verdict Change(Clusters cluster, SinkOperation operation, string topic, string text)
+    private static ApiResult Change(Clusters cluster, SinkOperation operation, string topic, string text)
     {
         var sink = SinkTexts.ImageOf(text);
         var command = new ControllerCommand.ChangeSink(operation, sink.Name, topic, new((UInt128)cluster.Image.Version), sink.Options);
-        return Assert.IsType<ControllerCommand.ChangeSink.Answer>(cluster.Do(command)).Verdict;
+        return Assert.IsType<ControllerCommand.ChangeSink.Answer>(cluster.Do(command)).Result;
     }
 
-    private Verdict Add(string topic, string sink) => Change(_cluster, SinkOperation.Create, topic, sink);
+    private ApiResult Add(string topic, string sink) => Change(_cluster, SinkOperation.Create, topic, sink);
 }

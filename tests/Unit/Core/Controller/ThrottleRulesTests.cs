@@ -52,8 +52,8 @@ public sealed class ThrottleRulesTests
     {
         var cluster = Clusters.Of(1);
         cluster.CreateOn("t", 0);
-        var verdict = cluster.Configure(Topic, false, new ConfigEdit(ThrottledReplicas.OfLeaders, ConfigOperation.Set, value));
-        Assert.Equal(isAllowed ? ErrorCode.None : ErrorCode.InvalidConfig, verdict.Error);
+        var result = cluster.Configure(Topic, false, new ConfigEdit(ThrottledReplicas.OfLeaders, ConfigOperation.Set, value));
+        Assert.Equal(isAllowed ? ErrorCode.None : ErrorCode.InvalidConfig, result.Error);
     }
 
     [Fact]

@@ -31,7 +31,7 @@ public sealed class TopicKindRulesTests
     [InlineData(TopicKind.Repartition)]
     public void A_declared_kind_brings_its_configs_and_survives_a_snapshot(TopicKind kind)
     {
-        Assert.Equal(Verdict.Ok, Create("t", kind));
+        Assert.Equal(ApiResult.Ok, Create("t", kind));
         Assert.Equal(new(kind, "shop"), ClusterSnapshot.Of(_cluster.State).Restore().Image.RoleOf("t"));
         Assert.Equal(TopicKinds.Of(kind).FixedConfigs.ToDictionary(), Image.ConfigsOf(ConfigResource.Topic("t")).ToDictionary());
         Assert.Contains("can't have retention.consumed=true", Create("u", kind, ("retention.consumed", "true")).Message);
@@ -66,7 +66,7 @@ public sealed class TopicKindRulesTests
         Assert.True(Create("events", TopicKind.Plain, ("compaction.strategy", "sequence")).IsOk);
         Assert.Equal((TopicKind.Plain, TopicKind.Journal), (Image.RoleOf("changelog").Kind, Image.RoleOf("events").Kind));
         Assert.Equal(ErrorCode.InvalidConfig, Set("events", "retention.consumed", "true").Error);
-        Assert.True(_cluster.Delete("events").Verdict.IsOk);
+        Assert.True(_cluster.Delete("events").Result.IsOk);
     }
 
     [Fact]
@@ -117,7 +117,7 @@ public sealed class TopicKindRulesTests
         Assert.Empty(Image.Exchange("x")!.Bindings);
         Assert.False(Image.ConfigsOf(ConfigResource.Topic("q")).ContainsKey("retention.consumed"));
         Assert.Equal(ErrorCode.TopicAlreadyExists, _cluster.Route(Queue("q") with { MayAdopt = true }).Error);
-        Assert.True(_cluster.Delete("q").Verdict.IsOk);
+        Assert.True(_cluster.Delete("q").Result.IsOk);
     }
 
     [Fact]
@@ -126,7 +126,7 @@ public sealed class TopicKindRulesTests
         _cluster.Do(AutoCreate("q"));
         var topic = Image.Topic("q")!;
         Assert.Contains("requires the Alter and Delete permissions", _cluster.Route(Queue("q")).Message);
-        Assert.Equal(Verdict.Ok, _cluster.Route(Queue("q") with { MayAdopt = true }));
+        Assert.Equal(ApiResult.Ok, _cluster.Route(Queue("q") with { MayAdopt = true }));
         Assert.Equal((topic.Id, new TopicRole(TopicKind.Queue, "q")), (Image.Queue("q")!.Id, Image.RoleOf("q")));
         Assert.Equal((1, 3), (topic.ReplicationFactor, _cluster.Partition("q").Target.Length));
         Assert.Equal("-1", Image.ConfigsOf(ConfigResource.Topic("q"))["retention.ms"]);
@@ -149,21 +149,21 @@ public sealed class TopicKindRulesTests
         Assert.All(["bound", "alternate", "declared"], name => _cluster.Do(AutoCreate(name)));
         Assert.Contains("--bind", _cluster.Route(Inbox("bound")).Message);
         Assert.Equal(TopicRole.AutoCreated, Image.RoleOf("bound"));
-        Assert.Equal(Verdict.Ok, _cluster.Route(Inbox("bound", bindings: "out")));
-        Assert.Equal(Verdict.Ok, _cluster.Route(Inbox("alternate", alternate: "out")));
+        Assert.Equal(ApiResult.Ok, _cluster.Route(Inbox("bound", bindings: "out")));
+        Assert.Equal(ApiResult.Ok, _cluster.Route(Inbox("alternate", alternate: "out")));
         Assert.All<ControllerCommand.ChangeRoutes>(
             [Queue("q"), Fanout("declared"), Bound("declared", "queue:q"), Inbox("declared")],
-            each => Assert.Equal(Verdict.Ok, _cluster.Route(each)));
+            each => Assert.Equal(ApiResult.Ok, _cluster.Route(each)));
     }
 
     [Fact]
     public void The_retention_of_an_inbox_changes_only_to_safe_values()
     {
         var topic = _cluster.New("x", configs: [new("retention.consumed", "false"), new("retention.ms", "5"), new("retention.bytes", "5")]);
-        Assert.Equal(Verdict.Ok, _cluster.Route(Inbox("x") with { Topic = topic }));
-        Assert.Equal(Verdict.Ok, Set("x", "retention.consumed", "true"));
-        Assert.Equal(Verdict.Ok, Set("x", "retention.ms", "-1"));
-        Assert.Equal(Verdict.Ok, Set("x", "retention.bytes", "-1"));
+        Assert.Equal(ApiResult.Ok, _cluster.Route(Inbox("x") with { Topic = topic }));
+        Assert.Equal(ApiResult.Ok, Set("x", "retention.consumed", "true"));
+        Assert.Equal(ApiResult.Ok, Set("x", "retention.ms", "-1"));
+        Assert.Equal(ApiResult.Ok, Set("x", "retention.bytes", "-1"));
         Assert.Equal(ErrorCode.InvalidConfig, Set("x", "retention.ms", "5").Error);
         Assert.Equal(ErrorCode.InvalidConfig, Set("x", "retention.consumed", "false").Error);
         Assert.Equal(ErrorCode.InvalidConfig, Set("x", "retention.consumed", null).Error);
@@ -194,13 +194,13 @@ public sealed class TopicKindRulesTests
         Assert.True(_cluster.Route(Fanout("x", delays: true)).IsOk);
     }
 
-    private Verdict Create(string name, TopicKind kind, params (string Key, string? Value)[] configs)
+    private ApiResult Create(string name, TopicKind kind, params (string Key, string? Value)[] configs)
     {
         var topic = _cluster.New(name, configs: [.. configs.Select(config => KeyValuePair.Create(config.Key, config.Value))]);
         var command = new ControllerCommand.CreateTopics([topic]) { Roles = kind == TopicKind.Plain ? [] : [new(name, new(kind, "shop"))] };
-        return Assert.IsType<ControllerCommand.CreateTopics.Answer>(_cluster.Do(command)).Topics[0].Verdict;
+        return Assert.IsType<ControllerCommand.CreateTopics.Answer>(_cluster.Do(command)).Topics[0].Result;
     }
 
-    private Verdict Set(string topic, string key, string? value) => _cluster.Configure(
+    private ApiResult Set(string topic, string key, string? value) => _cluster.Configure(
         ConfigResource.Topic(topic), false, new ConfigEdit(key, value is null ? ConfigOperation.Delete : ConfigOperation.Set, value));
 }

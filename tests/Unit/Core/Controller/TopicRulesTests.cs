@@ -14,7 +14,7 @@ public class TopicRulesTests
         var answer = (ControllerCommand.CreateTopics.Answer)cluster.Do(new ControllerCommand.CreateTopics(
             [.. Enumerable.Range(1, 3).Select(i => NewTopic.Named($"t{i}", new TopicId((UInt128)(100 + i)), 4000, 3))]));
         Assert.Equal(
-            [ErrorCode.None, ErrorCode.None, ErrorCode.PolicyViolation], answer.Topics.Select(t => t.Verdict.Error));
+            [ErrorCode.None, ErrorCode.None, ErrorCode.PolicyViolation], answer.Topics.Select(t => t.Result.Error));
         Assert.Null(cluster.Image.Topic("t3"));
     }
 
@@ -27,7 +27,7 @@ public class TopicRulesTests
         var answer = (ControllerCommand.CreatePartitions.Answer)cluster.Do(
             new ControllerCommand.CreatePartitions(
                 [.. topics.Select(topic => new MorePartitions(topic, 6000, default))], ValidateOnly: true));
-        Assert.Equal([ErrorCode.None, ErrorCode.PolicyViolation, ErrorCode.PolicyViolation], answer.Topics.Select(t => t.Verdict.Error));
+        Assert.Equal([ErrorCode.None, ErrorCode.PolicyViolation, ErrorCode.PolicyViolation], answer.Topics.Select(t => t.Result.Error));
     }
 
     [Theory]
@@ -42,14 +42,14 @@ public class TopicRulesTests
     [InlineData("...", ErrorCode.None)]
     [InlineData("Orders_2.eu-west", ErrorCode.None)]
     public void Names_are_letters_digits_dot_underscore_and_hyphen(string name, ErrorCode expected) =>
-        Assert.Equal(expected, Clusters.Of(1).Create(name).Verdict.Error);
+        Assert.Equal(expected, Clusters.Of(1).Create(name).Result.Error);
 
     [Fact]
     public void A_name_has_at_most_249_characters()
     {
         var cluster = Clusters.Of(1);
-        Assert.Equal(ErrorCode.None, cluster.Create(new string('a', 249)).Verdict.Error);
-        Assert.Equal(ErrorCode.InvalidTopicException, cluster.Create(new string('b', 250)).Verdict.Error);
+        Assert.Equal(ErrorCode.None, cluster.Create(new string('a', 249)).Result.Error);
+        Assert.Equal(ErrorCode.InvalidTopicException, cluster.Create(new string('b', 250)).Result.Error);
     }
 
     [Fact]
@@ -57,10 +57,10 @@ public class TopicRulesTests
     {
         var cluster = Clusters.Of(1);
         cluster.Create("a.b_c");
-        var refused = cluster.Create("a_b.c").Verdict;
+        var refused = cluster.Create("a_b.c").Result;
         Assert.Equal(ErrorCode.InvalidTopicException, refused.Error);
         Assert.Contains("a.b_c", refused.Message, StringComparison.Ordinal);
-        Assert.Equal(ErrorCode.None, cluster.Create("a-b-c").Verdict.Error);
+        Assert.Equal(ErrorCode.None, cluster.Create("a-b-c").Result.Error);
     }
 
     [Fact]
@@ -85,7 +85,7 @@ public class TopicRulesTests
     {
         var cluster = Clusters.Of(3);
         var before = cluster.Image.Version;
-        Assert.Equal(expected, cluster.Create("t", partitions, replicas).Verdict.Error);
+        Assert.Equal(expected, cluster.Create("t", partitions, replicas).Result.Error);
         if (expected != ErrorCode.None) Assert.Equal(before, cluster.Image.Version);
     }
 
@@ -94,7 +94,7 @@ public class TopicRulesTests
     {
         var cluster = Clusters.Of(1);
         cluster.Create("t");
-        Assert.Equal(ErrorCode.TopicAlreadyExists, cluster.Create("t").Verdict.Error);
+        Assert.Equal(ErrorCode.TopicAlreadyExists, cluster.Create("t").Result.Error);
     }
 
     /// <summary>The controller failed before it answered, and the sender repeats the command to the next one.</summary>
@@ -116,7 +116,7 @@ public class TopicRulesTests
         var answer = (ControllerCommand.CreateTopics.Answer)cluster.Do(
             new ControllerCommand.CreateTopics([cluster.New("t"), cluster.New("u"), cluster.New("t")]));
         Assert.Equal(
-            [ErrorCode.InvalidRequest, ErrorCode.None, ErrorCode.InvalidRequest], answer.Topics.Select(t => t.Verdict.Error));
+            [ErrorCode.InvalidRequest, ErrorCode.None, ErrorCode.InvalidRequest], answer.Topics.Select(t => t.Result.Error));
         Assert.Equal("u", Assert.Single(cluster.Image.Topics.Keys));
     }
 
@@ -127,7 +127,7 @@ public class TopicRulesTests
         var answer = (ControllerCommand.CreateTopics.Answer)cluster.Do(
             new ControllerCommand.CreateTopics([cluster.New("t", 3, 2), cluster.New("u", 0)], ValidateOnly: true));
         Assert.Equal(3, answer.Topics[0].Topic!.Partitions.Length);
-        Assert.Equal(ErrorCode.InvalidPartitions, answer.Topics[1].Verdict.Error);
+        Assert.Equal(ErrorCode.InvalidPartitions, answer.Topics[1].Result.Error);
         Assert.Empty(cluster.Image.Topics);
     }
 
@@ -149,7 +149,7 @@ public class TopicRulesTests
         var cluster = Clusters.Of(3);
         Assert.Equal(
             ErrorCode.InvalidReplicaAssignment,
-            cluster.Create(cluster.New("t") with { Assignment = Assign(partitions) }).Verdict.Error);
+            cluster.Create(cluster.New("t") with { Assignment = Assign(partitions) }).Result.Error);
     }
 
     [Fact]
@@ -158,9 +158,9 @@ public class TopicRulesTests
         var cluster = Clusters.Of(1);
         var gap = ImmutableSortedDictionary<int, ImmutableArray<BrokerId>>.Empty.Add(1, [new BrokerId(0)]);
         Assert.Equal(
-            ErrorCode.InvalidReplicaAssignment, cluster.Create(cluster.New("t") with { Assignment = gap }).Verdict.Error);
+            ErrorCode.InvalidReplicaAssignment, cluster.Create(cluster.New("t") with { Assignment = gap }).Result.Error);
         Assert.Equal(
-            ErrorCode.InvalidRequest, cluster.Create(cluster.New("t", 1) with { Assignment = Assign([0]) }).Verdict.Error);
+            ErrorCode.InvalidRequest, cluster.Create(cluster.New("t", 1) with { Assignment = Assign([0]) }).Result.Error);
     }
 
     [Fact]
@@ -169,11 +169,11 @@ public class TopicRulesTests
         var cluster = Clusters.Of(1);
         Assert.Equal(
             ErrorCode.InvalidConfig,
-            cluster.Create("a", configs: new KeyValuePair<string, string?>("no.such.key", "1")).Verdict.Error);
+            cluster.Create("a", configs: new KeyValuePair<string, string?>("no.such.key", "1")).Result.Error);
         Assert.Equal(
             ErrorCode.InvalidConfig,
-            cluster.Create("a", configs: new KeyValuePair<string, string?>("retention.ms", null)).Verdict.Error);
-        var refused = cluster.Create("a", configs: new KeyValuePair<string, string?>("retention.ms", "soon")).Verdict;
+            cluster.Create("a", configs: new KeyValuePair<string, string?>("retention.ms", null)).Result.Error);
+        var refused = cluster.Create("a", configs: new KeyValuePair<string, string?>("retention.ms", "soon")).Result;
         Assert.Equal(ErrorCode.InvalidConfig, refused.Error);
         Assert.Equal(
             "Invalid value 'soon' for 'retention.ms'. Expected a 64-bit integer, at least -1.", refused.Message);
@@ -195,7 +195,7 @@ public class TopicRulesTests
                 [new TopicRef(null, b.Id), new TopicRef(null, b.Id), new TopicRef("a", TopicId.None)]));
         Assert.Equal(
             [ErrorCode.None, ErrorCode.UnknownTopicId, ErrorCode.UnknownTopicOrPartition],
-            answer.Topics.Select(t => t.Verdict.Error));
+            answer.Topics.Select(t => t.Result.Error));
         Assert.Equal("b", answer.Topics[0].Name);
         Assert.Empty(cluster.Image.Topics);
         Assert.Empty(cluster.Image.TopicsById);
@@ -235,11 +235,11 @@ public class TopicRulesTests
     {
         var cluster = Clusters.Of(1);
         cluster.Create(TopicImage.ConsumerOffsets, 50);
-        Assert.Equal(ErrorCode.InvalidTopicException, cluster.Delete(TopicImage.ConsumerOffsets).Verdict.Error);
+        Assert.Equal(ErrorCode.InvalidTopicException, cluster.Delete(TopicImage.ConsumerOffsets).Result.Error);
 
         cluster = Clusters.Of(1) with { Policy = Clusters.DefaultPolicy with { DeleteTopicEnabled = false } };
         cluster.Create("a");
-        Assert.Equal(ErrorCode.TopicDeletionDisabled, cluster.Delete("a").Verdict.Error);
+        Assert.Equal(ErrorCode.TopicDeletionDisabled, cluster.Delete("a").Result.Error);
         Assert.NotNull(cluster.Image.Topic("a"));
     }
 

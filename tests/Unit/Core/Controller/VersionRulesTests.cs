@@ -38,7 +38,7 @@ public class VersionRulesTests
             var command = uninitialized is ControllerCommand.AcceptDataLoss ? new ControllerCommand.AcceptDataLoss([]) : uninitialized;
             var refusal = VersionGate.Refusal(image, command);
             if (FirstCommands.Contains(command.GetType().Name)) Assert.Null(refusal);
-            else if (command is ControllerCommand.ChangeRoutes) Assert.IsType<RoutesAnswer>(refusal);
+            else if (command is ControllerCommand.ChangeRoutes) Assert.IsType<RoutesResponse>(refusal);
             else if (refusal is not null) Assert.Equal(command.GetType(), refusal.GetType().DeclaringType);
         }
     }
@@ -96,13 +96,13 @@ public class VersionRulesTests
         cluster.Versions = MetadataVersions.Unreported;
         var answer = (ControllerCommand.RegisterBroker.Answer)cluster.Do(
             new ControllerCommand.RegisterBroker(new(1), Clusters.Endpoints, null, "c"));
-        Assert.Equal(ErrorCode.UnsupportedVersion, answer.Verdict.Error);
+        Assert.Equal(ErrorCode.UnsupportedVersion, answer.Result.Error);
         Assert.Same(before, cluster.Image);
     }
 
-    private static Verdict Raise(Clusters cluster, MetadataVersion level = MetadataVersion.V2, bool validateOnly = false) =>
+    private static ApiResult Raise(Clusters cluster, MetadataVersion level = MetadataVersion.V2, bool validateOnly = false) =>
         ((ControllerCommand.RaiseMetadataVersion.Answer)cluster.Do(new ControllerCommand.RaiseMetadataVersion(level, validateOnly)))
-            .Verdict;
+            .Result;
 
     private static IEnumerable<T> OneOfEach<T>() => typeof(T).Assembly.GetTypes().Where(t => t.IsSubclassOf(typeof(T)) && !t.IsAbstract)
         .Select(t => (T)RuntimeHelpers.GetUninitializedObject(t));

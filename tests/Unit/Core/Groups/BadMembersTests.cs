@@ -77,9 +77,11 @@ public class BadMembersTests
         var small = _bench.Join(protocols: GroupBench.Subscribed("t"));
         var large = _bench.Join(protocols: GroupBench.Subscribed("t", new string('x', 200)));
         _bench.PassSeconds(6);
-        var (first, second) = (_bench.Joined(small).MemberId, _bench.Joined(large).MemberId);
+        var first = _bench.Joined(small).MemberId;
+        var second = _bench.Joined(large).MemberId;
         _bench.AckAtOnce = false;
-        var (one, two) = (_bench.Sync(first, 1), _bench.Sync(second, 1));
+        var one = _bench.Sync(first, 1);
+        var two = _bench.Sync(second, 1);
         _bench.Ack(ErrorCode.MessageTooLarge);
         Assert.Equal((ErrorCode.RebalanceInProgress, ErrorCode.UnknownServerError), (_bench.Synced(one).Error, _bench.Synced(two).Error));
         Assert.Equal(2, _bench.Joined(_bench.Join(first, protocols: GroupBench.Subscribed("t"))).Generation);

@@ -43,7 +43,8 @@ public class ConsumerGroupProperties
 
         public void Do(Act act)
         {
-            var (client, arg) = (_clients[act.Client], act.Arg);
+            var client = _clients[act.Client];
+            var arg = act.Arg;
             switch (act.Kind)
             {
                 case < 10: Beat(); break;

@@ -229,7 +229,7 @@ internal sealed class GroupBench
     public ErrorCode[] Leave(params (string MemberId, string? Instance)[] leavers)
     {
         var ticket = NextTicket();
-        Send(new GroupInput.Leave(ticket, [.. leavers.Select(each => new GroupInput.Leaver(each.MemberId, each.Instance))]));
+        Send(new GroupInput.Leave(ticket, [.. leavers.Select(each => new GroupInput.LeavingMember(each.MemberId, each.Instance))]));
         return [.. Assert.IsType<GroupReply.Left>(_replies[ticket]).Results];
     }
 

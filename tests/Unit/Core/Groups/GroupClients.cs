@@ -141,7 +141,12 @@ internal sealed class ConsumerClient(GroupBench bench, string? instance) : Group
 
     protected override string? Instance => instance;
 
-    protected override void Start() => (MemberId, Epoch, _next) = (Bench.NextMemberId("consumer"), 0, null);
+    protected override void Start()
+    {
+        MemberId = Bench.NextMemberId("consumer");
+        Epoch = 0;
+        _next = null;
+    }
 
     protected override void Continue()
     {
@@ -166,7 +171,8 @@ internal sealed class ConsumerClient(GroupBench bench, string? instance) : Group
                 break;
             case GroupReply.Heartbeat { Error: ErrorCode.UnknownMemberId or ErrorCode.FencedMemberEpoch or ErrorCode.FencedInstanceId }:
                 Owned.Clear();
-                (Epoch, _next) = (0, null);
+                Epoch = 0;
+                _next = null;
                 break;
             case GroupReply.Heartbeat
             {
@@ -182,7 +188,11 @@ internal sealed class ConsumerClient(GroupBench bench, string? instance) : Group
 
     protected override void ResponseLost() => _sendsAll = true;
 
-    protected override void SessionLost() => (_sendsAll, _next) = (true, null);
+    protected override void SessionLost()
+    {
+        _sendsAll = true;
+        _next = null;
+    }
 
     protected override void Leave() =>
         Bench.Send(new GroupInput.ConsumerHeartbeat(Bench.NextTicket(), MemberId, instance is null ? -1 : -2, instance,
@@ -198,7 +208,13 @@ internal sealed class ClassicClient(GroupBench bench, bool isCooperative) : Grou
 
     protected override string? Instance => null;
 
-    protected override void Start() => (MemberId, Epoch, _mustJoin, _mustSync) = ("", -1, true, false);
+    protected override void Start()
+    {
+        MemberId = "";
+        Epoch = -1;
+        _mustJoin = true;
+        _mustSync = false;
+    }
 
     protected override void Continue()
     {
@@ -224,7 +240,11 @@ internal sealed class ClassicClient(GroupBench bench, bool isCooperative) : Grou
         {
             case GroupReply.Joined { Error: ErrorCode.None } joined:
                 Assert.Empty(joined.Leader);
-                (MemberId, Epoch, _protocol, _mustJoin, _mustSync) = (joined.MemberId, joined.Generation, joined.Protocol, false, true);
+                MemberId = joined.MemberId;
+                Epoch = joined.Generation;
+                _protocol = joined.Protocol;
+                _mustJoin = false;
+                _mustSync = true;
                 break;
             case GroupReply.Joined { Error: ErrorCode.MemberIdRequired } joined: MemberId = joined.MemberId; break;
             case GroupReply.Synced { Error: ErrorCode.None } synced:
@@ -236,7 +256,8 @@ internal sealed class ClassicClient(GroupBench bench, bool isCooperative) : Grou
             case { Error: ErrorCode.RebalanceInProgress }: _mustJoin = true; break;
             case { Error: ErrorCode.UnknownMemberId }:
                 Owned.Clear();
-                (MemberId, _mustJoin) = ("", true);
+                MemberId = "";
+                _mustJoin = true;
                 break;
             case { Error: ErrorCode.IllegalGeneration }:
                 Owned.Clear();
@@ -261,7 +282,7 @@ internal sealed class ClassicClient(GroupBench bench, bool isCooperative) : Grou
     protected override void SessionLost() => _mustJoin = true;
 
     protected override void Leave() =>
-        Bench.Send(new GroupInput.Leave(Bench.NextTicket(), [new GroupInput.Leaver(MemberId, null)]));
+        Bench.Send(new GroupInput.Leave(Bench.NextTicket(), [new GroupInput.LeavingMember(MemberId, null)]));
 }
 
 internal static class SubscriptionBytes

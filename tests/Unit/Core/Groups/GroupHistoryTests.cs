@@ -227,7 +227,8 @@ public class GroupHistoryTests
     public void The_history_is_bounded()
     {
         var history = new GroupHistory();
-        var (id, reason) = (new string('m', 30_000), "\r\n" + new string('r', 30_000));
+        var id = new string('m', 30_000);
+        var reason = "\r\n" + new string('r', 30_000);
         for (var i = 1; i <= 60; i++)
         {
             for (var member = 0; member < 1000; member++) history.Because(id, "left", reason);

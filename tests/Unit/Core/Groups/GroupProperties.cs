@@ -65,7 +65,8 @@ public class GroupProperties
 
         public void Do(Act act)
         {
-            var (client, arg) = (_clients[act.Client], act.Arg);
+            var client = _clients[act.Client];
+            var arg = act.Arg;
             switch (act.Kind)
             {
                 // A member of the current generation mostly syncs: each further join would start the next rebalance.

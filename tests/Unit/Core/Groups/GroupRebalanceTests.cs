@@ -14,7 +14,8 @@ public class GroupRebalanceTests
         var a = _bench.Join();
         var b = _bench.Join();
         _bench.PassSeconds(6);
-        var (leader, follower) = (_bench.Joined(a).MemberId, _bench.Joined(b).MemberId);
+        var leader = _bench.Joined(a).MemberId;
+        var follower = _bench.Joined(b).MemberId;
 
         var waiting = _bench.Sync(follower, 1);
         Assert.True(_bench.IsWaiting(waiting));
@@ -167,7 +168,8 @@ public class GroupRebalanceTests
         var a = _bench.Join(rebalance: 60);
         var b = _bench.Join(rebalance: 60);
         _bench.PassSeconds(6);
-        var (leader, silent) = (_bench.Joined(a).MemberId, _bench.Joined(b).MemberId);
+        var leader = _bench.Joined(a).MemberId;
+        var silent = _bench.Joined(b).MemberId;
         _bench.Sync(leader, 1, null, (leader, "t-0"));
         for (var i = 0; i < 12; i++)
         {

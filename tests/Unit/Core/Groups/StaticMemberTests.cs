@@ -115,7 +115,8 @@ public class StaticMemberTests
         var a = _bench.Join(instance: "one", session: 120);
         var b = _bench.Join(session: 10);
         _bench.PassSeconds(6);
-        var (one, other) = (_bench.Joined(a).MemberId, _bench.Joined(b).MemberId);
+        var one = _bench.Joined(a).MemberId;
+        var other = _bench.Joined(b).MemberId;
         _bench.SyncAll(one, other);
 
         var rejoin = _bench.Join(other, protocols: [new MemberProtocol("range", GroupBench.Bytes("changed"))]);
@@ -161,7 +162,8 @@ public class StaticMemberTests
     {
         _bench.Stable(1, "one");
         _bench.AckAtOnce = false;
-        var (first, second) = (_bench.Join(instance: "one"), _bench.Join(instance: "one"));
+        var first = _bench.Join(instance: "one");
+        var second = _bench.Join(instance: "one");
         _bench.Ack();
         _bench.Ack();
         Assert.Equal(ErrorCode.FencedInstanceId, _bench.Joined(first).Error);

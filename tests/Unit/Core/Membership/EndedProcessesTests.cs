@@ -7,7 +7,8 @@ public class EndedProcessesTests
     [Fact]
     public void A_port_is_tried_until_it_refuses_or_the_suspicion_is_over()
     {
-        var (processes, suspicion) = (new EndedProcesses<string>(), EndedProcesses<string>.Suspicion);
+        var processes = new EndedProcesses<string>();
+        var suspicion = EndedProcesses<string>.Suspicion;
         processes.Suspect("a", TimeSpan.Zero);
         processes.Suspect("b", TimeSpan.Zero);
         processes.Refused("a");

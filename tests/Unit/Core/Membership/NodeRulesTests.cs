@@ -39,7 +39,7 @@ public class NodeRulesTests
     [Fact]
     public void A_node_that_is_not_admitted_founds_a_cluster_and_the_others_follow_one_at_a_time()
     {
-        for (var i = 0; i <= NodeRules.PatienceTimeouts; i++, _sessions.Advance(Timeout))
+        for (var i = 0; i <= NodeRules.JoinTimeoutSessions; i++, _sessions.Advance(Timeout))
             Assert.Equal(
                 [NodeStep.Stay, NodeStep.Stay, NodeStep.Stay], [Up(1, Long, 1, 2).Step, Up(2, Long, 1, 2).Step, Joining(3, 1, 2, 3).Step]);
         Assert.Equal(NodeStep.Rejoin, Joining(3, 1, 2, 3).Step);

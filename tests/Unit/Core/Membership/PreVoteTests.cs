@@ -20,7 +20,7 @@ public class PreVoteTests
                 var vote = new PreVote(self, Timeout, Election);
                 var reached = Five.Where(other => links.FindIndex(l => l == (self, other) || l == (other, self)) is >= 0 and var bit
                     && (network & (1 << bit)) != 0).ToList();
-                foreach (var other in reached) vote.Heard(other, ControllerSight.Seeks, TimeSpan.Zero);
+                foreach (var other in reached) vote.Heard(other, ControllerVisibility.Seeks, TimeSpan.Zero);
                 Assert.Equal(reached.Count >= 2 && reached.All(other => other > self), vote.MayCampaign(Five, TimeSpan.Zero));
                 Assert.Equal(reached.Count >= 2, vote.MayCampaign(Five, 4 * Election));
             }
@@ -31,11 +31,11 @@ public class PreVoteTests
     public void Voters_that_have_a_controller_and_other_brokers_and_old_words_do_not_count()
     {
         var vote = new PreVote(new(1), Timeout, Election);
-        vote.Heard(new(2), ControllerSight.Seeks, TimeSpan.Zero);
-        vote.Heard(new(3), ControllerSight.Follows, TimeSpan.Zero);
-        vote.Heard(new(6), ControllerSight.Seeks, TimeSpan.Zero);
+        vote.Heard(new(2), ControllerVisibility.Seeks, TimeSpan.Zero);
+        vote.Heard(new(3), ControllerVisibility.Follows, TimeSpan.Zero);
+        vote.Heard(new(6), ControllerVisibility.Seeks, TimeSpan.Zero);
         Assert.False(vote.HasMajority(Five, TimeSpan.Zero));
-        vote.Heard(new(4), ControllerSight.Seeks, Timeout);
+        vote.Heard(new(4), ControllerVisibility.Seeks, Timeout);
         Assert.True(vote.HasMajority(Five, Timeout));
         Assert.False(vote.HasMajority(Five, Timeout + Election));
         Assert.False(vote.HasMajority([new(2), new(4), new(6)], Timeout));
@@ -45,8 +45,8 @@ public class PreVoteTests
     public void A_candidate_has_no_rival_for_some_election_timeouts()
     {
         var vote = new PreVote(new(1), Timeout, Election);
-        vote.Heard(new(2), ControllerSight.Seeks, TimeSpan.Zero);
-        vote.Heard(new(3), ControllerSight.Campaigns, TimeSpan.Zero);
+        vote.Heard(new(2), ControllerVisibility.Seeks, TimeSpan.Zero);
+        vote.Heard(new(3), ControllerVisibility.Campaigns, TimeSpan.Zero);
         Assert.False(vote.MayCampaign(Five, TimeSpan.Zero));
         Assert.True(vote.MayCampaign(Five, PreVote.CandidateTimeouts * Election));
     }
@@ -57,7 +57,7 @@ public class PreVoteTests
         var vote = new PreVote(new(1), Timeout, Election);
         vote.Gone(new(2));
         vote.Gone(new(3));
-        vote.Heard(new(3), ControllerSight.Seeks, 1.5 * Timeout);
+        vote.Heard(new(3), ControllerVisibility.Seeks, 1.5 * Timeout);
         Assert.Equal([2], vote.Absent(Five, 1.5 * Timeout).Select(broker => broker.Value));
         Assert.Equal([2, 4, 5], vote.Absent(Five, 2.1 * Timeout).Select(broker => broker.Value));
         vote.ControllerAnswered(3 * Timeout);

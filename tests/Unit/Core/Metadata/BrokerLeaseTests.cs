@@ -192,11 +192,13 @@ public class BrokerLeaseTests
             var random = new Random(seed);
             var brokers = random.Next(2, 6);
             var lease = Held(brokers, At(0), isHere: random.Next(2) == 0);
-            var (now, newest) = (At(0), At(0));
+            var now = At(0);
+            var newest = At(0);
             for (var i = 0; i < 60; i++)
             {
                 now += TimeSpan.FromSeconds(random.NextDouble() * (random.Next(10) == 0 ? 10 : 0.5));
-                var (wasHeld, before) = (lease.IsHeld(now), lease.HeldUntil);
+                var wasHeld = lease.IsHeld(now);
+                var before = lease.HeldUntil;
                 var asked = now - TimeSpan.FromSeconds(random.NextDouble() * 3);
                 var step = random.Next(4);
                 if (step == 0) lease.ControllerAnswered(asked, brokers, random.Next(2) == 0, now);

@@ -11,7 +11,8 @@ public sealed class MetadataImageTests
     [Fact]
     public void An_image_with_the_leaders_of_a_newer_one_keeps_its_own_topics_and_partitions()
     {
-        var (moved, gone) = (Topic("moved", 1, partitions: 2), Topic("gone", 2, partitions: 1));
+        var moved = Topic("moved", 1, partitions: 2);
+        var gone = Topic("gone", 2, partitions: 1);
         var image = With(MetadataImage.Empty, new MetadataEvent.BrokerRegistered(new BrokerImage(One, 1, [], null)),
             new MetadataEvent.TopicCreated(moved), new MetadataEvent.TopicCreated(gone));
         var newer = With(image, new MetadataEvent.BrokerChanged(One, 1, IsFenced: true, IsStopping: false, IsDraining: false),
@@ -43,7 +44,8 @@ public sealed class MetadataImageTests
     [Fact]
     public void Changed_topics_counts_and_collisions_are_those_that_a_visit_of_all_topics_finds()
     {
-        var (random, images) = (new Random(27), new List<MetadataImage> { MetadataImage.Empty });
+        var random = new Random(27);
+        var images = new List<MetadataImage> { MetadataImage.Empty };
         for (var step = 1; step <= 3 * ChangeTrail<TopicId>.MaxLength; step++)
         {
             // Shown images branch off from published ones, so some events continue an older image.
@@ -68,7 +70,8 @@ public sealed class MetadataImageTests
     public void A_change_of_one_topic_visits_no_other_topic()
     {
         var common = Enumerable.Range(1, 10_000).Aggregate(new ChangeTrail<TopicId>(), (trail, id) => trail.Add(new((UInt128)id)));
-        var (one, two) = (common.Add(new(1)), common.Add(new(2)).Add(new(3)));
+        var one = common.Add(new(1));
+        var two = common.Add(new(2)).Add(new(3));
         Assert.Equal([new(1), new(2), new(3)], one.Difference(two));
         Assert.Null(one.Difference(new ChangeTrail<TopicId>()));
     }

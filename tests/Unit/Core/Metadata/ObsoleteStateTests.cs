@@ -29,7 +29,7 @@ public sealed class ObsoleteStateTests
         Assert.Contains("can't migrate", Raise().Message);
 
         foreach (var topic in (string[])["q", "t", "x"]) _cluster.Delete(topic);
-        Assert.Equal(Verdict.Ok, Raise());
+        Assert.Equal(ApiResult.Ok, Raise());
     }
 
     [Fact]
@@ -58,6 +58,6 @@ public sealed class ObsoleteStateTests
     private static ConfigChanged Configured(string topic, string key, string value) =>
         new(ConfigResource.Topic(topic), ImmutableSortedDictionary<string, string?>.Empty.Add(key, value));
 
-    private Verdict Raise() => Assert.IsType<ControllerCommand.RaiseMetadataVersion.Answer>(
-        _cluster.Do(new ControllerCommand.RaiseMetadataVersion(MetadataVersion.V6, ValidateOnly: false))).Verdict;
+    private ApiResult Raise() => Assert.IsType<ControllerCommand.RaiseMetadataVersion.Answer>(
+        _cluster.Do(new ControllerCommand.RaiseMetadataVersion(MetadataVersion.V6, ValidateOnly: false))).Result;
 }

@@ -67,7 +67,8 @@ public sealed class PatternTests
         for (var i = 0; i < 2000; i++)
         {
             var expression = Expression(random, depth: 3);
-            var (ours, theirs) = (new Pattern(expression), new Regex($@"\A(?:{expression})\z"));
+            var ours = new Pattern(expression);
+            var theirs = new Regex($@"\A(?:{expression})\z");
             for (var length = 0; length < 6; length++)
             {
                 var text = new string(random.GetItems<char>("ab-", length));

@@ -8,7 +8,7 @@ namespace ActorBroker.Tests.Unit.Core.Queues;
 
 public sealed class AdmissionsTests
 {
-    private readonly Dictionary<QueueAddress, QueueAnswer> _answers = [];
+    private readonly Dictionary<QueueAddress, QueueResponse> _answers = [];
 
     /// <summary>Publishers ask, append and release in any order, while a consumer takes messages.</summary>
     [Fact]

@@ -12,7 +12,7 @@ public sealed class QueueConsumersTests : IQueueTransport, IQueueEvents
     private static readonly QueueImage Queue = new("q", new(7), "/", "q", BrokerId.None, "alice", "", new(), "");
 
     private readonly QueueConsumers _consumers;
-    private readonly Queue<(Request Request, Action<QueueAnswer, QueuePlace?> Answered)> _requests = new();
+    private readonly Queue<(Request Request, Action<QueueResponse, QueuePlace?> Answered)> _requests = new();
     private readonly List<QueueMessage> _sent = [];
     private readonly List<QueueDelivery> _delivered = [];
     private readonly QueueLink _link;
@@ -90,7 +90,7 @@ public sealed class QueueConsumersTests : IQueueTransport, IQueueEvents
     void IQueueTransport.Send(QueueAddress to, QueueMessage message) => _sent.Add(message);
 
     void IQueueTransport.Ask(
-        Func<QueuePlace?> locate, Func<long, QueueMessage> attempt, TimeSpan timeout, Action<QueueAnswer, QueuePlace?> answered,
+        Func<QueuePlace?> locate, Func<long, QueueMessage> attempt, TimeSpan timeout, Action<QueueResponse, QueuePlace?> answered,
         bool deletes) => _requests.Enqueue(((Request)attempt(1), answered));
 
     void IQueueTransport.ScheduleBeat()

@@ -23,7 +23,7 @@ public sealed class QueueLimitTests
     public void A_small_message_after_a_rejected_one_is_offered_again()
     {
         var queue = new TestQueue(new(RejectsPublish: true, DeadLetterExchange: "x") { MaxBytes = 10 });
-        Assert.Equal(new QueueAnswer(QueueError.None, Messages: 1) { Deferred = 1 }, queue.Send(Batch(6, 5, 7, 4)));
+        Assert.Equal(new QueueResponse(QueueError.None, Messages: 1) { Deferred = 1 }, queue.Send(Batch(6, 5, 7, 4)));
         Assert.Empty(queue.Dead);
     }
 
@@ -31,7 +31,7 @@ public sealed class QueueLimitTests
     public void Rejected_publishes_are_dead_lettered_and_their_publisher_waits_for_that()
     {
         var queue = new TestQueue(new(MaxLength: 0, RejectsPublish: true, DeadLetterExchange: "x") { DeadLettersRejected = true });
-        Assert.Equal(new QueueAnswer(QueueError.None) { Deferred = 1 }, queue.Send(Batch(600_000, 600_000, 1)));
+        Assert.Equal(new QueueResponse(QueueError.None) { Deferred = 1 }, queue.Send(Batch(600_000, 600_000, 1)));
         Assert.Equal([DeadLetterReason.MaxLength, DeadLetterReason.MaxLength], queue.Dead.Select(dead => dead.Reason));
         Assert.Equal(0, queue.Backlog.RejectedBytes);
     }
@@ -40,8 +40,8 @@ public sealed class QueueLimitTests
     public void A_queue_without_memory_defers_messages_and_rejects_only_one_that_can_never_fit()
     {
         var queue = new TestQueue(new(), new(MemoryUse.Queues, 30_000, null));
-        Assert.Equal(new QueueAnswer(QueueError.None, Messages: 1) { Deferred = 2 }, queue.Send(Batch(6000, 6000, 1)));
-        Assert.Equal(new QueueAnswer(QueueError.None) { Deferred = 1, IsTooLarge = true }, queue.Send(Batch(10_000, 1)));
+        Assert.Equal(new QueueResponse(QueueError.None, Messages: 1) { Deferred = 2 }, queue.Send(Batch(6000, 6000, 1)));
+        Assert.Equal(new QueueResponse(QueueError.None) { Deferred = 1, IsTooLarge = true }, queue.Send(Batch(10_000, 1)));
     }
 
     /// <summary>Otherwise a full queue that dead-letters to itself could never free its memory.</summary>

@@ -17,7 +17,10 @@ public sealed class QueueStateTests
             var settings = new QueueSettings(
                 MessageTtlMs: random.Next(-1, 30), MaxLength: random.Next(-1, 6), RejectsPublish: random.Next(2) == 0,
                 DeliveryLimit: random.Next(-1, 3), SingleActiveConsumer: random.Next(3) == 0, DeadLetterExchange: "x");
-            var (queue, links, accepted, published) = (new TestQueue(settings), new List<QueueLink>(), new List<long>(), 0L);
+            var queue = new TestQueue(settings);
+            var links = new List<QueueLink>();
+            var accepted = new List<long>();
+            var published = 0L;
             for (var step = 0; step < 100; step++)
             {
                 var link = links.ElementAtOrDefault(random.Next(links.Count));
@@ -28,7 +31,8 @@ public sealed class QueueStateTests
                     case 4 when link is not null: queue.Ask(step % 2 == 0 ? QueueOperation.Cancel : QueueOperation.Detach, link); break;
                     case 5 when link is not null: queue.Send(new QueueMessage.SessionLost(link.Session)); break;
                     case > 6 when queue.Held.Count > 0:
-                        var (delivery, settlement) = (queue.Held[random.Next(queue.Held.Count)], (Settlement)random.Next(4));
+                        var delivery = queue.Held[random.Next(queue.Held.Count)];
+                        var settlement = (Settlement)random.Next(4);
                         if (settlement is Settlement.Accept) accepted.Add(delivery.Offset.Value);
                         queue.Settle(delivery, settlement);
                         break;
@@ -50,7 +54,9 @@ public sealed class QueueStateTests
     public void Consumers_of_the_highest_priority_take_turns_until_their_prefetch_is_full()
     {
         var queue = new TestQueue(new());
-        var (low, a, b) = (queue.Consume(), queue.Consume(2, priority: 1), queue.Consume(2, priority: 1));
+        var low = queue.Consume();
+        var a = queue.Consume(2, priority: 1);
+        var b = queue.Consume(2, priority: 1);
         queue.Publish(6);
         Assert.Equal([[0, 2], [1, 3], [4, 5]], new[] { a, b, low }.Select(queue.HeldBy));
     }
@@ -59,7 +65,8 @@ public sealed class QueueStateTests
     public void The_next_single_active_consumer_gets_the_returned_messages_first()
     {
         var queue = new TestQueue(new(SingleActiveConsumer: true));
-        var (first, second) = (queue.Consume(2), queue.Consume());
+        var first = queue.Consume(2);
+        var second = queue.Consume();
         queue.Publish(3);
         Assert.Empty(queue.HeldBy(second));
         queue.Ask(QueueOperation.Detach, first);
@@ -148,7 +155,7 @@ public sealed class QueueStateTests
         queue.Publish();
         consumer.NextFlow(1);
         queue.Send(consumer.NextFlow(1));
-        Assert.Equal(new QueueAnswer(QueueError.None, Messages: 1, Consumers: 0), queue.Ask(QueueOperation.Count));
+        Assert.Equal(new QueueResponse(QueueError.None, Messages: 1, Consumers: 0), queue.Ask(QueueOperation.Count));
         queue.Advance(QueueLifetime.Grace.TotalMilliseconds - 1);
         Assert.Null(queue.State.Deletion);
         queue.Advance(1);
@@ -211,7 +218,7 @@ public sealed class QueueStateTests
         var consumer = queue.Consume();
         queue.Publish();
         queue.Ask(QueueOperation.Delete);
-        Assert.Equal(new QueueAnswer(QueueError.None, Messages: 1, Consumers: 0), queue.Ask(QueueOperation.Detach, consumer));
+        Assert.Equal(new QueueResponse(QueueError.None, Messages: 1, Consumers: 0), queue.Ask(QueueOperation.Detach, consumer));
     }
 
     [Fact]

@@ -14,7 +14,7 @@ internal sealed class TestQueue
 
     private readonly MemoryStorage _storage;
     private readonly Dictionary<long, QueueLink> _links = [];
-    private QueueAnswer? _answer;
+    private QueueResponse? _answer;
     private long _nowMs;
 
     public TestQueue(QueueSettings settings, MemoryPool? memory = null, string user = "alice")
@@ -69,13 +69,13 @@ internal sealed class TestQueue
         Send(delivery.Link.NextFlow(int.MaxValue));
     }
 
-    public QueueAnswer? Ask(QueueOperation operation, QueueLink? link = null)
+    public QueueResponse? Ask(QueueOperation operation, QueueLink? link = null)
     {
         if (operation is QueueOperation.Detach) Held.RemoveAll(each => each.Link == link);
         return Send(new Request(1, operation, link?.Session ?? 0));
     }
 
-    public QueueAnswer? Send(QueueMessage message)
+    public QueueResponse? Send(QueueMessage message)
     {
         _answer = null;
         State.Receive(Client, message, Now);

@@ -142,7 +142,7 @@ internal sealed class QuorumCluster
         while (_messages.Count > 0);
     }
 
-    private void Answer(CandidateId to, QuorumAnswer answer)
+    private void Answer(CandidateId to, QuorumResponse answer)
     {
         var (candidate, reaches) = _candidates[to];
         if (reaches.Contains(answer.Voter.Id.Value)) _messages.Enqueue(() => candidate.Receive(answer, _now));

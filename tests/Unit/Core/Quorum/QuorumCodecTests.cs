@@ -31,17 +31,17 @@ public class QuorumCodecTests
         new QuorumRequest.Install(From, Current, 4, Part),
     ];
 
-    public static IEnumerable<object[]> Answers => (TheoryData<QuorumAnswer>)
+    public static IEnumerable<object[]> Answers => (TheoryData<QuorumResponse>)
     [
-        new QuorumAnswer.Voted(Voter, Current, 1, new LogTail(new Epoch(4), new Offset(50)), Voters),
-        new QuorumAnswer.Voted(Voter, Current, 1, new LogTail(Epoch.None, Offset.Zero), null),
-        new QuorumAnswer.Fetched(Voter, Current, 2, Part, new Offset(40), Entries),
-        new QuorumAnswer.Fetched(Voter, Current, 2, null, new Offset(40), []),
-        new QuorumAnswer.Appended(Voter, Current, 3, new Offset(43)),
-        new QuorumAnswer.Diverged(Voter, Current, 4, new Offset(41)),
-        new QuorumAnswer.Refused(Voter, Current, 5, new Epoch(8), From),
-        new QuorumAnswer.Installing(Voter, Current, 6, new Offset(40), 9),
-        new QuorumAnswer.OfOtherJournal(Voter, Current, 7),
+        new QuorumResponse.Voted(Voter, Current, 1, new LogTail(new Epoch(4), new Offset(50)), Voters),
+        new QuorumResponse.Voted(Voter, Current, 1, new LogTail(Epoch.None, Offset.Zero), null),
+        new QuorumResponse.Fetched(Voter, Current, 2, Part, new Offset(40), Entries),
+        new QuorumResponse.Fetched(Voter, Current, 2, null, new Offset(40), []),
+        new QuorumResponse.Appended(Voter, Current, 3, new Offset(43)),
+        new QuorumResponse.Diverged(Voter, Current, 4, new Offset(41)),
+        new QuorumResponse.Refused(Voter, Current, 5, new Epoch(8), From),
+        new QuorumResponse.Installing(Voter, Current, 6, new Offset(40), 9),
+        new QuorumResponse.OfOtherJournal(Voter, Current, 7),
     ];
 
     [Theory, MemberData(nameof(Requests))]
@@ -55,7 +55,7 @@ public class QuorumCodecTests
     }
 
     [Theory, MemberData(nameof(Answers))]
-    internal void An_answer_is_equal_after_a_round_trip(QuorumAnswer answer)
+    internal void An_answer_is_equal_after_a_round_trip(QuorumResponse answer)
     {
         using var wire = new WireWriter();
         IQuorumMessage.Codec.Write(wire, answer);

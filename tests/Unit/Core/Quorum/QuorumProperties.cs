@@ -20,7 +20,9 @@ public sealed class QuorumProperties
 
     private static void Check(bool disksFail, bool votersChange = false)
     {
-        var (events, elections, changes) = (0, 0, 0);
+        var events = 0;
+        var elections = 0;
+        var changes = 0;
         Prop.ForAll(
             (from voters in Gen.Elements(1, 2, 3, 3, 3, 5)
              from steps in Gen.Choose(0, int.MaxValue).ArrayOf(600)
@@ -30,7 +32,8 @@ public sealed class QuorumProperties
                 var world = new QuorumWorld(c.voters, disksFail, votersChange);
                 world.Step(46);
                 foreach (var step in c.steps) world.Step(step);
-                (events, elections) = (events + world.Events, elections + world.Elections);
+                events = events + world.Events;
+                elections = elections + world.Elections;
                 changes += world.Changes;
                 world.Settle();
             }).Check(Runs.Of(200));

@@ -211,13 +211,13 @@ public sealed class QuorumTests
         var node = cluster.Nodes[1];
         var other = VoterSet.Founding([KeyValuePair.Create(new BrokerId(1), (UInt128)999)]);
         var from = new CandidateId(new(7), 7);
-        List<QuorumAnswer> answers = [];
+        List<QuorumResponse> answers = [];
         node.Voter.Receive(new QuorumRequest.Append(
             from, new Epoch(50), 1, other.Journal, Offset.Zero, Epoch.None, [], Offset.Zero));
         node.Voter.Receive(new QuorumRequest.Install(
             from, new Epoch(50), 2, new SnapshotPart(new Offset(9), new Epoch(50), other, 1, 0, new byte[1])));
         node.Run((_, answer) => answers.Add(answer));
-        Assert.All(answers, answer => Assert.IsType<QuorumAnswer.OfOtherJournal>(answer));
+        Assert.All(answers, answer => Assert.IsType<QuorumResponse.OfOtherJournal>(answer));
         Assert.Equal((2, candidate.Epoch), (answers.Count, node.Voter.Meta.VotedEpoch));
     }
 

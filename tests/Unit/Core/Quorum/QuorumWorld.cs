@@ -43,7 +43,9 @@ internal sealed class QuorumWorld
 
     public QuorumWorld(int voters, bool disksFail, bool votersChange)
     {
-        (_count, _disksFail, _votersChange) = (votersChange ? Brokers : voters, disksFail, votersChange);
+        _count = votersChange ? Brokers : voters;
+        _disksFail = disksFail;
+        _votersChange = votersChange;
         _configured = [.. Enumerable.Range(0, voters).Select(VoterNode.AddressOf)];
         _sets.Add([.. _configured.Select(voter => voter.Id)]);
         for (var id = 0; id < _count; id++) _voters.Add(new VoterNode(new(id), ++_disk));
@@ -119,7 +121,8 @@ internal sealed class QuorumWorld
 
     private QuorumCandidate NewCandidate(int index, int broker)
     {
-        (_runs[++_run], _brokers[index]) = (index, broker);
+        _runs[++_run] = index;
+        _brokers[index] = broker;
         return new(new CandidateId(new(broker), _run), Timeout, VoterNode.Limits);
     }
 
@@ -142,9 +145,10 @@ internal sealed class QuorumWorld
             var outcome = leader.Voters.Any(voter => voter.Id.Value == _changed)
                 ? leader.RemoveVoter(new(_changed), UInt128.Zero, _now)
                 : leader.AddVoter(VoterNode.AddressOf(_changed), _now);
-            if (!outcome.Verdict.IsOk) continue;
+            if (!outcome.Result.IsOk) continue;
             _sets.Add([.. leader.Voters.Select(voter => voter.Id)]);
-            (Changes, _changed) = (Changes + 1, argument / 8 % _count);
+            Changes = Changes + 1;
+            _changed = argument / 8 % _count;
         }
     }
 
@@ -229,7 +233,7 @@ internal sealed class QuorumWorld
         }
     }
 
-    private void Answer(CandidateId to, QuorumAnswer answer) => _network.Add(() =>
+    private void Answer(CandidateId to, QuorumResponse answer) => _network.Add(() =>
     {
         // Answers to an earlier candidate of the broker are lost.
         if (to.Run == CurrentRun(_runs[to.Run])) _candidates[_runs[to.Run]].Receive(answer, _now);

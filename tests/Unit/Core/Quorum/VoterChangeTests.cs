@@ -30,8 +30,8 @@ public sealed class VoterChangeTests
         var (cluster, leader) = Started(voters: 3, brokers: 3);
         cluster.Reach(leader, 0, 1);
         var refused = cluster.Remove(leader, 1);
-        Assert.Equal((ErrorCode.InvalidRequest, false), (refused.Verdict.Error, refused.IsPending));
-        Assert.Contains("broker 2 is not responding", refused.Verdict.Message, StringComparison.Ordinal);
+        Assert.Equal((ErrorCode.InvalidRequest, false), (refused.Result.Error, refused.IsPending));
+        Assert.Contains("broker 2 is not responding", refused.Result.Message, StringComparison.Ordinal);
         Assert.Equal(default, cluster.Remove(leader, 2));
         Assert.True(cluster.Append(leader, "b"));
     }
@@ -41,9 +41,9 @@ public sealed class VoterChangeTests
     {
         var (cluster, leader) = Started(voters: 1, brokers: 3);
         cluster.Reach(leader, 0, 2);
-        Assert.Contains("is not responding", cluster.Add(leader, 1).Verdict.Message, StringComparison.Ordinal);
+        Assert.Contains("is not responding", cluster.Add(leader, 1).Result.Message, StringComparison.Ordinal);
         cluster.InsertForeignDisk(2, new Epoch(9));
-        Assert.Equal(ErrorCode.InconsistentClusterId, cluster.Add(leader, 2).Verdict.Error);
+        Assert.Equal(ErrorCode.InconsistentClusterId, cluster.Add(leader, 2).Result.Error);
         Assert.Single(leader.Voters);
         Assert.True(cluster.Append(leader, "b"));
     }
@@ -53,7 +53,7 @@ public sealed class VoterChangeTests
     {
         var (cluster, leader) = Started(voters: 3, brokers: 5);
         Assert.True(cluster.Add(leader, 3, attempts: 1).IsPending);
-        Assert.Contains("one voter can be changed at a time", cluster.Add(leader, 4).Verdict.Message, StringComparison.Ordinal);
+        Assert.Contains("one voter can be changed at a time", cluster.Add(leader, 4).Result.Message, StringComparison.Ordinal);
         cluster.Tick(leader);
         Assert.Equal(default, cluster.Add(leader, 4));
         Assert.Equal([0, 1, 2, 4], leader.Voters.Select(voter => voter.Id.Value));
@@ -63,10 +63,10 @@ public sealed class VoterChangeTests
     public void A_voter_is_not_added_twice_and_the_last_or_an_unknown_one_is_not_removed()
     {
         var (cluster, leader) = Started(voters: 1, brokers: 2);
-        Assert.Equal(ErrorCode.DuplicateVoter, cluster.Add(leader, 0).Verdict.Error);
-        Assert.Equal(ErrorCode.VoterNotFound, cluster.Remove(leader, 1).Verdict.Error);
-        Assert.Equal(ErrorCode.VoterNotFound, leader.RemoveVoter(new(0), disk: 77, cluster.Now).Verdict.Error);
-        Assert.Contains("last voter", cluster.Remove(leader, 0).Verdict.Message, StringComparison.Ordinal);
+        Assert.Equal(ErrorCode.DuplicateVoter, cluster.Add(leader, 0).Result.Error);
+        Assert.Equal(ErrorCode.VoterNotFound, cluster.Remove(leader, 1).Result.Error);
+        Assert.Equal(ErrorCode.VoterNotFound, leader.RemoveVoter(new(0), disk: 77, cluster.Now).Result.Error);
+        Assert.Contains("last voter", cluster.Remove(leader, 0).Result.Message, StringComparison.Ordinal);
     }
 
     /// <param name="electors">Only voter 0 has the change.</param>

@@ -40,7 +40,7 @@ internal sealed class VoterNode
     /// <summary>Runs all effects, or cuts the power.</summary>
     /// <param name="powerLeft">Effects before the power cut. The next one is done by half.</param>
     /// <returns>Whether entries were committed.</returns>
-    public bool Run(Action<CandidateId, QuorumAnswer> send, int powerLeft = int.MaxValue, int torn = 0)
+    public bool Run(Action<CandidateId, QuorumResponse> send, int powerLeft = int.MaxValue, int torn = 0)
     {
         while (_voter.TryTakeEffect(out var effect))
         {
@@ -79,7 +79,10 @@ internal sealed class VoterNode
         var copy = (_meta, _snapshot, _logStart, Entries: _entries.ToArray());
         return () =>
         {
-            (_meta, _snapshot, _logStart, _entries) = (copy._meta, copy._snapshot, copy._logStart, [.. copy.Entries]);
+            _meta = copy._meta;
+            _snapshot = copy._snapshot;
+            _logStart = copy._logStart;
+            _entries = [.. copy.Entries];
             Restart();
         };
     }
@@ -93,7 +96,12 @@ internal sealed class VoterNode
 
     public void LoseDisk(UInt128 newDisk)
     {
-        (_meta, _snapshot, _logStart, _entries, IsWhole, IsForeign) = (null, null, Offset.Zero, [], false, false);
+        _meta = null;
+        _snapshot = null;
+        _logStart = Offset.Zero;
+        _entries = [];
+        IsWhole = false;
+        IsForeign = false;
         _voter = new QuorumVoter(_id, newDisk, Limits);
     }
 
@@ -102,8 +110,11 @@ internal sealed class VoterNode
     {
         var set = VoterSet.Founding(Enumerable.Range(0, voters).Select(
             i => KeyValuePair.Create(new BrokerId(i), i == _id.Value ? disk : disk + 1000 + (ulong)i)));
-        (_meta, _snapshot, _logStart, IsWhole, IsForeign) = (
-            new VoterMeta(disk, votedEpoch, new CandidateId(new(0), -1), IsConfirmed: true), null, Offset.Zero, false, true);
+        _meta = new VoterMeta(disk, votedEpoch, new CandidateId(new(0), -1), IsConfirmed: true);
+        _snapshot = null;
+        _logStart = Offset.Zero;
+        IsWhole = false;
+        IsForeign = true;
         _entries =
         [
             new(Epoch.Zero, ReadOnlyMemory<byte>.Empty, set), new(Epoch.Zero, "foreign"u8.ToArray()), new(votedEpoch, "more"u8.ToArray()),

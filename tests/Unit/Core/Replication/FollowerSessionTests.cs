@@ -15,17 +15,25 @@ public sealed class FollowerSessionTests
     public void The_leader_always_knows_the_wanted_partitions_and_their_fetch_offsets() =>
         Prop.ForAll<int[]>(steps =>
         {
-            var (partitions, now) = (new FollowedPartitions(Backoff), TimeSpan.Zero);
-            var (session, remembered) = (partitions.Session, new Dictionary<int, (Offset, Offset)>());
-            var (processing, backingOff) = (new HashSet<FollowedPartition>(), new HashSet<FollowedPartition>());
+            var partitions = new FollowedPartitions(Backoff);
+            var now = TimeSpan.Zero;
+            var session = partitions.Session;
+            var remembered = new Dictionary<int, (Offset, Offset)>();
+            var processing = new HashSet<FollowedPartition>();
+            var backingOff = new HashSet<FollowedPartition>();
             foreach (var step in steps)
             {
-                var (which, what) = (Math.Abs(step % 4), Math.Abs(step / 4 % 10));
+                var which = Math.Abs(step % 4);
+                var what = Math.Abs(step / 4 % 10);
                 var partition = partitions.Find(Orders, which);
                 if (what < 2) partitions.Add(Partition(which, what));
                 else if (what == 2) partitions.Remove(Orders, which);
                 else if (what == 3) partitions.SetCleaned(Orders, which, new(Math.Abs((long)step)));
-                else if (what == 4) (now, backingOff) = (now + Backoff, []);
+                else if (what == 4)
+                {
+                    now = now + Backoff;
+                    backingOff = [];
+                }
                 else if (partition is not null && processing.Remove(partition))
                     partitions.Processed(partition, partition.FetchOffset + (what % 2), Epoch.Zero);
 

@@ -18,14 +18,17 @@ public sealed class RateQuotaTests
             c =>
             {
                 var quota = new RateQuota { PerSecond = c.rate };
-                var (now, sent, largest) = (TimeSpan.FromHours(5), 0L, 0);
+                var now = TimeSpan.FromHours(5);
+                var sent = 0L;
+                var largest = 0;
                 var start = now;
                 foreach (var (bytes, pause) in c.steps)
                 {
                     now += TimeSpan.FromMilliseconds(pause);
                     if (quota.WaitAt(now) > TimeSpan.Zero) continue;
                     quota.Count(bytes, now);
-                    (sent, largest) = (sent + bytes, Math.Max(largest, bytes));
+                    sent = sent + bytes;
+                    largest = Math.Max(largest, bytes);
                     Assert.True(sent <= (c.rate * ((now - start) + Second).TotalSeconds) + largest + 1);
                 }
             }).Check(Runs.Of(100));
@@ -51,7 +54,8 @@ public sealed class RateQuotaTests
     {
         var partitions = new FollowedPartitions(Second);
         FollowedPartition Of(int index) => new(new TopicId(1), index, Epoch.Zero, Offset.Zero, Epoch.None);
-        var (free, throttled) = (Of(0), Of(1));
+        var free = Of(0);
+        var throttled = Of(1);
         throttled.IsThrottled = true;
         partitions.Add(free);
         partitions.Add(throttled);

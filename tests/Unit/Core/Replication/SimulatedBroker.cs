@@ -35,14 +35,18 @@ internal sealed class SimulatedBroker(BrokerId id)
 
     public void Start(long epoch)
     {
-        (IsRunning, HasCrashed, Epoch) = (true, false, epoch);
+        IsRunning = true;
+        HasCrashed = false;
+        Epoch = epoch;
         _metadata.Clear();
     }
 
     public void Stop(bool clean, bool losesPower, int keptRecords)
     {
         if (clean) Checkpoint();
-        (IsRunning, State, HasCrashed) = (false, null, !clean);
+        IsRunning = false;
+        State = null;
+        HasCrashed = !clean;
         _produces.Clear();
         if (clean || !losesPower) return;
         HasLostRecords = true;
@@ -62,7 +66,9 @@ internal sealed class SimulatedBroker(BrokerId id)
         if (!IsRunning || !_metadata.TryDequeue(out var image)) return;
         if (!image.Replicas.Contains(Id))
         {
-            (State, Log, _checkpoint) = (null, new SimulatedLog(), Offset.Zero);
+            State = null;
+            Log = new SimulatedLog();
+            _checkpoint = Offset.Zero;
             _produces.Clear();
             return;
         }

@@ -40,7 +40,7 @@ public class AclProperties
                 var removed = c.acls.Take(c.removed).ToHashSet();
                 set = removed.Aggregate(set, (all, acl) => all.Remove(acl));
                 var left = c.acls.Where(acl => !removed.Contains(acl)).ToList();
-                var rights = new ClientRights(
+                var rights = new ClientPermissions(
                     new([], c.open), new KafkaPrincipal(KafkaPrincipal.User, c.user["User:".Length..]), c.host, () => set);
                 var right = new Right(c.operation, AclResourceType.Topic);
 
@@ -62,7 +62,7 @@ public class AclProperties
             c =>
             {
                 var set = c.acls.Aggregate(AclSet.Empty, (all, acl) => all.Add(acl));
-                var rights = new ClientRights(new([], c.open), new KafkaPrincipal(KafkaPrincipal.User, "alice"), "10.0.0.1", () => set);
+                var rights = new ClientPermissions(new([], c.open), new KafkaPrincipal(KafkaPrincipal.User, "alice"), "10.0.0.1", () => set);
                 // Each pattern's own name, and a longer one that no other pattern has.
                 var names = c.acls.Where(acl => !acl.IsForAll())
                     .SelectMany(acl => new[] { acl.ResourceName, acl.ResourceName + "?" }).Append("?");
@@ -79,8 +79,8 @@ public class AclProperties
             AclPermission.Deny));
         var policy = new AclPolicy(FrozenSet.Create("User:admin"), AllowsWithoutAcl: false);
         var read = new Right(AclOperation.Read, AclResourceType.Topic);
-        Assert.True(new ClientRights(policy, new("User", "admin"), "h", () => set).Check(read, "orders"));
-        Assert.False(new ClientRights(policy, new("User", "Admin"), "h", () => set).Check(read, "orders"));
+        Assert.True(new ClientPermissions(policy, new("User", "admin"), "h", () => set).Check(read, "orders"));
+        Assert.False(new ClientPermissions(policy, new("User", "Admin"), "h", () => set).Check(read, "orders"));
     }
 
     [Fact]
@@ -88,8 +88,9 @@ public class AclProperties
     {
         var acl = new Acl(
             AclResourceType.Topic, "or", AclPatternType.Prefixed, "User:alice", AclMatching.Any, AclOperation.Write, AclPermission.Allow);
-        var (set, reported) = (AclSet.Empty, new List<string>());
-        var rights = new ClientRights(new([], false), new("User", "alice"), "h", () => set, (_, name) => reported.Add(name));
+        var set = AclSet.Empty;
+        var reported = new List<string>();
+        var rights = new ClientPermissions(new([], false), new("User", "alice"), "h", () => set, (_, name) => reported.Add(name));
         var write = new Right(AclOperation.Write, AclResourceType.Topic);
         Assert.False(rights.Check(write, "orders"));
         Assert.False(rights.Check(write, "orders"u8));
@@ -114,7 +115,7 @@ public class AclProperties
         var set = AclSet.Empty.Add(new(
             AclResourceType.Topic, "orders", AclPatternType.Literal, "User:alice", AclMatching.Any, AclOperation.Write,
             AclPermission.Allow));
-        var rights = new ClientRights(new([], false), new("User", "alice"), "h", () => set);
+        var rights = new ClientPermissions(new([], false), new("User", "alice"), "h", () => set);
         var write = new Right(AclOperation.Write, AclResourceType.Topic);
         rights.Check(write, "orders"u8);
         var before = GC.GetAllocatedBytesForCurrentThread();

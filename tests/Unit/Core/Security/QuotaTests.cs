@@ -62,6 +62,6 @@ public class QuotaTests
         Assert.All(["", "user", "user=a,user=b", "ip=a,user=b", "client-id=a,user=b"], name => Assert.Null(
             QuotaEntity.Of(new ConfigResource(ConfigResourceType.ClientQuota, name))));
 
-    private static ActorBroker.Core.Controller.Verdict Set(Clusters cluster, QuotaEntity entity, string key, string value) =>
+    private static ActorBroker.Core.Controller.ApiResult Set(Clusters cluster, QuotaEntity entity, string key, string value) =>
         cluster.Configure(entity.Resource, replace: false, new ActorBroker.Core.Controller.ConfigEdit(key, ConfigOperation.Set, value));
 }

@@ -44,7 +44,8 @@ public sealed class ScramTests
     [Fact]
     public void An_old_librdkafka_may_repeat_its_nonce()
     {
-        var (server, salted) = (Server("alice", "secret"), ScramHash.SaltedPassword(ScramMechanism.Sha256, "secret", [1, 2, 3], 4096));
+        var server = Server("alice", "secret");
+        var salted = ScramHash.SaltedPassword(ScramMechanism.Sha256, "secret", [1, 2, 3], 4096);
         Assert.IsType<SaslStep.Continue>(server.Next("n,,n=alice,r=n1"u8));
         const string last = "c=biws,r=n1n1n2";
         var proof = ScramHash.ClientKey(ScramMechanism.Sha256, salted);
@@ -140,7 +141,8 @@ public sealed class ScramTests
 
     private static SaslStep LogIn(ScramMechanism mechanism, string user, string password, string given)
     {
-        var (server, client) = (Server(user, password, mechanism), new ScramClient(mechanism, user, given, "n1"));
+        var server = Server(user, password, mechanism);
+        var client = new ScramClient(mechanism, user, given, "n1");
         var challenge = Assert.IsType<SaslStep.Continue>(server.Next(client.Next([])!));
         return server.Next(client.Next(challenge.Reply)!);
     }
@@ -148,7 +150,8 @@ public sealed class ScramTests
     [Fact]
     public void A_very_long_name_has_a_salt_of_its_own()
     {
-        var (secret, name) = (new byte[32], new string('u', 40_000));
+        var secret = new byte[32];
+        var name = new string('u', 40_000);
         Assert.NotEqual(
             DecoyCredentials.SaltOf(secret, name + "1", ScramMechanism.Sha256),
             DecoyCredentials.SaltOf(secret, name + "2", ScramMechanism.Sha256));

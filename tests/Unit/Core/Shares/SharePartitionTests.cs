@@ -156,7 +156,8 @@ public sealed class SharePartitionTests
     {
         const int count = 200, poison = 3;
         _partition.Settings = Settings with { MaxDeliveries = maxDeliveries };
-        var (accepted, deaths) = (0L, 0);
+        var accepted = 0L;
+        var deaths = 0;
         while (_partition.Start.Value < count)
         {
             List<AcquiredRecords> acquired = [];

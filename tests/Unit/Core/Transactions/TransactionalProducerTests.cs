@@ -86,7 +86,9 @@ public sealed class TransactionalProducerTests
     [Fact]
     public void A_producer_that_continues_after_an_error_may_ask_again_while_its_transaction_is_aborted()
     {
-        var (now, old, partition) = (DateTimeOffset.UnixEpoch, new ProducerIdentity(5, 3), new TopicPartition("t", 0));
+        var now = DateTimeOffset.UnixEpoch;
+        var old = new ProducerIdentity(5, 3);
+        var partition = new TopicPartition("t", 0);
         var (producer, _) = TransactionalProducer.Restore(
             new(old, TimeSpan.FromMinutes(1), TransactionStatus.Ongoing, [partition], now, now), Settings, now);
         Init(1);
@@ -118,7 +120,8 @@ public sealed class TransactionalProducerTests
     [Fact]
     public void Leaders_have_a_second_for_the_markers_and_one_that_refuses_is_asked_again_earlier()
     {
-        var (now, partition) = (DateTimeOffset.UnixEpoch, new TopicPartition("t", 0));
+        var now = DateTimeOffset.UnixEpoch;
+        var partition = new TopicPartition("t", 0);
         var (producer, effects) = TransactionalProducer.Restore(
             new(new(5, 3), TimeSpan.FromMinutes(1), TransactionStatus.PrepareCommit, [partition], now, now), Settings, now);
         Assert.Equal(1, DelayOf(effects));

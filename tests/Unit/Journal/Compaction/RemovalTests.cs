@@ -52,7 +52,8 @@ public sealed class RemovalTests
             Small, Batch(transactional, ("a", "1")), new ControlRecord(ControlRecordType.Abort, 0).ToBatch(Now, 7, 0),
             Batch(transactional with { BaseSequence = 1 }, ("b", "1")), new ControlRecord(ControlRecordType.Commit, 0).ToBatch(Now, 7, 0),
             Batch(("x", "1")));
-        (log.Config, log.CleanedByOthers) = (Small with { SegmentBytes = 10_000 }, new(1));
+        log.Config = Small with { SegmentBytes = 10_000 };
+        log.CleanedByOthers = new(1);
         Assert.True(log.Compact());
         Assert.False(log.Compact(Later));
         Assert.Equal([1, 2, 3, 4], BaseOffsets());

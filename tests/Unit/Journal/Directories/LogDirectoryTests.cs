@@ -292,7 +292,8 @@ public sealed class LogDirectoryTests
         directory.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time).Close(clean: false);
         directory.Delete(Orders, "f00d");
         var closing = new Thread(directory.Dispose);
-        var (calls, hasWaited) = (0, false);
+        var calls = 0;
+        var hasWaited = false;
         _files.Fault = path =>
         {
             if (!path.EndsWith("-delete", StringComparison.Ordinal) || ++calls < 2) return null; // The first call only checks it.

@@ -29,7 +29,8 @@ public sealed class PhysicalDirectoryTests : IDisposable
             Assert.Equal(round * 200, log.LogEndOffset.Value);
             for (var i = 0; i < 100; i++)
             {
-                var (first, second) = (TestBatch.Of(1, valueBytes: i), TestBatch.Of(1));
+                var first = TestBatch.Of(1, valueBytes: i);
+                var second = TestBatch.Of(1);
                 log.Stage(first, TestBatch.Header(first), Epoch.Zero, TestBatch.Time);
                 log.Stage(second, TestBatch.Header(second), Epoch.Zero, TestBatch.Time);
                 log.WriteStaged(TestBatch.Time);

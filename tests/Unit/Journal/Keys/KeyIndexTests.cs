@@ -31,9 +31,11 @@ public sealed class KeyIndexTests
     [Fact]
     public void The_index_finds_what_a_scan_finds_after_truncations_compactions_power_cuts_and_damage() => Seeds.ForAnySeed(seed =>
     {
-        var (random, disk) = (new Random(seed), new TestDisk());
+        var random = new Random(seed);
+        var disk = new TestDisk();
         var config = Journal with { SegmentBytes = random.Next(300, 3000) };
-        var (log, epoch) = (disk.Open(config), 0);
+        var log = disk.Open(config);
+        var epoch = 0;
         for (var step = 0; step < 60; step++)
         {
             var before = Scan(log);
@@ -54,7 +56,8 @@ public sealed class KeyIndexTests
                     var checkpoint = CheckpointedOffsets.None with { RecoveryPoint = log.RecoveryPoint, HighWatermark = log.HighWatermark };
                     log.Dispose();
                     disk.Files.CutPower(random);
-                    (log, epoch) = (disk.Open(config, checkpoint), epoch + 1);
+                    log = disk.Open(config, checkpoint);
+                    epoch = epoch + 1;
                     break;
                 case 3 when disk.Names(SegmentName.KeyIndex) is { Length: > 0 } names:
                     var path = Path.Combine(TestDisk.Folder, names[random.Next(names.Length)]);
@@ -238,7 +241,9 @@ public sealed class KeyIndexTests
         Assert.Equal(Keys.Select(key => Last(all, key)), log.LastSequences([.. Keys.Select(key => KeyCondition.HashOf(Bytes(key)))])!);
         var ends = log.ReadAll().Select(batch => TestBatch.Header(batch).NextOffset).Append(log.LogEndOffset)
             .Where(end => end >= log.HighWatermark).ToList();
-        var (key, end, from) = (Keys[random.Next(Keys.Length)], ends[random.Next(ends.Count)], random.Next(1, 20));
+        var key = Keys[random.Next(Keys.Length)];
+        var end = ends[random.Next(ends.Count)];
+        var from = random.Next(1, 20);
         var visible = all.FindAll(record => record.Offset < end.Value && record.Key == key);
         Assert.Equal(visible, Read(log, key, 0, end, random.Next(1, 400)));
         Assert.Equal(visible.TakeLast(1), Read(log, key, ReadKeyRequest.LastRecord, end));
@@ -283,8 +288,8 @@ public sealed class KeyIndexTests
 
     private static List<Stored> Read(PartitionLog log, string key, long fromSequence, Offset? end = null, int maxBytes = 1 << 20)
     {
-        var (request, found) =
-            (new ReadKeyRequest("orders", 0, Bytes(key)) { FromSequence = fromSequence, MaxBytes = maxBytes }, new List<Stored>());
+        var request = new ReadKeyRequest("orders", 0, Bytes(key)) { FromSequence = fromSequence, MaxBytes = maxBytes };
+        var found = new List<Stored>();
         while (true)
         {
             var response = log.ReadKey(request, end ?? log.LogEndOffset)!;

@@ -217,7 +217,10 @@ public sealed class ProducerStatesTests
         var model = new List<RecordBatchHeader>();
         for (var step = 0; step < 200; step++)
         {
-            var (id, epoch, sequence, records) = (random.Next(3), (short)random.Next(3), random.Next(12), 1 + random.Next(2));
+            var id = random.Next(3);
+            var epoch = (short)random.Next(3);
+            var sequence = random.Next(12);
+            var records = 1 + random.Next(2);
             var last = model.FindLast(batch => batch.ProducerId == id);
             if (last.HasProducerId && last.RecordCount > 0 && random.Next(2) == 0) sequence = last.LastSequence + 1;
             var batch = TestBatch.Header(TestBatch.Idempotent(id, epoch, sequence, records)) with { BaseOffset = new(step * 10) };

@@ -112,7 +112,8 @@ public sealed class RecoveryTests
     [Fact]
     public void Records_that_recovery_has_truncated_do_not_come_back_after_another_power_cut() => ForAnySeed(seed =>
     {
-        var (disk, random) = (new TestDisk(), new Random(seed));
+        var disk = new TestDisk();
+        var random = new Random(seed);
         disk.Open().AppendMany(10);
         disk.Files.CutPower(random);
         AssertNextRecordIsLast(disk, disk.Open(), random);

@@ -211,7 +211,8 @@ public sealed class StorageFailureTests
     [Fact]
     public void A_recovery_point_that_a_truncation_lowers_on_a_full_disk_is_saved_before_the_next_record()
     {
-        var (isFull, saved) = (false, new List<long>());
+        var isFull = false;
+        var saved = new List<long>();
         using var log = _disk.Open(saveCheckpoints: log =>
         {
             if (isFull) throw new LogStorageException(LogStorageFailure.DiskFull, log.Directory, "no space left");

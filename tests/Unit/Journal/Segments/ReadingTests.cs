@@ -35,14 +35,16 @@ public sealed class ReadingTests
                 using var range = log.Read(from, upTo, maxBytes, minOne);
 
                 var expected = new List<long>();
-                var (bytes, end) = (0, range.FirstOffset);
+                var bytes = 0;
+                var end = range.FirstOffset;
                 foreach (var (header, length) in model.Where(batch => batch.Header.LastOffset.Value >= from))
                 {
                     if (header.LastOffset.Value >= upTo) break;
                     if (log.Segments.IndexOf(header.BaseOffset) != log.Segments.IndexOf(new(from))) break;
                     if (bytes + length > maxBytes && !(minOne && bytes == 0)) break;
                     expected.Add(header.BaseOffset.Value);
-                    (bytes, end) = (bytes + length, header.NextOffset);
+                    bytes = bytes + length;
+                    end = header.NextOffset;
                     if (bytes > maxBytes) break;
                 }
                 Assert.Equal(expected, TestBatch.Split(range.ToArray()).Select(batch => batch.Header.BaseOffset.Value));

@@ -84,7 +84,8 @@ public sealed class RecordScanTests
         twoFrames = twoFrames.With(h => h with { LengthAfterPrefix = twoFrames.Length - RecordBatchHeader.PrefixBytes });
         Assert.Equal(ErrorCode.CorruptMessage, Check(twoFrames).Code);
 
-        (batch[RecordBatchHeader.SizeBytes + 4], batch[RecordBatchHeader.SizeBytes + 6]) = (0x40, 0xC0); // The blocks are linked.
+        batch[RecordBatchHeader.SizeBytes + 4] = 0x40;
+        batch[RecordBatchHeader.SizeBytes + 6] = 0xC0; // The blocks are linked.
         var error = Check(batch.With(h => h));
         Assert.Equal(ErrorCode.CorruptMessage, error.Code);
         Assert.Contains("independent blocks", error.Message, StringComparison.Ordinal);
@@ -126,7 +127,11 @@ public sealed class RecordScanTests
 
         public Span<byte> GetSpan(int sizeHint = 0) => sizeHint <= _room.Length ? _room : new byte[sizeHint];
 
-        public void Advance(int count) => (Length, Bytes) = (Length + count, Math.Max(Bytes, count));
+        public void Advance(int count)
+        {
+            Length = Length + count;
+            Bytes = Math.Max(Bytes, count);
+        }
 
         public void Write(ReadOnlySpan<byte> bytes) => Advance(bytes.Length);
     }

@@ -18,7 +18,7 @@ public sealed class ClusterHealthTests
     {
         var health = Health(controller: BrokerId.None, silent: [Two, Three], leader: BrokerId.None, isr: [One, Two, Three]);
         Assert.Equal([2, 3], health.UnreachableBrokers);
-        Assert.Contains("start the brokers that do not answer (2, 3)", Assert.Single(health.Problems), StringComparison.Ordinal);
+        Assert.Contains("start the unreachable brokers (2, 3)", Assert.Single(health.Problems), StringComparison.Ordinal);
         Assert.Contains("Brokers: 3, unreachable: 2,3", health.Lines());
     }
 

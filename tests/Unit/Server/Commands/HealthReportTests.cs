@@ -27,7 +27,7 @@ public sealed class HealthReportTests
         var stalled = Orders with { Faults = [Fault(One, ReplicaFaultKind.Stalled)] };
         var report = new HealthReport([stalled, stalled with { Index = 1, Leader = Two }], [new(One, ["/data"])]);
         Assert.StartsWith(
-            "The disk of broker 1 has stalled (/data): writes or flushes do not complete in time. It still leads orders-0, because",
+            "The disk on broker 1 has stalled (/data): writes or flushes are taking too long. It still leads orders-0, because",
             Assert.Single(report.Findings().Select(problem => problem.Text)), StringComparison.Ordinal);
         Assert.Single((report with { Partitions = [] }).Findings().Select(problem => problem.Text));
     }
@@ -39,8 +39,8 @@ public sealed class HealthReportTests
 
     [Fact]
     public void Unrepairable_offsets_name_the_replica_that_might_have_them_and_the_way_on() => Assert.Equal(
-        "Unrepairable corruption in orders-0: offsets 10 to 19 on brokers 1, 2. No running replica has an intact copy, but broker 3 (down) "
-        + "might: bring that back first. Accepting the loss lets consumers continue past these records: "
+        "Unrepairable corruption in orders-0: offsets 10 to 19 on brokers 1, 2. No running replica has an intact copy, but broker 3 "
+        + "(currently down) might. Try to restore that copy first. Accepting the loss lets consumers continue past these records: "
         + "actorbroker log accept-loss orders --partition 0",
         ProblemOf(Orders with
         {
@@ -50,7 +50,7 @@ public sealed class HealthReportTests
 
     [Fact]
     public void Offsets_that_only_a_stopped_replica_calls_unrepairable_are_not_called_lost() => Assert.Equal(
-        "Broker 2 is down, and has corrupt records in orders-0. Start it, so that it can try to repair them.",
+        "Broker 2 is down and has corrupt records in orders-0. Start it so that it can attempt a repair.",
         ProblemOf(Orders with { Down = [Two], Faults = [Fault(Two, ReplicaFaultKind.Unrepairable)] }));
 
     [Fact]
@@ -73,7 +73,7 @@ public sealed class HealthReportTests
     {
         var blocked = Orders with { Faults = [Fault(One, ReplicaFaultKind.Unrepairable), Fault(Two, ReplicaFaultKind.DiskReplaced)] };
         var problems = new HealthReport([blocked], []).Findings().Select(problem => problem.Text);
-        Assert.EndsWith("It can't catch up past the unrepairable offsets of orders-0.", problems.Last(), StringComparison.Ordinal);
+        Assert.EndsWith("It can't catch up past the unrepairable offsets in orders-0.", problems.Last(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -106,7 +106,7 @@ public sealed class HealthReportTests
 
     [Fact]
     public void A_skewed_clock_is_a_problem() => Assert.StartsWith(
-        "Clock skew: the clock of broker 2 is 90 s behind the cluster's.",
+        "Clock skew: the clock on broker 2 is 90 s behind the rest of the cluster.",
         Assert.Single(new HealthReport([], [new(One, []), new(Two, [], -90_000)]).Findings()).Text, StringComparison.Ordinal);
 
     private static DescribeHealthResponse.Fault Fault(BrokerId replica, ReplicaFaultKind kind) =>

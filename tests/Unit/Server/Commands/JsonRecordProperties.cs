@@ -46,9 +46,9 @@ public sealed class JsonRecordProperties
     }).Check(Runs.Of(500));
 
     [Theory]
-    [InlineData("""{"vlaue":"a"}""", "no field 'vlaue'")]
-    [InlineData("""{"headers":[{"key":"a","name":"b"}]}""", "no field 'name'")]
-    [InlineData("""{"headers":[{"value":"b"}]}""", "needs a 'key'")]
+    [InlineData("""{"vlaue":"a"}""", "unknown field 'vlaue'")]
+    [InlineData("""{"headers":[{"key":"a","name":"b"}]}""", "unknown field 'name'")]
+    [InlineData("""{"headers":[{"value":"b"}]}""", "must have a 'key'")]
     [InlineData("""{"headers":{"a":"b"}}""", "must be an array")]
     [InlineData("""{"value":{"a":1}}""", "must be a string")]
     [InlineData("""{"value":"a","valueBase64":"AA=="}""", "either")]

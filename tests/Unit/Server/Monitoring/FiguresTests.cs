@@ -39,7 +39,7 @@ public sealed class FiguresTests
         var overview = _readings.Rows.Overview();
         Assert.Equal("Group 'slow' is 10 minutes behind, with at least 650 records waiting.", Assert.Single(overview.Problems));
         Assert.Equal("#/groups/slow", Assert.Single(overview.ProblemPages));
-        Assert.Contains("The lag of 1 consumer is not known exactly.", overview.Caveats);
+        Assert.Contains("The exact lag is unknown for 1 consumer.", overview.Caveats);
     }
 
     [Fact]
@@ -50,7 +50,7 @@ public sealed class FiguresTests
         Assert.Empty(_readings.Problems.Find());
 
         for (var minute = 0; minute < 6; minute++) _readings.Add(LogsOf(("t", 501)), group, seconds: 60);
-        Assert.Contains("has committed no offset", Assert.Single(_readings.Problems.Find()).Text, StringComparison.Ordinal);
+        Assert.Contains("has not committed offsets", Assert.Single(_readings.Problems.Find()).Text, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -136,7 +136,9 @@ public sealed class FiguresTests
         for (var second = 0; second <= 80; second++)
             _readings.Add(LogsOf(("done", 1), ("behind", 5000 + (5 * second))), [Group("g", ("done", 0, 1), ("behind", 0, 0))]);
 
-        var (rows, group, topics) = (_readings.Rows.Consumers, _readings.History.Consumers["g"], _readings.History.Topics);
+        var rows = _readings.Rows.Consumers;
+        var group = _readings.History.Consumers["g"];
+        var topics = _readings.History.Topics;
         Assert.Equal(new(0, 0, 0, IsAgeExact: true), TopicRows.RowOf(topics["done"]).Lag);
         Assert.Equal(39 * 60, TopicRows.RowOf(topics["behind"]).Lag!.AtLeastSeconds);
         Assert.Equal((5, 5, 0), (rows.RowOf(group).Change, rows.RowOf(group, "behind").Change, rows.RowOf(group, "done").Change));

@@ -21,9 +21,9 @@ public sealed class LagAdvisorTests
         var stuck = Advise(2, standsStill: 90, (900, 60, 0, 10), (10, 1, 1, 10)).Single();
         Assert.Equal("groups reset-offsets g --topic orders:0 --to-offset 101 --execute", string.Join(' ', stuck.Command!));
         Assert.Equal(100, stuck.Record);
-        Assert.Contains("that all of them need", Advise(2, standsStill: 90, (900, 60, 0, 10), (900, 60, 1, 10)).Single().Text);
+        Assert.Contains("a shared dependency", Advise(2, standsStill: 90, (900, 60, 0, 10), (900, 60, 1, 10)).Single().Text);
         Assert.Contains("client-1 at 10.0.0.2 is slower", Advise(2, (10, 1, 0, 10), (900, 60, 1, 10)).Single().Text);
-        Assert.Contains("the same key", Advise(2, (10, 1, 0, 10), (900, 60, 1, 100)).Single().Text);
+        Assert.Contains("a hot key", Advise(2, (10, 1, 0, 10), (900, 60, 1, 100)).Single().Text);
         Assert.Equal("topics alter orders --partitions 4", string.Join(' ', Advise(2, (900, 60, 0, 10), (900, 60, 1, 10))[0].Command!));
     }
 

@@ -15,7 +15,8 @@ public sealed class LogRangesTests
     {
         MetadataResponse.Topic[] topics = [new() { Name = "orders", Partitions = [new() { LeaderId = new(7) }] }];
         await using var client = new KafkaClient(new([new HostAndPort("127.0.0.1", Ports.Free())]));
-        var (time, log) = (new FakeTimeProvider(), new Lines());
+        var time = new FakeTimeProvider();
+        var log = new Lines();
         var errors = new ScrapeErrors(time, log, CancellationToken.None);
         var queries = new BrokerQueries(client, TimeSpan.FromMinutes(1), errors.Add);
         for (var scrape = 1; scrape <= 3; scrape++)

@@ -8,7 +8,8 @@ public sealed class SharedResultTests
     [Fact]
     public async Task Callers_share_a_call_in_progress_and_then_its_result_until_it_is_a_second_old()
     {
-        var (time, answer) = (new FakeTimeProvider(), new TaskCompletionSource<int>());
+        var time = new FakeTimeProvider();
+        var answer = new TaskCompletionSource<int>();
         var shared = new SharedResult<int>(time);
         var first = shared.GetAsync(() => answer.Task);
         time.Advance(TimeSpan.FromSeconds(9));

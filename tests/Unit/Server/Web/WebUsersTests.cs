@@ -18,7 +18,8 @@ public sealed class WebUsersTests
     /// <returns>The user whose services the request has.</returns>
     private static async Task<string?> ServeAsync(WebUsers users, WebUser user)
     {
-        var (context, served) = (new DefaultHttpContext(), default(string));
+        var context = new DefaultHttpContext();
+        var served = default(string);
         context.Features.Set(user);
         await users.ServeAsync(context, request =>
         {

@@ -6,7 +6,8 @@ namespace ActorBroker.Core.Controller.Quorum;
 /// has room again.</remarks>
 internal sealed class DiskBackoff
 {
-    public static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(500), LongestPause = TimeSpan.FromSeconds(10);
+    public static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(500);
+    public static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(10);
 
     public static readonly TimeSpan LogInterval = TimeSpan.FromMinutes(5);
 
@@ -35,7 +36,8 @@ internal sealed class DiskBackoff
     public bool Succeeded()
     {
         var hadFailed = HasFailed;
-        (_pause, _logged) = (TimeSpan.Zero, null);
+        _pause = TimeSpan.Zero;
+        _logged = null;
         return hadFailed;
     }
 }

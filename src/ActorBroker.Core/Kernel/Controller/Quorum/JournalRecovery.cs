@@ -28,7 +28,8 @@ internal sealed class JournalRecovery
     /// <exception cref="WireException">An entry is damaged, or newer than this program.</exception>
     public JournalRecovery(BrokerId self, QuorumVoter voter, IEnumerable<BrokerId> intact)
     {
-        (_self, _voter) = (self, voter);
+        _self = self;
+        _voter = voter;
         Lost = [.. voter.Voters!.Disks.Keys.Where(id => id != self).Except(intact)];
         _state = ClusterState.Empty;
         if (voter.Snapshot is { } snapshot)
@@ -64,7 +65,7 @@ internal sealed class JournalRecovery
         var voters = new VoterSet(
             JournalId.After(_voter.Voters!.Journal, random),
             ImmutableSortedDictionary<BrokerId, VoterDisk>.Empty.Add(_self, new VoterDisk(_voter.Meta.Disk, IsFounding: true)));
-        var changes = RouteCleanup.After(Image, new([.. Changes()], new RoutesAnswer(Verdict.Ok))).Events;
+        var changes = RouteCleanup.After(Image, new([.. Changes()], new RoutesResponse(ApiResult.Ok))).Events;
         var state = changes.Aggregate(_state, (before, change) => before.Apply(change));
         using var wire = new WireWriter();
         (ClusterSnapshot.Of(state) with { Version = Image.Version + CounterJump, FirstEpoch = Jumped(state.FirstEpoch) }).Write(wire);
@@ -100,7 +101,8 @@ internal sealed class JournalRecovery
         var last = p.Leader.IsNone ? p.LastLeader : p.Leader;
         if (Remaining(p.Replicas).IsEmpty)
             return next with { Leader = BrokerId.None, LastLeader = last, Isr = [], Elr = [.. p.Isr.Union(p.Elr)] };
-        var (isr, elr) = (Remaining(p.Isr), Remaining(p.Elr));
+        var isr = Remaining(p.Isr);
+        var elr = Remaining(p.Elr);
         ImmutableArray<BrokerId> best = Remaining([.. last.IsNone ? [] : new[] { last }, .. isr, .. elr, .. p.Replicas]);
         var isBehind = isr.IsEmpty && elr.IsEmpty && Image.Allows(MetadataVersion.V5);
         return next with

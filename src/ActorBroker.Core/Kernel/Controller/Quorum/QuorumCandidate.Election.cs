@@ -32,7 +32,7 @@ internal sealed partial class QuorumCandidate
         }
     }
 
-    private void Voted(VoterProgress voter, QuorumAnswer.Voted vote, TimeSpan now)
+    private void Voted(VoterProgress voter, QuorumResponse.Voted vote, TimeSpan now)
     {
         voter.Vote = vote;
         CountVotes(now);
@@ -57,7 +57,8 @@ internal sealed partial class QuorumCandidate
             if (votes.Count(v => voters.Counts(v.Voter.Id, v.Voter.Disk, v.Voter.IsConfirmed)) < voters.Majority) continue;
             if (now < AwaitsAllVotesUntil && voters.Disks.Keys.Any(id => _voters[id].Vote is null)) return;
             Stage = CandidateStage.Fetching;
-            (_source, _sourceTail) = (_voters[newest.Voter.Id], newest.Tail);
+            _source = _voters[newest.Voter.Id];
+            _sourceTail = newest.Tail;
             _snapshot.Clear();
             Fetch(now);
             return;
@@ -95,7 +96,7 @@ internal sealed partial class QuorumCandidate
     private void Fetch(TimeSpan now) => Send(
         _source!, new QuorumRequest.Fetch(_self, Epoch, ++_requests, _log.End, _snapshot.Received), now);
 
-    private void Fetched(VoterProgress voter, QuorumAnswer.Fetched fetched, TimeSpan now)
+    private void Fetched(VoterProgress voter, QuorumResponse.Fetched fetched, TimeSpan now)
     {
         if (Stage != CandidateStage.Fetching || voter != _source) return;
         // Only this candidate could change the voter's log in this epoch, unless the voter has lost its disk.
@@ -136,7 +137,12 @@ internal sealed partial class QuorumCandidate
         foreach (var id in _voters.Keys.Except(voters.Disks.Keys).ToList()) _voters.Remove(id);
         foreach (var address in voters.Addresses([.. _voters.Values.Select(v => v.Address)]))
             if (!_voters.TryAdd(address.Id, new VoterProgress(address))) _voters[address.Id].Address = address;
-        foreach (var voter in _voters.Values) (voter.Next, voter.Awaited) = (_log.End, 0);
+        foreach (var voter in _voters.Values)
+        {
+            voter.Next = _log.End;
+            voter.Awaited = 0;
+        }
+
         _log.Append(new QuorumEntry(Epoch, ReadOnlyMemory<byte>.Empty, voters));
         ReplicateToAll(now);
     }

@@ -15,7 +15,7 @@ internal sealed partial class QuorumCandidate
     /// <summary>The newest voters in the log, committed or not. Only a leader knows them.</summary>
     public ImmutableArray<VoterAddress> Voters => [.. _log.Voters!.Disks.Keys.Select(id => _voters[id].Address)];
 
-    private TimeSpan Patience => TimeoutsUntilMissing * _requestTimeout;
+    private TimeSpan VoterTimeout => TimeoutsUntilMissing * _requestTimeout;
 
     /// <summary>Adds a voter when it has caught up; see <see cref="VoterChange"/>.</summary>
     /// <returns>The outcome. If it has no error, the last entry has the new voters, and <see cref="CandidateEffect.Committed"/>
@@ -36,7 +36,7 @@ internal sealed partial class QuorumCandidate
 
         VoterStatus StatusOf(VoterProgress voter, UInt128 disk) => new(
             voter.Address, disk, voter.Disk is null ? Offset.None : voter.Match, now - voter.LastAnswerAt,
-            voter.CountsIn(voters) && voter.Match > _epochStart && (voter.Awaited == 0 || now - voter.LastAnswerAt <= Patience));
+            voter.CountsIn(voters) && voter.Match > _epochStart && (voter.Awaited == 0 || now - voter.LastAnswerAt <= VoterTimeout));
     }
 
     private VoterOutcome Change(VoterAddress voter, bool adds, UInt128 disk, TimeSpan now)
@@ -45,15 +45,15 @@ internal sealed partial class QuorumCandidate
         var voters = _log.Voters!;
         if (VoterChange.Check(voters, voter.Id, adds, disk) is { IsOk: false } refused) return new(refused, IsPending: false);
         if (_change is not null && _change.Voter != voter.Id)
-            return new(new Verdict(ErrorCode.RequestTimedOut,
+            return new(new ApiResult(ErrorCode.RequestTimedOut,
                 $"{_change}. Only one voter can be changed at a time; try again later."), false);
         var change = _change ??= BeginChange(voter, adds, now);
         change.RepeatedAt = now;
-        var outcome = change.Decide(voters, _voters, Committed, Patience, now);
-        if (outcome.Verdict.IsOk && !VotersAreCommitted())
-            outcome = new(new Verdict(ErrorCode.RequestTimedOut, "The previous voter change has not been committed yet."), IsPending: true);
+        var outcome = change.Decide(voters, _voters, Committed, VoterTimeout, now);
+        if (outcome.Result.IsOk && !VotersAreCommitted())
+            outcome = new(new ApiResult(ErrorCode.RequestTimedOut, "The previous voter change has not been committed yet."), IsPending: true);
         if (outcome.IsPending) return outcome;
-        if (outcome.Verdict.IsOk)
+        if (outcome.Result.IsOk)
         {
             voters = voters.With(Voters);
             var changed = _voters[voter.Id];

@@ -53,8 +53,12 @@ internal sealed partial class QuorumCandidate
 
     /// <param name="requestTimeout">A time longer than a round trip and a flush. After this time, the candidate repeats an unanswered
     /// request, and sends an empty request to an idle voter.</param>
-    public QuorumCandidate(CandidateId self, TimeSpan requestTimeout, QuorumLimits limits) =>
-        (_self, _requestTimeout, _limits) = (self, requestTimeout, limits);
+    public QuorumCandidate(CandidateId self, TimeSpan requestTimeout, QuorumLimits limits)
+    {
+        _self = self;
+        _requestTimeout = requestTimeout;
+        _limits = limits;
+    }
 
     public CandidateStage Stage { get; private set; }
 
@@ -122,9 +126,9 @@ internal sealed partial class QuorumCandidate
         ReplicateToAll(now);
     }
 
-    public void Receive(QuorumAnswer answer, TimeSpan now)
+    public void Receive(QuorumResponse answer, TimeSpan now)
     {
-        if (answer is QuorumAnswer.Refused refused && refused.VotedEpoch > _highestSeen) _highestSeen = refused.VotedEpoch;
+        if (answer is QuorumResponse.Refused refused && refused.VotedEpoch > _highestSeen) _highestSeen = refused.VotedEpoch;
         _journals.Add(answer.Voter.Journal);
         if (Stage == CandidateStage.Idle || answer.Epoch != Epoch) return;
         if (Stage == CandidateStage.Leading && JournalId.Replaces(answer.Voter.Journal, _log.Voters!.Journal))
@@ -137,7 +141,7 @@ internal sealed partial class QuorumCandidate
         // Epochs of another cluster's journal mean nothing here.
         var isForeign = Stage == CandidateStage.Leading && answer.Voter.Journal != UInt128.Zero
             && answer.Voter.Journal != _log.Voters!.Journal;
-        if (answer is QuorumAnswer.Refused to && !isForeign)
+        if (answer is QuorumResponse.Refused to && !isForeign)
         {
             Stage = CandidateStage.Idle;
             _effects.Enqueue(new CandidateEffect.Lost(to.VotedEpoch, to.VotedFor));
@@ -150,12 +154,12 @@ internal sealed partial class QuorumCandidate
         if (awaited) voter.Awaited = 0;
         switch (answer)
         {
-            case QuorumAnswer.Voted voted: Voted(voter, voted, now); break;
-            case QuorumAnswer.Fetched fetched: if (awaited) Fetched(voter, fetched, now); break;
-            case QuorumAnswer.Appended appended: voter.MatchesTo(appended.End); break;
-            case QuorumAnswer.Installing part: voter.Snapshot = (part.End, part.Position); break;
-            case QuorumAnswer.OfOtherJournal or QuorumAnswer.Refused: break; // The voter's journal is noted above.
-            case QuorumAnswer.Diverged diverged:
+            case QuorumResponse.Voted voted: Voted(voter, voted, now); break;
+            case QuorumResponse.Fetched fetched: if (awaited) Fetched(voter, fetched, now); break;
+            case QuorumResponse.Appended appended: voter.MatchesTo(appended.End); break;
+            case QuorumResponse.Installing part: voter.Snapshot = (part.End, part.Position); break;
+            case QuorumResponse.OfOtherJournal or QuorumResponse.Refused: break; // The voter's journal is noted above.
+            case QuorumResponse.Diverged diverged:
                 voter.Next = Offset.Max(voter.Match, Offset.Min(diverged.TryFrom, voter.Next));
                 break;
             default: throw new ArgumentOutOfRangeException(nameof(answer), answer, "Unknown response type.");
@@ -166,7 +170,7 @@ internal sealed partial class QuorumCandidate
     /// <summary>Repeats unanswered requests. The shell calls this method periodically.</summary>
     public void Tick(TimeSpan now)
     {
-        if (now - _change?.RepeatedAt > Patience) EndChange();
+        if (now - _change?.RepeatedAt > VoterTimeout) EndChange();
         if (AwaitsAllVotesUntil > TimeSpan.Zero) CountVotes(now);
         foreach (var voter in _voters.Values)
         {

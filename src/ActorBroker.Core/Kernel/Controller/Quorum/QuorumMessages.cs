@@ -17,7 +17,7 @@ internal abstract record QuorumRequest(CandidateId From, Epoch Epoch, long Numbe
     public virtual UInt128 Journal => UInt128.Zero;
 
     /// <summary>Asks the voter to vote for this candidate and to refuse lower epochs. The answer is
-    /// <see cref="QuorumAnswer.Voted"/>.</summary>
+    /// <see cref="QuorumResponse.Voted"/>.</summary>
     [Message("request:vote")]
     public sealed record Vote(CandidateId From, Epoch Epoch, long Number) : QuorumRequest(From, Epoch, Number);
 
@@ -58,12 +58,12 @@ internal readonly record struct VoterInfo(BrokerId Id, UInt128 Disk, UInt128 Jou
 /// <summary>An answer of a voter. Everything that it acknowledges is durable.</summary>
 /// <param name="Epoch">The epoch of the request.</param>
 /// <param name="Number">The number of the request.</param>
-internal abstract record QuorumAnswer(VoterInfo Voter, Epoch Epoch, long Number) : IQuorumMessage
+internal abstract record QuorumResponse(VoterInfo Voter, Epoch Epoch, long Number) : IQuorumMessage
 {
     /// <param name="Voters">The newest voters in the voter's log, or null if the log never had an entry.</param>
     [Message("answer:voted")]
     public sealed record Voted(VoterInfo Voter, Epoch Epoch, long Number, LogTail Tail, VoterSet? Voters)
-        : QuorumAnswer(Voter, Epoch, Number)
+        : QuorumResponse(Voter, Epoch, Number)
     {
         /// <summary>True if the voter's log is empty because its journal was corrupt, not because the cluster is new.</summary>
         [Tag(0)] public bool HasLostJournal { get; init; }
@@ -74,30 +74,30 @@ internal abstract record QuorumAnswer(VoterInfo Voter, Epoch Epoch, long Number)
     [Message("answer:fetched")]
     public sealed record Fetched(
         VoterInfo Voter, Epoch Epoch, long Number, SnapshotPart? Part, Offset Start, ImmutableArray<QuorumEntry> Entries)
-        : QuorumAnswer(Voter, Epoch, Number);
+        : QuorumResponse(Voter, Epoch, Number);
 
     /// <summary>The voter's log equals the leader's up to <paramref name="End"/>, and stays so in this epoch.</summary>
     [Message("answer:appended")]
-    public sealed record Appended(VoterInfo Voter, Epoch Epoch, long Number, Offset End) : QuorumAnswer(Voter, Epoch, Number);
+    public sealed record Appended(VoterInfo Voter, Epoch Epoch, long Number, Offset End) : QuorumResponse(Voter, Epoch, Number);
 
     /// <summary>The voter needs the part of the snapshot that starts at <paramref name="Position"/>.</summary>
     /// <param name="End">The end of the snapshot whose earlier parts the voter has.</param>
     [Message("answer:installing")]
     public sealed record Installing(VoterInfo Voter, Epoch Epoch, long Number, Offset End, int Position)
-        : QuorumAnswer(Voter, Epoch, Number);
+        : QuorumResponse(Voter, Epoch, Number);
 
     /// <summary>The logs differ before the start of the entries; they may be equal before <paramref name="TryFrom"/>.</summary>
     [Message("answer:diverged")]
-    public sealed record Diverged(VoterInfo Voter, Epoch Epoch, long Number, Offset TryFrom) : QuorumAnswer(Voter, Epoch, Number);
+    public sealed record Diverged(VoterInfo Voter, Epoch Epoch, long Number, Offset TryFrom) : QuorumResponse(Voter, Epoch, Number);
 
     /// <summary>The voter has voted for <paramref name="VotedFor"/> in <paramref name="VotedEpoch"/>.</summary>
     [Message("answer:refused")]
     public sealed record Refused(VoterInfo Voter, Epoch Epoch, long Number, Epoch VotedEpoch, CandidateId VotedFor)
-        : QuorumAnswer(Voter, Epoch, Number);
+        : QuorumResponse(Voter, Epoch, Number);
 
     /// <summary>The voter has another journal than the leader and ignored the request. See <see cref="VoterInfo.Journal"/>.</summary>
     [Message("answer:other-journal")]
-    public sealed record OfOtherJournal(VoterInfo Voter, Epoch Epoch, long Number) : QuorumAnswer(Voter, Epoch, Number);
+    public sealed record OfOtherJournal(VoterInfo Voter, Epoch Epoch, long Number) : QuorumResponse(Voter, Epoch, Number);
 }
 
 /// <summary>The size limits of messages to voters, in bytes.</summary>

@@ -5,8 +5,10 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Controller.Quorum;
 
-/// <summary>A voter of the metadata quorum: one broker's copy of the controller's journal, and its vote. This class has no clock or I/O:
-/// the shell takes the effects of each step with <see cref="TryTakeEffect"/>.</summary>
+/// <summary>
+/// A voter in the metadata quorum: one broker's copy of the controller journal, and its vote. This class has no clock or I/O: the shell
+/// takes the effects of each step with <see cref="TryTakeEffect"/>.
+/// </summary>
 /// <remarks>
 /// <list type="table">
 /// <listheader><term>state of the disk</term><description>transitions</description></listheader>
@@ -36,14 +38,18 @@ internal sealed class QuorumVoter
     /// <param name="disk">An id that no other disk ever has, for example a random number.</param>
     public QuorumVoter(BrokerId self, UInt128 disk, QuorumLimits limits)
     {
-        (_self, _limits, Meta) = (self, limits, VoterMeta.New(disk));
+        _self = self;
+        _limits = limits;
+        Meta = VoterMeta.New(disk);
         _effects.Enqueue(new VoterEffect.SaveMeta(Meta));
     }
 
     /// <summary>A voter that starts again.</summary>
     public QuorumVoter(BrokerId self, StoredVoter stored, QuorumLimits limits)
     {
-        (_self, _limits, Meta) = (self, limits, stored.Meta);
+        _self = self;
+        _limits = limits;
+        Meta = stored.Meta;
         var snapshot = stored.Snapshot;
         if (snapshot is null) Invariant.Holds(stored.LogStart == Offset.Zero);
         else _log.Install(snapshot);
@@ -83,13 +89,13 @@ internal sealed class QuorumVoter
     {
         if (request.Epoch < Meta.VotedEpoch || (request.Epoch == Meta.VotedEpoch && request.From != Meta.VotedFor))
         {
-            Answer(request, new QuorumAnswer.Refused(Info, request.Epoch, request.Number, Meta.VotedEpoch, Meta.VotedFor));
+            Answer(request, new QuorumResponse.Refused(Info, request.Epoch, request.Number, Meta.VotedEpoch, Meta.VotedFor));
             return;
         }
         if (request.Journal != UInt128.Zero && Journal != UInt128.Zero && request.Journal != Journal)
         {
             // This disk holds another cluster's journal, which this leader must not change.
-            Answer(request, new QuorumAnswer.OfOtherJournal(Info, request.Epoch, request.Number));
+            Answer(request, new QuorumResponse.OfOtherJournal(Info, request.Epoch, request.Number));
             return;
         }
         if (request is QuorumRequest.Fetch && request.Epoch != Meta.VotedEpoch) return; // The vote came from a disk that is now lost.
@@ -101,7 +107,7 @@ internal sealed class QuorumVoter
         switch (request)
         {
             case QuorumRequest.Vote:
-                Answer(request, new QuorumAnswer.Voted(Info, request.Epoch, request.Number, _log.Tail, _log.Voters)
+                Answer(request, new QuorumResponse.Voted(Info, request.Epoch, request.Number, _log.Tail, _log.Voters)
                 {
                     HasLostJournal = HadCorruptJournal && _log.Voters is null,
                 });
@@ -119,7 +125,7 @@ internal sealed class QuorumVoter
             ? SnapshotPart.Of(_log.Snapshot!, fetch.SnapshotPosition, _limits.SnapshotBytes)
             : null;
         var start = Offset.Min(Offset.Max(fetch.Start, _log.Start), _log.End);
-        Answer(fetch, new QuorumAnswer.Fetched(
+        Answer(fetch, new QuorumResponse.Fetched(
             Info, fetch.Epoch, fetch.Number, part, start,
             part is null or { IsLast: true } ? _log.From(start, _limits.EntryBytes) : []));
     }
@@ -131,20 +137,20 @@ internal sealed class QuorumVoter
             Save(Meta with { Disk = new UInt128((ulong)append.From.Run, (ulong)append.Number), IsConfirmed = false });
         if (append.Start > _log.End)
         {
-            Answer(append, new QuorumAnswer.Diverged(Info, append.Epoch, append.Number, _log.End));
+            Answer(append, new QuorumResponse.Diverged(Info, append.Epoch, append.Number, _log.End));
             return;
         }
         // Entries before the start of the log are committed, hence the same on all voters.
         if (append.Start >= _log.Start && _log.EpochBefore(append.Start) != append.EpochBefore)
         {
             var from = Offset.Max(_log.StartOfEpochBefore(append.Start), Committed);
-            Answer(append, new QuorumAnswer.Diverged(Info, append.Epoch, append.Number, from));
+            Answer(append, new QuorumResponse.Diverged(Info, append.Epoch, append.Number, from));
             return;
         }
         Write(append.Start, append.Entries);
         var end = append.Start + append.Entries.Length;
         Commit(Offset.Min(append.Committed, end));
-        Answer(append, new QuorumAnswer.Appended(Info, append.Epoch, append.Number, end));
+        Answer(append, new QuorumResponse.Appended(Info, append.Epoch, append.Number, end));
     }
 
     private void Write(Offset start, ImmutableArray<QuorumEntry> entries)
@@ -172,7 +178,7 @@ internal sealed class QuorumVoter
         {
             if (_snapshot.Add(part) is not { } snapshot)
             {
-                Answer(install, new QuorumAnswer.Installing(
+                Answer(install, new QuorumResponse.Installing(
                     Info, install.Epoch, install.Number, _snapshot.End, _snapshot.Received));
                 return;
             }
@@ -184,7 +190,7 @@ internal sealed class QuorumVoter
             if (snapshot.Voters.Contains(_self, Meta.Disk)) Confirm();
             Committed = Offset.Max(Committed, snapshot.End);
         }
-        Answer(install, new QuorumAnswer.Appended(Info, install.Epoch, install.Number, part.End));
+        Answer(install, new QuorumResponse.Appended(Info, install.Epoch, install.Number, part.End));
     }
 
     private void Commit(Offset committed)
@@ -206,14 +212,16 @@ internal sealed class QuorumVoter
         _effects.Enqueue(new VoterEffect.SaveMeta(meta));
     }
 
-    private void Answer(QuorumRequest request, QuorumAnswer answer) =>
+    private void Answer(QuorumRequest request, QuorumResponse answer) =>
         _effects.Enqueue(new VoterEffect.Send(request.From, answer));
 
     /// <summary>Restores the stored entries that continue the snapshot. Others are left over from a crash after a snapshot was stored,
     /// and before the entries that it replaces were dropped.</summary>
     private void Restore(StoredVoter stored)
     {
-        var (entries, start, end) = (stored.Entries, stored.LogStart, stored.LogStart + stored.Entries.Length);
+        var entries = stored.Entries;
+        var start = stored.LogStart;
+        var end = stored.LogStart + stored.Entries.Length;
         Invariant.Holds(start <= _log.Start);
         var covered = checked((int)(_log.Start - start));
         var continues = covered == 0
@@ -247,7 +255,7 @@ internal abstract record VoterEffect
     /// entries.</summary>
     public sealed record Write(Offset Start, ImmutableArray<QuorumEntry> Entries) : VoterEffect;
 
-    public sealed record Send(CandidateId To, QuorumAnswer Answer) : VoterEffect;
+    public sealed record Send(CandidateId To, QuorumResponse Answer) : VoterEffect;
 }
 
 /// <summary>What a voter stores beside its log.</summary>

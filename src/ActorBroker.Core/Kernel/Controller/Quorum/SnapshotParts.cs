@@ -38,13 +38,24 @@ internal sealed class SnapshotParts
     /// <summary>The end of the snapshot that is being assembled.</summary>
     public Offset End => _first?.End ?? Offset.None;
 
-    public void Clear() => (_state, _first, Received) = ([], null, 0);
+    public void Clear()
+    {
+        _state = [];
+        _first = null;
+        Received = 0;
+    }
 
     /// <summary>Adds the next part, and ignores other parts. The first part of a snapshot replaces the parts of another snapshot.</summary>
     /// <returns>The snapshot, if this was its last part.</returns>
     public QuorumSnapshot? Add(SnapshotPart part)
     {
-        if (part.Position == 0) (_state, _first, Received) = (new byte[part.Length], part, 0);
+        if (part.Position == 0)
+        {
+            _state = new byte[part.Length];
+            _first = part;
+            Received = 0;
+        }
+
         if (_first is null || part.Position != Received || part.End != _first.End || part.Length != _state.Length) return null;
         part.Bytes.Span.CopyTo(_state.AsSpan(Received));
         Received += part.Bytes.Length;

@@ -21,25 +21,25 @@ internal sealed class VoterChange(BrokerId voter, bool adds, long firstRequest, 
 
     /// <summary>Checks what depends only on the voters.</summary>
     /// <param name="disk">The id of the disk of the voter to remove, or 0 for any disk.</param>
-    public static Verdict Check(VoterSet voters, BrokerId voter, bool adds, UInt128 disk)
+    public static ApiResult Check(VoterSet voters, BrokerId voter, bool adds, UInt128 disk)
     {
         var isVoter = voters.Disks.TryGetValue(voter, out var known);
-        if (adds) return isVoter ? new(ErrorCode.DuplicateVoter, $"Broker {voter} is already a voter.") : Verdict.Ok;
+        if (adds) return isVoter ? new(ErrorCode.DuplicateVoter, $"Broker {voter} is already a voter.") : ApiResult.Ok;
         if (!isVoter)
             return new(ErrorCode.VoterNotFound, $"Broker {voter} is not a voter. Current voters: {string.Join(", ", voters.Disks.Keys)}.");
         if (disk != UInt128.Zero && disk != known.Disk)
             return new(ErrorCode.VoterNotFound, $"Voter {voter} has directory ID {new TopicId(known.Disk)}, not {new TopicId(disk)}.");
         return voters.Disks.Count == 1 ? new(ErrorCode.InvalidRequest, $"Broker {voter} is the last voter. Add another one first.")
-            : Verdict.Ok;
+            : ApiResult.Ok;
     }
 
     /// <param name="progress">The progress of the voters, and of the broker to add.</param>
-    /// <param name="patience">How long a voter may take to answer.</param>
+    /// <param name="timeout">How long a voter may take to answer.</param>
     /// <returns>The outcome. If it has no error, the leader may append the new voters.</returns>
     public VoterOutcome Decide(
-        VoterSet voters, IReadOnlyDictionary<BrokerId, VoterProgress> progress, Offset committed, TimeSpan patience, TimeSpan now)
+        VoterSet voters, IReadOnlyDictionary<BrokerId, VoterProgress> progress, Offset committed, TimeSpan timeout, TimeSpan now)
     {
-        var mayWait = now - _began <= patience;
+        var mayWait = now - _began <= timeout;
         var others = voters.Disks.Keys.Where(id => id != Voter).ToImmutableArray();
         var missing = others.RemoveAll(id => Answers(progress[id]) && progress[id].CountsIn(voters));
         var count = others.Length + (Adds ? 1 : 0);
@@ -61,7 +61,7 @@ internal sealed class VoterChange(BrokerId voter, bool adds, long firstRequest, 
                 $"Broker {Voter} has not caught up: it has {added.Match} of {committed} journal entries."),
             IsPending: true);
 
-        bool Answers(VoterProgress voter) => voter.LastAnswered >= firstRequest && now - voter.LastAnswerAt <= patience;
+        bool Answers(VoterProgress voter) => voter.LastAnswered >= firstRequest && now - voter.LastAnswerAt <= timeout;
     }
 
     public override string ToString() => Adds ? $"Broker {Voter} is being added as a voter" : $"Voter {Voter} is being removed";
@@ -70,4 +70,4 @@ internal sealed class VoterChange(BrokerId voter, bool adds, long firstRequest, 
 /// <summary>The result of one attempt to change the voters.</summary>
 /// <param name="IsPending">True if the change waits, and the verdict says for what. The sender must repeat the change soon, or the change
 /// ends.</param>
-internal readonly record struct VoterOutcome(Verdict Verdict, bool IsPending);
+internal readonly record struct VoterOutcome(ApiResult Result, bool IsPending);

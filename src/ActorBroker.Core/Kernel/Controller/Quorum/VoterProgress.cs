@@ -42,7 +42,7 @@ internal sealed class VoterProgress(VoterAddress address)
     public Offset SentCommitted { get; set; }
 
     /// <summary>The last vote in this epoch.</summary>
-    public QuorumAnswer.Voted? Vote { get; set; }
+    public QuorumResponse.Voted? Vote { get; set; }
 
     /// <summary>The number of the unanswered request, or 0 if there is none.</summary>
     public long Awaited { get; set; }
@@ -56,27 +56,36 @@ internal sealed class VoterProgress(VoterAddress address)
 
     public void Sent(QuorumRequest request, TimeSpan now)
     {
-        (Awaited, SentAt) = (request.Number, now);
+        Awaited = request.Number;
+        SentAt = now;
         _expected = (SnapshotEnd, request is QuorumRequest.Append append && append.Start <= Match);
     }
 
     /// <summary>Notes the voter's state.</summary>
     /// <returns>False if the answer is both late and from another disk than the last answer. That disk may be lost.</returns>
-    public bool Answered(QuorumAnswer answer, TimeSpan now)
+    public bool Answered(QuorumResponse answer, TimeSpan now)
     {
         var voter = answer.Voter;
         if (Disk != voter.Disk)
         {
             if (Disk is not null && answer.Number != Awaited) return false;
-            (Disk, Journal, IsConfirmed, HasForgotten) = (voter.Disk, UInt128.Zero, false, false);
-            (SnapshotEnd, Match, _expected) = (Offset.Zero, Offset.Zero, default);
+            Disk = voter.Disk;
+            Journal = UInt128.Zero;
+            IsConfirmed = false;
+            HasForgotten = false;
+            SnapshotEnd = Offset.Zero;
+            Match = Offset.Zero;
+            _expected = default;
         }
         else if (answer.Number == Awaited
-            && (voter.SnapshotEnd < _expected.SnapshotEnd || (answer is QuorumAnswer.Diverged && _expected.HasEarlierEntries)))
+            && (voter.SnapshotEnd < _expected.SnapshotEnd || (answer is QuorumResponse.Diverged && _expected.HasEarlierEntries)))
         {
-            (HasForgotten, SnapshotEnd, Match) = (true, Offset.Zero, Offset.Zero);
+            HasForgotten = true;
+            SnapshotEnd = Offset.Zero;
+            Match = Offset.Zero;
         }
-        (LastAnswered, LastAnswerAt) = (Math.Max(LastAnswered, answer.Number), now);
+        LastAnswered = Math.Max(LastAnswered, answer.Number);
+        LastAnswerAt = now;
         if (voter.Journal != UInt128.Zero) Journal = voter.Journal;
         IsConfirmed |= voter.IsConfirmed;
         SnapshotEnd = Offset.Max(SnapshotEnd, voter.SnapshotEnd);

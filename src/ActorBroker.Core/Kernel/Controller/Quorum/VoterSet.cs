@@ -18,7 +18,8 @@ internal readonly record struct VoterDisk(UInt128 Disk, bool IsFounding, VoterAd
 
     internal static VoterDisk Read(ref WireReader wire)
     {
-        var (disk, flags) = (wire.UInt128(), wire.Int8());
+        var disk = wire.UInt128();
+        var flags = wire.Int8();
         return new(disk, (flags & Founding) != 0, (flags & HasAddress) != 0 ? VoterAddress.Read(ref wire) : null);
     }
 
@@ -31,7 +32,8 @@ internal readonly record struct VoterDisk(UInt128 Disk, bool IsFounding, VoterAd
 }
 
 /// <summary>
-/// The voters and their disks, as recorded in the journal itself. A set counts from its entry on, committed or not.
+/// The voters and their disks, as recorded in the journal itself. A voter set takes effect as soon as its entry is appended, even before it
+/// is committed.
 /// </summary>
 /// <remarks>
 /// <para>

@@ -3,8 +3,10 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Security.Acls;
 
-/// <summary>All ACLs of a cluster, as an immutable set. The time to decide grows with the ACLs that match a resource, and only with the
-/// logarithm of all others.</summary>
+/// <summary>
+/// An immutable set of all ACLs in a cluster. Authorization time is linear in the number of ACLs that match the resource and logarithmic in
+/// the rest.
+/// </summary>
 internal sealed class AclSet
 {
     public static readonly AclSet Empty = new(ImmutableSortedSet.Create<Acl>(PatternOrder.Instance));

@@ -41,7 +41,7 @@ internal sealed partial class ClassicMembership
     }
 
     /// <summary>Starts a rebalance if a member may now describe other topics of its subscription than those in its assignment.</summary>
-    private void CheckRights()
+    private void CheckPermissions()
     {
         _haveRightsChanged = _isStoringAssignment;
         if (!MustReassign()) return;

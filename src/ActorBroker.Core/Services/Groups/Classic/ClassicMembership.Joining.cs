@@ -120,7 +120,8 @@ internal sealed partial class ClassicMembership
     private bool ChangesTopics(ClassicMember member, GroupInput.Join join)
     {
         if (member.HasProtocols(join.Protocols)) return false;
-        var (last, next) = (new HashSet<string>(), new HashSet<string>());
+        var last = new HashSet<string>();
+        var next = new HashSet<string>();
         return !IsOfConsumers || !ConsumerProtocol.TryReadTopics(member.Protocols[0].Metadata, last)
             || !ConsumerProtocol.TryReadTopics(join.Protocols[0].Metadata, next) || !last.SetEquals(next);
     }

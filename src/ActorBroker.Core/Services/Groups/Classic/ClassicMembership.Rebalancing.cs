@@ -159,7 +159,9 @@ internal sealed partial class ClassicMembership
     {
         var byMember = assignments.GroupBy(each => each.MemberId).ToDictionary(each => each.Key, each => each.Last().Assignment);
         var generation = Context.Generation;
-        (_isStoringAssignment, _changedTopics, _haveRightsChanged) = (true, [], false);
+        _isStoringAssignment = true;
+        _changedTopics = [];
+        _haveRightsChanged = false;
         Store(
             error =>
             {
@@ -203,7 +205,7 @@ internal sealed partial class ClassicMembership
             RenewSession(member);
         }
         if (!_changedTopics.IsEmpty && MustReassign()) RebalanceFor(_changedTopics);
-        else if (_haveRightsChanged) CheckRights();
+        else if (_haveRightsChanged) CheckPermissions();
     }
 
     private GroupReply.Synced SyncedAs(ClassicMember member) => new(ErrorCode.None, ProtocolType, _protocol, member.Assignment);

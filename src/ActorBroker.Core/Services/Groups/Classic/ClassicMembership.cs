@@ -5,9 +5,11 @@ using ActorBroker.Protocol.Assignors;
 
 namespace ActorBroker.Core.Groups.Classic;
 
-/// <summary>The members of a group with Kafka's classic protocol. They join, the coordinator or one member computes the assignment, and
-/// each member gets its part. This file handles single members; the other files handle joins, rebalances, and assignment by the
-/// coordinator.</summary>
+/// <summary>
+/// The members of a group that uses Kafka's classic protocol. They join, the coordinator or one member computes the assignment, and each
+/// member receives its share. This file handles individual members; the other files handle joins, rebalances, and assignment by the
+/// coordinator.
+/// </summary>
 /// <remarks>
 /// The generation only grows, and has at most one assignment. Each member that does not wait for an answer has a running timer. The
 /// transitions of <see cref="State"/> are at <see cref="Group"/>.
@@ -43,7 +45,8 @@ internal sealed partial class ClassicMembership(GroupContext Context) : Membersh
     public void Restore(GroupMetadata metadata)
     {
         _isStored = true;
-        (Context.Generation, _protocolType) = (metadata.Generation, metadata.ProtocolType);
+        Context.Generation = metadata.Generation;
+        _protocolType = metadata.ProtocolType;
         Enter(GroupState.Empty, metadata.StateChangedAt);
         if (metadata.Members.IsEmpty) return;
         _protocol = metadata.Protocol ?? "";
@@ -63,7 +66,8 @@ internal sealed partial class ClassicMembership(GroupContext Context) : Membersh
     {
         _tombstones = tombstones;
         if (members.IsEmpty) return;
-        (_protocol, _protocolType) = (protocol, ConsumerProtocol.Type);
+        _protocol = protocol;
+        _protocolType = ConsumerProtocol.Type;
         foreach (var member in members)
         {
             _members.Add(member);
@@ -109,7 +113,7 @@ internal sealed partial class ClassicMembership(GroupContext Context) : Membersh
             case GroupInput.Leave leave: Leave(leave); break;
             case GroupInput.TopicsChanged(var topics): TopicsChanged(topics); break;
             case GroupInput.CheckAssignment: CheckAssignment(); break;
-            case GroupInput.AclsChanged: CheckRights(); break;
+            case GroupInput.AclsChanged: CheckPermissions(); break;
             case GroupInput.TimerFired(GroupTimer.JoinPhase): JoinPhaseEnded(); break;
             case GroupInput.TimerFired(GroupTimer.SyncPhase): SyncPhaseEnded(); break;
             case GroupInput.TimerFired(GroupTimer.Member(var memberId)): MemberTimedOut(memberId); break;
@@ -162,7 +166,7 @@ internal sealed partial class ClassicMembership(GroupContext Context) : Membersh
         base.Die();
     }
 
-    private ErrorCode Leave(GroupInput.Leaver leaver)
+    private ErrorCode Leave(GroupInput.LeavingMember leaver)
     {
         if (leaver.InstanceId is null && _members.Expected.Remove(leaver.MemberId))
         {

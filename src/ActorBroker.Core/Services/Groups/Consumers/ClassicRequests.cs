@@ -135,7 +135,7 @@ internal sealed class ClassicRequests(GroupContext context, ConsumerMembers memb
             error => GroupReply.Joined.Failed(error, member.Id));
     }
 
-    private ErrorCode Leave(GroupInput.Leaver leaver)
+    private ErrorCode Leave(GroupInput.LeavingMember leaver)
     {
         ConsumerMember? member;
         if (leaver is { MemberId: "", InstanceId: { } instance })

@@ -4,8 +4,10 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Groups.Consumers;
 
-/// <summary>Answers the heartbeats of KIP-848. By this one request a member joins, subscribes, receives its partitions, says which it still
-/// has, and leaves.</summary>
+/// <summary>
+/// Handles KIP-848 heartbeats. A member uses this single request to join, subscribe, receive its assignment, report the partitions it still
+/// owns, and leave.
+/// </summary>
 internal sealed class ConsumerHeartbeats(GroupContext context, ConsumerMembers members, TargetAssigner assigner)
 {
     /// <summary>The heartbeat interval of a member that has partitions to give or to get, so that these move soon.</summary>

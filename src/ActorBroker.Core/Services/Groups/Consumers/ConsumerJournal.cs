@@ -4,8 +4,7 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Groups.Consumers;
 
-/// <summary>Writes a group of consumers to the log, and answers its members only when the log has the state that the answers
-/// report.</summary>
+/// <summary>Persists a consumer group to the log, and holds back each response until the state that it reports has been stored.</summary>
 /// <remarks>The journal appends one batch at a time. Changes that occur meanwhile go into the next batch, so many members that join at once
 /// need few appends. It makes the records from the group's current state, so after a failure it simply writes them again.</remarks>
 internal sealed class ConsumerJournal(GroupContext context, IReadOnlyDictionary<string, ConsumerMember> members)
@@ -76,10 +75,12 @@ internal sealed class ConsumerJournal(GroupContext context, IReadOnlyDictionary<
     {
         // The epoch of the assignment comes last: if it is missing, the next coordinator assigns the partitions again.
         var batch = _changed.OrderBy(each => each.Kind is ConsumerRecordKind.TargetEpoch).Take(_maxRecords).ToList();
-        var (first, covered) = (_first, batch.Count == _changed.Count ? _replies.Count : 0);
+        var first = _first;
+        var covered = batch.Count == _changed.Count ? _replies.Count : 0;
         _changed.ExceptWith(batch);
         _first = [];
-        (_isAppending, IsStored) = (true, true);
+        _isAppending = true;
+        IsStored = true;
         context.AppendMembers([.. first, .. batch.Select(each => RecordOf(each.Kind, each.MemberId))], error =>
         {
             _isAppending = false;

@@ -60,8 +60,10 @@ internal sealed class ConsumerMembers : IReadOnlyCollection<ConsumerMember>
     /// <param name="reason">The reason that the client gave.</param>
     public void Update(ConsumerMember member, ConsumerMemberMetadata metadata, string? reason = null)
     {
-        var (last, isNew) = (member.Metadata, member.IsNew);
-        (member.IsNew, member.Metadata) = (false, metadata);
+        var last = member.Metadata;
+        var isNew = member.IsNew;
+        member.IsNew = false;
+        member.Metadata = metadata;
         if (isNew) _context.History.Because(member.Name, "joined");
         if (metadata == last) return;
         Journal.Changed(ConsumerRecordKind.Member, member.Id);
@@ -100,7 +102,9 @@ internal sealed class ConsumerMembers : IReadOnlyCollection<ConsumerMember>
     public void Restart(ConsumerMember member)
     {
         Owners.ReleaseAll(member);
-        (member.Epoch, member.PreviousEpoch, member.State) = (0, 0, ConsumerMemberState.Stable);
+        member.Epoch = 0;
+        member.PreviousEpoch = 0;
+        member.State = ConsumerMemberState.Stable;
     }
 
     public TimeSpan SessionTimeoutOf(ConsumerMember member) =>

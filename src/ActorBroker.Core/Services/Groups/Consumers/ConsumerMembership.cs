@@ -6,8 +6,8 @@ using ActorBroker.Protocol.Assignors;
 namespace ActorBroker.Core.Groups.Consumers;
 
 /// <summary>
-/// The members of a group by KIP-848: the coordinator assigns the partitions, and each member reaches its part step by step, while the
-/// others go on. Members with the classic protocol can be in the same group.
+/// The members of a KIP-848 group. The coordinator assigns partitions, and each member converges on its assignment incrementally while the
+/// others keep consuming. The group can also include members that use the classic protocol.
 /// </summary>
 /// <remarks>The generation is the group's epoch, which grows with each assignment (<see cref="TargetAssigner"/>). A partition has one owner
 /// (<see cref="PartitionOwners"/>). A member receives only what the log has (<see cref="ConsumerJournal"/>). Each member has a running

@@ -124,11 +124,17 @@ internal sealed class PartitionOwners(GroupContext context, ConsumerJournal jour
 
     private bool Complete(ConsumerMember member, int epoch)
     {
-        var (before, count) = ((member.Epoch, member.State), member.Assigned.Count);
+        var before = (member.Epoch, member.State);
+        var count = member.Assigned.Count;
         foreach (var partition in member.Target)
             if (_owners.TryAdd(partition, member)) member.Assigned.Add(partition, epoch);
         member.State = member.Assigned.Count < member.Target.Count ? ConsumerMemberState.UnreleasedPartitions : ConsumerMemberState.Stable;
-        if (member.Epoch != epoch) (member.PreviousEpoch, member.Epoch) = (member.Epoch, epoch);
+        if (member.Epoch != epoch)
+        {
+            member.PreviousEpoch = member.Epoch;
+            member.Epoch = epoch;
+        }
+
         return before != (member.Epoch, member.State) || count != member.Assigned.Count;
     }
 

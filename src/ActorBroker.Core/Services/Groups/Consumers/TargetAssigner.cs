@@ -69,7 +69,8 @@ internal sealed class TargetAssigner(GroupContext context, ConsumerMembers membe
 
     private void Assign()
     {
-        (members.IsAssignmentDue, _assignedAt) = (false, context.Now);
+        members.IsAssignmentDue = false;
+        _assignedAt = context.Now;
         context.Cancel(new GroupTimer.Assignment());
         StartEpoch();
 

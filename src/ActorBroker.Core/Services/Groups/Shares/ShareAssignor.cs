@@ -22,7 +22,8 @@ internal static class ShareAssignor
         {
             if (topic is null) continue;
             var subscribers = members.Where(member => member.Topics.Contains(topic.Name)).Select(member => member.Id).ToList();
-            var (partitions, count) = (topic.Partitions.Length, subscribers.Count);
+            var partitions = topic.Partitions.Length;
+            var count = subscribers.Count;
             var isCrowded = count > MembersOfPartition * partitions;
             var rounds = isCrowded ? (count + partitions - 1) / partitions : Math.Min(MembersOfPartition, count);
             for (var round = 0; round < rounds; round++)

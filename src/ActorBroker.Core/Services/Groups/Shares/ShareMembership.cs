@@ -184,7 +184,9 @@ internal sealed class ShareMembership(GroupContext context) : Groups.Membership(
     private void Store()
     {
         if (!_mustStore || _isStoring || State is GroupState.Dead) return;
-        (_mustStore, _isStoring, _isStored) = (false, true, true);
+        _mustStore = false;
+        _isStoring = true;
+        _isStored = true;
         Context.AppendMembers([new OffsetsRecord.ShareGroupStored(Context.GroupId, Context.Generation)], error =>
         {
             _isStoring = false;

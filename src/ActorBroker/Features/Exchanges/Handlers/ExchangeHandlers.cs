@@ -58,16 +58,16 @@ internal sealed class CreateExchangeHandler(IController controller, TopicIds ids
         var bindings = Array.ConvertAll(request.Bindings, BindingImage.Of);
         if (bindings.Length > MaxBindings || bindings.Sum(binding => binding.Length) > short.MaxValue)
             return new(ErrorCode.InvalidRequest, "The bindings in the request exceed the count or size limit. Add them with AlterBinding.");
-        var verdict = NewTopics.Read(request.Inbox, ids.Next(), out var topic);
-        if (verdict.IsOk) verdict = context.CountMutations(NewTopics.PartitionsOf(request.Inbox, settings), strictFrom: 0);
-        if (!verdict.IsOk) return new(verdict.Error, verdict.Message);
+        var result = NewTopics.Read(request.Inbox, ids.Next(), out var topic);
+        if (result.IsOk) result = context.CountMutations(NewTopics.PartitionsOf(request.Inbox, settings), strictFrom: 0);
+        if (!result.IsOk) return new(result.Error, result.Message);
         var mayAdopt = context.Rights?.MayAdopt(request.Inbox.Name) ?? true;
         var command = new ControllerCommand.CreateInbox(topic!, request.Type, request.Alternate, [.. bindings], mayAdopt)
         {
             User = context.Principal.Name,
         };
-        var answer = await controller.AskAsync(context, command, timeoutMs: 0, failure => new RoutesAnswer(failure)).ConfigureAwait(false);
-        return new(answer.Verdict.Error, answer.Verdict.Message);
+        var answer = await controller.AskAsync(context, command, timeoutMs: 0, failure => new RoutesResponse(failure)).ConfigureAwait(false);
+        return new(answer.Result.Error, answer.Result.Message);
     }
 
     private static CreateExchangeResponse Denied(CreateExchangeRequest request, Need need) => new(need.Error, need.Message);
@@ -84,7 +84,8 @@ internal sealed class AlterBindingHandler(MetadataCache metadata, IController co
 
     protected override async ValueTask<AlterBindingResponse> HandleAsync(AlterBindingRequest request, RequestContext context)
     {
-        var (image, binding) = (metadata.Current, BindingImage.Of(request.Binding));
+        var image = metadata.Current;
+        var binding = BindingImage.Of(request.Binding);
         if (binding.Length > short.MaxValue) return new(ErrorCode.InvalidRequest, "The binding is too long.");
         if (request.IsBound && binding.Target.Kind == TargetKind.Queue && image.Queue(binding.Target.Name) is { Owner.Length: > 0 })
             return new(ErrorCode.InvalidRequest,
@@ -95,8 +96,8 @@ internal sealed class AlterBindingHandler(MetadataCache metadata, IController co
         ControllerCommand command = request.IsBound
             ? new ControllerCommand.Bind(request.Exchange, binding)
             : new ControllerCommand.Unbind(request.Exchange, binding);
-        var answer = await controller.AskAsync(context, command, timeoutMs: 0, failure => new RoutesAnswer(failure)).ConfigureAwait(false);
-        return new(answer.Verdict.Error, answer.Verdict.Message);
+        var answer = await controller.AskAsync(context, command, timeoutMs: 0, failure => new RoutesResponse(failure)).ConfigureAwait(false);
+        return new(answer.Result.Error, answer.Result.Message);
     }
 }
 
@@ -107,7 +108,7 @@ internal sealed class DeleteExchangeHandler(IController controller) : ApiHandler
     protected override async ValueTask<DeleteExchangeResponse> HandleAsync(DeleteExchangeRequest request, RequestContext context)
     {
         var command = new ControllerCommand.DeleteExchange(request.Exchange, IfUnused: false);
-        var answer = await controller.AskAsync(context, command, timeoutMs: 0, failure => new RoutesAnswer(failure)).ConfigureAwait(false);
-        return new(answer.Verdict.Error, answer.Verdict.Message);
+        var answer = await controller.AskAsync(context, command, timeoutMs: 0, failure => new RoutesResponse(failure)).ConfigureAwait(false);
+        return new(answer.Result.Error, answer.Result.Message);
     }
 }

@@ -23,9 +23,9 @@ internal sealed class AlterPolicyHandler(LocalQueues queues) : ApiHandler<AlterP
         var before = Find();
         var command = new ControllerCommand.ChangePolicy(
             host, name, definition is null ? null : new(host, name, pattern, applyTo, priority, definition));
-        var verdict = await queues.ChangeAsync(command, source: context.AsCommandSource()).ConfigureAwait(false);
-        AuditLog.Changed(context, command.Describe(), verdict.Error);
-        return new(verdict.Error, verdict.Message, Existed: before is not null, IsChanged: before != Find());
+        var result = await queues.ChangeAsync(command, source: context.AsCommandSource()).ConfigureAwait(false);
+        AuditLog.Changed(context, command.Describe(), result.Error);
+        return new(result.Error, result.Message, Existed: before is not null, IsChanged: before != Find());
 
         PolicyImage? Find() => queues.Image.Routes.Policies.GetValueOrDefault((host, name));
     }

@@ -28,16 +28,16 @@ internal sealed class RedriveQueueHandler(LocalQueues queues) : ApiHandler<Redri
                 ErrorCode.InvalidRequest, $"Queue '{queue.DisplayName()}' is exclusive, so only its connection can read its messages.");
         var redrive = new QueueRedrive(request, ObstacleOf) { DisplayNameOf = name => queues.Image.Queue(name)?.DisplayName() ?? name };
         var timeout = TimeSpan.FromMilliseconds(request.TimeoutMs);
-        var (verdict, publishedBytes) = await queues.ScanAsync(queue, redrive, timeout).ConfigureAwait(false);
+        var (result, publishedBytes) = await queues.ScanAsync(queue, redrive, timeout).ConfigureAwait(false);
         if (publishedBytes > 0 && context.Quotas is { } quotas) context.ThrottleFor(quotas.Produced(publishedBytes));
-        return verdict.IsOk ? redrive.ToResponse() : RedriveQueueResponse.Failed(verdict.Error, verdict.Message);
+        return result.IsOk ? redrive.ToResponse() : RedriveQueueResponse.Failed(result.Error, result.Message);
     }
 
     private string? ObstacleOf(string origin)
     {
         var image = queues.Image;
         if (image.Topic(origin) is null) return image.Queue(origin) is null ? $"came from {origin}, which does not exist," : null;
-        var verdict = TopicKindRules.Check(image, origin, TopicOperation.RedriveTo, ErrorCode.PolicyViolation);
-        return verdict.IsOk ? null : $"can't be sent back ({verdict.Message})";
+        var result = TopicKindRules.Check(image, origin, TopicOperation.RedriveTo, ErrorCode.PolicyViolation);
+        return result.IsOk ? null : $"can't be sent back ({result.Message})";
     }
 }

@@ -46,7 +46,7 @@ internal sealed class AlterSinkHandler(IController controller, TopicIds ids) : A
         var command = new ControllerCommand.ChangeSink(request.Operation, request.Name, request.Topic, ids.Next(), options.ToImmutable());
         var answer = await controller.AskAsync(context, command, timeoutMs: 0, failure => new ControllerCommand.ChangeSink.Answer(failure))
             .ConfigureAwait(false);
-        return new(answer.Verdict.Error, answer.Verdict.Message);
+        return new(answer.Result.Error, answer.Result.Message);
     }
 
     private static AlterSinkResponse Denied(AlterSinkRequest request, Need need) => new(need.Error, need.Message);

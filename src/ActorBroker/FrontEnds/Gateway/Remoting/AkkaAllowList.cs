@@ -12,7 +12,7 @@ namespace ActorBroker.Gateway.Remoting;
 /// <param name="Ends">True if the peer ends the connection.</param>
 internal readonly record struct Admission(byte[]? ToAkka = null, int Cost = 0, byte[]? ToPeer = null, bool Ends = false);
 
-/// <summary>Stands between one peer and Akka.Remote, which gets only frames that this type has written.</summary>
+/// <summary>Filters traffic from one peer. Akka.Remote receives only frames that this type has written.</summary>
 /// <remarks>
 /// <para>Akka deserializes a message before <c>untrusted-mode</c> applies, and its own serializers load the types, parse the configurations
 /// and unpack the nested messages that the peer chooses. So each message becomes an <see cref="Encoded"/> for the connection's actor: a
@@ -84,7 +84,8 @@ internal sealed partial class AkkaAllowList(PeerPaths paths, ulong uid)
         _ = origin.Number(3);
         var protocol = origin.Text(4);
         Require(_protocol is null && protocol is "tcp" or "ssl.tcp" && SystemName().IsMatch(system), "duplicate or invalid handshake");
-        (PeerSystem, _protocol) = (system, protocol);
+        PeerSystem = system;
+        _protocol = protocol;
         return new(Handshake(PeerPaths.PeerSystem, paths.PeerHost, PeerPaths.Port, "tcp", uid));
     }
 

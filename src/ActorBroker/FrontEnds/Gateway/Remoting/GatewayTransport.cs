@@ -14,8 +14,13 @@ internal sealed class GatewayTransport : Transport
     public static readonly Address OwnAddress = new("tcp", PeerPaths.SystemName, PeerPaths.OwnHost, PeerPaths.Port);
 
     /// <summary>Akka calls this constructor.</summary>
-    public GatewayTransport(ActorSystem system, Config config) =>
-        (System, Config, SchemeIdentifier, MaximumPayloadBytes) = (system, config, OwnAddress.Protocol, 2 * Frames.MaxBytes);
+    public GatewayTransport(ActorSystem system, Config config)
+    {
+        System = system;
+        Config = config;
+        SchemeIdentifier = OwnAddress.Protocol;
+        MaximumPayloadBytes = 2 * Frames.MaxBytes;
+    }
 
     public override Task<(Address, TaskCompletionSource<IAssociationEventListener>)> Listen() =>
         Task.FromResult((OwnAddress, System.Settings.Setup.Get<TransportSetup>().Value.Listener));

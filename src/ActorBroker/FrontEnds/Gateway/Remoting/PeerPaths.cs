@@ -19,7 +19,8 @@ internal sealed class PeerPaths
     /// <param name="id">No other connection of the listener ever has this number.</param>
     public PeerPaths(int slot, long id)
     {
-        (PeerHost, ActorName) = ($"slot-{slot}", $"peer-{id}");
+        PeerHost = $"slot-{slot}";
+        ActorName = $"peer-{id}";
         _prefix = Encoding.UTF8.GetBytes($"akka.tcp://{PeerSystem}@{PeerHost}:{Port}/{ActorName}/");
         Actor = Encoding.UTF8.GetBytes($"akka.tcp://{SystemName}@{OwnHost}:{Port}/user/{ActorName}");
     }

@@ -70,7 +70,8 @@ internal sealed class PeerFetcher(Func<KafkaClient> clients, Func<ReaderSlots.Sl
 
     private static async Task<Fetched> FetchAsync(KafkaClient client, Fetch request, PeerRef peer, CancellationToken cancellation)
     {
-        var (partition, from) = (new TopicPartition(request.Topic, request.Partition), new Offset(request.Offset));
+        var partition = new TopicPartition(request.Topic, request.Partition);
+        var from = new Offset(request.Offset);
         if (request.Offset < 0) // ListOffsets uses the same two numbers for earliest and latest.
         {
             await client.RequireAsync(partition, cancellation).ConfigureAwait(false);

@@ -77,7 +77,8 @@ internal sealed class PeerProducer(KafkaClient client, ProduceOutcomes outcomes,
         for (var i = 0; i < sent.Length; i++) sent[i] = Send(request, request.Records[i]);
 #pragma warning restore CA2012
         var positions = new RecordPosition[sent.Length];
-        var (mayBeStored, failure) = (false, (Exception?)null);
+        var mayBeStored = false;
+        var failure = (Exception?)null;
         for (var i = 0; i < sent.Length; i++)
         {
             try
@@ -125,7 +126,9 @@ internal sealed class PeerProducer(KafkaClient client, ProduceOutcomes outcomes,
         await _sequenced[lane].ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // The earlier request has received its own failure.
         if (client.Options.Time.GetElapsedTime(waiting) > client.Options.RetryTimeout)
             throw new TimeoutException("Timed out waiting for earlier requests on this connection.");
-        var (partition, hash, last) = (new TopicPartition(request.Topic, request.Partition!.Value), HashOf(request), _stored[lane]);
+        var partition = new TopicPartition(request.Topic, request.Partition!.Value);
+        var hash = HashOf(request);
+        var last = _stored[lane];
         // The partition compares only the numbers, so it would acknowledge these records without storing them.
         if (last.Sequence == sequence && last.Partition == partition && last.Hash != hash)
             throw Failures.Of(

@@ -18,7 +18,8 @@ internal sealed class PeerRequests : IAsyncDisposable
     public PeerRequests(Func<KafkaClient> clients, Func<ReaderSlots.Slot> takeSlot, ProduceOutcomes outcomes, string owner)
     {
         _client = clients();
-        (_producer, _fetcher) = (new(_client, outcomes, owner), new(clients, takeSlot));
+        _producer = new(_client, outcomes, owner);
+        _fetcher = new(clients, takeSlot);
     }
 
     public Task<Produced> ProduceAsync(Produce request) => _producer.ProduceAsync(request);

@@ -11,7 +11,8 @@ internal sealed class ProduceOutcomes(TimeProvider time, int maxOfOwner = 100_00
     /// <summary>The positions of this many records need as much memory as the rest of an outcome.</summary>
     private const int RecordsPerUnit = 16;
 
-    private static readonly TimeSpan Retention = TimeSpan.FromMinutes(10), SweepInterval = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Retention = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(10);
 
     private readonly Lock _lock = new();
     private readonly Dictionary<string, Owner> _owners = [];
@@ -32,7 +33,8 @@ internal sealed class ProduceOutcomes(TimeProvider time, int maxOfOwner = 100_00
             if (!own.ByKey.TryAdd(key, outcome)) return own.ByKey[key];
             var units = 1 + (request.Records.Count / RecordsPerUnit);
             own.Order.Enqueue(new(key, outcome, units, now));
-            (own.Units, _units) = (own.Units + units, _units + units);
+            own.Units = own.Units + units;
+            _units = _units + units;
             while (own.Units > maxOfOwner) DropOldest(own);
             if (_units > maxOfAll) Shrink();
             return outcome;
@@ -67,7 +69,8 @@ internal sealed class ProduceOutcomes(TimeProvider time, int maxOfOwner = 100_00
     {
         var oldest = owner.Order.Dequeue();
         if (owner.ByKey.GetValueOrDefault(oldest.Key) == oldest.Outcome) owner.ByKey.Remove(oldest.Key);
-        (owner.Units, _units) = (owner.Units - oldest.Units, _units - oldest.Units);
+        owner.Units = owner.Units - oldest.Units;
+        _units = _units - oldest.Units;
     }
 
     private readonly record struct Key(Guid Id, string Topic)

@@ -36,7 +36,8 @@ internal sealed class DeliveryWindow<T>(int credit)
     public bool TryConfirm(long number, [MaybeNullWhen(false)] out T item)
     {
         var isFound = _unconfirmed.Remove(number, out var found);
-        (item, _bytes) = (found.Item, _bytes - found.SizeBytes);
+        item = found.Item;
+        _bytes = _bytes - found.SizeBytes;
         while (Oldest < Next && !_unconfirmed.ContainsKey(Oldest)) Oldest++;
         return isFound;
     }

@@ -16,7 +16,8 @@ internal sealed class PeerSubscriptions(
 
     private const int MaxGroupLength = 1000;
 
-    private static readonly TimeSpan MinConfirmTimeout = TimeSpan.FromMilliseconds(100), MaxConfirmTimeout = TimeSpan.FromHours(1);
+    private static readonly TimeSpan MinConfirmTimeout = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan MaxConfirmTimeout = TimeSpan.FromHours(1);
 
     private static readonly TimeSpan JoinTimeout = TimeSpan.FromMinutes(1);
 
@@ -120,7 +121,8 @@ internal sealed class PeerSubscriptions(
         var slot = takeSlot();
         var subscription = new Subscription(NewId(), _numbers++, request, subscriber, SourceFor(request, slot), slot, time, After);
         slot.Revoked.Register(() => inActor(() => EndSoon(subscription, slot.Refusal())));
-        (_open[subscription.Id], _starting[subscription.Id]) = (subscription, new(TaskCreationOptions.RunContinuationsAsynchronously));
+        _open[subscription.Id] = subscription;
+        _starting[subscription.Id] = new(TaskCreationOptions.RunContinuationsAsynchronously);
         After(subscription, subscription.JoinedAsync(JoinTimeout), () =>
         {
             subscriber.Send(new Subscribed(request.Id, subscription.Id));

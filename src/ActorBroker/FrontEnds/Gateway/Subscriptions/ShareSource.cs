@@ -36,7 +36,13 @@ internal sealed class ShareSource(KafkaClient client, SubscribeRequest request) 
     public bool TryTake(out TakenRecord taken)
     {
         if (_receiving is { IsCompletedSuccessfully: true, Result: var batch })
-            (_receiving, _received, _unsettled, _allSettled) = (null, new(batch), batch.Count, new());
+        {
+            _receiving = null;
+            _received = new(batch);
+            _unsettled = batch.Count;
+            _allSettled = new();
+        }
+
         taken = _received.TryDequeue(out var range) ? new(range.Record!, range) : default;
         return range is not null;
     }
@@ -85,7 +91,12 @@ internal sealed class ShareSource(KafkaClient client, SubscribeRequest request) 
 
     private Task Acknowledge(bool renews = false)
     {
-        if (_hasAnswers || renews) (_hasAnswers, _acknowledged) = (false, AcknowledgeAsync(_acknowledged, renews));
+        if (_hasAnswers || renews)
+        {
+            _hasAnswers = false;
+            _acknowledged = AcknowledgeAsync(_acknowledged, renews);
+        }
+
         return _acknowledged;
     }
 

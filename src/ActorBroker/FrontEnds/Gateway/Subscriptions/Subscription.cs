@@ -194,7 +194,8 @@ internal sealed class Subscription(
 
     private void Wait()
     {
-        (_isWaiting, _waiting) = (true, source.WaitAsync(_ended.Token));
+        _isWaiting = true;
+        _waiting = source.WaitAsync(_ended.Token);
         after(this, _waiting, () =>
         {
             _isWaiting = false;

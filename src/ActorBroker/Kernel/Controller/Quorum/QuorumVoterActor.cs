@@ -58,7 +58,8 @@ internal sealed class QuorumVoterActor : ReceiveActor, IWithTimers
 
     public QuorumVoterActor(VoterParts parts)
     {
-        (_parts, _started) = (parts, parts.Time.GetTimestamp());
+        _parts = parts;
+        _started = parts.Time.GetTimestamp();
         Receive<QuorumRequest>(Handle);
         Receive<Scrub>(_ => ScrubJournal());
     }

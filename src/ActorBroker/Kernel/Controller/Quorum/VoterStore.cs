@@ -35,8 +35,15 @@ internal sealed partial class VoterStore : IDisposable
     private bool _isFlushed = true;
 
     private VoterStore(
-        ILogFileSystem files, string folder, LogDirectory directory, PartitionLog log, FlushedMark mark, Func<long> nowMs) =>
-        (_files, _folder, _directory, _log, _mark, _nowMs) = (files, folder, directory, log, mark, nowMs);
+        ILogFileSystem files, string folder, LogDirectory directory, PartitionLog log, FlushedMark mark, Func<long> nowMs)
+    {
+        _files = files;
+        _folder = folder;
+        _directory = directory;
+        _log = log;
+        _mark = mark;
+        _nowMs = nowMs;
+    }
 
     /// <summary>The flushed end of the log, or null before the first flush. Until then, entries may be only in the page cache, left by a
     /// process that crashed or whose flush failed.</summary>

@@ -9,9 +9,9 @@ using Akka.Actor;
 namespace ActorBroker.Replicas.Fetching;
 
 /// <summary>
-/// <c>/user/broker/fetchers/from-N</c>: copies partitions from one broker to one data directory, over one connection. One request fetches
-/// all partitions that are ready. The fetcher sends each replica its part of the response, and the next request when the replicas have
-/// processed it.
+/// <c>/user/broker/fetchers/from-N</c>: replicates partitions from one broker to one data directory, over one connection. One request
+/// fetches all partitions that are ready. The fetcher sends each replica its part of the response, and issues the next request once the
+/// replicas have processed it.
 /// </summary>
 /// <remarks>
 /// The records of a response stay in memory while a replica processes them. A slow replica holds up the others for at most
@@ -73,7 +73,8 @@ internal sealed class ReplicaFetcher : UntypedActor, IWithTimers
 
     public ReplicaFetcher(FetcherEnvironment environment, BrokerId leader)
     {
-        (_environment, _leader) = (environment, leader);
+        _environment = environment;
+        _leader = leader;
         _partitions = new FollowedPartitions(environment.Options.Backoff);
         _session = _partitions.Session;
     }
@@ -122,7 +123,8 @@ internal sealed class ReplicaFetcher : UntypedActor, IWithTimers
             _connection?.Dispose();
             _connection = null;
             _session.Reset();
-            (_failures, _retryAt) = (0, TimeSpan.Zero);
+            _failures = 0;
+            _retryAt = TimeSpan.Zero;
         }
         _address = address;
     }
@@ -230,7 +232,8 @@ internal sealed class ReplicaFetcher : UntypedActor, IWithTimers
             return;
         }
         _frames.Add(frame);
-        (_newest, _slowAt) = (frame, Now + _environment.Options.Wait);
+        _newest = frame;
+        _slowAt = Now + _environment.Options.Wait;
     }
 
     private void Forward(

@@ -8,8 +8,8 @@ using Microsoft.Extensions.Logging;
 namespace ActorBroker.Replicas.Fetching;
 
 /// <summary>
-/// <c>/user/broker/fetchers</c>: runs a <see cref="ReplicaFetcher"/> for each broker from which replicas here copy, and sends it that
-/// broker's address. Receives each new <see cref="MetadataImage"/>.
+/// <c>/user/broker/fetchers</c>: runs a <see cref="ReplicaFetcher"/> for each broker that local replicas follow, and sends it that broker's
+/// address. Receives each new <see cref="MetadataImage"/>.
 /// </summary>
 /// <remarks>Each data directory has its own fetchers. A fetcher waits for its replicas, so if a disk hangs, only replication to that disk
 /// stops.</remarks>

@@ -85,7 +85,11 @@ internal sealed class SocketFetchSource(BrokerEndpoint broker, FetchOptions opti
             var host = broker.Host.Length > 0 ? broker.Host : "localhost";
             socket = _socket;
             if (socket is null)
-                (socket, _loginEnds) = (_socket = await dial(host, broker.Port, either.Token).ConfigureAwait(false), TimeSpan.Zero);
+            {
+                socket = _socket = await dial(host, broker.Port, either.Token).ConfigureAwait(false);
+                _loginEnds = TimeSpan.Zero;
+            }
+
             using (either.Token.UnsafeRegister(static socket => ((ClientSocket)socket!).Dispose(), socket))
             {
                 if (options.Others.User is { } user && time.MonotonicNow() >= _loginEnds)

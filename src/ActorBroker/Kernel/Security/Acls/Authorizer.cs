@@ -12,7 +12,7 @@ namespace ActorBroker.Security.Acls;
 internal sealed class Authorizer
 {
     /// <summary>The answer to requests about ACLs if the broker has no authorizer.</summary>
-    public static readonly Verdict None = new(
+    public static readonly ApiResult None = new(
         ErrorCode.SecurityDisabled, "ACLs are not enabled on this broker. Set authorizer.class.name to enable them.");
 
     private readonly AclPolicy _policy;
@@ -39,11 +39,11 @@ internal sealed class Authorizer
             : null;
 
     /// <summary>The rights of a connection's client while it has its present principal.</summary>
-    public ClientRights RightsOf(ClientContext context) => new(
+    public ClientPermissions RightsOf(ClientContext context) => new(
         _policy, context.Principal, context.Client.Host.TrimStart('/'), () => _metadata.Current.Acls,
         (right, name) => AuditLog.Denied(context, right, name), Count);
 
-    public Access AccessOf(ClientRights rights) => new(rights, _metadata.Current, _createsTopics);
+    public Access AccessOf(ClientPermissions rights) => new(rights, _metadata.Current, _createsTopics);
 
     /// <summary>Decides by the present ACLs, and records no denial.</summary>
     public AccessDecision Explain(Attempt attempt) => AclExplanation.Of(_policy, _metadata.Current.Acls, attempt);

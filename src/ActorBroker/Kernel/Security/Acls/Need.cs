@@ -44,7 +44,7 @@ internal sealed record Need(Right Right, Refused Refused)
 
 /// <summary>The rights of a client, and the topics that its request may name by their ids.</summary>
 /// <param name="CreatesTopics">True if requests for metadata may create topics (<c>auto.create.topics.enable</c>).</param>
-internal sealed record Access(ClientRights Rights, MetadataImage Image, bool CreatesTopics)
+internal sealed record Access(ClientPermissions Rights, MetadataImage Image, bool CreatesTopics)
 {
     /// <returns>Null if there is no such topic. The handler's answer then reports that.</returns>
     public string? NameOf(string? name, TopicId id) => string.IsNullOrEmpty(name) ? Image.Topic(id)?.Name : name;
@@ -57,7 +57,7 @@ internal sealed record Access(ClientRights Rights, MetadataImage Image, bool Cre
         _ => type == AclResourceType.Cluster ? AclMatching.ClusterName : null,
     };
 
-    /// <summary>Unlike <see cref="ClientRights.Check(Right, string)"/>, this writes no denial to the audit log.</summary>
+    /// <summary>Unlike <see cref="ClientPermissions.Check(Right, string)"/>, this writes no denial to the audit log.</summary>
     public bool May(Right right, string name) => Rights.Has(right, name);
 
     /// <inheritdoc cref="May"/>
@@ -70,7 +70,7 @@ internal sealed record Access(ClientRights Rights, MetadataImage Image, bool Cre
     public bool MayRead(string? topic) => topic is null || MayRead(Rights, Image, topic);
 
     /// <summary>To read waiting records, the client must also have the right for their topic or exchange.</summary>
-    public static bool MayRead(ClientRights rights, MetadataImage image, string topic) => rights.Check(Right.ReadTopic, topic)
+    public static bool MayRead(ClientPermissions rights, MetadataImage image, string topic) => rights.Check(Right.ReadTopic, topic)
         && (image.Routes.OfDelayTopic(topic) is not { } exchange || rights.Check(Right.ReadTopic, exchange.Name))
         && (!ScheduledTopic.TryParse(topic, out var id) || (image.Topic(id) is { } target && MayRead(rights, image, target.Name)));
 
@@ -82,7 +82,7 @@ internal sealed record Access(ClientRights Rights, MetadataImage Image, bool Cre
 }
 
 /// <summary>The rights that the requests of one API need.</summary>
-internal interface IApiRights
+internal interface IApiPermissions
 {
     ApiKey Key { get; }
 

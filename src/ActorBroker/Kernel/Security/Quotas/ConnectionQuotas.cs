@@ -17,7 +17,10 @@ internal sealed class ConnectionQuotas(ClientQuotas quotas)
     private object? _configs;
     private KafkaPrincipal? _principal;
     private string? _clientId;
-    private RateQuota? _producer, _consumer, _work, _mutation;
+    private RateQuota? _producer;
+    private RateQuota? _consumer;
+    private RateQuota? _work;
+    private RateQuota? _mutation;
     private TimeSpan _startedAt;
 
     /// <summary>The work time in ticks, or -1 while the broker works on the request.</summary>
@@ -33,7 +36,9 @@ internal sealed class ConnectionQuotas(ClientQuotas quotas)
         MetadataImage image = quotas.Image;
         if (ReferenceEquals(_configs, image.Configs) && ReferenceEquals(_principal, principal) && ReferenceEquals(_clientId, clientId))
             return;
-        (_configs, _principal, _clientId) = (image.Configs, principal, clientId);
+        _configs = image.Configs;
+        _principal = principal;
+        _clientId = clientId;
         _producer = quotas.Find(QuotaConfigs.Producer, principal.Name, clientId);
         _consumer = quotas.Find(QuotaConfigs.Consumer, principal.Name, clientId);
         _work = quotas.Find(QuotaConfigs.Request, principal.Name, clientId, NanosecondsOfPercent);
@@ -49,7 +54,11 @@ internal sealed class ConnectionQuotas(ClientQuotas quotas)
     /// <summary>Starts to measure the broker's work for a request.</summary>
     public void StartWork()
     {
-        if (_work is not null) (_startedAt, _worked) = (quotas.Now, -1);
+        if (_work is not null)
+        {
+            _startedAt = quotas.Now;
+            _worked = -1;
+        }
     }
 
     /// <summary>Stops measuring when the request waits for replicas, records or members of a group. The later work is short, and is not

@@ -27,7 +27,8 @@ internal sealed class ConsumerGroupHeartbeatHandler(GroupGateway groups, Func<Gu
         if (ProblemWith(request, context.Version) is { } problem)
             return new() { ErrorCode = ErrorCode.InvalidRequest, ErrorMessage = problem };
         var memberId = request.MemberId.Length > 0 ? request.MemberId : newId().ToString();
-        var (clientId, principal) = (context.ClientId, context.Principal); // The connection reuses the context, so these values are copied.
+        var clientId = context.ClientId;
+        var principal = context.Principal; // The connection reuses the context, so these values are copied.
         var reply = await groups.CallAsync(
             request.GroupId,
             ticket => new GroupInput.ConsumerHeartbeat(ticket, memberId, request.MemberEpoch, request.InstanceId, request.RackId,

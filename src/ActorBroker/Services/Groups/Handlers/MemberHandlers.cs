@@ -42,7 +42,9 @@ internal sealed class JoinGroupHandler(GroupGateway groups, Func<Guid> newId) : 
         var session = TimeSpan.FromMilliseconds(request.SessionTimeoutMs);
         var rebalance = request.RebalanceTimeoutMs >= 0 ? TimeSpan.FromMilliseconds(request.RebalanceTimeoutMs) : session;
         // The connection reuses the context, so these values are copied.
-        var (clientId, version, principal) = (context.ClientId, context.Version, context.Principal);
+        var clientId = context.ClientId;
+        var version = context.Version;
+        var principal = context.Principal;
         return ticket => new GroupInput.Join(ticket, request.MemberId, request.GroupInstanceId, clientId, context.Client.Host,
             session, rebalance, request.ProtocolType,
             [.. request.Protocols.Select(each => new MemberProtocol(each.Name, each.Metadata))],
@@ -129,7 +131,7 @@ internal sealed class LeaveGroupHandler(GroupGateway groups) : ApiHandler<LeaveG
         var reply = await groups.CallAsync(
             request.GroupId,
             ticket => new GroupInput.Leave(ticket,
-                [.. request.Members.Select(each => new GroupInput.Leaver(each.MemberId, each.GroupInstanceId, each.Reason))]),
+                [.. request.Members.Select(each => new GroupInput.LeavingMember(each.MemberId, each.GroupInstanceId, each.Reason))]),
             context.Closed).ConfigureAwait(false);
         if (reply is not GroupReply.Left { Error: ErrorCode.None } left) return new(reply.Error, []);
         if (version < FirstVersionWithMembers) return new(left.Results[0], []);

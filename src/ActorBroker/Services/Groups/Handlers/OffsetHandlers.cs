@@ -113,9 +113,9 @@ internal sealed class OffsetFetchHandler(GroupGateway groups) : ApiHandler<Offse
     protected override OffsetFetchRequest WithoutRepeats(OffsetFetchRequest request) => request with
     {
         // An entry for all topics does not replace an entry with partitions, because only the latter reports missing offsets and topics.
-        Groups = RequestRepeats.Merged(request.Groups, g => (g.GroupId, g.Topics is null), g => g.Topics, (group, topics) => group with
+        Groups = RequestDuplicates.Merged(request.Groups, g => (g.GroupId, g.Topics is null), g => g.Topics, (group, topics) => group with
         {
-            Topics = topics is null ? null : RequestRepeats.Once(
+            Topics = topics is null ? null : RequestDuplicates.Once(
                 topics, t => (t.Name, t.TopicId), t => t.PartitionIndexes, p => p, (t, p) => t with { PartitionIndexes = p }),
         }),
     };

@@ -13,7 +13,9 @@ internal static class ShareApis
     public static IApiHandler[] All(
         BrokerParts parts, LocalShares shares, GroupGateway groups, InternalTopicCreation internalTopics, ShareOffsets offsets)
     {
-        var (settings, environment, metadata) = (parts.Options.Settings, parts.Environment, parts.Metadata);
+        var settings = parts.Options.Settings;
+        var environment = parts.Environment;
+        var metadata = parts.Metadata;
         var sessions = new ShareSessions(shares, metadata, BrokerConfigs.GroupShareMaxShareSessions.Of(settings));
         var acknowledgements = new ShareAcknowledgements(shares, metadata, settings, environment.Pool);
         var log = environment.Logging.CreateLogger<ShareGroupHeartbeatHandler>();

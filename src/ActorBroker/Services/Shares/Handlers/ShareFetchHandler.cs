@@ -9,7 +9,7 @@ using ActorBroker.Threads;
 
 namespace ActorBroker.Shares.Handlers;
 
-/// <summary>Known gap: the handler answers as soon as there are any records, whatever MinBytes says.</summary>
+/// <summary>Handles ShareFetch requests. Known limitation: it ignores MinBytes and responds as soon as any records are available.</summary>
 /// <param name="maxBytes">The value of <c>fetch.max.bytes</c>.</param>
 internal sealed class ShareFetchHandler(
     ShareSessions sessions, ShareAcknowledgements acknowledgements, LocalShares shares, MetadataCache metadata, int maxBytes,
@@ -81,7 +81,8 @@ internal sealed class ShareFetchHandler(
         while (!session.IsOver)
         {
             var rest = wait - time.GetElapsedTime(started);
-            var (records, left) = ((long)request.MaxRecords, bytes);
+            var records = (long)request.MaxRecords;
+            var left = bytes;
             var size = new DeliverySize(request.ShareAcquireMode is ShareAcquireMode.RecordLimit ? records : long.MaxValue);
             foreach (var partition in inTurn)
             {

@@ -30,7 +30,8 @@ internal sealed class ShareGroupHeartbeatHandler(
     {
         if (ProblemWith(request) is { } problem) return new() { ErrorCode = ErrorCode.InvalidRequest, ErrorMessage = problem };
         await internalTopics.EnsureAsync(TopicImage.ShareGroupState).ConfigureAwait(false);
-        var (clientId, principal) = (context.ClientId, context.Principal); // The connection reuses the context, so these values are copied.
+        var clientId = context.ClientId;
+        var principal = context.Principal; // The connection reuses the context, so these values are copied.
         var reply = await groups.CallAsync(
             request.GroupId,
             ticket =>

@@ -81,11 +81,11 @@ internal sealed class DescribeShareGroupOffsetsHandler(ShareOffsets offsets)
 
     protected override DescribeShareGroupOffsetsRequest WithoutRepeats(DescribeShareGroupOffsetsRequest request) => request with
     {
-        Groups = RequestRepeats.Merged(request.Groups, group => group.GroupId, group => group.Topics, (group, topics) => group with
+        Groups = RequestDuplicates.Merged(request.Groups, group => group.GroupId, group => group.Topics, (group, topics) => group with
         {
             Topics = topics is null
                 ? null
-                : RequestRepeats.Once(topics, t => t.TopicName, t => t.Partitions, p => p, (t, p) => t with { Partitions = p }),
+                : RequestDuplicates.Once(topics, t => t.TopicName, t => t.Partitions, p => p, (t, p) => t with { Partitions = p }),
         }),
     };
 

@@ -45,7 +45,8 @@ internal sealed class AddPartitionsToTxnHandler(TransactionGateway transactions,
     private async Task<AddPartitionsToTxnResponse.Result> AddAsync(
         AddPartitionsToTxnRequest.Transaction transaction, RequestContext context)
     {
-        var (version, image) = (context.Version, metadata.Current);
+        var version = context.Version;
+        var image = metadata.Current;
         ImmutableArray<TopicPartition> partitions =
             [.. transaction.Topics.SelectMany(topic => topic.Partitions, (topic, index) => new TopicPartition(topic.Name, index))];
         var isComplete = partitions.All(partition => image.Partition(partition) is not null);

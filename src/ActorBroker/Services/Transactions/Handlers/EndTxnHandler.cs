@@ -18,7 +18,8 @@ internal sealed class EndTxnHandler(TransactionGateway transactions, ProducerIds
     protected override async ValueTask<EndTxnResponse> HandleAsync(EndTxnRequest request, RequestContext context)
     {
         if (!TransactionalIds.IsForClients(request.TransactionalId)) return new(ErrorCode.InvalidRequest);
-        var (version, producer) = (context.Version, new ProducerIdentity(request.ProducerId, request.ProducerEpoch));
+        var version = context.Version;
+        var producer = new ProducerIdentity(request.ProducerId, request.ProducerEpoch);
         var hasEpochs = version >= FirstVersionWithEpochs;
         long newId;
         try

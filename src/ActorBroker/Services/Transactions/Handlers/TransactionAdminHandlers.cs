@@ -22,7 +22,8 @@ internal sealed class ListTransactionsHandler(TransactionGateway transactions, T
         try
         {
             var pattern = string.IsNullOrEmpty(request.IdPattern) ? null : new Pattern(request.IdPattern);
-            var (states, producers) = (request.StateFilters.ToHashSet(), request.ProducerIdFilters.ToHashSet());
+            var states = request.StateFilters.ToHashSet();
+            var producers = request.ProducerIdFilters.ToHashSet();
             var (error, all) = await transactions.ReadAllAsync(static (id, state) => (Id: id, State: state), context.Closed)
                 .ConfigureAwait(false);
             var now = time.GetUtcNow();
@@ -101,7 +102,7 @@ internal sealed class DescribeProducersHandler(LocalReplicas replicas) : ApiHand
         });
 
     protected override DescribeProducersRequest WithoutRepeats(DescribeProducersRequest request) =>
-        new(RequestRepeats.Once(request.Topics));
+        new(RequestDuplicates.Once(request.Topics));
 
     protected override async ValueTask<DescribeProducersResponse> HandleAsync(DescribeProducersRequest request, RequestContext context) =>
         new(await request.Topics.ByTopicAsync(
@@ -134,7 +135,7 @@ internal sealed class WriteTxnMarkersHandler(TransactionMarkers markers) : ApiHa
         (_, access) => access.MayOnCluster(AclOperation.Alter) || access.Rights.Check(Right.ClusterAction, AclMatching.ClusterName));
 
     protected override WriteTxnMarkersRequest WithoutRepeats(WriteTxnMarkersRequest request) =>
-        request with { Markers = Array.ConvertAll(request.Markers, marker => marker with { Topics = RequestRepeats.Once(marker.Topics) }) };
+        request with { Markers = Array.ConvertAll(request.Markers, marker => marker with { Topics = RequestDuplicates.Once(marker.Topics) }) };
 
     protected override async ValueTask<WriteTxnMarkersResponse> HandleAsync(WriteTxnMarkersRequest request, RequestContext context) =>
         new(await request.Markers.InOrderAsync(async marker => new WriteTxnMarkersResponse.Marker(

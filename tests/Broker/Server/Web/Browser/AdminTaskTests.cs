@@ -95,7 +95,7 @@ public sealed class AdminTaskTests(BrowserFixture browser)
         using var system = ActorSystem.Create("kiosk", config.WithFallback(GatewaySerializer.Config));
         var port = browser.Cluster[2].Host.Endpoints[^1].Port;
         var gateway = system.ActorSelection($"akka.tcp://actorbroker@127.0.0.1:{port}/user/gateway");
-        await gateway.Ask<LoggedIn>(new Login("alice", "secret"), BrokerCluster.Patience);
+        await gateway.Ask<LoggedIn>(new Login("alice", "secret"), BrokerCluster.MaxWait);
 
         var row = visit.Row("aliceAkka.Remote");
         await Expect(row).ToContainTextAsync("kiosk");

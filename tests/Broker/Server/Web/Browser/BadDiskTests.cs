@@ -8,7 +8,7 @@ namespace ActorBroker.Tests.Broker.Server.Web.Browser;
 public sealed class BadDiskTests(BrowserFixture browser)
 {
     private const int ReplicasColumn = 4;
-    private const string Healthy = "No broker, disk or replica has a fault";
+    private const string Healthy = "All brokers, disks and replicas are healthy";
 
     [SkippableFact]
     public async Task A_person_watches_a_repair_and_decommissions_the_broker()

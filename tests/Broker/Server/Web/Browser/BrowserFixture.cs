@@ -55,7 +55,7 @@ public sealed class BrowserFixture : IAsyncLifetime
         List<Task> starts = [Cluster.StartOneAsync(1), Cluster.StartOneAsync(2)];
         Cluster.Configs["http.read.only"] = "true";
         starts.Add(Cluster.StartOneAsync(3));
-        await Task.WhenAll(starts).WaitAsync(BrokerCluster.Patience);
+        await Task.WhenAll(starts).WaitAsync(BrokerCluster.MaxWait);
         _url = await ServeAsync(Cluster[1]);
         _readOnlyUrl = await ServeAsync(Cluster[3]);
         await FillAsync();

@@ -15,7 +15,7 @@ public sealed class ClusterTaskTests(BrowserFixture browser)
         browser.Cluster.SetFreeBytes(2, 0);
         try
         {
-            var problem = visit.Main.Locator("li", new() { HasTextString = "The disk of broker 2 is full" });
+            var problem = visit.Main.Locator("li", new() { HasTextString = "The disk on broker 2 is full" });
             await visit.ClickAsync("Details", problem);
             await visit.SeesAsync("Faults and repairs");
             await Expect(visit.Main.Locator("[aria-label=Disks] tbody tr").Nth(1)).ToContainTextAsync("orders");
@@ -25,7 +25,7 @@ public sealed class ClusterTaskTests(BrowserFixture browser)
         {
             browser.Cluster.SetFreeBytes(2, long.MaxValue);
         }
-        await visit.SeesAsync("No broker, disk or replica has a fault");
+        await visit.SeesAsync("All brokers, disks and replicas are healthy");
     }
 
     [SkippableFact]
@@ -79,7 +79,7 @@ public sealed class ClusterTaskTests(BrowserFixture browser)
         await visit.ClickAsync("Decommission…", visit.Row("Broker 3"));
         await Expect(visit.Dialog.Locator(".command")).ToContainTextAsync("actorbroker cluster decommission 3");
         await visit.ClickAsync("Decommission", visit.Dialog);
-        await Expect(visit.Dialog.Locator(".output.bad")).ToContainTextAsync("Broker 3 is a voter");
+        await Expect(visit.Dialog.Locator(".output.bad")).ToContainTextAsync("Broker 3 is now a voter");
         await visit.ScreenshotAsync("rejected decommission");
     }
 
@@ -97,7 +97,7 @@ public sealed class ClusterTaskTests(BrowserFixture browser)
         await visit.ClickAsync("Accept data loss…");
         await Expect(visit.Dialog.Locator(".output")).ToContainTextAsync("fragile");
         await visit.SubmitAsync("log accept-loss --all --execute", ("confirm", "accept"));
-        await visit.SeesAsync("No broker, disk or replica has a fault");
+        await visit.SeesAsync("All brokers, disks and replicas are healthy");
         Assert.Equal(["first", "last"], await browser.ValuesAsync("fragile"));
     }
 }

@@ -38,7 +38,7 @@ public sealed class ManyTopicsTests(BrowserFixture browser)
         await visit.GoAsync("#/dead-letters");
         await visit.SeesAsync("FormatException");
         await visit.GoAsync("#/cluster");
-        await visit.SeesAsync("No broker, disk or replica has a fault");
+        await visit.SeesAsync("All brokers, disks and replicas are healthy");
         await visit.GoAsync("#/");
         await visit.SeesAsync("Group 'billing' is");
         await visit.ScreenshotAsync("overview of many topics");

@@ -44,13 +44,13 @@ public sealed class PageTests(BrowserFixture browser)
         ("#/clients?brokers=true", ["Close…"]),
         ("#/cluster", ["voting", "No replicas are being moved", "orders"]),
         ("#/cluster/2", ["broker.id"]),
-        ("#/cluster/2?view=loggers", ["ActorBroker.Controller", "until the broker restarts"]),
+        ("#/cluster/2?view=loggers", ["ActorBroker.Controller", "reset when the broker restarts"]),
         ("#/security?user=bob&operation=Write&type=Topic&resource=orders", ["User:alice", "Denied."]),
         ("#/security?view=acls", ["User:bob"]),
         ("#/security?view=users", ["bob"]),
         ("#/security?view=quotas", ["consumer_byte_rate"]),
         ($"#/topics/{Hostile}", ["does not exist"]),
-        ("#/constructor/%E0", ["There is no such page"]),
+        ("#/constructor/%E0", ["Page not found"]),
     ];
 
     /// <summary>The phone is in dark mode, and the desktop in light mode.</summary>
@@ -82,11 +82,11 @@ public sealed class PageTests(BrowserFixture browser)
     {
         await using var visit = await browser.OpenAsync("#/", user: "bob");
         await visit.SeesAsync("Group 'billing' is");
-        await visit.SeesAsync("You see only what your permissions allow.");
+        await visit.SeesAsync("Only resources that you have permission to view are shown.");
         foreach (var (address, text) in (ValueTuple<string, string>[])
         [
             ("#/", "billing"), ("#/topics", "1 topic"), ("#/groups", "billing"), ("#/queues", "no queues"), ("#/alarms", "permission"),
-            ("#/topics/hostile", "may not describe"), ("#/record/hostile/0/0", "No ACL allows"),
+            ("#/topics/hostile", "not authorized to describe"), ("#/record/hostile/0/0", "No ACL allows"),
             ("#/records/hostile?text=img", "incomplete"),
             ("#/records?text=img", "0 results"), ("#/dead-letters", "no pending dead letters"), ("#/clients", "permission"),
             ("#/cluster", "Describe permission"), ("#/security?view=acls", "permission"), ("#/security", "Check a permission"),
@@ -192,7 +192,7 @@ public sealed class PageTests(BrowserFixture browser)
         await using var visit = await browser.OpenAsync("#/sinks");
         await visit.SeesAsync("archive");
         await visit.Page.RouteAsync("**/api/**", route => route.AbortAsync());
-        await visit.SeesAsync("There is no connection to the broker.");
+        await visit.SeesAsync("Cannot connect to the broker.");
         await visit.GoAsync("#/topics");
         await Expect(visit.Page.Locator("#status")).ToContainTextAsync("No connection");
         await visit.Page.UnrouteAllAsync();

@@ -45,14 +45,22 @@ internal sealed class PendingProduce(WorkPool pool)
     /// <summary>Starts a new request. <see cref="End"/> releases its frame.</summary>
     public void Begin(Frame frame, int correlationId, short version, long startedAt)
     {
-        (Frame, CorrelationId, Version, StartedAt) = (frame, correlationId, version, startedAt);
+        Frame = frame;
+        CorrelationId = correlationId;
+        Version = version;
+        StartedAt = startedAt;
         _topics.Clear();
         _partCount = 0;
     }
 
     /// <summary>Must be called before the first part is sent, because a replica may answer it before the others are sent.</summary>
     /// <param name="partitions">The number of parts that will be answered.</param>
-    public void Expect(int partitions, short acks, TimeSpan timeout) => (_unanswered, Acks, Timeout) = (partitions, acks, timeout);
+    public void Expect(int partitions, short acks, TimeSpan timeout)
+    {
+        _unanswered = partitions;
+        Acks = acks;
+        Timeout = timeout;
+    }
 
     /// <param name="name">The position of the name in the frame. It is empty from version 13 on.</param>
     public void AddTopic(ByteRange name, TopicId id, int partitions) => _topics.Add(new(name, id, partitions));

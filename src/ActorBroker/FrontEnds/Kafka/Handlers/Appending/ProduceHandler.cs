@@ -13,7 +13,7 @@ using ActorBroker.Transactions;
 namespace ActorBroker.Kafka.Handlers.Appending;
 
 /// <summary>Starts Produce requests, the only ones that are pipelined on a connection.</summary>
-internal interface IProduceHandler : IApiRights
+internal interface IProduceHandler : IApiPermissions
 {
     /// <summary>
     /// Sends the batches to the replicas and returns without waiting for them. Calls <see cref="PendingProduce.Expect"/> first.
@@ -21,10 +21,10 @@ internal interface IProduceHandler : IApiRights
     /// <param name="body">A reader at the start of the request's body.</param>
     /// <param name="rights">The client's rights. Null means that the client may write to all topics.</param>
     /// <exception cref="WireException">The request is malformed, and no replica has received a batch.</exception>
-    void Start(PendingProduce request, WireReader body, ClientRights? rights);
+    void Start(PendingProduce request, WireReader body, ClientPermissions? rights);
 }
 
-/// <summary>Passes each batch to the appender on the connection's thread, without a copy.</summary>
+/// <summary>Passes each batch to the appender on the connection's thread, without copying it.</summary>
 /// <param name="failure">See <see cref="Hosting.BrokerEnvironment.ProduceFailure"/>.</param>
 internal sealed class ProduceHandler(LocalReplicas replicas, LogAppender appender, Func<string, ErrorCode>? failure = null)
     : IProduceHandler
@@ -48,7 +48,7 @@ internal sealed class ProduceHandler(LocalReplicas replicas, LogAppender appende
     /// <summary>The appender checks these rights for each batch, the second one only for a transactional batch.</summary>
     public ImmutableArray<Need> Needs => [LogAppender.Write, LogAppender.WriteTransaction];
 
-    public void Start(PendingProduce request, WireReader body, ClientRights? rights)
+    public void Start(PendingProduce request, WireReader body, ClientPermissions? rights)
     {
         var produce = new ProduceRequestReader(body, request.Version);
         var partitions = produce.CountPartitions(out var asOwner); // It throws for a malformed request, before any batch is appended.
@@ -74,12 +74,15 @@ internal sealed class ProduceHandler(LocalReplicas replicas, LogAppender appende
     }
 
     private void Append(
-        PartitionAppend part, PendingProduce request, in ProduceRequestReader produce, LocalReplica replica, ClientRights? rights,
+        PartitionAppend part, PendingProduce request, in ProduceRequestReader produce, LocalReplica replica, ClientPermissions? rights,
         bool asOwner)
     {
         var batch = produce.Records is { } range ? request.Frame.Memory.Slice(range.Start, range.Length) : default;
-        (part.Batch, part.Acks, part.Timeout) = (batch, request.Acks, request.Timeout);
-        (part.TransactionalId, part.AddsPartition) = (produce.TransactionalId, request.Version >= FirstVersionThatAddsPartition);
+        part.Batch = batch;
+        part.Acks = request.Acks;
+        part.Timeout = request.Timeout;
+        part.TransactionalId = produce.TransactionalId;
+        part.AddsPartition = request.Version >= FirstVersionThatAddsPartition;
         if (request.Version < FirstVersionWithZstd && LogAppender.CheckRight(rights, replica.Partition.Topic).IsNone
             && RecordBatchHeader.TryRead(batch.Span, out var header) && header.Attributes.Codec == CompressionCodec.Zstd)
             part.Refused(ErrorCode.UnsupportedCompressionType, "zstd requires Produce version 7 or later");
@@ -90,7 +93,7 @@ internal sealed class ProduceHandler(LocalReplicas replicas, LogAppender appende
     }
 
     /// <summary>Does not reveal the owner to a client that may not write to the topic.</summary>
-    private BatchError WhyManaged(LocalReplica replica, ClientRights? rights)
+    private BatchError WhyManaged(LocalReplica replica, ClientPermissions? rights)
     {
         var topic = replica.Partition.Topic;
         if (LogAppender.CheckRight(rights, topic) is { IsNone: false } forbidden) return forbidden;
@@ -104,7 +107,7 @@ internal sealed class ProduceHandler(LocalReplicas replicas, LogAppender appende
         : Encoding.UTF8.GetString(produce.TopicNameUtf8);
 
     /// <summary>Does not reveal whether the topic exists to a client that may not write to it.</summary>
-    private BatchError WhyMissing(string? topic, int partition, ClientRights? rights) =>
+    private BatchError WhyMissing(string? topic, int partition, ClientPermissions? rights) =>
         topic is null ? new(ErrorCode.UnknownTopicId, null)
         : LogAppender.CheckRight(rights, topic) is { IsNone: false } forbidden ? forbidden
         : new(replicas.WhyMissing(topic, partition), null);

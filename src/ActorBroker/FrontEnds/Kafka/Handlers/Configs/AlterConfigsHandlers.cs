@@ -31,7 +31,7 @@ internal sealed class AlterConfigsHandler(IController controller) : ApiHandler<A
         var results = await ConfigChanges.AskAsync(controller, context, [.. changes], request.ValidateOnly).ConfigureAwait(false);
         return new AlterConfigsResponse(
             [.. results.Select(r => new AlterConfigsResponse.Result(
-                r.Verdict.Error, r.Verdict.Message, r.Resource.Type, r.Resource.Name))]);
+                r.Result.Error, r.Result.Message, r.Resource.Type, r.Resource.Name))]);
     }
 }
 
@@ -61,23 +61,23 @@ internal sealed class IncrementalAlterConfigsHandler(IController controller, Bro
         var next = 0;
         return new IncrementalAlterConfigsResponse(Array.ConvertAll(request.Resources, resource =>
         {
-            var verdict = IsLogger(resource) ? ChangeLevels(resource, request.ValidateOnly, context) : results[next++].Verdict;
+            var result = IsLogger(resource) ? ChangeLevels(resource, request.ValidateOnly, context) : results[next++].Result;
             return new IncrementalAlterConfigsResponse.Result(
-                verdict.Error, verdict.Message, resource.ResourceType, resource.ResourceName);
+                result.Error, result.Message, resource.ResourceType, resource.ResourceName);
         }));
     }
 
-    private Verdict ChangeLevels(IncrementalAlterConfigsRequest.Resource resource, bool validateOnly, RequestContext context)
+    private ApiResult ChangeLevels(IncrementalAlterConfigsRequest.Resource resource, bool validateOnly, RequestContext context)
     {
-        var verdict = loggers.Check(resource);
-        if (validateOnly) return verdict;
+        var result = loggers.Check(resource);
+        if (validateOnly) return result;
         // The audit entry is written before the change, because the change can switch off the audit log.
         AuditLog.Changed(
             context,
             $"change of {string.Join(", ", resource.Configs.Select(c => c.Name))} on {resource.ResourceType} {resource.ResourceName}",
-            verdict.Error);
-        if (verdict.IsOk) loggers.Change(resource);
-        return verdict;
+            result.Error);
+        if (result.IsOk) loggers.Change(resource);
+        return result;
     }
 
     private static bool IsLogger(IncrementalAlterConfigsRequest.Resource resource) =>
@@ -89,8 +89,8 @@ internal static class ConfigChanges
     public static async ValueTask<ImmutableArray<ConfigResult>> AskAsync(
         IController controller, RequestContext context, ImmutableArray<ConfigChange> changes, bool validateOnly)
     {
-        var answer = await controller.AskAsync(context, new ControllerCommand.ChangeConfigs(changes, validateOnly), timeoutMs: 0, verdict =>
-            new ControllerCommand.ChangeConfigs.Answer([.. changes.Select(c => new ConfigResult(c.Resource, verdict))]))
+        var answer = await controller.AskAsync(context, new ControllerCommand.ChangeConfigs(changes, validateOnly), timeoutMs: 0, result =>
+            new ControllerCommand.ChangeConfigs.Answer([.. changes.Select(c => new ConfigResult(c.Resource, result))]))
             .ConfigureAwait(false);
         return answer.Resources;
     }

@@ -36,9 +36,9 @@ internal sealed class BrokerLoggers(BrokerId self, LoggerLevels levels)
         return new(self, levels);
     }
 
-    public Verdict Check(string broker) => broker == self.ToString()
-        ? Verdict.Ok
-        : new Verdict(ErrorCode.InvalidRequest,
+    public ApiResult Check(string broker) => broker == self.ToString()
+        ? ApiResult.Ok
+        : new ApiResult(ErrorCode.InvalidRequest,
             $"Broker {self} can't access the loggers of broker '{broker}'. Send the request to that broker.");
 
     public IEnumerable<DescribeConfigsResponse.Config> Describe() => levels.All.Select(logger => new DescribeConfigsResponse.Config
@@ -50,12 +50,12 @@ internal sealed class BrokerLoggers(BrokerId self, LoggerLevels levels)
     });
 
     /// <summary>Checks whether all levels of the request can be changed.</summary>
-    public Verdict Check(IncrementalAlterConfigsRequest.Resource resource)
+    public ApiResult Check(IncrementalAlterConfigsRequest.Resource resource)
     {
-        var verdict = Check(resource.ResourceName);
+        var result = Check(resource.ResourceName);
         foreach (var edit in resource.Configs)
-            if (verdict.IsOk) verdict = Check(edit);
-        return verdict;
+            if (result.IsOk) result = Check(edit);
+        return result;
     }
 
     /// <summary>Changes the levels of a request that <see cref="Check(IncrementalAlterConfigsRequest.Resource)"/> has accepted.</summary>
@@ -65,20 +65,20 @@ internal sealed class BrokerLoggers(BrokerId self, LoggerLevels levels)
             levels.Set(edit.Name, edit.ConfigOperation == ConfigOperation.Set ? LevelOf(edit.Value) : null);
     }
 
-    private Verdict Check(IncrementalAlterConfigsRequest.Config edit)
+    private ApiResult Check(IncrementalAlterConfigsRequest.Config edit)
     {
         if (!levels.Exists(edit.Name))
-            return new Verdict(
+            return new ApiResult(
                 ErrorCode.InvalidConfig, $"Logger '{edit.Name}' does not exist. See 'actorbroker configs describe broker-logger {self}'.");
         return edit.ConfigOperation switch
         {
-            ConfigOperation.Set when LevelOf(edit.Value) is null => new Verdict(
+            ConfigOperation.Set when LevelOf(edit.Value) is null => new ApiResult(
                 ErrorCode.InvalidConfig,
                 $"Invalid level '{edit.Value}' for logger '{edit.Name}'. Expected one of {string.Join(", ", Names[..^1])}."),
             ConfigOperation.Delete when edit.Name == LoggerLevels.RootName =>
-                new Verdict(ErrorCode.InvalidRequest, "The root logger must have a level."),
-            ConfigOperation.Set or ConfigOperation.Delete => Verdict.Ok,
-            _ => new Verdict(
+                new ApiResult(ErrorCode.InvalidRequest, "The root logger must have a level."),
+            ConfigOperation.Set or ConfigOperation.Delete => ApiResult.Ok,
+            _ => new ApiResult(
                 ErrorCode.InvalidRequest, $"The level of logger '{edit.Name}' is not a list; it can only be set or deleted."),
         };
     }

@@ -15,7 +15,7 @@ internal sealed class DescribeConfigsHandler(MetadataCache metadata, BrokerOptio
     /// <summary>Every name is a valid group with the default configs, so the number of existing groups does not limit a response.</summary>
     private const int MaxGroups = 1000;
 
-    private static readonly Verdict TooManyGroups = new(ErrorCode.PolicyViolation, $"A request can describe at most {MaxGroups} groups.");
+    private static readonly ApiResult TooManyGroups = new(ErrorCode.PolicyViolation, $"A request can describe at most {MaxGroups} groups.");
 
     protected override Rule Rights => new Rule(none: new([])).Configs(
         AclOperation.DescribeConfigs, request => request.Resources, resource => new(resource.ResourceType, resource.ResourceName),
@@ -27,7 +27,7 @@ internal sealed class DescribeConfigsHandler(MetadataCache metadata, BrokerOptio
 
     protected override DescribeConfigsRequest WithoutRepeats(DescribeConfigsRequest request) => request with
     {
-        Resources = RequestRepeats.Merged(
+        Resources = RequestDuplicates.Merged(
             request.Resources, each => (each.ResourceType, each.ResourceName),
             each => each.ConfigurationKeys is [] ? null : each.ConfigurationKeys, (each, keys) => each with { ConfigurationKeys = keys }),
     };
@@ -44,9 +44,9 @@ internal sealed class DescribeConfigsHandler(MetadataCache metadata, BrokerOptio
         DescribeConfigsRequest.Resource requested, DescribeConfigsRequest request, MetadataImage image, bool isTooMany)
     {
         var resource = new ConfigResource(requested.ResourceType, requested.ResourceName);
-        var verdict = isTooMany ? TooManyGroups : Check(resource, image);
+        var result = isTooMany ? TooManyGroups : Check(resource, image);
         var keys = requested.ConfigurationKeys is { Length: > 0 } names ? names.ToHashSet(StringComparer.Ordinal) : null;
-        return !verdict.IsOk ? ResultOf(requested, verdict) : ResultOf(requested, verdict) with
+        return !result.IsOk ? ResultOf(requested, result) : ResultOf(requested, result) with
         {
             Configs = [.. Configs(resource, request, image).Where(config => keys is null || keys.Contains(config.Name))],
         };
@@ -59,16 +59,16 @@ internal sealed class DescribeConfigsHandler(MetadataCache metadata, BrokerOptio
             : Entries(resource, image).Select(entry => ToResponse(entry, request));
 
     /// <summary>Refuses the configs of another broker, because only that broker knows its configuration file.</summary>
-    private Verdict Check(ConfigResource resource, MetadataImage image)
+    private ApiResult Check(ConfigResource resource, MetadataImage image)
     {
         if (resource.Type == ConfigResourceType.BrokerLogger) return loggers.Check(resource.Name);
-        var verdict = ConfigRules.CheckResource(image, resource);
-        return verdict.IsOk && resource.Type == ConfigResourceType.Broker && resource != ConfigResource.AllBrokers
+        var result = ConfigRules.CheckResource(image, resource);
+        return result.IsOk && resource.Type == ConfigResourceType.Broker && resource != ConfigResource.AllBrokers
             && resource != ConfigResource.Broker(options.Id)
-            ? new Verdict(
+            ? new ApiResult(
                 ErrorCode.InvalidRequest,
                 $"Broker {options.Id} can't describe the configs of broker {resource.Name}. Send the request to that broker.")
-            : verdict;
+            : result;
     }
 
     private IEnumerable<ConfigEntry> Entries(ConfigResource resource, MetadataImage image)
@@ -107,10 +107,10 @@ internal sealed class DescribeConfigsHandler(MetadataCache metadata, BrokerOptio
         Documentation = request.IncludeDocumentation ? entry.Doc : null,
     };
 
-    private static DescribeConfigsResponse.Result ResultOf(DescribeConfigsRequest.Resource resource, Verdict verdict) => new()
+    private static DescribeConfigsResponse.Result ResultOf(DescribeConfigsRequest.Resource resource, ApiResult result) => new()
     {
-        ErrorCode = verdict.Error,
-        ErrorMessage = verdict.Message,
+        ErrorCode = result.Error,
+        ErrorMessage = result.Message,
         ResourceType = resource.ResourceType,
         ResourceName = resource.ResourceName,
     };

@@ -77,10 +77,10 @@ internal sealed class AcceptDataLossHandler(IController controller) : ApiHandler
         var command = new ControllerCommand.AcceptDataLoss([.. request.Partitions.Select(p => new TopicPartition(p.Topic, p.Index))]);
         var answer = await controller.AskAsync(
             context, command, request.TimeoutMs,
-            verdict => new ControllerCommand.AcceptDataLoss.Answer([.. command.Partitions.Select(p => new PartitionResult(p, verdict))]))
+            result => new ControllerCommand.AcceptDataLoss.Answer([.. command.Partitions.Select(p => new PartitionResult(p, result))]))
             .ConfigureAwait(false);
         var results = answer.Partitions.Select(
-            r => new AcceptDataLossResponse.Partition(r.Partition.Topic, r.Partition.Partition, r.Verdict.Error, r.Verdict.Message));
+            r => new AcceptDataLossResponse.Partition(r.Partition.Topic, r.Partition.Partition, r.Result.Error, r.Result.Message));
         return new(ErrorCode.None, null, [.. results]);
     }
 }

@@ -30,7 +30,7 @@ internal sealed class DescribeQuorumHandler(MetadataCache metadata, IController 
         try
         {
             var answer = await AskAsync().ConfigureAwait(false);
-            return answer.Status is { } status ? ResponseOf(status) : new(answer.Verdict.Error, answer.Verdict.Message, [], []);
+            return answer.Status is { } status ? ResponseOf(status) : new(answer.Result.Error, answer.Result.Message, [], []);
         }
         catch (TimeoutException e)
         {
@@ -105,21 +105,21 @@ internal sealed class VoterRequests(MetadataCache metadata, IController controll
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
     /// <param name="what">Describes the change for the audit log.</param>
-    public async ValueTask<RaftVoterResponse> ChangeAsync<TAnswer>(
+    public async ValueTask<RaftVoterResponse> ChangeAsync<TResponse>(
         RequestContext context, string? clusterId, int timeoutMs, string what, ControllerCommand command,
-        Func<TAnswer, VoterOutcome> outcomeOf)
-        where TAnswer : ControllerAnswer
+        Func<TResponse, VoterOutcome> outcomeOf)
+        where TResponse : ControllerResponse
     {
         var cluster = metadata.Current.ClusterId;
-        var verdict = clusterId is not null && clusterId != cluster
-            ? new Verdict(ErrorCode.InconsistentClusterId, $"Cluster ID mismatch: this is cluster {cluster}.")
+        var result = clusterId is not null && clusterId != cluster
+            ? new ApiResult(ErrorCode.InconsistentClusterId, $"Cluster ID mismatch: this is cluster {cluster}.")
             : await RepeatAsync(command, ControllerRequests.TimeoutOf(timeoutMs), outcomeOf).ConfigureAwait(false);
-        AuditLog.Changed(context, what, verdict.Error);
-        return new RaftVoterResponse(verdict.Error, verdict.Message);
+        AuditLog.Changed(context, what, result.Error);
+        return new RaftVoterResponse(result.Error, result.Message);
     }
 
-    private async Task<Verdict> RepeatAsync<TAnswer>(ControllerCommand command, TimeSpan timeout, Func<TAnswer, VoterOutcome> outcomeOf)
-        where TAnswer : ControllerAnswer
+    private async Task<ApiResult> RepeatAsync<TResponse>(ControllerCommand command, TimeSpan timeout, Func<TResponse, VoterOutcome> outcomeOf)
+        where TResponse : ControllerResponse
     {
         var started = time.GetTimestamp();
         try
@@ -127,9 +127,9 @@ internal sealed class VoterRequests(MetadataCache metadata, IController controll
             while (true)
             {
                 var outcome =
-                    outcomeOf(await controller.AskAsync<TAnswer>(command, timeout - time.GetElapsedTime(started)).ConfigureAwait(false));
+                    outcomeOf(await controller.AskAsync<TResponse>(command, timeout - time.GetElapsedTime(started)).ConfigureAwait(false));
                 // The loop ends after nine tenths of the time, so that the client gets this reason before its own timeout.
-                if (!outcome.IsPending || time.GetElapsedTime(started) + Pause > 0.9 * timeout) return outcome.Verdict;
+                if (!outcome.IsPending || time.GetElapsedTime(started) + Pause > 0.9 * timeout) return outcome.Result;
                 await Task.Delay(Pause, time).ConfigureAwait(false);
             }
         }

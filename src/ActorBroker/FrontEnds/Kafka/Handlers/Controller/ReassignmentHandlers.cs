@@ -26,9 +26,9 @@ internal sealed class AlterPartitionReassignmentsHandler(IController controller)
         {
             AllowReplicationFactorChange = request.AllowReplicationFactorChange,
         };
-        var answer = await controller.AskAsync(context, command, request.TimeoutMs, verdict =>
+        var answer = await controller.AskAsync(context, command, request.TimeoutMs, result =>
         {
-            response = response with { ErrorCode = verdict.Error, ErrorMessage = verdict.Message };
+            response = response with { ErrorCode = result.Error, ErrorMessage = result.Message };
             return new ControllerCommand.AlterReassignments.Answer([]);
         }).ConfigureAwait(false);
         return response with { Topics = ToTopics(answer.Partitions) };
@@ -40,7 +40,7 @@ internal sealed class AlterPartitionReassignmentsHandler(IController controller)
             .Select(topic => new AlterPartitionReassignmentsResponse.Topic(
                 topic.Key,
                 [.. topic.Select(r => new AlterPartitionReassignmentsResponse.Partition(
-                    r.Partition.Partition, r.Verdict.Error, r.Verdict.Message))])),
+                    r.Partition.Partition, r.Result.Error, r.Result.Message))])),
     ];
 }
 
@@ -79,7 +79,7 @@ internal sealed class ElectLeadersHandler(IController controller) : ApiHandler<E
     protected override ElectLeadersRequest WithoutRepeats(ElectLeadersRequest request) =>
         request.Topics is not { } topics ? request : request with
         {
-            Topics = RequestRepeats.Once(topics, t => t.Name, t => t.Partitions, p => p, (t, p) => t with { Partitions = p }),
+            Topics = RequestDuplicates.Once(topics, t => t.Name, t => t.Partitions, p => p, (t, p) => t with { Partitions = p }),
         };
 
     protected override async ValueTask<ElectLeadersResponse> HandleAsync(ElectLeadersRequest request, RequestContext context)
@@ -91,19 +91,19 @@ internal sealed class ElectLeadersHandler(IController controller) : ApiHandler<E
             ? [.. topics.SelectMany(t => t.Partitions.Select(p => new TopicPartition(t.Name, p)))]
             : default;
         var error = ErrorCode.None;
-        var answer = await controller.AskAsync(context, new ControllerCommand.ElectLeaders(type, partitions), request.TimeoutMs, verdict =>
+        var answer = await controller.AskAsync(context, new ControllerCommand.ElectLeaders(type, partitions), request.TimeoutMs, result =>
         {
-            error = verdict.Error;
+            error = result.Error;
             // Each partition has the error too, because the response of version 0 has no other place for it.
             var named = partitions.IsDefault ? [] : partitions;
-            return new ControllerCommand.ElectLeaders.Answer([.. named.Select(p => new PartitionResult(p, verdict))]);
+            return new ControllerCommand.ElectLeaders.Answer([.. named.Select(p => new PartitionResult(p, result))]);
         }).ConfigureAwait(false);
         return new ElectLeadersResponse(
             [.. answer.Partitions.GroupBy(r => r.Partition.Topic, StringComparer.Ordinal)
                 .Select(topic => new ElectLeadersResponse.Topic(
                     topic.Key,
                     [.. topic.Select(r => new ElectLeadersResponse.Partition(
-                        r.Partition.Partition, r.Verdict.Error, r.Verdict.Message))]))],
+                        r.Partition.Partition, r.Result.Error, r.Result.Message))]))],
             error);
     }
 }
@@ -122,13 +122,13 @@ internal sealed class DecommissionBrokerHandler(MetadataCache metadata, IControl
             var epoch = metadata.Current.Brokers.GetValueOrDefault(request.Broker)?.Epoch ?? -1;
             var cancelled = await controller.AskAsync(
                 context, new ControllerCommand.ChangeBroker(request.Broker, epoch, BrokerChange.Undrain), request.TimeoutMs,
-                static verdict => new ControllerCommand.ChangeBroker.Answer(verdict, 0)).ConfigureAwait(false);
-            return new DecommissionBrokerResponse(cancelled.Verdict.Error, cancelled.Verdict.Message);
+                static result => new ControllerCommand.ChangeBroker.Answer(result, 0)).ConfigureAwait(false);
+            return new DecommissionBrokerResponse(cancelled.Result.Error, cancelled.Result.Message);
         }
         var answer = await controller.AskAsync(
             context, new ControllerCommand.DecommissionBroker(request.Broker), request.TimeoutMs,
-            static verdict => new ControllerCommand.DecommissionBroker.Answer(verdict, 0)).ConfigureAwait(false);
-        return new DecommissionBrokerResponse(answer.Verdict.Error, answer.Verdict.Message, answer.Moving);
+            static result => new ControllerCommand.DecommissionBroker.Answer(result, 0)).ConfigureAwait(false);
+        return new DecommissionBrokerResponse(answer.Result.Error, answer.Result.Message, answer.Moving);
     }
 }
 
@@ -141,7 +141,7 @@ internal sealed class UnregisterBrokerHandler(IController controller) : ApiHandl
     {
         var answer = await controller.AskAsync(
             context, new ControllerCommand.UnregisterBroker(request.BrokerId), timeoutMs: 0,
-            static verdict => new ControllerCommand.UnregisterBroker.Answer(verdict)).ConfigureAwait(false);
-        return new UnregisterBrokerResponse(answer.Verdict.Error, answer.Verdict.Message);
+            static result => new ControllerCommand.UnregisterBroker.Answer(result)).ConfigureAwait(false);
+        return new UnregisterBrokerResponse(answer.Result.Error, answer.Result.Message);
     }
 }

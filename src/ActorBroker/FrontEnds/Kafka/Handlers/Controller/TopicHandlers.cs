@@ -13,7 +13,7 @@ using ActorBroker.Security.Acls;
 
 namespace ActorBroker.Kafka.Handlers.Controller;
 
-/// <summary>Creates or refuses each topic independently of the others.</summary>
+/// <summary>Creates or rejects each topic independently of the others.</summary>
 internal sealed class CreateTopicsHandler(MetadataCache metadata, IController controller, TopicIds ids, BrokerOptions options)
     : ApiHandler<CreateTopicsRequest, CreateTopicsResponse>
 {
@@ -37,30 +37,30 @@ internal sealed class CreateTopicsHandler(MetadataCache metadata, IController co
     {
         var topics = ImmutableArray.CreateBuilder<NewTopic>(request.Topics.Length);
         var roles = ImmutableArray.CreateBuilder<NamedRole>();
-        var refused = new Dictionary<int, Verdict>();
+        var refused = new Dictionary<int, ApiResult>();
         for (var i = 0; i < request.Topics.Length; i++)
         {
             var given = request.Topics[i];
-            var verdict = NewTopics.Read(given, ids.Next(), out var topic);
-            if (verdict.IsOk && !request.ValidateOnly)
-                verdict = context.CountMutations(NewTopics.PartitionsOf(given, options.Settings), StrictFrom);
-            if (verdict.IsOk && given.Kind != TopicKind.Plain) roles.Add(new(given.Name, new(given.Kind, given.Owner)));
-            if (verdict.IsOk) topics.Add(topic!);
-            else refused.Add(i, verdict);
+            var result = NewTopics.Read(given, ids.Next(), out var topic);
+            if (result.IsOk && !request.ValidateOnly)
+                result = context.CountMutations(NewTopics.PartitionsOf(given, options.Settings), StrictFrom);
+            if (result.IsOk && given.Kind != TopicKind.Plain) roles.Add(new(given.Name, new(given.Kind, given.Owner)));
+            if (result.IsOk) topics.Add(topic!);
+            else refused.Add(i, result);
         }
 
         var command = new ControllerCommand.CreateTopics(topics.DrainToImmutable(), request.ValidateOnly) { Roles = roles.ToImmutable() };
-        var results = command.Topics.IsEmpty ? [] : (await controller.AskAsync(context, command, request.TimeoutMs, verdict =>
-            new ControllerCommand.CreateTopics.Answer([.. command.Topics.Select(t => new TopicResult(t.Name, TopicId.None, verdict))]))
+        var results = command.Topics.IsEmpty ? [] : (await controller.AskAsync(context, command, request.TimeoutMs, result =>
+            new ControllerCommand.CreateTopics.Answer([.. command.Topics.Select(t => new TopicResult(t.Name, TopicId.None, result))]))
             .ConfigureAwait(false)).Topics;
         var next = 0;
         return new CreateTopicsResponse([.. request.Topics.Select((topic, i) =>
-            refused.TryGetValue(i, out var verdict) ? Refused(topic.Name, verdict) : ToResponse(topic, results[next++]))]);
+            refused.TryGetValue(i, out var result) ? Refused(topic.Name, result) : ToResponse(topic, results[next++]))]);
     }
 
     private CreateTopicsResponse.Topic ToResponse(CreateTopicsRequest.Topic request, TopicResult result)
     {
-        if (!result.Verdict.IsOk) return Refused(request.Name, result.Verdict);
+        if (!result.Result.IsOk) return Refused(request.Name, result.Result);
         var overrides = metadata.Current.ConfigsOf(ConfigResource.Topic(request.Name)) // The topic's kind may have added configs.
             .SetItems(request.Configs.Select(c => KeyValuePair.Create(c.Name, c.Value!.Trim())));
         return new CreateTopicsResponse.Topic
@@ -77,8 +77,8 @@ internal sealed class CreateTopicsHandler(MetadataCache metadata, IController co
         };
     }
 
-    private static CreateTopicsResponse.Topic Refused(string name, Verdict verdict) =>
-        new() { Name = name, ErrorCode = verdict.Error, ErrorMessage = verdict.Message };
+    private static CreateTopicsResponse.Topic Refused(string name, ApiResult result) =>
+        new() { Name = name, ErrorCode = result.Error, ErrorMessage = result.Message };
 
     private static CreateTopicsRequest With(CreateTopicsRequest request, CreateTopicsRequest.Topic[] topics) =>
         request with { Topics = topics };
@@ -102,18 +102,18 @@ internal sealed class CreatePartitionsHandler(MetadataCache metadata, IControlle
     protected override async ValueTask<CreatePartitionsResponse> HandleAsync(
         CreatePartitionsRequest request, RequestContext context)
     {
-        var verdicts = Array.ConvertAll(request.Topics, topic => request.ValidateOnly
-            ? Verdict.Ok
+        var results = Array.ConvertAll(request.Topics, topic => request.ValidateOnly
+            ? ApiResult.Ok
             : context.CountMutations(Math.Max(topic.Count - (metadata.Current.Topic(topic.Name)?.Partitions.Length ?? 0), 0), StrictFrom));
-        ImmutableArray<MorePartitions> topics = [.. request.Topics.Where((_, i) => verdicts[i].IsOk).Select(ToCommand)];
+        ImmutableArray<MorePartitions> topics = [.. request.Topics.Where((_, i) => results[i].IsOk).Select(ToCommand)];
         var command = new ControllerCommand.CreatePartitions(topics, request.ValidateOnly) { AsOwner = request.AsOwner };
-        var answer = await controller.AskAsync(context, command, request.TimeoutMs, verdict =>
-            new ControllerCommand.CreatePartitions.Answer([.. command.Topics.Select(t => new TopicResult(t.Topic, default, verdict))]))
+        var answer = await controller.AskAsync(context, command, request.TimeoutMs, result =>
+            new ControllerCommand.CreatePartitions.Answer([.. command.Topics.Select(t => new TopicResult(t.Topic, default, result))]))
             .ConfigureAwait(false);
         return new CreatePartitionsResponse(
         [
-            .. answer.Topics.Select(r => new CreatePartitionsResponse.Result(r.Name!, r.Verdict.Error, r.Verdict.Message)),
-            .. request.Topics.Zip(verdicts).Where(pair => !pair.Second.IsOk)
+            .. answer.Topics.Select(r => new CreatePartitionsResponse.Result(r.Name!, r.Result.Error, r.Result.Message)),
+            .. request.Topics.Zip(results).Where(pair => !pair.Second.IsOk)
                 .Select(pair => new CreatePartitionsResponse.Result(pair.First.Name, pair.Second.Error, pair.Second.Message)),
         ]);
     }
@@ -140,17 +140,17 @@ internal sealed class DeleteTopicsHandler(MetadataCache metadata, IController co
 
     protected override async ValueTask<DeleteTopicsResponse> HandleAsync(DeleteTopicsRequest request, RequestContext context)
     {
-        var verdicts = Array.ConvertAll(request.Topics, t => context.CountMutations(
+        var results = Array.ConvertAll(request.Topics, t => context.CountMutations(
             (t.Name is null ? metadata.Current.Topic(t.TopicId) : metadata.Current.Topic(t.Name))?.Partitions.Length ?? 0, StrictFrom));
         var command = new ControllerCommand.DeleteTopics(
-            [.. request.Topics.Where((_, i) => verdicts[i].IsOk).Select(t => new TopicRef(t.Name, t.TopicId))]);
-        var answer = await controller.AskAsync(context, command, request.TimeoutMs, verdict =>
-            new ControllerCommand.DeleteTopics.Answer([.. command.Topics.Select(t => new TopicResult(t.Name, t.Id, verdict))]))
+            [.. request.Topics.Where((_, i) => results[i].IsOk).Select(t => new TopicRef(t.Name, t.TopicId))]);
+        var answer = await controller.AskAsync(context, command, request.TimeoutMs, result =>
+            new ControllerCommand.DeleteTopics.Answer([.. command.Topics.Select(t => new TopicResult(t.Name, t.Id, result))]))
             .ConfigureAwait(false);
         return new DeleteTopicsResponse(
         [
-            .. answer.Topics.Select(r => new DeleteTopicsResponse.Topic(r.Name, r.Id, r.Verdict.Error, r.Verdict.Message)),
-            .. request.Topics.Zip(verdicts).Where(pair => !pair.Second.IsOk)
+            .. answer.Topics.Select(r => new DeleteTopicsResponse.Topic(r.Name, r.Id, r.Result.Error, r.Result.Message)),
+            .. request.Topics.Zip(results).Where(pair => !pair.Second.IsOk)
                 .Select(
                     pair => new DeleteTopicsResponse.Topic(pair.First.Name, pair.First.TopicId, pair.Second.Error, pair.Second.Message)),
         ]);
@@ -170,6 +170,6 @@ internal sealed class AlterTopicKindHandler(IController controller) : ApiHandler
         var command = new ControllerCommand.ChangeTopicKind(request.Topic, request.Kind, request.Owner);
         var answer = await controller.AskAsync(
             context, command, timeoutMs: 0, failure => new ControllerCommand.ChangeTopicKind.Answer(failure)).ConfigureAwait(false);
-        return new(answer.Verdict.Error, answer.Verdict.Message);
+        return new(answer.Result.Error, answer.Result.Message);
     }
 }

@@ -18,7 +18,8 @@ internal sealed class AlterReplicaLogDirsHandler(DataDirectories directories, Me
 
     protected override ValueTask<AlterReplicaLogDirsResponse> HandleAsync(AlterReplicaLogDirsRequest request, RequestContext context)
     {
-        var (image, seen) = (metadata.Current, new HashSet<TopicPartition>());
+        var image = metadata.Current;
+        var seen = new HashSet<TopicPartition>();
         return new(AlterReplicaLogDirsResponse.To(request, (partition, path) =>
         {
             // Kafka gives the same error, and its tool then retries. Only the cluster's partitions are remembered, which limits memory.

@@ -55,7 +55,8 @@ internal sealed class DescribeLogDirsHandler(DataDirectories directories, Waitin
 
     private static DescribeLogDirsResponse.Partition FutureOf(LogMove move)
     {
-        var (log, copied) = (move.Log, move.CopiedBytes);
+        var log = move.Log;
+        var copied = move.CopiedBytes;
         var missing = 1 - Math.Min(1, (double)copied / Math.Max(log.SizeBytes, 1));
         return new(
             log.Partition.Partition, copied, (long)Math.Ceiling(missing * (log.LogEndOffset - log.LogStartOffset)), IsFutureKey: true);

@@ -65,7 +65,7 @@ internal sealed class VerifyLogHandler(DataDirectories directories, LocalReplica
                 Digest = scrub.Digest,
                 HasWrongIndex = scrub.HasFoundWrongIndex,
             };
-            if (response.CorruptRanges.Length > 0) replica.Actor.Tell(new Replica.DamageFound(Offset.None));
+            if (response.CorruptRanges.Length > 0) replica.Actor.Tell(new Replica.CorruptionFound(Offset.None));
             if (response.HasWrongIndex) replica.Actor.Tell(Replica.Maintain.Instance);
             return response;
         }

@@ -46,30 +46,30 @@ internal sealed class UpdateFeaturesHandler(IController controller) : ApiHandler
 
     protected override async ValueTask<UpdateFeaturesResponse> HandleAsync(UpdateFeaturesRequest request, RequestContext context)
     {
-        var verdict = Check(request.Updates);
-        if (verdict.IsOk && Array.FindAll(request.Updates, u => u.Feature == ApiVersionsResponse.MetadataVersion) is [var update])
+        var result = Check(request.Updates);
+        if (result.IsOk && Array.FindAll(request.Updates, u => u.Feature == ApiVersionsResponse.MetadataVersion) is [var update])
         {
             var answer = await controller.AskAsync(
                 context, new ControllerCommand.RaiseMetadataVersion((MetadataVersion)update.Level, request.ValidateOnly), request.TimeoutMs,
                 static failed => new ControllerCommand.RaiseMetadataVersion.Answer(failed)).ConfigureAwait(false);
-            verdict = answer.Verdict;
+            result = answer.Result;
         }
         return new UpdateFeaturesResponse(
-            verdict.Error, verdict.Message,
-            verdict.IsOk ? Array.ConvertAll(request.Updates, u => new UpdateFeaturesResponse.Result(u.Feature, ErrorCode.None)) : []);
+            result.Error, result.Message,
+            result.IsOk ? Array.ConvertAll(request.Updates, u => new UpdateFeaturesResponse.Result(u.Feature, ErrorCode.None)) : []);
     }
 
-    private static Verdict Check(UpdateFeaturesRequest.Update[] updates)
+    private static ApiResult Check(UpdateFeaturesRequest.Update[] updates)
     {
         var others = ApiVersionsHandler.Advertised.FinalizedFeatures;
         foreach (var update in updates.Where(u => u.Feature != ApiVersionsResponse.MetadataVersion))
             if (!Array.Exists(others, f => f.Name == update.Feature && f.MaxVersionLevel == update.Level))
-                return new Verdict(
+                return new ApiResult(
                     ErrorCode.InvalidUpdateVersion,
                     $"Only {ApiVersionsResponse.MetadataVersion} can be changed, and its levels do not correspond to Kafka releases. The "
                     + $"other features are always {string.Join(" and ", others.Select(f => $"{f.Name}={f.MaxVersionLevel}"))}.");
         return updates.DistinctBy(u => u.Feature).Count() == updates.Length
-            ? Verdict.Ok
-            : new Verdict(ErrorCode.InvalidRequest, "Duplicate feature in the request.");
+            ? ApiResult.Ok
+            : new ApiResult(ErrorCode.InvalidRequest, "Duplicate feature in the request.");
     }
 }

@@ -100,8 +100,8 @@ internal sealed class MetadataHandler(MetadataCache metadata, IController contro
                 .ConfigureAwait(false);
             AuditLog.Changed(context, command, answer);
             // Another client may have created the topic at the same time.
-            return answer.Topics.Where(t => t.Verdict.Error is not (ErrorCode.None or ErrorCode.TopicAlreadyExists))
-                .ToImmutableDictionary(t => t.Name!, t => t.Verdict.Error, StringComparer.Ordinal)
+            return answer.Topics.Where(t => t.Result.Error is not (ErrorCode.None or ErrorCode.TopicAlreadyExists))
+                .ToImmutableDictionary(t => t.Name!, t => t.Result.Error, StringComparer.Ordinal)
                 .AddRange(missing.Skip(MaxCreatedTopics).Select(name => KeyValuePair.Create(name, ErrorCode.LeaderNotAvailable)));
         }
         catch (TimeoutException)

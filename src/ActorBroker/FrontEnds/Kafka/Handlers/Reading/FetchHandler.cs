@@ -11,8 +11,9 @@ using ActorBroker.Threads;
 
 namespace ActorBroker.Kafka.Handlers.Reading;
 
-/// <summary>Replicas return the positions of the records in their files, from which they are sent directly to the socket, between the other
-/// bytes of the response.</summary>
+/// <summary>
+/// Handles Fetch requests. Replicas return file ranges, which are sent directly to the socket, interleaved with the rest of the response.
+/// </summary>
 /// <param name="maxBytes">The value of <c>fetch.max.bytes</c>.</param>
 /// <param name="quota">Counts the bytes for throttled replicas.</param>
 /// <param name="pool">Continues fetches when no thread of a replica or connection does. Null means .NET's thread pool.</param>
@@ -108,7 +109,9 @@ internal sealed class FetchHandler(
 
     private static async ValueTask SendAsync(List<WatchedPartition> partitions, RequestContext context)
     {
-        var (bytes, stream, sent) = (context.Output.WrittenMemory, context.Stream, 0);
+        var bytes = context.Output.WrittenMemory;
+        var stream = context.Stream;
+        var sent = 0;
         try
         {
             foreach (var partition in partitions)
@@ -156,7 +159,8 @@ internal sealed class FetchHandler(
 
     private static int EndOfTopic(List<WatchedPartition> partitions, int first)
     {
-        var (key, end) = (partitions[first].Key, first + 1);
+        var key = partitions[first].Key;
+        var end = first + 1;
         while (end < partitions.Count && partitions[end].Key.TopicId == key.TopicId && partitions[end].Key.Topic == key.Topic) end++;
         return end;
     }

@@ -3,8 +3,10 @@ using ActorBroker.Threads;
 
 namespace ActorBroker.Kafka.Handlers.Reading;
 
-/// <summary>What replicas report to the fetches of one connection: which partitions have changed, how many bytes are new, and that a
-/// read is answered. Any thread reports, and only the connection takes and waits.</summary>
+/// <summary>
+/// Collects replica notifications for one connection's fetches: which partitions have changed, how many bytes are new, and which reads have
+/// completed. Any thread can report, but only the connection consumes and waits.
+/// </summary>
 internal sealed class FetchMarks : IDisposable
 {
     private readonly ConcurrentQueue<WatchedPartition> _marked = new();
@@ -21,7 +23,9 @@ internal sealed class FetchMarks : IDisposable
     /// <param name="closed">Ends each wait for records.</param>
     public FetchMarks(WorkPool pool, TimeProvider time, CancellationToken closed)
     {
-        (_signal, _time, _closed) = (new AsyncSignal(afterMailbox: pool), time, closed);
+        _signal = new AsyncSignal(afterMailbox: pool);
+        _time = time;
+        _closed = closed;
         _timer = time.CreateTimer(Wake, _signal, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _closing = closed.UnsafeRegister(Wake, _signal);
 

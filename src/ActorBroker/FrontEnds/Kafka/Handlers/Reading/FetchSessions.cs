@@ -49,7 +49,11 @@ internal sealed class FetchSessions(int maxSessions, TimeProvider time, Func<int
                 if (own is not null) Remove(own.Id);
                 if (request.SessionEpoch == FullEpoch) session = TryAdd(isById, tenant);
             }
-            else if (own is not null) (session, own.LastUsed) = (own, time.GetTimestamp());
+            else if (own is not null)
+            {
+                session = own;
+                own.LastUsed = time.GetTimestamp();
+            }
             else return ErrorCode.FetchSessionIdNotFound;
         }
         return session?.Apply(request, isById) ?? ErrorCode.None;

@@ -12,7 +12,7 @@ namespace ActorBroker.Kafka.Handlers.Reading;
 /// <param name="Rights">The client's rights. Null means that the client may read all topics.</param>
 /// <param name="StuckCount">See <see cref="LocalReplicas.StuckCount"/>.</param>
 internal readonly record struct FetchTerms(
-    short Version, BrokerId Follower, long FollowerEpoch, string Rack, IsolationLevel Isolation, ClientRights? Rights, AclSet? Acls,
+    short Version, BrokerId Follower, long FollowerEpoch, string Rack, IsolationLevel Isolation, ClientPermissions? Rights, AclSet? Acls,
     bool MayServe, int StuckCount)
 {
     public const short FirstVersionWithRack = 11, FirstVersionWithTopicIds = 13;
@@ -29,7 +29,8 @@ internal readonly record struct FetchTerms(
     /// <param name="maxBytes">The limit of the whole response.</param>
     public PartitionFetch ToRead(WatchedPartition partition, FetchMarks marks, int maxBytes, LocalReplicas replicas)
     {
-        var (key, asked) = (partition.Key, partition.Asked);
+        var key = partition.Key;
+        var asked = partition.Asked;
         if (!MayRead(key, replicas)) return new(partition, marks, null) { WhyMissing = ErrorCode.TopicAuthorizationFailed };
         var isHere = IsById
             ? replicas.TryFind(key.TopicId, key.Index, out var replica)

@@ -9,7 +9,8 @@ internal static class ReadingApis
 {
     public static IApiHandler[] All(BrokerParts parts)
     {
-        var (settings, environment) = (parts.Options.Settings, parts.Environment);
+        var settings = parts.Options.Settings;
+        var environment = parts.Environment;
         var slots = BrokerConfigs.MaxIncrementalFetchSessionCacheSlots.Of(settings);
         var sessions = new FetchSessions(slots, environment.Time, () => (int)(uint)environment.NewId());
         return

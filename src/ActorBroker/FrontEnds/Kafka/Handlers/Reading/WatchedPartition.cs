@@ -68,7 +68,8 @@ internal sealed class WatchedPartition(FetchKey key, FetchMarks marks)
     /// <summary>Returns whether the last read differs from the last response, and counts the read as sent.</summary>
     public bool TakeNews()
     {
-        var (fetch, before) = (Fetch!, _sent);
+        var fetch = Fetch!;
+        var before = _sent;
         // After an error, the client needs the next response that has no error.
         _sent = fetch.Error == ErrorCode.None ? (fetch.HighWatermark, fetch.LogStart, fetch.Compaction) : null;
         return fetch.Bytes > 0 || fetch.IsFinal || _sent != before;

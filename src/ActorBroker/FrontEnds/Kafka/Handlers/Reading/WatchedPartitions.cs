@@ -7,11 +7,14 @@ using ActorBroker.Threads;
 namespace ActorBroker.Kafka.Handlers.Reading;
 
 /// <summary>
-/// The partitions that one connection fetches, from one request to the next. A partition whose read found nothing rests: its replica
-/// marks it when the answer would change, and only marked partitions are read. So a fetch costs what its changed partitions cost.
+/// Tracks the partitions that a connection fetches across requests. A partition whose last read was empty stays idle until its replica
+/// marks it as changed, and only marked partitions are read. The cost of a fetch is therefore proportional to the number of changed
+/// partitions.
 /// </summary>
-/// <remarks>A client without a fetch session also has this benefit. Its requests and responses name all partitions, but no message goes
-/// to the replica of a resting partition. Not thread-safe: a connection handles one fetch at a time.</remarks>
+/// <remarks>
+/// Clients without a fetch session benefit too. Their requests and responses list every partition, but no message is sent to the replica of
+/// an idle partition. Not thread-safe: a connection handles one fetch at a time.
+/// </remarks>
 internal sealed class WatchedPartitions(LocalReplicas replicas, FetchMarks marks) : IDisposable
 {
     /// <summary>The most partitions without a replica that are kept after a response. A client could otherwise add invented partitions
@@ -58,8 +61,13 @@ internal sealed class WatchedPartitions(LocalReplicas replicas, FetchMarks marks
         _terms = terms;
         SendReads(maxBytes);
         await marks.AnsweredAsync().ConfigureAwait(false);
-        (Bytes, IsFinal) = (0, _all.Count == 0);
-        foreach (var partition in _listed) (Bytes, IsFinal) = (Bytes + partition.Fetch!.Bytes, IsFinal || partition.Fetch.IsFinal);
+        Bytes = 0;
+        IsFinal = _all.Count == 0;
+        foreach (var partition in _listed)
+        {
+            Bytes = Bytes + partition.Fetch!.Bytes;
+            IsFinal = IsFinal || partition.Fetch.IsFinal;
+        }
     }
 
     /// <summary>Returns the partitions of the response, in a list that is valid until <see cref="End"/>. It releases the records above the
@@ -83,7 +91,8 @@ internal sealed class WatchedPartitions(LocalReplicas replicas, FetchMarks marks
     public bool End()
     {
         _taken.Clear();
-        var (kept, unknown) = (0, 0L);
+        var kept = 0;
+        var unknown = 0L;
         foreach (var partition in CollectionsMarshal.AsSpan(_listed))
         {
             var fetch = partition.Fetch;

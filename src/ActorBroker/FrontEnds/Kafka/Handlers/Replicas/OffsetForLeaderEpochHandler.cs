@@ -21,7 +21,7 @@ internal sealed class OffsetForLeaderEpochHandler(LocalReplicas replicas)
 
     protected override OffsetForLeaderEpochRequest WithoutRepeats(OffsetForLeaderEpochRequest request) => request with
     {
-        Topics = RequestRepeats.Once(request.Topics, t => t.Name, t => t.Partitions, p => p.Index, (t, p) => t with { Partitions = p }),
+        Topics = RequestDuplicates.Once(request.Topics, t => t.Name, t => t.Partitions, p => p.Index, (t, p) => t with { Partitions = p }),
     };
 
     protected override async ValueTask<OffsetForLeaderEpochResponse> HandleAsync(

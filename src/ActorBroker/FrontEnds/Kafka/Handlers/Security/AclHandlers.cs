@@ -44,9 +44,9 @@ internal sealed class CreateAclsHandler(IController controller) : ApiHandler<Cre
             ? All(Authorizer.None)
             : await controller.AskAsync(context, new ControllerCommand.CreateAcls([.. request.Creations]), timeoutMs: 0, All)
                 .ConfigureAwait(false);
-        return new([.. answer.Verdicts.Select(static verdict => new CreateAclsResponse.Result(verdict.Error, verdict.Message))]);
+        return new([.. answer.Results.Select(static result => new CreateAclsResponse.Result(result.Error, result.Message))]);
 
-        ControllerCommand.CreateAcls.Answer All(Verdict verdict) => new([.. request.Creations.Select(_ => verdict)]);
+        ControllerCommand.CreateAcls.Answer All(ApiResult result) => new([.. request.Creations.Select(_ => result)]);
     }
 }
 
@@ -62,10 +62,10 @@ internal sealed class DeleteAclsHandler(IController controller) : ApiHandler<Del
             : await controller.AskAsync(context, new ControllerCommand.DeleteAcls([.. request.Filters]), timeoutMs: 0, All)
                 .ConfigureAwait(false);
         return new([.. answer.Results.Select(static result => new DeleteAclsResponse.FilterResult(
-            result.Verdict.Error, result.Verdict.Message,
+            result.Result.Error, result.Result.Message,
             [.. result.Acls.Select(static acl => new DeleteAclsResponse.MatchingAcl(ErrorCode.None, null, acl))]))]);
 
-        ControllerCommand.DeleteAcls.Answer All(Verdict verdict) =>
-            new([.. request.Filters.Select(_ => new DeletedAcls(verdict, ImmutableArray<Acl>.Empty))]);
+        ControllerCommand.DeleteAcls.Answer All(ApiResult outcome) =>
+            new([.. request.Filters.Select(_ => new DeletedAcls(outcome, ImmutableArray<Acl>.Empty))]);
     }
 }

@@ -47,7 +47,7 @@ internal sealed class DescribeClientQuotasHandler(MetadataCache metadata)
 
 internal sealed class AlterClientQuotasHandler(IController controller) : ApiHandler<AlterClientQuotasRequest, AlterClientQuotasResponse>
 {
-    private static readonly Verdict Unknown = new(
+    private static readonly ApiResult Unknown = new(
         ErrorCode.InvalidRequest,
         "A quota entity must be a user, a client-id, both, or an ip such as 10.0.0.5. Entity names must not be empty.");
 
@@ -66,8 +66,8 @@ internal sealed class AlterClientQuotasHandler(IController controller) : ApiHand
             await ConfigChanges.AskAsync(controller, context, [.. changes], request.ValidateOnly).ConfigureAwait(false));
         return new([.. request.Entries.Zip(entities, (entry, entity) =>
         {
-            var verdict = entity is null ? Unknown : results.Dequeue().Verdict;
-            return new AlterClientQuotasResponse.Entry(verdict.Error, verdict.Message, entry.Entity);
+            var result = entity is null ? Unknown : results.Dequeue().Result;
+            return new AlterClientQuotasResponse.Entry(result.Error, result.Message, entry.Entity);
         })]);
     }
 

@@ -62,13 +62,13 @@ internal sealed class AlterUserScramCredentialsHandler(IController controller, B
             new ControllerCommand.AlterCredentials(
                 changes, ScramCredential.OfSalted(ScramMechanism.Sha256, random, random, ScramHash.MinIterations)),
             timeoutMs: 0,
-            verdict => new ControllerCommand.AlterCredentials.Answer(
-                [.. changes.Select(static change => change.User).Distinct().Select(user => new UserResult(user, verdict))]))
+            result => new ControllerCommand.AlterCredentials.Answer(
+                [.. changes.Select(static change => change.User).Distinct().Select(user => new UserResult(user, result))]))
                     .ConfigureAwait(false);
         return new(
         [
             .. answer.Users.Select(
-                static user => new AlterUserScramCredentialsResponse.Result(user.User, user.Verdict.Error, user.Verdict.Message)),
+                static user => new AlterUserScramCredentialsResponse.Result(user.User, user.Result.Error, user.Result.Message)),
             .. ofFile.Select(static user => new AlterUserScramCredentialsResponse.Result(
                 user, ErrorCode.UnacceptableCredential,
                 $"The password for user '{user}' is set in the broker configuration ({BrokerConfigs.UserPrefix}{user}). Change it there.")),

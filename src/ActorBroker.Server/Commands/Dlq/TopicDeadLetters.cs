@@ -9,7 +9,7 @@ namespace ActorBroker.Server.Commands;
 
 /// <summary>The letters that a dead-letter topic has at one moment, and which of them are pending: neither redriven nor
 /// discarded.</summary>
-internal sealed class TopicLetters(string topic, TopicRange log, Dictionary<TopicPartition, RedriveProgress> progress)
+internal sealed class TopicDeadLetters(string topic, TopicRange log, Dictionary<TopicPartition, RedriveProgress> progress)
 {
     /// <summary>Reading this many handled letters costs less than opening another reader behind them.</summary>
     private const int MaxReadGap = 1000;
@@ -21,7 +21,7 @@ internal sealed class TopicLetters(string topic, TopicRange log, Dictionary<Topi
     public TopicRange FromFirstPending =>
         Log with { Starts = Log.Starts.ToDictionary(start => start.Key, start => Offset.Max(start.Value, ProgressOf(start.Key).Position)) };
 
-    public static async Task<TopicLetters> OpenAsync(KafkaClient client, string topic, CancellationToken cancellation)
+    public static async Task<TopicDeadLetters> OpenAsync(KafkaClient client, string topic, CancellationToken cancellation)
     {
         var log = await TopicRange.OfAsync(client, topic, cancellation);
         return new(topic, log, await RedriveProgress.FetchAsync(client, [.. log.Starts.Keys], cancellation));
@@ -72,8 +72,8 @@ internal sealed class TopicLetters(string topic, TopicRange log, Dictionary<Topi
                 || (await DeadLetterTopics.AcceptingAsync(Log.Client, [topic], cancellation)).Count > 0;
             if (!isDeadLetterTopic)
                 throw new InvalidDataException(
-                    $"{topic} is not a dead-letter topic: it does not have {TopicConfigs.AcceptsDeadLetters}=true, "
-                    + $"and {record.Partition}@{record.Offset} is not a dead letter. See: actorbroker dlq list");
+                    $"'{topic}' is not a dead-letter topic: {TopicConfigs.AcceptsDeadLetters}=true is not set, and "
+                    + $"{record.Partition}@{record.Offset} is not a dead letter. See: actorbroker dlq list");
             if (!builders.TryGetValue(record.Partition, out var builder)) builders.Add(record.Partition, builder = new());
             builder.Add(record.Offset, IsPending(record) && await staysPending(record, info));
         }
@@ -81,8 +81,8 @@ internal sealed class TopicLetters(string topic, TopicRange log, Dictionary<Topi
         var planned = builders.ToDictionary(each => each.Key, each => each.Value.Build(Log.Ends[each.Key]));
         if (planned.Values.Any(each => each.ToMetadata().Length > RedriveProgress.MaxMetadataLength))
             throw new InvalidDataException(
-                $"Nothing was changed: the selected dead letters in '{topic}' are too scattered to track which were handled. "
-                + "Select fewer with --until, or handle the others too");
+                $"Nothing was changed: the selected dead letters in '{topic}' are too scattered to track which were handled. Narrow the "
+                + "selection with --until, or include the records in between");
         return planned;
     }
 

@@ -15,7 +15,7 @@ namespace ActorBroker.Core.Replicas;
 /// </summary>
 /// <remarks>The number of producers and the time are limited. Beyond these limits, a gap is an ordinary error. All times are since one
 /// fixed start.</remarks>
-internal sealed class RefusedBatches
+internal sealed class RejectedBatches
 {
     private const int MaxProducers = 1000;
 

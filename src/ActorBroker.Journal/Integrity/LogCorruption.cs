@@ -6,7 +6,7 @@ namespace ActorBroker.Journal.Integrity;
 /// <summary>What is known to be wrong with one log. Any thread may read it and add a range.</summary>
 /// <remarks>The ranges are not stored. Corrupt bytes stay in their file until they are repaired, so the next process finds them
 /// again.</remarks>
-internal sealed class LogDamage
+internal sealed class LogCorruption
 {
     private readonly Lock _gate = new();
     private ImmutableArray<OffsetRange> _ranges = [];
@@ -63,7 +63,7 @@ internal sealed class LogDamage
     {
         lock (_gate)
         {
-            var next = new LogDamage();
+            var next = new LogCorruption();
             foreach (var known in _ranges)
             {
                 next.Add(known with { To = Offset.Min(known.To, within.From) });

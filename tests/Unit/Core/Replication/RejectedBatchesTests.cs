@@ -6,11 +6,11 @@ namespace ActorBroker.Tests.Unit.Core.Replication;
 
 /// <summary>A producer gets a retriable error for a sequence gap that a refusal by the broker, or a change of leaders, may have
 /// caused.</summary>
-public sealed class RefusedBatchesTests
+public sealed class RejectedBatchesTests
 {
     private static readonly TimeSpan Start = TimeSpan.Zero, Soon = TimeSpan.FromSeconds(10), Later = TimeSpan.FromMinutes(2);
 
-    private readonly RefusedBatches _refused = new();
+    private readonly RejectedBatches _refused = new();
 
     [Fact]
     public void Batches_after_a_refused_one_get_the_same_error()

@@ -30,7 +30,7 @@ internal readonly record struct Right(AclOperation Operation, AclResourceType Ty
 /// <param name="acls">Returns the present ACLs.</param>
 /// <param name="denied">Reports a refusal: once for each right and resource, until the ACLs change.</param>
 /// <param name="counted">Reports every refusal, with the ACLs that caused it.</param>
-internal sealed class ClientRights(
+internal sealed class ClientPermissions(
     AclPolicy policy, KafkaPrincipal principal, string host, Func<AclSet> acls, Action<Right, string>? denied = null,
     Action<Attempt, AclSet>? counted = null)
 {

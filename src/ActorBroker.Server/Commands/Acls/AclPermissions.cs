@@ -4,18 +4,19 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Server.Commands;
 
 /// <summary>The flags of kafka-acls that name clients, and their operations on the resources.</summary>
-internal sealed class AclRights(Verb command, AclResources named)
+internal sealed class AclPermissions(Verb command, AclResources named)
 {
     private readonly Flag<string[]> _operations = command.Flag<string[]>("--operation", "Read, Write, ...; default: All", "OPERATION");
     private readonly Flag<string[]> _allow =
-        command.Flag<string[]>("--allow-principal", "Allowed principal, such as User:alice; User:* means all users", "PRINCIPAL");
+        command.Flag<string[]>("--allow-principal", "Principal to allow, such as User:alice, or User:* for all users", "PRINCIPAL");
     private readonly Flag<string[]> _deny =
-        command.Flag<string[]>("--deny-principal", "Denied principal; a denial overrides each permission", "PRINCIPAL");
-    private readonly Flag<string[]> _allowHosts = command.Flag<string[]>("--allow-host", "Addresses of the allowed clients; default: all");
-    private readonly Flag<string[]> _denyHosts = command.Flag<string[]>("--deny-host", "Addresses of the denied clients; default: all");
-    private readonly Flag<bool> _producer = command.Switch("--producer", "All operations of a producer of the topics");
-    private readonly Flag<bool> _consumer = command.Switch("--consumer", "All operations of a consumer of the topics in the group");
-    private readonly Flag<bool> _idempotent = command.Switch("--idempotent", "With --producer: also idempotent", hidden: true);
+        command.Flag<string[]>("--deny-principal", "Principal to deny; deny rules take precedence over allow rules", "PRINCIPAL");
+    private readonly Flag<string[]> _allowHosts = command.Flag<string[]>("--allow-host", "Client IP addresses to allow; default: all");
+    private readonly Flag<string[]> _denyHosts = command.Flag<string[]>("--deny-host", "Client IP addresses to deny; default: all");
+    private readonly Flag<bool> _producer = command.Switch("--producer", "All operations required to produce to the topics");
+    private readonly Flag<bool> _consumer = command.Switch("--consumer",
+        "All operations required to consume from the topics as a member of the group");
+    private readonly Flag<bool> _idempotent = command.Switch("--idempotent", "With --producer: include idempotent writes", hidden: true);
 
     /// <summary>True if a flag names principals. Without such a flag, <c>remove</c> deletes all ACLs of the resources.</summary>
     public bool HasClients => _allow.Value.Length > 0 || _deny.Value.Length > 0;
@@ -25,10 +26,10 @@ internal sealed class AclRights(Verb command, AclResources named)
     public List<Acl> Acls()
     {
         var rights = Rights();
-        if (rights.Count == 0) throw new UsageException("Give a resource: --topic, --group, --cluster or --transactional-id");
+        if (rights.Count == 0) throw new UsageException("Specify a resource: --topic, --group, --cluster or --transactional-id");
         var pattern = named.Pattern;
         var clients = Clients(_allow, _allowHosts, AclPermission.Allow).Concat(Clients(_deny, _denyHosts, AclPermission.Deny)).ToList();
-        if (clients.Count == 0) throw new UsageException($"Give {_allow.Name} or {_deny.Name}");
+        if (clients.Count == 0) throw new UsageException($"Specify {_allow.Name} or {_deny.Name}");
         return
         [
             .. rights.SelectMany(right => clients.Select(client => new Acl(

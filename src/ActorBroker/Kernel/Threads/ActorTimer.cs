@@ -7,7 +7,7 @@ internal interface ISignal;
 
 /// <summary>A timer that sends itself to an actor. Unlike the actor's own timers, it can use the clients' clock, which no test
 /// stops.</summary>
-internal sealed class Alarm(TimeProvider time, IActorRef owner) : ISignal, IDisposable
+internal sealed class ActorTimer(TimeProvider time, IActorRef owner) : ISignal, IDisposable
 {
     private static readonly TimeSpan Longest = TimeSpan.FromDays(1);
 
@@ -24,12 +24,12 @@ internal sealed class Alarm(TimeProvider time, IActorRef owner) : ISignal, IDisp
         Dispose();
         _due = due;
         if (delay > TimeSpan.Zero)
-            _timer = time.CreateTimer(static alarm => ((Alarm)alarm!).Ring(), this, delay, Timeout.InfiniteTimeSpan);
+            _timer = time.CreateTimer(static timer => ((ActorTimer)timer!).Ring(), this, delay, Timeout.InfiniteTimeSpan);
         if (time.MonotonicNow() >= due) Ring(); // A test may have advanced the clock while the timer was being started.
     }
 
     /// <summary>True if the signal is this alarm, and the alarm was set. It is then no longer set.</summary>
-    public bool Rings(object signal)
+    public bool Fires(object signal)
     {
         if (signal != this || _due is null) return false;
         Dispose();
@@ -40,7 +40,8 @@ internal sealed class Alarm(TimeProvider time, IActorRef owner) : ISignal, IDisp
     public void Dispose()
     {
         _timer?.Dispose();
-        (_timer, _due) = (null, null);
+        _timer = null;
+        _due = null;
     }
 
     private void Ring() => owner.Tell(this, ActorRefs.NoSender);

@@ -10,8 +10,8 @@ namespace ActorBroker.Queues;
 
 /// <summary>Appends messages to a partition: that of a durable queue, or of a topic that is bound to an exchange.</summary>
 /// <param name="queue">The queue, or null for a topic.</param>
-internal sealed class LogOutlet(QueuePublisher publisher, TopicId topic, TopicPartition partition, QueueImage? queue)
-    : Outlet(publisher, (topic, partition.Partition)), ICanTell
+internal sealed class LogTarget(QueuePublisher publisher, TopicId topic, TopicPartition partition, QueueImage? queue)
+    : PublishTarget(publisher, (topic, partition.Partition)), ICanTell
 {
     /// <summary>A failover ends within this many attempts, so it causes no warning.</summary>
     private const int QuietFailures = 100;
@@ -27,7 +27,7 @@ internal sealed class LogOutlet(QueuePublisher publisher, TopicId topic, TopicPa
     /// <summary>True while the queue has reserved room for the messages that are being written.</summary>
     private bool _isAdmitted;
 
-    public sealed record Written(QueuePublisher Publisher, LogOutlet Outlet, RecordWriter.Append Append) : ISignal;
+    public sealed record Written(QueuePublisher Publisher, LogTarget PublishTarget, RecordWriter.Append Append) : ISignal;
 
     private LocalQueues Queues => Publisher.Queues;
 
@@ -69,7 +69,7 @@ internal sealed class LogOutlet(QueuePublisher publisher, TopicId topic, TopicPa
     void ICanTell.Tell(object message, IActorRef sender) =>
         Publisher.Owner.Tell(new Written(Publisher, this, (RecordWriter.Append)message), sender);
 
-    private void Ask(Func<long, QueueMessage> request, Action<QueueAnswer> answered) => Publisher.Requests.Ask(
+    private void Ask(Func<long, QueueMessage> request, Action<QueueResponse> answered) => Publisher.Requests.Ask(
         () => QueuePlace.Of(queue!, Queues.Image), request, TimeSpan.MaxValue, (answer, _) =>
         {
             if (answer.Error is QueueError.None) answered(answer);
@@ -79,7 +79,7 @@ internal sealed class LogOutlet(QueuePublisher publisher, TopicId topic, TopicPa
     private QueueMessage.Request AdmitRequest(long id) =>
         new(id, QueueOperation.Admit) { BodyBytes = Array.ConvertAll(Records(), record => record.View.Value.Length) };
 
-    private void Admitted(QueueAnswer answer)
+    private void Admitted(QueueResponse answer)
     {
         if (answer.Messages > 0)
         {
@@ -95,7 +95,7 @@ internal sealed class LogOutlet(QueuePublisher publisher, TopicId topic, TopicPa
     }
 
     /// <summary>An older leader reserves nothing, so publishers that ask at the same time can exceed the length together.</summary>
-    private void Inspected(QueueAnswer answer)
+    private void Inspected(QueueResponse answer)
     {
         var room = queue!.Settings.MaxLength - answer.Messages;
         if (room > 0) Write((int)Math.Min(Batch.Length, room));
@@ -145,6 +145,6 @@ internal sealed class LogOutlet(QueuePublisher publisher, TopicId topic, TopicPa
     {
         foreach (var publication in Batch)
             if (publication.Record == record)
-                publication.Verdict = new(ErrorCode.InvalidRecord, $"{Queues.Image.DisplayNameOf(name)} rejected the message: {why}");
+                publication.Result = new(ErrorCode.InvalidRecord, $"{Queues.Image.DisplayNameOf(name)} rejected the message: {why}");
     }
 }

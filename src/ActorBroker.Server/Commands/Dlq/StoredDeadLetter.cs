@@ -9,15 +9,15 @@ namespace ActorBroker.Server.Commands;
 /// <param name="Info">Null if the record is not a dead letter.</param>
 /// <param name="Value">The start of the value, or null if it has none or none was requested.</param>
 /// <param name="ValueBytes">The size of the whole value.</param>
-internal sealed record StoredLetter(
+internal sealed record StoredDeadLetter(
     DeadLetterFilter.Position Position, long TimestampMs, byte[]? Key, DeadLetterInfo? Info, byte[]? Value, int ValueBytes)
 {
     /// <param name="maxValueBytes">The size of the value's start to keep; 0 keeps no value.</param>
-    public static StoredLetter Of(ConsumedRecord record, int maxValueBytes) => new(
-        TopicLetters.PositionOf(record), record.TimestampMs, record.Key, DeadLetterInfo.Read(record.Headers),
+    public static StoredDeadLetter Of(ConsumedRecord record, int maxValueBytes) => new(
+        TopicDeadLetters.PositionOf(record), record.TimestampMs, record.Key, DeadLetterInfo.Read(record.Headers),
         maxValueBytes > 0 ? record.Value?[..Math.Min(record.Value.Length, maxValueBytes)] : null, record.Value?.Length ?? 0);
 
-    public static StoredLetter Of(RedriveQueueResponse.Letter letter) => new(
+    public static StoredDeadLetter Of(RedriveQueueResponse.DeadLetterEntry letter) => new(
         new(0, letter.Offset), letter.TimestampMs, letter.Key,
         DeadLetterInfo.Read(Array.ConvertAll(letter.Headers, header => new RecordHeader(header.Name, header.Value))),
         letter.Value, letter.ValueBytes);

@@ -20,11 +20,11 @@ internal sealed class Publication(RecordCopy record, long ticket, long bytes)
     /// <summary>The number of targets that have not answered.</summary>
     public int Targets { get; set; }
 
-    public Verdict Verdict { get; set; } = Verdict.Ok;
+    public ApiResult Result { get; set; } = ApiResult.Ok;
 }
 
 /// <summary>The pending messages of a publisher for one target. One batch is in flight at a time, so a retry keeps the order.</summary>
-internal abstract class Outlet(QueuePublisher publisher, (TopicId, int) key)
+internal abstract class PublishTarget(QueuePublisher publisher, (TopicId, int) key)
 {
     /// <summary>With its header, such a batch is one append of a <see cref="Appending.RecordWriter"/>.</summary>
     private const int BatchBytes = 500 << 10;
@@ -69,26 +69,26 @@ internal abstract class Outlet(QueuePublisher publisher, (TopicId, int) key)
     }
 
     /// <summary>Ends the batch with an error for the messages from this index on.</summary>
-    protected void Refuse(int from, Verdict verdict)
+    protected void Refuse(int from, ApiResult result)
     {
-        foreach (var publication in Batch[from..]) publication.Verdict = verdict;
+        foreach (var publication in Batch[from..]) publication.Result = result;
         End(_count);
     }
 
     /// <summary>Ends the batch and all later messages with an error.</summary>
-    protected void RefuseAll(Verdict verdict)
+    protected void RefuseAll(ApiResult result)
     {
         _count = _pending.Count;
         SetBlocked(false);
-        Refuse(0, verdict);
+        Refuse(0, result);
     }
 
     /// <summary>Ends the batch as a queue has decided: it has accepted the first messages, deferred the last, and rejected those in
     /// between. If it has deferred all, the publisher is blocked.</summary>
-    protected void End(QueueImage queue, QueueAnswer answer)
+    protected void End(QueueImage queue, QueueResponse answer)
     {
         var decided = _count - answer.Deferred;
-        foreach (var publication in Batch[(int)answer.Messages..decided]) publication.Verdict = RejectionBy(queue, answer);
+        foreach (var publication in Batch[(int)answer.Messages..decided]) publication.Result = RejectionBy(queue, answer);
         SetBlocked(decided == 0);
         End(decided, pauses: decided == 0);
     }
@@ -117,13 +117,13 @@ internal abstract class Outlet(QueuePublisher publisher, (TopicId, int) key)
         _isBlocked = isBlocked;
     }
 
-    private static Verdict RejectionBy(QueueImage queue, QueueAnswer answer) => answer.IsTooLarge
+    private static ApiResult RejectionBy(QueueImage queue, QueueResponse answer) => answer.IsTooLarge
         ? new(ErrorCode.MessageTooLarge, $"The message exceeds the memory limit of queue '{queue.Label}'. Use a durable queue.")
         : new(ErrorCode.PolicyViolation, $"Queue '{queue.Label}' is full.");
 }
 
 /// <summary>Sends messages to a temporary queue. If the queue has no memory for them, it offers them again after a pause.</summary>
-internal sealed class MemoryOutlet(QueuePublisher publisher, QueueImage queue) : Outlet(publisher, (queue.Id, 0))
+internal sealed class MemoryTarget(QueuePublisher publisher, QueueImage queue) : PublishTarget(publisher, (queue.Id, 0))
 {
     public override void Send() => Publisher.Requests.Ask(
         () => QueuePlace.Of(queue, Publisher.Queues.Image),
@@ -138,7 +138,7 @@ internal sealed class MemoryOutlet(QueuePublisher publisher, QueueImage queue) :
 }
 
 /// <summary>Sends replies to a <see cref="QueueClient"/>, at most once, because the client may be gone.</summary>
-internal sealed class ReplyOutlet(QueuePublisher publisher, QueueAddress client) : Outlet(publisher, (client.Id, -1))
+internal sealed class ReplyTarget(QueuePublisher publisher, QueueAddress client) : PublishTarget(publisher, (client.Id, -1))
 {
     public const string Prefix = "amq.rabbitmq.reply-to.";
 

@@ -3,7 +3,7 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Apis;
 
 /// <summary>Helps handlers to remove the entries that a request repeats. Clients find the entries of a response by their names.</summary>
-internal static class RequestRepeats
+internal static class RequestDuplicates
 {
     public static TransactionTopic[] Once(TransactionTopic[] topics) =>
         Once(topics, t => t.Name, t => t.Partitions, p => p, (t, p) => t with { Partitions = p });
@@ -14,10 +14,12 @@ internal static class RequestRepeats
         Func<TTopic, TPartition[], TTopic> with)
     {
         var seen = new HashSet<(TKey, int)>();
-        var (keptTopics, kept) = (new List<TTopic>(topics.Length), new List<TPartition>());
+        var keptTopics = new List<TTopic>(topics.Length);
+        var kept = new List<TPartition>();
         for (var t = topics.Length - 1; t >= 0; t--)
         {
-            var (key, partitions) = (keyOf(topics[t]), partitionsOf(topics[t]));
+            var key = keyOf(topics[t]);
+            var partitions = partitionsOf(topics[t]);
             kept.Clear();
             for (var p = partitions.Length - 1; p >= 0; p--)
                 if (seen.Add((key, indexOf(partitions[p])))) kept.Add(partitions[p]);

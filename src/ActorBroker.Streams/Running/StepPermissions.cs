@@ -6,13 +6,13 @@ using ActorBroker.Streams.Tasks;
 namespace ActorBroker.Streams.Running;
 
 /// <summary>Lists the rights of a step, because the broker's refusal often names neither the resource nor the right.</summary>
-internal static class StepRights
+internal static class StepPermissions
 {
     /// <returns>An exception that lists the rights, or null if the error is not caused by a missing right.</returns>
     public static KafkaException? Explain(Step step, Exception? error) => error switch
     {
         null => null,
-        KafkaException explained when explained.Data.Contains(nameof(StepRights)) => explained,
+        KafkaException explained when explained.Data.Contains(nameof(StepPermissions)) => explained,
         KafkaException
         {
             Code: ErrorCode.TopicAuthorizationFailed or ErrorCode.GroupAuthorizationFailed or ErrorCode.TransactionalIdAuthorizationFailed,
@@ -26,7 +26,7 @@ internal static class StepRights
             + $"Read on group {step.Group}; and Write on transactional IDs prefixed with '{step.Topology.ApplicationId}-'.",
             refused)
         {
-            Data = { [nameof(StepRights)] = step.Name },
+            Data = { [nameof(StepPermissions)] = step.Name },
         },
         _ => Explain(step, error.InnerException),
     };

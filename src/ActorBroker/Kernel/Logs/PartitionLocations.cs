@@ -5,7 +5,7 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Logs;
 
 /// <summary>Maps each partition to its data directory, and counts the partitions of each directory.</summary>
-internal sealed class PartitionHomes
+internal sealed class PartitionLocations
 {
     private readonly Dictionary<TopicPartition, LogDirectory> _homes = [];
     private readonly Dictionary<LogDirectory, int> _counts = [];

@@ -6,7 +6,7 @@ namespace ActorBroker.Security;
 
 /// <summary>Limits the lines of the audit log about refused operations. A refusal needs no right, so any client could fill the log with
 /// them. Each user has its own limit, so that one user can't hide the attempts of another. Thread-safe.</summary>
-internal sealed class RefusalLines(TimeProvider time)
+internal sealed class DenialLogLimiter(TimeProvider time)
 {
     private const int LinesInTenSeconds = 100;
 
