@@ -18,7 +18,7 @@ internal static class KafkaApis
     ];
 
     public static string Versions() => Table(
-        ["key", "API", "versions"],
+        ["Key", "API", "Versions"],
         ApiVersionTable.All.ToArray().Select(api => (string[])
             [$"{(int)api.Key}", $"{api.Key}", api.Min == api.Max ? $"{api.Min}" : $"{api.Min} to {api.Max}"]));
 
@@ -27,9 +27,9 @@ internal static class KafkaApis
         var missing = Wanted.Where(api => !ApiVersionTable.TryGet((ApiKey)api.Key, out _)).Select(api => $"{api.Name} ({api.Key})");
         var own = ApiVersionTable.All.ToArray().Where(api => (int)api.Key >= FirstOwnKey).Select(api => $"{api.Key} ({(int)api.Key})");
         return $"""
-            - These APIs for clients are missing: {string.Join(", ", missing)}.
-            - The APIs between Kafka's own brokers and controllers are missing, because brokers send messages of Akka.NET instead.
-            - These APIs exist only in ActorBroker: {string.Join(", ", own)}.
+            - These client APIs are not supported: {string.Join(", ", missing)}.
+            - Kafka's internal broker and controller APIs are not supported, because brokers coordinate through Akka.NET messages.
+            - These APIs are specific to ActorBroker: {string.Join(", ", own)}.
             """;
     }
 }

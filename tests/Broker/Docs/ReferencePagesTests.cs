@@ -29,8 +29,8 @@ public sealed partial class ReferencePagesTests(WebFixture broker) : IClassFixtu
         var instruments = InstrumentsOfClient().Select(each => (string[])[Code(each.Name), Code(each.Unit), Plain(each.Description)]);
         Verify(
             "metrics.md",
-            ("broker metrics", Table(["metric", "type", "meaning"], scraped.OrderBy(row => row[0], StringComparer.Ordinal))),
-            ("client metrics", Table(["metric", "unit", "meaning"], instruments.OrderBy(row => row[0], StringComparer.Ordinal))));
+            ("broker metrics", Table(["Metric", "Type", "Description"], scraped.OrderBy(row => row[0], StringComparer.Ordinal))),
+            ("client metrics", Table(["Metric", "Unit", "Description"], instruments.OrderBy(row => row[0], StringComparer.Ordinal))));
     }
 
     [Fact]
@@ -41,10 +41,10 @@ public sealed partial class ReferencePagesTests(WebFixture broker) : IClassFixtu
         var common = commands.SelectMany(each => OptionsOf(each.Command)).GroupBy(option => (option.Name, option.Description))
             .Where(uses => uses.Count() >= CommonOptionUses).Select(uses => uses.First()).ToList();
         var overview = Table(
-            ["command", "what it does"],
+            ["Command", "Description"],
             commands.Where(each => !each.Path.Contains(' ')).Select(each => (string[])
                 [$"[`{each.Path}`](#{each.Path})", Plain(each.Command.Description)]));
-        var commonOptions = $"## Common options\n\n{Table(["option", "meaning"], common.Select(RowOf))}";
+        var commonOptions = $"## Common options\n\n{Table(["Option", "Description"], common.Select(RowOf))}";
         Verify("cli.md", ("commands", overview + commonOptions + string.Concat(commands.Select(c => Describe(c.Path, c.Command, common)))));
     }
 
@@ -61,7 +61,7 @@ public sealed partial class ReferencePagesTests(WebFixture broker) : IClassFixtu
         var options = OptionsOf(command).ToLookup(option => common.Any(c => (c.Name, c.Description) == (option.Name, option.Description)));
         var rows = command.Arguments.Where(argument => !argument.Hidden)
             .Select(argument => (string[])[Code(argument.Name), Plain(argument.Description)]).Concat(options[false].Select(RowOf)).ToList();
-        if (rows.Count > 0) text += Table(["argument or option", "meaning"], rows);
+        if (rows.Count > 0) text += Table(["Argument or option", "Description"], rows);
         if (options[true].Any())
             text += $"[Common options](#common-options): {string.Join(", ", options[true].Select(option => Code(option.Name)))}.\n\n";
         var examples = string.Concat(Examples.Of(command).Select(example => $"    actorbroker {example}\n"));

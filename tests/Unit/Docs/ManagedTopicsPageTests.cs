@@ -13,11 +13,11 @@ public sealed class ManagedTopicsPageTests
     {
         var common = Kinds.Select(kind => TopicKinds.Of(kind).AdjustableConfigs.AsEnumerable()).Aggregate(Enumerable.Intersect).ToList();
         var operations = Table(
-            ["operation", .. Kinds.Select(kind => kind.Name())],
+            ["Operation", .. Kinds.Select(kind => kind.Name())],
             Enum.GetValues<TopicOperation>().Select(string[] (operation) =>
                 [$"{operation}", .. Kinds.Select(kind => CellOf(TopicKinds.Of(kind)[operation].Allowed))]));
         var configs = Table(
-            ["kind", "fixed", "set only at creation", "may still change to", "also adjustable"],
+            ["Kind", "Fixed", "Set only at creation", "Can later be changed to", "Also adjustable"],
             from kind in Kinds
             where kind != TopicKind.Plain
             let rules = TopicKinds.Of(kind)

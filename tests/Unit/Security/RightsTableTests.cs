@@ -13,7 +13,7 @@ public class RightsTableTests
 {
     [Fact]
     public void The_documentation_has_the_rights_of_each_api() => GeneratedText.Verify("permissions.md", ("rights", GeneratedText.Table(
-        ["API", "Right", "For", "Without it"],
+        ["API", "Operation", "Resource", "If denied"],
         ApiPermissions.All.SelectMany(
             api => api.Needs.Distinct(), (api, need) => (string[])[$"{api.Key}", $"{need.Operation}", $"{need.Type}", EffectOf(need)]))));
 
@@ -47,8 +47,8 @@ public class RightsTableTests
 
     private static string EffectOf(Need need) => need.Refused switch
     {
-        Refused.Request => $"request refused: {(int)need.Error}",
-        Refused.Part => $"part refused: {(int)need.Error}",
+        Refused.Request => $"request rejected: {(int)need.Error}",
+        Refused.Part => $"item rejected: {(int)need.Error}",
         _ => "omitted",
     };
 }

@@ -7,10 +7,10 @@ export async function request(path, body, signal) {
   const options = !body ? { signal } : { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body) };
   // The origin leaves out credentials in the page's address, which fetch would reject.
   const response = await fetch(`${location.origin}/api/dashboard/${path}`, options)
-    .catch(() => { throw new Error('There is no connection to the broker.'); });
+    .catch(() => { throw new Error('Cannot connect to the broker.'); });
   const result = await response.json().catch(() => undefined);
   if (!response.ok) throw new Error(result?.detail ?? `The broker responded with status ${response.status}.`);
-  if (result === undefined) throw new Error('The response of the broker was incomplete.');
+  if (result === undefined) throw new Error('The broker sent an incomplete response.');
   return result;
 }
 

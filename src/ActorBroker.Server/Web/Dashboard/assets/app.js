@@ -25,7 +25,7 @@ const modules = [overview, topics, records, record, queues, consumers, deadLette
 /** The keys are the first part of the address, with '/*' if a name follows. */
 const pages = new Map(modules.flatMap(module => Object.entries(module.pages)));
 const changes = new Map(modules.flatMap(module => Object.entries(module.changes ?? {})));
-const missingPage = { title: () => 'Not found', render: () => [el('h1', null, 'There is no such page'), el('p', null, anchor('#/', 'Overview'))] };
+const missingPage = { title: () => 'Not found', render: () => [el('h1', null, 'Page not found'), el('p', null, anchor('#/', 'Overview'))] };
 
 const main = document.getElementById('page');
 const status = document.getElementById('status');
@@ -81,7 +81,7 @@ function follow(at, results) {
     const content = !view.live || state.data ? view.render(at, state.data, results)
       : state.missing ? [el('h1', null, 'Not found'), el('p', null, state.missing)]
       : state.failure ? [el('h1', null, view.title(at)), notice('warn', el('p', null, state.failure))]
-      : note('Reading the state of the cluster…');
+      : note('Loading cluster state…');
     morph(main, el('main', { id: 'page', tabindex: -1 }, content));
     for (const input of main.querySelectorAll('[data-query]')) {
       const value = at.query[input.dataset.query] ?? '';

@@ -65,7 +65,7 @@ class HistoryChart extends HTMLElement {
     this.#clear();
     const charts = Object.entries(this.#charts ?? {});
     if (!charts.some(([, chart]) => chart.values.some(isKnown))) {
-      this.#area.append(el('p.quiet', null, 'Nothing is stored for this period yet. By default, the broker stores a reading once a minute.'));
+      this.#area.append(el('p.quiet', null, 'No data for this period yet. By default, the broker records one sample per minute.'));
       return;
     }
     const figures = charts.map(() => el('figure', null));

@@ -25,16 +25,16 @@ export const configTable = (result, query) => [
     { title: 'Source', minor: true, cell: row => row.source === 'DEFAULT_CONFIG' ? el('span.quiet', null, 'default') : badge(sources[row.source] ?? row.source, 'warn') },
     { right: true, cell: row => !row.isReadOnly && change('setConfig', row, 'Edit…') },
   ], configs.filter(row => query.changed !== 'true' || row.source !== 'DEFAULT_CONFIG')
-    .sort((a, b) => (a.source === 'DEFAULT_CONFIG') - (b.source === 'DEFAULT_CONFIG') || a.config.localeCompare(b.config)), query, 'All configs have their defaults.')),
+    .sort((a, b) => (a.source === 'DEFAULT_CONFIG') - (b.source === 'DEFAULT_CONFIG') || a.config.localeCompare(b.config)), query, 'All configs are set to their defaults.')),
 ];
 
 export const loggerTable = (result, query) => [
   el('div.tools', null, filter(query, 'Filter loggers')),
-  answer(result, loggers => localTable('Log levels, until the broker restarts', [
+  answer(result, loggers => localTable('Log levels (reset when the broker restarts)', [
     { title: 'Logger', key: row => row.config, cell: row => code(row.config) },
     { title: 'Level', cell: row => code(row.value) },
     { right: true, cell: row => change('setConfig', row, 'Edit…') },
-  ], loggers, query, 'No logger matches.')),
+  ], loggers, query, 'No matching loggers.')),
 ];
 
 /** Lowering one of these deletes records. */
@@ -42,9 +42,9 @@ const retention = /retention|cleanup\.policy/;
 
 export const setConfig = ({ type, name, config, value, documentation }) => ({
   title: `Edit ${config}`, run: 'Save', note: documentation,
-  loses: retention.test(config) && 'Records beyond the new limit are deleted, whether or not they have been consumed.',
+  loses: retention.test(config) && 'Records beyond the new limit will be deleted, whether or not they have been consumed.',
   fields: {
-    ...type === 'broker' && { scope: { label: 'For', options: [['all', 'all brokers'], ['one', `only broker ${name}`]] } },
+    ...type === 'broker' && { scope: { label: 'Apply to', options: [['all', 'all brokers'], ['one', `only broker ${name}`]] } },
     action: { label: 'Action', options: [['set', 'Set a value'], ['reset', 'Remove the override']] },
     value: { label: 'Value', value: value ?? '', when: v => v.action === 'set' },
   },

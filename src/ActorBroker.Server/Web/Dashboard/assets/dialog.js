@@ -29,7 +29,7 @@ export function openDialog(change, onChanged) {
   const inputs = Object.fromEntries(Object.entries(fields).map(([name, field]) => [name, inputOf(name, field)]));
   const labels = Object.fromEntries(Object.entries(fields).map(([name, field]) => [name, el('label', null, field.label, inputs[name])]));
   const read = () => Object.fromEntries(Object.entries(inputs).map(([name, input]) => [name, input.value]));
-  const command = el('pre.command', { tabindex: 0, role: 'group', 'aria-label': 'The same change as a command' });
+  const command = el('pre.command', { tabindex: 0, role: 'group', 'aria-label': 'Equivalent command' });
   const output = el('pre.output', { role: 'status', tabindex: 0, hidden: true });
   const submit = el(change.loses ? 'button.danger' : 'button.main', null, change.run);
   const close = el('button', { type: 'button', autofocus: Object.keys(fields).length === 0, click: () => dialog.close() }, 'Cancel');

@@ -36,7 +36,7 @@ export function time(value, digits = 23) {
   return value < 0 || isNaN(date) ? '–' : date.toISOString().replace('T', ' ').slice(0, digits);
 }
 
-const inexact = 'Not known exactly: a partition has no committed offset, or could not be read';
+const inexact = 'Approximate: a partition has no committed offset or could not be read';
 
 /** The lag in records: a number, a range, or a lower bound. */
 export function lagRecords({ atLeast, atMost }) {

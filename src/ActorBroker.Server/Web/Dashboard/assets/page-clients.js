@@ -29,10 +29,10 @@ export const pages = {
     render: ({ query }, _, { connections }) => [
       heading(null, 'Clients'),
       el('div.tools', null, filter(query, 'Filter by client, user or address'),
-        choice(query, 'protocol', 'Protocol', [['', 'All protocols'], ...Object.entries(protocols)]), toggle(query, 'brokers', 'Show connections of brokers')),
+        choice(query, 'protocol', 'Protocol', [['', 'All protocols'], ...Object.entries(protocols)]), toggle(query, 'brokers', 'Show inter-broker connections')),
       answer(connections, all => {
         const rows = all.filter(each => query.brokers === 'true' || !each.isBroker);
-        return localTable(count(rows.length, 'connection'), columns, rows, query, 'No client is connected.');
+        return localTable(count(rows.length, 'connection'), columns, rows, query, 'No clients are connected.');
       }),
     ],
   },
@@ -40,9 +40,9 @@ export const pages = {
 
 export const changes = {
   closeConnection: ({ name, client, protocol }) => ({
-    title: `Close the connection${client ? ` of ${client}` : ''}`, run: 'Close connection', note: code(name),
-    loses: `${protocol === 'amqp' ? 'Its exclusive queues are deleted, and its unacknowledged messages are requeued.' : 'Its requests in progress fail.'} Most clients reconnect at once.`,
-    fields: protocol === 'amqp' ? { reason: { label: 'Reason for the client', placeholder: 'Closed by an administrator' } } : {},
+    title: `Close the connection${client ? ` from ${client}` : ''}`, run: 'Close connection', note: code(name),
+    loses: `${protocol === 'amqp' ? 'Its exclusive queues will be deleted and its unacknowledged messages requeued.' : 'Its in-flight requests will fail.'} Most clients reconnect immediately.`,
+    fields: protocol === 'amqp' ? { reason: { label: 'Reason (sent to the client)', placeholder: 'Closed by an administrator' } } : {},
     commands: v => [command('connections close', [name], { reason: v.reason })],
   }),
 };

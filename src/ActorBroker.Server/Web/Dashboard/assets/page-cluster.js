@@ -40,8 +40,8 @@ function clusterPage({ query }, { clusterId, problems, brokers }, { moving, vote
     heading(null, 'Cluster', problems.some(text => text.includes('accept-loss')) && change('acceptLoss', {}, 'Accept data loss…')),
     problems.length
       ? notice('bad', el('h2', null, 'Faults and repairs'), el('ul', null, problems.map(text => el('li', null, sentence(text)))))
-      : brokers.some(broker => broker.disks.length === 0) ? notice('plain', el('p', null, 'No fault was found, but the state of some disks is unknown.'))
-      : notice('good', el('p', null, 'No broker, disk or replica has a fault, and no repair is in progress.')),
+      : brokers.some(broker => broker.disks.length === 0) ? notice('plain', el('p', null, 'No faults were found, but the state of some disks is unknown.'))
+      : notice('good', el('p', null, 'All brokers, disks and replicas are healthy, and no repairs are in progress.')),
     brokerTable(brokers, true),
     diskTable(brokers),
     answer(moving, rows => localTable('Reassignments in progress', [
@@ -50,14 +50,14 @@ function clusterPage({ query }, { clusterId, problems, brokers }, { moving, vote
       { title: 'Removing', cell: r => r.removing.join(', ') || '–' },
       { right: true, cell: r => change('cancelReassignment', { topic: r.topic, partition: r.partition }, 'Cancel…') },
     ], rows, query, 'No replicas are being moved.')),
-    answer(voters, rows => [table('Voters, which store the metadata', [
+    answer(voters, rows => [table('Metadata quorum voters', [
       { title: 'Broker', key: v => v.id, cell: v => v.id },
-      { title: 'State', cell: v => v.state === 'not-counting' ? badge('not counting', 'bad') : v.state },
+      { title: 'State', cell: v => v.state === 'not-counting' ? badge('not in quorum', 'bad') : v.state },
       { title: 'Address', minor: true, cell: v => v.address ? code(v.address) : '–' },
       { title: 'Behind', right: true, cell: v => v.endOffset < 0 ? unknown() : number(v.lag) },
       { right: true, cell: v => rows.length > 1 && change('removeVoter', { id: v.id }, 'Remove…') },
     ], rows), brokers.length > rows.length && el('p.more', null, change('addVoter', {}, 'Add a voter…'))]),
-    note('Cluster id ', code(clusterId)),
+    note('Cluster ID ', code(clusterId)),
   ];
 }
 
@@ -82,13 +82,13 @@ export const pages = {
 export const changes = {
   acceptLoss: () => ({
     title: 'Accept data loss', run: 'Accept the loss', confirm: 'accept',
-    loses: 'The records listed below will be permanently discarded. If they include a transaction marker, that transaction may end differently than it did.',
+    loses: 'The records listed below will be permanently discarded. If they include a transaction marker, the outcome of that transaction may change.',
     commands: () => [command('log accept-loss', [], { all: true, execute: true })],
     preview: () => command('log accept-loss', [], { all: true }),
   }),
   decommission: ({ id, cancels }) => ({
     title: `${cancels ? 'Keep' : 'Decommission'} broker ${id}`, run: cancels ? 'Keep the broker' : 'Decommission',
-    note: cancels ? 'Replicas that have already moved stay where they are.' : 'All replicas move to other brokers in the background, and no new ones are placed on this broker.',
+    note: cancels ? 'Replicas that have already moved will not be moved back.' : 'All replicas will be moved to other brokers in the background, and no new ones will be placed on this broker.',
     commands: () => [command('cluster decommission', [id], { cancel: cancels })],
   }),
   cancelReassignment: ({ topic, partition }) => ({
@@ -101,7 +101,7 @@ export const changes = {
   }),
   removeVoter: ({ id }) => ({
     title: `Remove voter ${id}`, run: 'Remove',
-    loses: 'The metadata loses one copy, so the cluster may tolerate fewer failures. The broker keeps its partitions.',
+    loses: 'This removes one copy of the metadata, so the cluster may tolerate fewer failures. The broker keeps its partitions.',
     commands: () => [command('cluster remove-voter', [id])],
   }),
 };

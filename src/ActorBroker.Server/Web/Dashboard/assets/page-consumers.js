@@ -41,11 +41,11 @@ const adviceItem = ({ text, command, topic, partition, record }) => el('li', nul
   command && change(isKnown(record) ? 'skipRecord' : 'runAdvice', { command, topic, partition, record }, isKnown(record) ? 'Skip it…' : 'Apply…')));
 
 const memberColumns = [
-  { title: 'Client', key: m => m.id, cell: m => [anchor(link('clients', null, { filter: m.clientId }), m.clientId || '(no client id)'), m.instance && ` (${m.instance})`] },
+  { title: 'Client', key: m => m.id, cell: m => [anchor(link('clients', null, { filter: m.clientId }), m.clientId || '(no client ID)'), m.instance && ` (${m.instance})`] },
   { title: 'Host', cell: m => code(m.host) },
   { title: 'Partitions', right: true, cell: m => m.partitions },
   { title: 'Records behind', right: true, cell: m => lagRecords(m.lag) },
-  { title: 'Member id', minor: true, cell: m => el('code.quiet', null, m.id) },
+  { title: 'Member ID', minor: true, cell: m => el('code.quiet', null, m.id) },
 ];
 
 const partitionColumns = isGroup => [
@@ -74,7 +74,7 @@ function consumerPage({ name, query }, { group, topics, coordinator, assignor, p
       ['State', group.state === 'Empty' ? 'No members' : group.state], isGroup && ['Members', number(group.members)],
     ]),
     history({ consumer: name }),
-    table('Partitions', partitionColumns(isGroup), partitions.rows, query, 'It has no offsets.'),
+    table('Partitions', partitionColumns(isGroup), partitions.rows, query, 'No committed offsets.'),
     pager(partitions, query),
     isGroup && [
       table(group.members > members.length ? `The first ${members.length} members` : 'Members', memberColumns, members, null, 'The group has no members.'),
@@ -95,7 +95,7 @@ export const pages = {
       heading(null, 'Consumers'),
       el('div.tools', null, filter(query), choice(query, 'kind', 'Kind', [['', 'All kinds'], ...kinds.map(kind => [kind, `${capitalized(kind)}s`])])),
       table(count(list.matches, 'consumer') + (query.sort ? '' : ' (slowest first)'), consumerColumns, list.rows, query,
-        query.filter || query.kind ? 'No consumer matches.' : 'There are no consumers yet.'),
+        query.filter || query.kind ? 'No matching consumers.' : 'There are no consumers yet.'),
       pager(list, query),
     ],
   },
@@ -113,14 +113,14 @@ function reset(kind, name, v, execute) {
 export const changes = {
   resetOffsets: ({ kind, name, topics, members }) => ({
     title: `Reset offsets for ${name}`, run: 'Reset',
-    loses: 'Moving forward skips records, which are then never processed. Moving back processes records again.',
-    note: members > 0 && 'The group has members. Stop them first, or the coordinator will reject the change.',
+    loses: 'Moving forward skips records without processing them. Moving backward causes records to be reprocessed.',
+    note: members > 0 && 'The group has active members. Stop them first, or the coordinator will reject the change.',
     fields: {
       topic: { label: 'Topic', options: [['', 'all'], ...topics.map(topic => [topic])] },
       partition: { label: 'Partition', ...wholeNumber, placeholder: 'all', when: v => v.topic !== '' },
-      to: { label: 'To', required: true, options: [['', 'Choose…'], ['to-earliest', 'the oldest record'], ['to-latest', 'the end: skip everything'], ['to-offset', 'an offset'],
-        ['to-datetime', 'a time (UTC)'], ['shift-by', 'a number of records forward, or back if negative']] },
-      value: { label: 'Offset, time or number', required: true, when: v => !['', 'to-earliest', 'to-latest'].includes(v.to) },
+      to: { label: 'To', required: true, options: [['', 'Choose…'], ['to-earliest', 'the oldest record'], ['to-latest', 'the end (skip everything)'], ['to-offset', 'an offset'],
+        ['to-datetime', 'a time (UTC)'], ['shift-by', 'a relative offset (negative to move back)']] },
+      value: { label: 'Offset or time', required: true, when: v => !['', 'to-earliest', 'to-latest'].includes(v.to) },
     },
     commands: v => [reset(kind, name, v, true)],
     preview: v => reset(kind, name, v, false),
@@ -131,10 +131,10 @@ export const changes = {
     note: 'This works only while the group has no members.',
     commands: () => [command],
   }),
-  runAdvice: ({ command }) => ({ title: 'Apply this advice', run: 'Apply', loses: 'This cannot be undone.', commands: () => [command] }),
+  runAdvice: ({ command }) => ({ title: 'Apply this suggestion', run: 'Apply', loses: 'This cannot be undone.', commands: () => [command] }),
   deleteGroup: ({ name, topics }) => ({
     title: `Delete group ${name}`, run: 'Delete group', leaves: '#/groups',
-    loses: `Its offsets${topics.length ? ` in ${topics.join(', ')}` : ''} are deleted. If the application starts again, it skips or repeats records. No record is deleted.`,
+    loses: `Its offsets${topics.length ? ` in ${topics.join(', ')}` : ''} will be deleted. If the application restarts, it may skip or reprocess records. No records will be deleted.`,
     commands: () => [command('groups delete', [name])],
   }),
 };

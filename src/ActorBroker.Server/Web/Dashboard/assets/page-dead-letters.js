@@ -47,7 +47,7 @@ export const pages = {
     queries: () => ({ causes: command('dlq summary') }),
     render: ({ query }, _, { causes }) => [
       heading(null, 'Dead letters', refresh()),
-      note('These records could not be processed. Fix the cause, and then redrive them to where they came from, or discard them.'),
+      note('These records could not be processed. Fix the cause and redrive them to their original destination, or discard them.'),
       el('div.tools', null, filter(query, 'Filter by cause or origin')),
       answer(causes, rows => localTable('Pending dead letters, by cause', causeColumns(true), rows, query, 'There are no pending dead letters.')),
     ],

@@ -12,10 +12,10 @@ const problem = (text, page) => [sentence(text), ' ', page.startsWith('#/') && e
 
 function problems(cluster) {
   const caveats = cluster.caveats.map(text => el('p.quiet', null, text, ' ', text.includes('consumer') && anchor(link('groups', null, { sort: 'records', order: 'desc' }), 'Show')));
-  if (session.isRestricted) caveats.push(note('You see only what your permissions allow.'));
+  if (session.isRestricted) caveats.push(note('Only resources that you have permission to view are shown.'));
   if (cluster.problems.length === 0)
     return !cluster.isLoaded ? notice('plain', el('h1', null, 'Checking…'))
-      : notice(cluster.caveats.length ? 'warn' : 'good', el('h1', null, cluster.caveats.length ? 'No problems found, but some figures are unknown' : 'No problems'),
+      : notice(cluster.caveats.length ? 'warn' : 'good', el('h1', null, cluster.caveats.length ? 'No problems found, but some statistics are unavailable' : 'No problems'),
         caveats.length ? caveats : note('All brokers are running, all partitions are fully replicated, and no consumer or queue is far behind.'));
   const hidden = cluster.problemCount - cluster.problems.length;
   return notice('bad', el('h1', null, count(cluster.problemCount, 'problem')),
@@ -43,21 +43,21 @@ export const pages = {
     ],
   },
   alarms: {
-    title: () => 'Alarms',
+    title: () => 'Alerts',
     live: 'alarms',
     render: (_, { webhooks, alarms, isSender, deliveredMs, failure }) => [
-      heading(null, 'Alarms', change('setLagRules', {}, 'Change lag rules…')),
+      heading(null, 'Alerts', change('setLagRules', {}, 'Change lag rules…')),
       failure && notice('bad', el('p', null, `The last notification did not reach every webhook: ${failure}`)),
-      note('A problem becomes an alarm when it is seen in two consecutive checks, even if no dashboard is open. ',
+      note('A problem triggers an alert when it is seen in two consecutive checks, even if no dashboard is open. ',
         webhooks.length
-          ? ['Notifications for firing and resolved alarms are posted to ', webhooks.map((origin, i) => [i > 0 && ', ', code(origin)]), isSender ? ' by this broker.' : ' by the running broker with the lowest id.',
+          ? ['Notifications for firing and resolved alerts are posted to ', webhooks.map((origin, i) => [i > 0 && ', ', code(origin)]), isSender ? ' by this broker.' : ' by the running broker with the lowest ID.',
             deliveredMs && ` This broker last delivered a notification ${ago(deliveredMs)}.`]
-          : ['To be notified, set ', code('alarms.webhook.url'), ' in the configuration of the brokers.']),
-      table('Active alarms', [
+          : ['To be notified, set ', code('alarms.webhook.url'), ' in the broker configuration.']),
+      table('Active alerts', [
         { title: 'Since (UTC)', key: alarm => alarm.problem.id, cell: alarm => code(time(alarm.startedMs, 16)) },
         { title: 'State', minor: true, cell: alarm => alarm.state === 'Firing' ? badge('firing', 'bad') : badge('resolving') },
         { title: 'Problem', cell: alarm => problem(alarm.problem.text, alarm.problem.page) },
-      ], alarms, null, 'No alarm is active.'),
+      ], alarms, null, 'No active alerts.'),
     ],
   },
 };
@@ -66,7 +66,7 @@ export const changes = {
   setLagRules: () => ({
     title: 'Change the lag rules', run: 'Save',
     fields: {
-      rule: { label: 'Rule', options: [['threshold', 'How long a record may wait'], ['excluded', 'Consumers whose lag is not a problem']] },
+      rule: { label: 'Rule', options: [['threshold', 'Lag threshold'], ['excluded', 'Excluded consumers']] },
       minutes: { label: 'Minutes', type: 'number', min: 0.1, step: 'any', value: '5', required: true, when: v => v.rule === 'threshold' },
       names: { label: 'Consumers (replaces the current list; * matches any suffix)', placeholder: 'nightly-report, test-*, queue:parked', when: v => v.rule === 'excluded' },
     },

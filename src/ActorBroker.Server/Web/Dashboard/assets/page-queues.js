@@ -38,7 +38,7 @@ function queuePage({ name, query }, queue, { described, peeked }) {
       ['Oldest', queue.ready === 0 ? '–' : span(queue.oldestSeconds)], ['Published/s', short(queue.publishRate)], ['Delivered/s', short(queue.deliverRate)],
       ['Acknowledged/s', short(queue.ackRate)],
     ]),
-    el('div', null, query.peek && answer(peeked, messages => table('First waiting messages (they stay in the queue)', messageColumns, messages, null, 'No messages are waiting.'))),
+    el('div', null, query.peek && answer(peeked, messages => table('Next messages (not removed from the queue)', messageColumns, messages, null, 'No messages are waiting.'))),
     history({ consumer: queue.consumer }),
     answer(described, ({ bindings, arguments: declared, policy, autoDelete }) => [
       table('Bindings', [
@@ -100,20 +100,20 @@ export const changes = {
     title: 'New queue', run: 'Create',
     fields: {
       name: { label: 'Name', required: true }, host: { label: 'Virtual host', value: '/', required: true },
-      arguments: { label: 'Arguments, one on each line', placeholder: 'x-message-ttl=60000', rows: 3 },
+      arguments: { label: 'Arguments, one per line', placeholder: 'x-message-ttl=60000', rows: 3 },
     },
     commands: v => [command('queues declare', [v.name], { vhost: vhost(v.host), argument: lines(v.arguments) })],
   }),
   publish: ({ label, host }) => ({
     title: `Publish to ${label}`, run: 'Publish',
-    fields: { payload: { label: 'Payload', rows: 6 }, headers: { label: 'Headers, one on each line', placeholder: 'name=value', rows: 2 } },
+    fields: { payload: { label: 'Payload', rows: 6 }, headers: { label: 'Headers, one per line', placeholder: 'name=value', rows: 2 } },
     commands: v => [command('queues publish', [label], { vhost: vhost(host), header: lines(v.headers) })],
     input: v => v.payload,
   }),
   moveMessages: ({ label, host }) => ({
-    title: `Move the messages of ${label}`, run: 'Move',
-    note: 'Waiting messages leave this queue when the other queue has stored them. A failover can duplicate some.',
-    fields: { to: { label: 'To queue', required: true }, max: { label: 'At most', ...wholeNumber, min: 1, placeholder: 'all' } },
+    title: `Move messages from ${label}`, run: 'Move',
+    note: 'Messages are removed from this queue once the destination has stored them. A failover may cause duplicates.',
+    fields: { to: { label: 'To queue', required: true }, max: { label: 'Maximum messages', ...wholeNumber, min: 1, placeholder: 'all' } },
     commands: v => [command('queues move', [label, v.to], { vhost: vhost(host), 'max-messages': v.max })],
   }),
   purgeQueue: ({ label, host, ready }) => ({
@@ -123,7 +123,7 @@ export const changes = {
   }),
   deleteQueue: ({ label, host, ready }) => ({
     title: `Delete queue ${label}`, run: 'Delete queue', confirm: label, leaves: '#/queues',
-    loses: `${waiting(ready)}, the unacknowledged ones and the queue's bindings will be deleted. This cannot be undone.`,
+    loses: `${waiting(ready)}, any unacknowledged messages and the queue's bindings will be deleted. This cannot be undone.`,
     commands: () => [command('queues delete', [label], { vhost: vhost(host) })],
   }),
 };

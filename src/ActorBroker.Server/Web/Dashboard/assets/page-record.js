@@ -46,7 +46,7 @@ function copyButton(label, text, element) {
 }
 
 function fieldSection(title, field, download) {
-  if (field === null) return el('section.field', null, el('h2', null, title), note(title === 'Value' ? 'Null: a tombstone, which makes compaction remove the key.' : 'Null'));
+  if (field === null) return el('section.field', null, el('h2', null, title), note(title === 'Value' ? 'Null (a tombstone). Compaction will remove this key.' : 'Null'));
   const shown = el('pre', { tabindex: 0, role: 'group', 'aria-label': title }, textOf(field.forms[0]));
   const formats = field.forms.map((form, i) => el('button', { type: 'button', 'aria-pressed': String(i === 0), click: event => {
     shown.textContent = textOf(form);
@@ -70,10 +70,10 @@ function recordPage(record) {
     fieldSection('Key', record.key, download('key')), fieldSection('Value', record.value, download('value')),
     table(record.headerCount > record.headers.length ? `The first ${record.headers.length} of ${number(record.headerCount)} headers` : 'Headers',
       [{ title: 'Name', cell: header => code(header.key) }, { title: 'Value', cell: header => code(preview(header.value)) }], record.headers, null, 'The record has no headers.'),
-    table('Who has consumed it', [
+    table('Consumer progress', [
       { title: 'Consumer', cell: reader => [anchor(reader.page, reader.label), reader.kind !== 'group' && badge(reader.kind)] },
       { title: 'Status', cell: reader => reader.hasPassed === null ? [unknown(), ' no committed offset'] : reader.hasPassed ? 'Consumed or skipped' : el('span.bad', null, 'Not consumed yet') },
-    ], record.readers, null, 'No consumer reads this topic.'),
+    ], record.readers, null, 'This topic has no consumers.'),
     el('p.permalink', null, 'Permanent link: ', address, ' ', copyButton('Copy link', () => location.href, address)),
     commandHint(command('consume', [topic], { partition, offset, 'max-messages': 1, json: true })),
   ];
@@ -88,7 +88,7 @@ export const pages = {
       page.replaceChildren(note('Loading…'));
       request('record?' + parameters({ topic, partition, offset }))
         .then(recordPage, error => [heading('Record', `${topic}-${partition} @ ${offset}`), notice('warn', el('p', null, error.message)),
-          el('p', null, anchor(link('records', topic, { partition, from: offset }), 'Show the records after it'))])
+          el('p', null, anchor(link('records', topic, { partition, from: offset }), 'Show later records'))])
         .then(content => isOpen && page.replaceChildren(el('div', null, content)));
       return () => { isOpen = false; };
     },
@@ -122,11 +122,11 @@ export const changes = {
       title: exact ? 'Edit and produce again' : 'Produce a record', run: 'Produce',
       fields: {
         topic: { label: 'Topic', required: true, value: topic },
-        partition: { label: 'Partition', ...wholeNumber, placeholder: 'chosen by the key', value: partition ?? '' },
+        partition: { label: 'Partition', ...wholeNumber, placeholder: 'based on the key', value: partition ?? '' },
         key: { label: 'Key', placeholder: 'none', value: editable(record, 'key', /^$|[\r\n]/) },
-        kind: { label: 'Value', options: [['', 'text, or bytes as hex:00ff'], ['null', 'null: a tombstone']], value: record.value === null ? 'null' : '' },
+        kind: { label: 'Value', options: [['', 'text, or bytes as hex:00ff'], ['null', 'null (tombstone)']], value: record.value === null ? 'null' : '' },
         value: { label: 'Content', rows: 8, value: editable(record, 'value', /\r/), when: v => !v.kind },
-        headers: { label: 'Headers, one on each line', placeholder: 'name: value', rows: 2, value: headerLines },
+        headers: { label: 'Headers, one per line', placeholder: 'name: value', rows: 2, value: headerLines },
       },
       commands: v => [command('produce', [v.topic], { 'input-format': 'json', partition: v.partition, json: true })],
       input: v => JSON.stringify({

@@ -42,7 +42,7 @@ function open(page, { name: topic, query }, setStatus) {
   const form = formOf(topic, query);
   const names = el('datalist', { id: 'topics' });
   const summary = el('span', { role: 'status' });
-  const progress = el('progress', { hidden: true, 'aria-label': 'Progress of the search' });
+  const progress = el('progress', { hidden: true, 'aria-label': 'Search progress' });
   const buttons = el('span.actions', null);
   const warnings = el('div', null);
   const rows = el('tbody', null);
@@ -105,7 +105,7 @@ function open(page, { name: topic, query }, setStatus) {
       rows.prepend(...found.rows.reverse().map(row(topic)));
       while (rows.childElementCount > maxRows) rows.lastChild.remove();
       warn(found.warnings);
-      report(found.skipped ? `${count(found.skipped, 'record')} skipped, because they arrive too fast to read.` : 'New records appear here, newest first.', offer);
+      report(found.skipped ? `${count(found.skipped, 'record')} skipped because records are arriving too quickly to display.` : 'New records appear here, newest first.', offer);
       setStatus('live', true);
     };
     stream.onerror = () => report('The connection was interrupted, so records may be missing here.', offer);
@@ -148,7 +148,7 @@ function open(page, { name: topic, query }, setStatus) {
   }
 
   async function start() {
-    if (!isSearch) return topic ? browse(query.from) : report('Choose a topic to browse, or enter what to find in all topics.');
+    if (!isSearch) return topic ? browse(query.from) : report('Choose a topic to browse, or enter text to search all topics.');
     const mine = stop();
     rows.replaceChildren();
     report('Searching…');

@@ -28,12 +28,12 @@ const views = {
   '': (query, { denials, check }) => [
     answer(denials, rows => localTable('Recently denied requests', [
       { title: 'User', key: d => [d.broker, d.principal, d.host, d.operation, d.resourceType, d.name].join(' '), cell: d => [d.principal, el('br'), el('code.quiet', null, d.host)] },
-      { title: 'Was denied', cell: d => [`${d.operation} on `, resourceText(d.resourceType, d.name)] },
-      { title: 'Why', cell: d => d.reason },
-      { title: 'Times', right: true, minor: true, cell: d => number(d.count) },
-      { title: 'Last', right: true, minor: true, cell: d => ago(Date.parse(d.time)) },
+      { title: 'Denied operation', cell: d => [`${d.operation} on `, resourceText(d.resourceType, d.name)] },
+      { title: 'Reason', cell: d => d.reason },
+      { title: 'Count', right: true, minor: true, cell: d => number(d.count) },
+      { title: 'Last seen', right: true, minor: true, cell: d => ago(Date.parse(d.time)) },
       { right: true, cell: d => d.allowedNow ? badge('allowed now', 'good') : fixButton(d.fix, d.reason) },
-    ], rows, query, 'No request has been denied since the brokers started.')),
+    ], rows, query, 'No requests have been denied since the brokers started.')),
     el('h2', null, 'Check a permission'), checkForm(query),
     query.user && answer(check, ({ allowed, reason, fix }) =>
       notice(allowed ? 'good' : 'bad', el('p', null, el('strong', null, allowed ? 'Allowed. ' : 'Denied. '), reason, ' ', fixButton(fix, reason)))),
@@ -105,9 +105,9 @@ const entities = { user: ['user', 'user-defaults'], clientId: ['client-id', 'cli
 
 export const changes = {
   fixDenial: ({ fix, reason }) => ({
-    title: fix[1] === 'remove' ? 'Remove the ACL that denies it' : 'Allow the denied request', run: fix[1] === 'remove' ? 'Remove' : 'Allow',
+    title: fix[1] === 'remove' ? 'Remove the deny ACL' : 'Allow the denied request', run: fix[1] === 'remove' ? 'Remove' : 'Allow',
     note: `${reason} Continue only if this user should have this permission.`,
-    loses: fix[1] === 'remove' && 'This ACL may also deny other users, operations or resources. All of them may gain access. The command shows its scope.',
+    loses: fix[1] === 'remove' && 'This ACL may also cover other users, operations or resources, so removing it could grant wider access. Check its scope in the command.',
     commands: () => [fix],
   }),
   addAcl: () => ({
@@ -118,44 +118,44 @@ export const changes = {
       operation: { label: 'Operation', options: operations.map(name => [name]) },
       resourceType: { label: 'Resource', options: resourceOptions },
       name: { label: 'Name', required: true, placeholder: 'orders, or * for all', when: v => v.resourceType !== 'Cluster' },
-      patternType: { label: 'Match', options: [['Literal', 'the whole name'], ['Prefixed', 'names that begin with it']], when: v => v.resourceType !== 'Cluster' },
+      patternType: { label: 'Match', options: [['Literal', 'exact name'], ['Prefixed', 'name prefix']], when: v => v.resourceType !== 'Cluster' },
       host: { label: 'Only from this address', placeholder: 'any' },
     },
     commands: v => [aclCommand('add', v)],
   }),
   removeAcl: acl => ({
     title: 'Remove this ACL', run: 'Remove',
-    loses: acl.permission === 'Deny' ? `${acl.principal} may gain the permission ${acl.operation} on this resource.`
-      : `${acl.principal} loses the permission ${acl.operation} on this resource, unless another ACL allows it.`,
+    loses: acl.permission === 'Deny' ? `${acl.principal} may gain the ${acl.operation} permission on this resource.`
+      : `${acl.principal} will lose the ${acl.operation} permission on this resource, unless another ACL allows it.`,
     commands: () => [aclCommand('remove', acl)],
   }),
   setUser: ({ user }) => ({
-    title: user ? `Set the password of ${user}` : 'Add a user', run: 'Save', hidesInput: true,
-    note: user ? 'Clients with the old password can no longer authenticate.' : 'If the user exists, this replaces the password.',
+    title: user ? `Set the password for ${user}` : 'Add a user', run: 'Save', hidesInput: true,
+    note: user ? 'Clients using the old password will no longer be able to authenticate.' : 'If the user exists, this replaces the password.',
     fields: { ...!user && { user: { label: 'Name', required: true } }, password: { label: 'Password', type: 'password', required: true, autocomplete: 'new-password' } },
     commands: v => [command('users set', [user ?? v.user])],
     input: v => v.password,
   }),
   deleteUser: ({ user }) => ({
     title: `Delete user ${user}`, run: 'Delete user',
-    loses: "The password is deleted, so this user's clients can no longer authenticate. Open connections and the user's ACLs stay.",
+    loses: "This user will no longer be able to authenticate. Existing connections and the user's ACLs are not affected.",
     commands: () => [command('users delete', [user])],
   }),
   setQuota: () => ({
     title: 'Set a quota', run: 'Set',
     fields: {
-      kind: { label: 'For', options: [['user', 'a user'], ['clientId', 'a client id'], ['ip', 'an address']] },
+      kind: { label: 'Apply to', options: [['user', 'a user'], ['clientId', 'a client ID'], ['ip', 'an IP address']] },
       name: { label: 'Name', placeholder: 'leave empty to set the default quota' },
       quota: { label: 'Quota', when: v => v.kind !== 'ip', options: [['producer_byte_rate', 'bytes produced per second'], ['consumer_byte_rate', 'bytes consumed per second'],
         ['request_percentage', 'percent of a thread'], ['controller_mutation_rate', 'partitions created or deleted per second']] },
-      value: { label: 'Limit on each broker; for an address, new connections per second', type: 'number', min: 0, step: 'any', required: true },
+      value: { label: 'Limit per broker (for an IP address, new connections per second)', type: 'number', min: 0, step: 'any', required: true },
     },
     commands: v => [command('quotas alter', [], {
       ...entity(...entities[v.kind], v.name || '<default>'), add: `${v.kind === 'ip' ? 'connection_creation_rate' : v.quota}=${v.value}`,
     })],
   }),
   removeQuota: quota => ({
-    title: `Remove the quota ${quota.quota}`, run: 'Remove', loses: 'These clients then have the default quota, or no limit.',
+    title: `Remove the quota ${quota.quota}`, run: 'Remove', loses: 'These clients will fall back to the default quota, if there is one.',
     commands: () => [command('quotas alter', [], Object.assign({ }, ...Object.entries(entities).map(([field, flags]) => entity(...flags, quota[field])), { delete: quota.quota }))],
   }),
 };

@@ -14,7 +14,7 @@ export const pages = {
     queries: () => ({ sinks: command('sinks list') }),
     everyMs,
     render: ({ query }, _, { sinks }) => [
-      heading(null, 'Sinks'), note('A sink sends the records of a topic to an HTTP server or into files. Create one with ', code('actorbroker sinks create'), '.'),
+      heading(null, 'Sinks'), note('A sink exports records from a topic to an HTTP endpoint or to files. Create one with ', code('actorbroker sinks create'), '.'),
       el('div.tools', null, filter(query)),
       answer(sinks, rows => localTable(count(rows.length, 'sink'), [
         { title: 'Sink', key: s => s.sink, sort: 'sink', cell: s => anchor(link('sinks', s.sink), s.sink) },
@@ -50,7 +50,7 @@ export const pages = {
         { title: 'Application', key: a => a.application, sort: 'application', cell: a => anchor(link('streams', a.application), a.application) },
         { title: 'State', sort: 'state', cell: a => state(a.state) }, { title: 'Steps', right: true, minor: true, cell: a => a.steps },
         { title: 'Instances', right: true, cell: a => a.instances }, { title: 'Records behind', sort: 'lag', right: true, cell: a => number(a.lag) },
-      ], rows, query, 'No application uses ActorBroker.Streams.')),
+      ], rows, query, 'No applications are using ActorBroker.Streams.')),
     ],
   },
   'streams/*': {
@@ -72,13 +72,13 @@ export const pages = {
 export const changes = {
   deleteSink: ({ name }) => ({
     title: `Delete sink ${name}`, run: 'Delete sink', leaves: '#/sinks',
-    loses: 'Its options and its position are deleted, so the records that it has not sent yet are never sent. Its files and its topic stay.',
+    loses: 'The sink and its position will be deleted, and any pending records will not be sent. Its files and topic are kept.',
     commands: () => [command('sinks delete', [name])],
   }),
   resetSteps: ({ name, steps }) => ({
     title: `Reset ${name}`, run: 'Reset', confirm: name,
-    loses: 'The state of these steps is deleted. The next start rebuilds it from the inputs, and appends the results again.',
-    fields: { step: { label: 'Steps', options: [['', 'all'], ...steps.map(step => [step, `${step} and the steps after it`])] } },
+    loses: 'The state of these steps will be deleted. On its next start, the application will rebuild it from the inputs and append the results again.',
+    fields: { step: { label: 'Steps', options: [['', 'all'], ...steps.map(step => [step, `${step} and downstream steps`])] } },
     commands: v => [command('streams reset', [name], { step: v.step, execute: true })],
     preview: v => command('streams reset', [name], { step: v.step }),
   }),

@@ -32,7 +32,7 @@ const partitionColumns = topic => [
 
 /** The key of an event is the persistence id of its entity. */
 const entityForm = topic => el('form.tools', { 'data-page': link('records', topic) },
-  el('label', null, 'Persistence id', el('input', { name: 'text', required: true, spellcheck: 'false' })),
+  el('label', null, 'Persistence ID', el('input', { name: 'text', required: true, spellcheck: 'false' })),
   el('input', { type: 'hidden', name: 'match', value: 'equals' }), el('input', { type: 'hidden', name: 'in', value: 'key' }), el('button', null, "Show the entity's events"));
 
 function topicPage({ name, query }, { topic, records, partitions, groups }, { configs }) {
@@ -41,7 +41,7 @@ function topicPage({ name, query }, { topic, records, partitions, groups }, { co
     heading('Topic', topic.displayName, el('a.button.main', { href: link('records', name) }, 'Browse and search'), change('produce', { topic: name }, 'Produce…'),
       change('addPartitions', { topic: name, partitions: topic.partitions }, 'Add partitions…'), change('setReplicas', { topic: name, replicas: topic.replicas }, 'Replication…'),
       change('deleteRecords', { topic: name }, 'Delete records…'), change('deleteTopic', { topic: name, records, unread }, 'Delete topic…')),
-    topic.deadLetters > 0 && notice('warn', el('p', null, `This topic has ${count(topic.deadLetters, 'dead letter')}. `, anchor(link('dead-letters', name), 'Handle them'))),
+    topic.deadLetters > 0 && notice('warn', el('p', null, `This topic has ${count(topic.deadLetters, 'dead letter')}. `, anchor(link('dead-letters', name), 'Review dead letters'))),
     topic.kind === 'queue' && note('This topic stores a queue. ', anchor(link('queues', name), 'Open the queue')),
     figures([
       ['Records/s', [short(topic.perSecond), sparkline(topic.rates, 140, 28)]], ['Records', number(records)], ['Size', bytes(topic.bytes)],
@@ -52,7 +52,7 @@ function topicPage({ name, query }, { topic, records, partitions, groups }, { co
     tabs(query, [['', 'Activity'], ['configs', 'Configs']]),
     query.view === 'configs' ? configTable(configs, query) : [
       history({ topic: name }),
-      table('Consumers', consumerColumns.filter(column => column.title !== 'Reads'), groups, null, 'No consumer reads this topic.'),
+      table('Consumers', consumerColumns.filter(column => column.title !== 'Reads'), groups, null, 'This topic has no consumers.'),
       table('Partitions', partitionColumns(topic), partitions.rows, query),
       pager(partitions, query),
     ],
@@ -83,7 +83,7 @@ export const pages = {
     liveWith: { kind: 'delayed' },
     render: ({ query }, list) => [
       heading(null, 'Delayed records'),
-      note('A delayed record waits in a log of its own until it is due. Counting them needs the permission ', code('Describe'), ' on the cluster.'),
+      note('Delayed records are held in a separate log until they are due. Viewing these counts requires the ', code('Describe'), ' permission on the cluster.'),
       table('Topics with records that are not due yet', [
         { title: 'Topic', key: t => t.name, sort: 'name', cell: t => topicLink(t.name, t.displayName) },
         { title: 'Waiting', sort: 'waiting', right: true, cell: t => number(t.waiting) },
@@ -105,32 +105,32 @@ export const changes = {
     title: 'New topic', run: 'Create',
     fields: {
       name: { label: 'Name', required: true, pattern: '[a-zA-Z0-9._\\-]{1,249}' },
-      partitions: { label: 'Partitions', ...wholeNumber, min: 1, placeholder: "the brokers' default" },
-      replicas: { label: 'Replication factor', ...wholeNumber, min: 1, placeholder: "the brokers' default" },
-      configs: { label: 'Configs, one on each line', placeholder: 'retention.ms=86400000', rows: 3 },
+      partitions: { label: 'Partitions', ...wholeNumber, min: 1, placeholder: 'broker default' },
+      replicas: { label: 'Replication factor', ...wholeNumber, min: 1, placeholder: 'broker default' },
+      configs: { label: 'Configs, one per line', placeholder: 'retention.ms=86400000', rows: 3 },
     },
     commands: v => [command('topics create', [v.name], { partitions: v.partitions, 'replication-factor': v.replicas, config: lines(v.configs) })],
   }),
   addPartitions: ({ topic, partitions }) => ({
     title: `Add partitions to ${topic}`, run: 'Add',
-    loses: 'Keys move to other partitions, so their new records can overtake the old ones. This cannot be undone.',
-    fields: { partitions: { label: `Partitions in total (now ${partitions})`, ...wholeNumber, min: partitions + 1, required: true } },
+    loses: 'Keys will map to different partitions, so new records may be consumed before older ones with the same key. This cannot be undone.',
+    fields: { partitions: { label: `Total partitions (currently ${partitions})`, ...wholeNumber, min: partitions + 1, required: true } },
     commands: v => [command('topics alter', [topic], v)],
   }),
   setReplicas: ({ topic, replicas }) => ({
     title: `Change the replication factor of ${topic}`, run: 'Save',
     note: 'New replicas are copied in the background.',
     loses: replicas > 1 && `A factor below ${replicas} deletes replicas, so the topic tolerates fewer broker failures.`,
-    fields: { replicas: { label: `Replication factor (now ${replicas})`, ...wholeNumber, min: 1, required: true } },
+    fields: { replicas: { label: `Replication factor (currently ${replicas})`, ...wholeNumber, min: 1, required: true } },
     commands: v => [command('topics alter', [topic], { 'replication-factor': v.replicas })],
   }),
   deleteRecords: ({ topic }) => ({
     title: `Delete records from ${topic}`, run: 'Delete records', confirm: topic,
-    loses: 'The records are deleted on all replicas, whether or not they have been consumed. This cannot be undone.',
+    loses: 'The records will be deleted from all replicas, whether or not they have been consumed. This cannot be undone.',
     fields: {
-      which: { label: 'Records', options: [['time', 'before a time'], ['offset', 'before an offset'], ['all', 'all: empty the topic']] },
+      which: { label: 'Records', options: [['time', 'before a time'], ['offset', 'before an offset'], ['all', 'all (empty the topic)']] },
       time: { label: 'Time (UTC)', required: true, placeholder: '2026-01-31T12:00', when: v => v.which === 'time' },
-      offset: { label: 'The first offset to keep', ...wholeNumber, required: true, when: v => v.which === 'offset' },
+      offset: { label: 'First offset to keep', ...wholeNumber, required: true, when: v => v.which === 'offset' },
       partition: { label: 'Partition', ...wholeNumber, placeholder: 'all' },
     },
     commands: v => [deletion(topic, v, true)],

@@ -100,7 +100,7 @@ export function localTable(caption, columns, all, query, empty) {
   }
   const skip = Number(query.skip ?? 0);
   const rows = matches.slice(skip, skip + rowsPerPage);
-  return [table(caption, columns, rows, query, all.length ? `Nothing contains '${query.filter ?? ''}'.` : empty), pager({ matches: matches.length, rows }, query)];
+  return [table(caption, columns, rows, query, all.length ? `No results for '${query.filter ?? ''}'.` : empty), pager({ matches: matches.length, rows }, query)];
 }
 
 const quote = word => /^[\w\-.:=,/@%+]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
