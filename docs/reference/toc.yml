@@ -8,7 +8,7 @@
     - href: group-configs.md
     - href: client-configs.md
     - href: persistence-configs.md
-- name: The broker
+- name: Broker
   expanded: true
   items:
     - href: features.md
