@@ -1,8 +1,8 @@
 # Three brokers, all of them voters: docker compose -f ops/compose.yaml up
-# Clients on this machine connect to 127.0.0.1:19092,127.0.0.1:29092,127.0.0.1:39092, other containers of the network to broker1:9092
-# (programs with Akka.Remote: broker1:9192).
-# AMQP clients connect as guest to 127.0.0.1:15673, 25673 and 35673, other containers to broker1:5672.
-# The dashboard and RabbitMQ's management API are at http://127.0.0.1:18080. Without a login, they are read-only.
+# Clients on this machine connect to 127.0.0.1:19092,127.0.0.1:29092,127.0.0.1:39092. Containers on the same network use broker1:9092
+# (Akka.Remote applications: broker1:9192).
+# AMQP clients connect as guest to 127.0.0.1:15673, 25673 and 35673. Other containers use broker1:5672.
+# The dashboard and RabbitMQ's management API are at http://127.0.0.1:18080. Without authentication, they are read-only.
 name: actorbroker
 
 x-broker: &broker
@@ -16,7 +16,7 @@ x-broker: &broker
     - 0.0.0.0:8080
     - --amqp
     - 0.0.0.0:5672
-    # No client is on the loopback interface of a container. As for Kafka clients, only the network limits who connects.
+    # Clients never connect through a container's loopback interface. As with Kafka clients, access is restricted only by the network.
     - --set
     - amqp.loopback.users=none
     - --set
@@ -27,11 +27,11 @@ x-broker: &broker
     - inter.broker.listener.name=PLAINTEXT
     - --set
     - listener.security.protocol.map=PLAINTEXT:PLAINTEXT,HOST:PLAINTEXT
-  # After a network partition, brokers of the smaller side exit, and must be restarted to join again.
+  # After a network partition, brokers on the minority side exit and must be restarted to rejoin.
   restart: unless-stopped
-  # A stopping broker first moves its leaderships to other brokers and closes its logs.
+  # Allow time for the broker to transfer leadership and close its logs.
   stop_grace_period: 2m
-  # The limit includes the page cache, from which consumers read recent records. .NET limits its heap to 75 % of it.
+  # The limit includes the page cache, from which consumers read recent records. .NET limits its heap to 75% of it.
   mem_limit: 2g
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
@@ -73,8 +73,8 @@ services:
     volumes: ["broker3:/var/lib/actorbroker"]
 
 networks:
-  # Each program that reaches port 4053 can control the cluster. A broker opens this port only at its address on this network, to which
-  # no other container may be attached.
+  # Anything that can reach port 4053 can control the cluster. Brokers listen on that port only on this network, so do not attach
+  # any other containers to it.
   cluster: { internal: true }
 
 volumes:

@@ -1,24 +1,25 @@
 #!/usr/bin/env bash
-# Runs a cluster of several brokers on this machine, for experiments and tests.
+# Runs a multi-broker cluster on this machine, for experiments and tests.
 set -euo pipefail
 
 usage() {
     cat <<'END'
-local-cluster.sh start N      start brokers 1 to N on the ports 9092, 9093, ... (Akka.Remote: 9192, 9193, ...);
-                              their dashboards on 8080, 8081, ...; the first three are the voters of the controller's journal
-local-cluster.sh stop         stop all brokers, one after the other
-local-cluster.sh status       show the processes and `cluster status`, with its exit code
+local-cluster.sh start N      start brokers 1 to N on ports 9092, 9093, ... (Akka.Remote: 9192, 9193, ...);
+                              dashboards are on ports 8080, 8081, ...; the first three brokers are the voters
+local-cluster.sh stop         stop all brokers, one at a time
+local-cluster.sh status       list the processes, run `cluster status` and return its exit code
 local-cluster.sh kill ID      kill a broker (kill -9)
-local-cluster.sh restart ID.. restart these brokers
+local-cluster.sh restart ID.. restart the specified brokers
 
-start and restart return when the brokers serve clients. Environment:
+start and restart return once the brokers are serving clients. Ports increase by one per broker.
+Environment variables (defaults in parentheses):
 ACTORBROKER_CLUSTER_DIR            data and logs: DIR/broker-ID/data, out.log, err.log (./cluster-data)
-ACTORBROKER_CLUSTER_KAFKA_PORT     port of broker 1 for Kafka clients (9092); the others follow. .NET programs use a port that is higher by 100
-ACTORBROKER_CLUSTER_REMOTE_PORT    port of broker 1 for brokers (4053); the others follow
-ACTORBROKER_CLUSTER_AMQP_PORT      port of broker 1 for AMQP clients (none); the others follow
-ACTORBROKER_CLUSTER_WAIT_SECONDS   time limit for the start and the stop of a broker (120)
-ACTORBROKER_CLUSTER_ARGS           further arguments of each `actorbroker serve`, such as --set default.replication.factor=3
-ACTORBROKER_SERVER                 the executable (by default it is built from these sources)
+ACTORBROKER_CLUSTER_KAFKA_PORT     Kafka port for broker 1 (9092); its Akka.Remote port is 100 higher
+ACTORBROKER_CLUSTER_REMOTE_PORT    cluster port for broker 1 (4053)
+ACTORBROKER_CLUSTER_AMQP_PORT      AMQP port for broker 1 (disabled)
+ACTORBROKER_CLUSTER_WAIT_SECONDS   timeout for starting or stopping a broker (120)
+ACTORBROKER_CLUSTER_ARGS           extra arguments for `actorbroker serve`, such as --set default.replication.factor=3
+ACTORBROKER_SERVER                 path to the executable (built from this source tree)
 END
     exit 2
 }
@@ -31,7 +32,7 @@ server=${ACTORBROKER_SERVER:-$root/src/ActorBroker.Server/bin/Release/net10.0/ac
 log() { echo "local-cluster: $*" >&2; }
 fail() { log "$@"; exit 1; }
 
-# Later commands use the number of brokers and the ports of the start.
+# Later commands reuse the broker count and ports that the cluster was started with.
 load() {
     [[ -f $dir/cluster ]] || fail "no cluster in $dir; start one with: local-cluster.sh start 3"
     read -r brokers kafka_port remote_port amqp_port < "$dir/cluster"
@@ -46,10 +47,10 @@ amqp_listener() { [[ -z $amqp_port ]] || echo ",AMQP://127.0.0.1:$((amqp_port + 
 bootstrap() { local id list=; for id in $(each); do list+=${list:+,}$(client_address "$id"); done; echo "$list"; }
 
 check_id() {
-    [[ $1 =~ ^[0-9]+$ ]] && (($1 >= 1 && $1 <= brokers)) || fail "there is no broker '$1', only 1 to $brokers"
+    [[ $1 =~ ^[0-9]+$ ]] && (($1 >= 1 && $1 <= brokers)) || fail "unknown broker '$1'; expected an ID from 1 to $brokers"
 }
 
-# Prints the pid of a running broker. Fails if another process has this pid now.
+# Prints the pid of a running broker. Fails if the pid has been reused.
 pid_of() {
     local pid
     pid=$(cat "$(home "$1")/pid" 2> /dev/null) || return 1
@@ -59,14 +60,14 @@ pid_of() {
 
 check_port() {
     ! (: < "/dev/tcp/127.0.0.1/$1") 2> /dev/null ||
-        fail "port $1 is in use; choose others by ACTORBROKER_CLUSTER_KAFKA_PORT and ACTORBROKER_CLUSTER_REMOTE_PORT"
+        fail "port $1 is in use; choose different ports with ACTORBROKER_CLUSTER_KAFKA_PORT and ACTORBROKER_CLUSTER_REMOTE_PORT"
 }
 
 build() {
     [[ -x $server ]] && return
     [[ -z ${ACTORBROKER_SERVER:-} ]] || fail "$server is not an executable"
     log "building the server"
-    dotnet build -c Release "$root/src/ActorBroker.Server" > "$dir/build.log" 2>&1 || fail "the build failed: $dir/build.log"
+    dotnet build -c Release "$root/src/ActorBroker.Server" > "$dir/build.log" 2>&1 || fail "the build failed; see $dir/build.log"
 }
 
 launch() {
@@ -76,7 +77,7 @@ launch() {
     done
     mkdir -p "$(home "$id")"
     : > "$(home "$id")/out.log" # Removes the ready line of the last process.
-    # In its own process group, so that Ctrl-C in this terminal does not stop the broker.
+    # Use a separate process group so that Ctrl-C in this terminal does not stop the broker.
     set -m
     # shellcheck disable=SC2086 # The arguments are several words.
     ACTORBROKER_BROKER_ID=$id \
@@ -92,9 +93,9 @@ launch() {
 await_serving() {
     local id=$1 deadline=$((SECONDS + wait_seconds))
     until grep -q '^ActorBroker ready' "$(home "$id")/out.log"; do
-        # Not by pid_of: at first the process is still a shell with other arguments.
-        has_ended "$(cat "$(home "$id")/pid")" && { tail -n 5 "$(home "$id")/err.log" >&2; fail "broker $id has exited: $(home "$id")/err.log"; }
-        ((SECONDS < deadline)) || fail "broker $id is not ready after $wait_seconds s: $(home "$id")/err.log"
+        # Don't use pid_of: at first the process is still a shell with other arguments.
+        has_ended "$(cat "$(home "$id")/pid")" && { tail -n 5 "$(home "$id")/err.log" >&2; fail "broker $id has exited; see $(home "$id")/err.log"; }
+        ((SECONDS < deadline)) || fail "broker $id is not ready after $wait_seconds s; see $(home "$id")/err.log"
         sleep 0.1
     done
 }
@@ -118,7 +119,7 @@ stop_broker() {
     local id=$1 pid
     pid=$(pid_of "$id") || return 0
     kill -TERM "$pid"
-    await_end "$pid" || { log "broker $id has not stopped after $wait_seconds s and is killed"; kill -KILL "$pid"; }
+    await_end "$pid" || { log "broker $id did not stop within $wait_seconds s; killing it"; kill -KILL "$pid"; }
     rm -f "$(home "$id")/pid"
 }
 
@@ -132,7 +133,7 @@ start() {
         done
         # This script does not change the voters after the first start.
         (($1 == brokers || ($1 >= 3 && brokers >= 3))) ||
-            fail "the cluster in $dir has $brokers brokers; choose another folder by ACTORBROKER_CLUSTER_DIR"
+            fail "the cluster in $dir has $brokers brokers; choose another directory with ACTORBROKER_CLUSTER_DIR"
     fi
     mkdir -p "$dir"
     dir=$(cd "$dir" && pwd)
@@ -156,7 +157,7 @@ start() {
 stop() {
     local id
     load
-    # One after the other: moving leaders to other brokers needs a majority of the voters.
+    # Stop one at a time: transferring leadership requires a majority of the voters.
     for id in $(each); do stop_broker "$id"; done
 }
 
@@ -178,9 +179,9 @@ kill_broker() {
     local pid
     load
     check_id "$1"
-    pid=$(pid_of "$1") || fail "broker $1 does not run"
+    pid=$(pid_of "$1") || fail "broker $1 is not running"
     kill -KILL "$pid"
-    await_end "$pid" || fail "process $pid does not exit"
+    await_end "$pid" || fail "process $pid did not exit"
 }
 
 restart() {

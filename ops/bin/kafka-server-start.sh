@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # kafka-server-start.sh [-daemon] server.properties [--override KEY=VALUE]...
-# With -daemon it returns when the broker serves clients, or after 5 seconds if it waits for other voters.
-# The log and the process ids are in $LOG_DIR, by default the folder logs beside bin.
+# With -daemon, returns once the broker is serving clients, or after 5 seconds if it is still waiting for other voters.
+# The log and process IDs are written to $LOG_DIR (by default, the logs directory next to bin).
 bin=$(dirname "$(readlink -f "$0")")
 logs=${LOG_DIR:-$(dirname "$bin")/logs}
 mkdir -p "$logs" || exit
@@ -9,10 +9,10 @@ mkdir -p "$logs" || exit
 start=(bash -c 'echo $$ >> "$0" && exec "$@"' "$logs/pids" "$bin/actorbroker" kafka-server-start)
 [[ ${1:-} == -daemon ]] || exec "${start[@]}" "$@"
 
-# In its own process group, so that Ctrl-C in this terminal does not stop the broker.
+# Use a separate process group so that Ctrl-C in this terminal does not stop the broker.
 set -m
 exec 3< <(exec nohup "${start[@]}" "${@:2}" 2>> "$logs/server.log" < /dev/null)
-# One of several voters can't serve until the others run, and the caller may start them only after this script has returned.
+# A voter can't serve clients until the other voters are running, and the caller may not start them until this script returns.
 limit=()
 grep -Eqs '^[[:space:]]*controller\.quorum\.voters.*,' "${2:-}" && limit=(-t 5)
 if read -r "${limit[@]}" ready <&3; then
@@ -20,7 +20,7 @@ if read -r "${limit[@]}" ready <&3; then
 elif (($? > 128)); then
     # The broker still needs a reader for its ready line.
     nohup cat <&3 >> "$logs/server.log" 2>&1 &
-    echo "ActorBroker is starting, and serves clients when it has reached the other voters; log: $logs/server.log"
+    echo "ActorBroker is starting and will serve clients once it reaches the other voters; log: $logs/server.log"
 else
     tail -n 5 "$logs/server.log" >&2
     exit 1

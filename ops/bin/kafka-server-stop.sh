@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
-# Stops the brokers that kafka-server-start.sh has started with the same $LOG_DIR, and waits until they have ended.
+# Stops the brokers started by kafka-server-start.sh with the same $LOG_DIR, and waits for them to exit.
 if (($#)); then
-    echo "Usage: kafka-server-stop.sh, without arguments. It stops all brokers that kafka-server-start.sh has started with the same \$LOG_DIR." >&2
+    echo "Usage: kafka-server-stop.sh (no arguments). Stops all brokers started by kafka-server-start.sh with the same \$LOG_DIR." >&2
     exit 2
 fi
 logs=${LOG_DIR:-$(dirname "$(dirname "$(readlink -f "$0")")")/logs}
 stopping=()
 for pid in $(cat "$logs/pids" 2> /dev/null); do
-    # Another process may have this id now.
+    # The PID may have been reused.
     [[ $(ps -p "$pid" -o args= 2> /dev/null) == *kafka-server-start* ]] && kill "$pid" && stopping+=("$pid")
 done
 rm -f "$logs/pids"

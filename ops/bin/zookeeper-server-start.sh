@@ -1,3 +1,3 @@
 #!/usr/bin/env bash
-# For tutorials: there is nothing to start.
-echo "The broker needs no ZooKeeper. Start it: kafka-server-start.sh config/server.properties"
+# For compatibility with Kafka tutorials: there is nothing to start.
+echo "ActorBroker does not use ZooKeeper. Start the broker with: kafka-server-start.sh config/server.properties"

@@ -1,3 +1,3 @@
 #!/usr/bin/env bash
-# For tutorials: there is nothing to stop.
+# For compatibility with Kafka tutorials: there is nothing to stop.
 echo "There is no ZooKeeper to stop."

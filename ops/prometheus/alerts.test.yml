@@ -16,31 +16,32 @@ tests:
         alertname: KafkaBrokerDown
         exp_alerts:
           - exp_labels: { severity: critical, job: kafka, instance: kafka, broker: b1 }
-            exp_annotations: { summary: Broker b1 does not answer. }
+            exp_annotations: { summary: "Broker b1 is not responding." }
       - eval_time: 5m
         alertname: KafkaNoController
         exp_alerts:
           - exp_labels: { severity: critical, instance: kafka }
             exp_annotations:
-              summary: No broker is the controller, so no leader can be elected and no topic created. A majority of the voters must run.
+              summary: >-
+                There is no controller, so leaders cannot be elected and topics cannot be created. A majority of voters must be running.
       - eval_time: 5m
         alertname: KafkaNoLeader
         exp_alerts:
           - exp_labels: { severity: critical, instance: kafka }
             exp_annotations:
-              summary: '2 partitions have no leader. "actorbroker cluster status" names the brokers that they wait for.'
+              summary: No leader is available for 2 partition(s). Run "actorbroker cluster status" to see which brokers are needed.
       - eval_time: 5m
         alertname: KafkaWritesRefused
         exp_alerts:
           - exp_labels: { severity: critical, instance: kafka, topic: t }
             exp_annotations:
-              summary: Topic t has fewer replicas in sync than min.insync.replicas, so producers with acks=all are refused.
+              summary: Topic t is below min.insync.replicas, so writes with acks=all are being rejected.
       - { eval_time: 5m, alertname: KafkaUnderReplicated, exp_alerts: [] } # A restart takes less than 10 minutes.
       - eval_time: 15m
         alertname: KafkaUnderReplicated
         exp_alerts:
           - exp_labels: { severity: warning, instance: kafka, topic: t }
-            exp_annotations: { summary: 1 partitions of topic t have replicas that are not in sync. }
+            exp_annotations: { summary: "Topic t has 1 under-replicated partition(s)." }
 
   - name: A group that falls behind, and one that catches up, while its coordinator moves to another broker
     interval: 1m
@@ -55,7 +56,7 @@ tests:
         alertname: KafkaBacklogGrows
         exp_alerts:
           - exp_labels: { severity: warning, instance: kafka, consumergroup: slow, topic: t }
-            exp_annotations: { summary: "Group slow falls further behind in topic t, by 1 records/s." }
+            exp_annotations: { summary: "Group slow is falling behind on topic t by 1 records/s." }
 
   - name: A group that is stuck before its first commit, and one that started at the end of an idle partition
     interval: 1m
@@ -69,7 +70,7 @@ tests:
         alertname: KafkaGroupNotCommitting
         exp_alerts:
           - exp_labels: { severity: warning, instance: kafka, consumergroup: stuck, topic: t }
-            exp_annotations: { summary: "Records keep arriving in partitions of topic t in which group stuck has no offset." }
+            exp_annotations: { summary: "Group stuck has not committed offsets for partitions of topic t that are receiving records." }
 
   - name: A sink that falls behind, and a queue that has lost records
     interval: 1m
@@ -83,12 +84,12 @@ tests:
         alertname: KafkaPositionFallsBehind
         exp_alerts:
           - exp_labels: { severity: warning, instance: kafka, kind: sink, owner: s }
-            exp_annotations: { summary: "The sink s falls further behind, by 1 records/s." }
+            exp_annotations: { summary: "The sink s is falling behind by 1 records/s." }
       - eval_time: 30m
         alertname: KafkaOffsetsSkipped
         exp_alerts:
           - exp_labels: { severity: warning, instance: kafka, broker: b1, consumer: queue }
-            exp_annotations: { summary: "Records were deleted or unreadable before their consumer (queue) had them. See the log of broker b1." }
+            exp_annotations: { summary: "A consumer (queue) skipped records that were deleted or unreadable. See the log on broker b1." }
 
   - name: Storage faults, and a broker without any
     interval: 1m
@@ -123,8 +124,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: kafka, broker_id: "3" }
             exp_annotations:
-              summary: >-
-                Broker 3 is repairing 2 corrupt replicas from other brokers. Check its disk.
+              summary: Broker 3 is repairing 2 corrupt replica(s) from other brokers. Check its disk.
       - eval_time: 5m
         alertname: KafkaSegmentsRepaired
         exp_alerts:
@@ -138,40 +138,40 @@ tests:
           - exp_labels: { severity: critical, instance: kafka, broker_id: "3" }
             exp_annotations:
               summary: >-
-                2 replicas on broker 3 have corrupt records that no running replica has. Start brokers that are down, or let consumers
-                continue with "actorbroker log accept-loss".
+                Broker 3 has 2 replica(s) with corrupt records and no intact copy online. Start any brokers that are down, or run
+                "actorbroker log accept-loss" to let consumers continue.
       - eval_time: 5m
         alertname: KafkaReplicaIncomplete
         exp_alerts:
           - exp_labels: { severity: warning, instance: kafka, broker_id: "3" }
             exp_annotations:
               summary: >-
-                2 replicas on broker 3 were truncated, replaced or rolled back, and are catching up. Check its disk, and stop no other
-                broker meanwhile.
+                Broker 3 is catching up on 2 truncated, replaced or rolled-back replica(s). Check its disk, and do not stop any other
+                brokers in the meantime.
       - eval_time: 5m
         alertname: KafkaReplicaDiverged
         exp_alerts:
           - exp_labels: { severity: critical, instance: kafka, broker_id: "3" }
             exp_annotations:
               summary: >-
-                2 replicas on broker 3 keep committed records that their leaders lack. "actorbroker log accept-loss" moves these records
-                to quarantine.
+                Broker 3 has 2 replica(s) with committed records that are missing from the leader. Run "actorbroker log accept-loss" to
+                quarantine these records.
       - eval_time: 5m
         alertname: KafkaLogComparisonWaiting
         exp_alerts:
           - exp_labels: { severity: critical, instance: kafka }
             exp_annotations:
               summary: >-
-                2 partitions have no leader until their logs can be compared. Start the brokers that "actorbroker cluster status" names,
-                or run an unclean election.
+                Leader election for 2 partition(s) is waiting for a log comparison. Start the brokers listed by "actorbroker cluster
+                status", or run an unclean election.
       - eval_time: 5m
         alertname: KafkaDataLoss
         exp_alerts:
           - exp_labels: { severity: critical, instance: kafka }
             exp_annotations:
               summary: >-
-                2 partitions have lost records. "actorbroker cluster status" names the offsets, and "actorbroker log accept-loss"
-                acknowledges the loss.
+                Records were lost in 2 partition(s). Run "actorbroker cluster status" to see the offsets and "actorbroker log accept-loss"
+                to acknowledge the loss.
 
   - name: A disk that fills by 1 GB an hour, with 50 GB left
     interval: 10m
@@ -185,7 +185,7 @@ tests:
         alertname: KafkaDiskFullSoon
         exp_alerts:
           - exp_labels: { severity: warning, instance: kafka, broker: b1, directory: /d }
-            exp_annotations: { summary: The disk with /d of broker b1 will be full within 3 days. }
+            exp_annotations: { summary: "The disk for /d on broker b1 is projected to fill up within 3 days." }
       - { eval_time: 10h, alertname: KafkaDiskAlmostFull, exp_alerts: [] }
 
   - name: One clock is behind, and one is only slightly off
@@ -198,7 +198,7 @@ tests:
         alertname: KafkaClockSkew
         exp_alerts:
           - exp_labels: { severity: warning, instance: kafka, broker: b1 }
-            exp_annotations: { summary: "The clock of broker b1 differs from the cluster's by 90 s. Check time synchronization (NTP)." }
+            exp_annotations: { summary: "The clock on broker b1 is off by 90 s relative to the cluster. Check time synchronization (NTP)." }
 
   - name: The dead letters of one group can't be stored, and those of a queue are only in flight
     interval: 1m
@@ -212,7 +212,7 @@ tests:
         alertname: KafkaDeadLettersWaiting
         exp_alerts:
           - exp_labels: { severity: warning, broker: b1, source: share group, name: workers }
-            exp_annotations: { summary: The dead letters of share group workers can't be stored. The log of broker b1 says why. }
+            exp_annotations: { summary: "Dead letters from share group workers cannot be stored. See the log on broker b1 for the cause." }
 
   - name: One queue has no consumer, one has stuck consumers, and one is only busy
     interval: 1m
@@ -235,12 +235,12 @@ tests:
         alertname: QueueWithoutConsumers
         exp_alerts:
           - exp_labels: { severity: warning, vhost: shop, queue: idle }
-            exp_annotations: { summary: Queue idle in virtual host shop has 7 ready messages and no consumer. }
+            exp_annotations: { summary: "Queue idle in virtual host shop has 7 ready message(s) and no consumers." }
       - eval_time: 25m
         alertname: QueueConsumersStuck
         exp_alerts:
           - exp_labels: { severity: warning, vhost: shop, queue: stuck }
-            exp_annotations: { summary: The consumers of queue stuck in virtual host shop hold messages but acknowledge none. }
+            exp_annotations: { summary: "Consumers of queue stuck in virtual host shop are holding messages without acknowledging any." }
       - eval_time: 25m
         alertname: QueueDeadLettersDropped
         exp_alerts:
@@ -261,7 +261,8 @@ tests:
           - exp_labels: { severity: warning, vhost: shop, queue: slow }
             exp_annotations:
               summary: >-
-                The next message of queue slow in virtual host shop has waited for 20m 0s. Add consumers, or find out why they are slow.
+                The next message in queue slow in virtual host shop has been waiting for 20m 0s. Add consumers, or find out why they are
+                slow.
 
   - name: One broker stays short of memory, and another had only a burst
     interval: 1m
@@ -281,17 +282,18 @@ tests:
           - exp_labels: { severity: critical, broker: b1, listener: AMQP }
             exp_annotations:
               summary: >-
-                Broker b1 is blocking 3 AMQP connections. "actorbroker connections list" shows them, and the broker's log names the full
-                queue or memory pool.
+                Broker b1 is blocking 3 AMQP connection(s). Run "actorbroker connections list" to see them, and check the broker log to find
+                which queue or memory pool is full.
       - eval_time: 20m
         alertname: KafkaMemoryShareReached
         exp_alerts:
           - exp_labels: { severity: warning, broker: b1, pool: queues }
             exp_annotations:
               summary: >-
-                Broker b1 keeps delaying or rejecting clients that have used their share of the memory pool queues. Its log names the user.
+                Broker b1 keeps delaying or rejecting clients that have exhausted their share of the queues memory pool. Check its log to
+                identify the user.
       - eval_time: 20m
         alertname: KafkaMemoryPoolAlmostFull
         exp_alerts:
           - exp_labels: { severity: warning, broker: b1, pool: queues }
-            exp_annotations: { summary: "The memory pool queues of broker b1 is 90% full. Raise memory.budget.bytes, or add brokers." }
+            exp_annotations: { summary: "The queues memory pool on broker b1 is 90% full. Increase memory.budget.bytes or add brokers." }

@@ -1,4 +1,4 @@
-# Alerts for a cluster that prometheus.yml scrapes. alerts.test.yml tests them: promtool test rules ops/prometheus/alerts.test.yml
+# Alerting rules for a cluster scraped with prometheus.yml. To test them, run: promtool test rules ops/prometheus/alerts.test.yml
 groups:
   - name: kafka
     rules:
@@ -7,37 +7,37 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: Broker {{ $labels.broker }} does not answer.
+          summary: Broker {{ $labels.broker }} is not responding.
 
       - alert: KafkaNoController
         expr: sum by (instance) (kafka_controller_kafkacontroller_activecontrollercount) == 0
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: No broker is the controller, so no leader can be elected and no topic created. A majority of the voters must run.
+          summary: There is no controller, so leaders cannot be elected and topics cannot be created. A majority of voters must be running.
 
       - alert: KafkaNoLeader
         expr: sum by (instance) (kafka_controller_kafkacontroller_offlinepartitionscount) > 0
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: '{{ $value }} partitions have no leader. "actorbroker cluster status" names the brokers that they wait for.'
+          summary: No leader is available for {{ $value }} partition(s). Run "actorbroker cluster status" to see which brokers are needed.
 
       - alert: KafkaWritesRefused
         expr: sum by (instance, topic) (kafka_cluster_partition_underminisr) > 0
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: Topic {{ $labels.topic }} has fewer replicas in sync than min.insync.replicas, so producers with acks=all are refused.
+          summary: Topic {{ $labels.topic }} is below min.insync.replicas, so writes with acks=all are being rejected.
 
       - alert: KafkaUnderReplicated
         expr: sum by (instance, topic) (kafka_topic_partition_under_replicated_partition) > 0
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $value }} partitions of topic {{ $labels.topic }} have replicas that are not in sync.'
+          summary: Topic {{ $labels.topic }} has {{ $value }} under-replicated partition(s).
 
-      # Both in records and in time: a group that reads a large backlog has a lag, but catches up.
+      # Checks lag in both records and time, so that a group catching up on a large backlog does not trigger the alert.
       - alert: KafkaBacklogGrows
         expr: |
           deriv(sum by (instance, consumergroup, topic) (kafka_consumergroup_lag_sum)[15m:1m]) > 0
@@ -45,9 +45,9 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: Group {{ $labels.consumergroup }} falls further behind in topic {{ $labels.topic }}, by {{ $value | humanize }} records/s.
+          summary: Group {{ $labels.consumergroup }} is falling behind on topic {{ $labels.topic }} by {{ $value | humanize }} records/s.
 
-      # The lag omits the partitions without a committed offset, so the previous alert misses a consumer that is stuck at its first record.
+      # Lag excludes partitions without a committed offset, so the previous alert misses a consumer that is stuck at its first record.
       - alert: KafkaGroupNotCommitting
         expr: |
           deriv(sum by (instance, consumergroup, topic) (actorbroker_consumergroup_uncommitted_records)[15m:1m]) > 0
@@ -55,7 +55,9 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: Records keep arriving in partitions of topic {{ $labels.topic }} in which group {{ $labels.consumergroup }} has no offset.
+          summary: >-
+            Group {{ $labels.consumergroup }} has not committed offsets for partitions of topic {{ $labels.topic }} that are receiving
+            records.
 
       - alert: KafkaPositionFallsBehind
         expr: |
@@ -64,27 +66,28 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: The {{ $labels.kind }} {{ $labels.owner }} falls further behind, by {{ $value | humanize }} records/s.
+          summary: The {{ $labels.kind }} {{ $labels.owner }} is falling behind by {{ $value | humanize }} records/s.
 
       - alert: KafkaOffsetsSkipped
         expr: increase(actorbroker_skipped_offsets_total[1h]) > 0
         labels: { severity: warning }
         annotations:
-          summary: Records were deleted or unreadable before their consumer ({{ $labels.consumer }}) had them. See the log of broker {{ $labels.broker }}.
+          summary: >-
+            A consumer ({{ $labels.consumer }}) skipped records that were deleted or unreadable. See the log on broker {{ $labels.broker }}.
 
       - alert: KafkaDiskFullSoon
         expr: predict_linear(actorbroker_disk_free_bytes[6h], 3 * 86400) < 0
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: The disk with {{ $labels.directory }} of broker {{ $labels.broker }} will be full within 3 days.
+          summary: The disk for {{ $labels.directory }} on broker {{ $labels.broker }} is projected to fill up within 3 days.
 
       - alert: KafkaDiskAlmostFull
         expr: actorbroker_disk_free_bytes / actorbroker_disk_size_bytes < 0.05
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: The disk with {{ $labels.directory }} of broker {{ $labels.broker }} has {{ $value | humanizePercentage }} free space.
+          summary: The disk for {{ $labels.directory }} on broker {{ $labels.broker }} has {{ $value | humanizePercentage }} free space.
 
       - alert: KafkaDiskFailed
         expr: kafka_log_logmanager_offlinelogdirectorycount > 0
@@ -111,10 +114,9 @@ groups:
         expr: sum by (instance, broker_id) (actorbroker_faulty_replicas{fault="corrupt"}) > 0
         labels: { severity: warning }
         annotations:
-          summary: >-
-            Broker {{ $labels.broker_id }} is repairing {{ $value }} corrupt replicas from other brokers. Check its disk.
+          summary: Broker {{ $labels.broker_id }} is repairing {{ $value }} corrupt replica(s) from other brokers. Check its disk.
 
-      # Most repairs end between two scrapes, so the previous alert misses them.
+      # Most repairs finish between scrapes, so the previous alert misses them.
       - alert: KafkaSegmentsRepaired
         expr: increase(actorbroker_repaired_segments_total[1h]) > 0
         labels: { severity: warning }
@@ -127,16 +129,16 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: >-
-            {{ $value }} replicas on broker {{ $labels.broker_id }} have corrupt records that no running replica has. Start brokers that
-            are down, or let consumers continue with "actorbroker log accept-loss".
+            Broker {{ $labels.broker_id }} has {{ $value }} replica(s) with corrupt records and no intact copy online. Start any brokers
+            that are down, or run "actorbroker log accept-loss" to let consumers continue.
 
       - alert: KafkaReplicaIncomplete
         expr: sum by (instance, broker_id) (actorbroker_faulty_replicas{fault=~"truncated|disk_replaced|rolled_back"}) > 0
         labels: { severity: warning }
         annotations:
           summary: >-
-            {{ $value }} replicas on broker {{ $labels.broker_id }} were truncated, replaced or rolled back, and are catching up. Check
-            its disk, and stop no other broker meanwhile.
+            Broker {{ $labels.broker_id }} is catching up on {{ $value }} truncated, replaced or rolled-back replica(s). Check its disk, and
+            do not stop any other brokers in the meantime.
 
       - alert: KafkaReplicaDiverged
         expr: sum by (instance, broker_id) (actorbroker_faulty_replicas{fault="diverged"}) > 0
@@ -144,8 +146,8 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: >-
-            {{ $value }} replicas on broker {{ $labels.broker_id }} keep committed records that their leaders lack. "actorbroker log
-            accept-loss" moves these records to quarantine.
+            Broker {{ $labels.broker_id }} has {{ $value }} replica(s) with committed records that are missing from the leader. Run
+            "actorbroker log accept-loss" to quarantine these records.
 
       - alert: KafkaLogComparisonWaiting
         expr: sum by (instance) (actorbroker_log_comparison_partitions) > 0
@@ -153,50 +155,53 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: >-
-            {{ $value }} partitions have no leader until their logs can be compared. Start the brokers that "actorbroker cluster status"
-            names, or run an unclean election.
+            Leader election for {{ $value }} partition(s) is waiting for a log comparison. Start the brokers listed by "actorbroker cluster
+            status", or run an unclean election.
 
       - alert: KafkaDataLoss
         expr: sum by (instance) (actorbroker_data_loss_partitions) > 0
         labels: { severity: critical }
         annotations:
           summary: >-
-            {{ $value }} partitions have lost records. "actorbroker cluster status" names the offsets, and "actorbroker log accept-loss"
-            acknowledges the loss.
+            Records were lost in {{ $value }} partition(s). Run "actorbroker cluster status" to see the offsets and "actorbroker log
+            accept-loss" to acknowledge the loss.
 
       - alert: KafkaRecordsLost
         expr: increase(actorbroker_lost_records_total[1h]) > 0
         labels: { severity: critical }
         annotations:
-          summary: Broker {{ $labels.broker }} has lost records after an unclean election. Its log names them.
+          summary: Broker {{ $labels.broker }} lost records after an unclean election. See its log for details.
 
       - alert: KafkaClockSkew
         expr: abs(actorbroker_clock_skew_seconds) > 5
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: The clock of broker {{ $labels.broker }} differs from the cluster's by {{ $value }} s. Check time synchronization (NTP).
+          summary: >-
+            The clock on broker {{ $labels.broker }} is off by {{ $value }} s relative to the cluster. Check time synchronization (NTP).
 
       - alert: KafkaDeadLettersWaiting
         expr: min_over_time(actorbroker_dead_letters_waiting[10m]) > 0 and on (broker, source) increase(actorbroker_dead_letter_failures_total[5m]) > 0
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: The dead letters of {{ $labels.source }} {{ $labels.name }} can't be stored. The log of broker {{ $labels.broker }} says why.
+          summary: >-
+            Dead letters from {{ $labels.source }} {{ $labels.name }} cannot be stored. See the log on broker {{ $labels.broker }} for the
+            cause.
 
       - alert: KafkaDeadLettersLost
         expr: increase(actorbroker_dead_letters_lost_total[1h]) > 0
         labels: { severity: critical }
         annotations:
-          summary: Records were deleted before their dead letters were stored. The log of broker {{ $labels.broker }} names them.
+          summary: Records were deleted before they could be dead-lettered. See the log on broker {{ $labels.broker }} for details.
 
-      # Exclude the queues for delays and dead letters here, which have no consumers by design: queue!~"PATTERN".
+      # Exclude delay and dead-letter queues, which have no consumers by design, with queue!~"PATTERN".
       - alert: QueueWithoutConsumers
         expr: actorbroker_queue_messages_ready > 0 and actorbroker_queue_consumers == 0
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: Queue {{ $labels.queue }} in virtual host {{ $labels.vhost }} has {{ $value }} ready messages and no consumer.
+          summary: Queue {{ $labels.queue }} in virtual host {{ $labels.vhost }} has {{ $value }} ready message(s) and no consumers.
 
       - alert: QueueConsumersStuck
         expr: |
@@ -205,7 +210,8 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: The consumers of queue {{ $labels.queue }} in virtual host {{ $labels.vhost }} hold messages but acknowledge none.
+          summary: >-
+            Consumers of queue {{ $labels.queue }} in virtual host {{ $labels.vhost }} are holding messages without acknowledging any.
 
       - alert: QueueDeadLettersDropped
         expr: increase(actorbroker_queue_dropped_letters_total[1h]) > 0
@@ -213,14 +219,14 @@ groups:
         annotations:
           summary: Queue {{ $labels.queue }} in virtual host {{ $labels.vhost }} has dropped dead letters. Check its dead-letter exchange.
 
-      # QueueWithoutConsumers reports the other queues. Set the age that your applications tolerate.
+      # Queues with no consumers are covered by QueueWithoutConsumers. Adjust the age threshold to suit your applications.
       - alert: QueueMessagesOld
         expr: actorbroker_queue_head_message_age_seconds > 900 and actorbroker_queue_consumers > 0
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: >-
-            The next message of queue {{ $labels.queue }} in virtual host {{ $labels.vhost }} has waited for
+            The next message in queue {{ $labels.queue }} in virtual host {{ $labels.vhost }} has been waiting for
             {{ $value | humanizeDuration }}. Add consumers, or find out why they are slow.
 
       - alert: QueuePublishersBlocked
@@ -229,25 +235,25 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: >-
-            Broker {{ $labels.broker }} is blocking {{ $value }} AMQP connections. "actorbroker connections list" shows them, and the
-            broker's log names the full queue or memory pool.
+            Broker {{ $labels.broker }} is blocking {{ $value }} AMQP connection(s). Run "actorbroker connections list" to see them, and
+            check the broker log to find which queue or memory pool is full.
 
-      # A burst may reach a share briefly. That is ordinary back-pressure.
+      # A burst can briefly exhaust a user's share; that is normal backpressure.
       - alert: KafkaMemoryShareReached
         expr: increase(actorbroker_memory_limit_reached_total[5m]) > 0
         for: 15m
         labels: { severity: warning }
         annotations:
           summary: >-
-            Broker {{ $labels.broker }} keeps delaying or rejecting clients that have used their share of the memory pool
-            {{ $labels.pool }}. Its log names the user.
+            Broker {{ $labels.broker }} keeps delaying or rejecting clients that have exhausted their share of the {{ $labels.pool }} memory
+            pool. Check its log to identify the user.
 
-      # One user gets at most half of a pool, so this usually takes several. Little is left for the next one.
+      # A single user is limited to half of a pool, so this usually means that several users are leaving little for anyone else.
       - alert: KafkaMemoryPoolAlmostFull
         expr: actorbroker_memory_used_bytes / actorbroker_memory_limit_bytes > 0.8
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: >-
-            The memory pool {{ $labels.pool }} of broker {{ $labels.broker }} is {{ $value | humanizePercentage }} full. Raise
-            memory.budget.bytes, or add brokers.
+            The {{ $labels.pool }} memory pool on broker {{ $labels.broker }} is {{ $value | humanizePercentage }} full. Increase
+            memory.budget.bytes or add brokers.

@@ -8,9 +8,9 @@ rule_files: [alerts.yml]
 scrape_configs:
   - job_name: kafka
     static_configs:
-      # All brokers, by the addresses of `actorbroker serve --http`. Each reports only its own part.
+      # List every broker's `actorbroker serve --http` address. Each broker reports only its own metrics.
       - targets: ["127.0.0.1:8080"]
     relabel_configs:
-      # Dashboards for kafka_exporter show one instance, which is the whole cluster there.
+      # kafka_exporter dashboards expect a single instance label for the whole cluster.
       - { source_labels: [__address__], target_label: broker }
       - { target_label: instance, replacement: kafka }
