@@ -4,9 +4,11 @@
   href: how-to/
 - name: Reference
   href: reference/
-- name: .NET types
+- name: .NET API
   href: _api/
-- name: Explanation
+- name: Concepts
   href: explanation/
 - name: Samples
   href: samples/
+- name: Internals
+  href: internals/

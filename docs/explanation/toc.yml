@@ -1,4 +1,4 @@
-- name: Explanation
+- name: Concepts
   href: index.md
 - href: guarantees.md
 - href: cluster.md

@@ -1,6 +1,6 @@
 - name: How-to guides
   href: index.md
-- name: Write a .NET program
+- name: Build .NET applications
   expanded: true
   items:
     - href: install.md
@@ -24,7 +24,7 @@
     - href: embed.md
     - href: testing.md
     - href: aspire.md
-- name: Use the features with any client
+- name: Use broker features from any client
   expanded: true
   items:
     - href: command-line.md
@@ -60,6 +60,4 @@
     - href: from-other-brokers.md
     - href: log-shippers.md
     - href: kafka-eagle.md
-    - href: spark.md
-    - href: storm.md
-    - href: hadoop.md
+    - href: big-data.md

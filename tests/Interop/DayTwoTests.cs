@@ -43,7 +43,7 @@ public sealed class DayTwoTests(ITestOutputHelper output) : IAsyncLifetime
         foreach (var id in (int[])[4, 5]) await AddAsync(id, _cluster.Voters(), _cluster.BootstrapServer(1));
         Assert.Contains("Voters: 1,2,3,4,5, all counting", await _cluster.RepeatAsync(Healthy), StringComparison.Ordinal);
         await _cluster.RunAsync("actorbroker cluster balance --execute -b $B");
-        Assert.Contains("Follower", await _cluster.FollowAsync("voters.md", "## Using kafka-metadata-quorum.sh", 1), StringComparison.Ordinal);
+        Assert.Contains("Follower", await _cluster.FollowAsync("voters.md", "## Kafka tools", 1), StringComparison.Ordinal);
         await UntilWrittenAsync(producer);
 
         // The first broker runs the controller, and is the only one that the configurations of the others name.
@@ -94,7 +94,7 @@ public sealed class DayTwoTests(ITestOutputHelper output) : IAsyncLifetime
 
         foreach (var id in (int[])[1, 2, 3]) await _cluster.StopAsync(id);
         foreach (var id in (int[])[1, 2, 3]) await _cluster.RunAsync("tar -C $DATA -czf $BACKUP .", id);
-        foreach (var id in (int[])[1, 2, 3]) await _cluster.FollowAsync("backup.md", "## Restore a standalone broker or an entire cluster", id);
+        foreach (var id in (int[])[1, 2, 3]) await _cluster.FollowAsync("backup.md", "## Restore a single broker or a whole cluster", id);
         await _cluster.RepeatAsync(Healthy);
         Assert.Equal(["a", "b", "c"], await StoredAsync());
     }

@@ -12,7 +12,7 @@ internal sealed record Sweep(string Name, string Title, string Axis, int Brokers
     private static readonly Figure Busiest = new("busiest broker's CPU µs per record", cost => cost.BusiestCpuMicros);
     private static readonly Figure Rate = new("records/s", cost => cost.RecordsPerSecond);
     private static readonly Figure Latency = new("p50 ms", cost => cost.LatencyMs!.Value);
-    private static readonly Figure Memory = new("MB of a broker", cost => cost.Megabytes);
+    private static readonly Figure Memory = new("MB per broker", cost => cost.Megabytes);
 
     public static Sweep[] All { get; } =
     [

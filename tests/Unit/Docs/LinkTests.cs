@@ -37,6 +37,7 @@ public sealed partial class LinkTests
     [InlineData("reference")]
     [InlineData("explanation")]
     [InlineData("samples")]
+    [InlineData("internals")]
     public void Each_page_is_in_the_index_of_its_part_and_in_the_menu_of_the_site(string part)
     {
         var folder = Repository.PathOf("docs", part);

@@ -1,0 +1,12 @@
+- name: Internals
+  href: index.md
+- href: code-index.md
+- href: actors.md
+- href: connections.md
+- href: data-path.md
+- href: metadata.md
+- href: groups.md
+- href: queues.md
+- href: storage.md
+- href: streams.md
+- href: design-decisions.md
