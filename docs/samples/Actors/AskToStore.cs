@@ -5,7 +5,7 @@ using Akka.Hosting;
 
 namespace Actors;
 
-/// <summary>A class gets a topic as an actor. It asks the actor to store a value, and gets the answer when the broker has it.</summary>
+/// <summary>A class gets a topic as an actor. It asks the actor to store a value, and gets a response when the broker has it.</summary>
 internal static class AskToStore
 {
     public static async Task RunAsync(EmbeddedBroker broker)

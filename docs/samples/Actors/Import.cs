@@ -21,7 +21,7 @@ internal static class Import
         await using var consumer = shop.Get<ActorBrokerClient>().CreateConsumer<Order>("readers");
         consumer.Subscribe("orders");
         var count = await consumer.ReadAsync().Take(Rows).Select(order => order.Key).Distinct().CountAsync();
-        Console.WriteLine($"  the topic has {count} different orders");
+        Console.WriteLine($"  the topic has {count} distinct orders");
     }
 
     private sealed class Importer : ReceiveActor

@@ -18,7 +18,7 @@ internal static class Registration
         var registrations = website.Get<IRequiredActor<Topic<User>>>().ActorRef;
         foreach (var name in new[] { "ada", "bob", "eve" })
             await registrations.Ask<Stored>(new User(name, $"{name}@example.org"), TimeSpan.FromSeconds(30));
-        Console.WriteLine($"  3 users are registered, and {mails.Sent.Reader.Count} mails are sent");
+        Console.WriteLine($"  3 users registered, {mails.Sent.Reader.Count} emails sent");
 
         // The mail service starts only now.
         await using var mailService = await Service.StartAsync(broker, akka => akka.WithTopicWorkers<User>(
@@ -31,7 +31,7 @@ internal static class Registration
 
         await using var failed = mailService.Get<ActorBrokerClient>().CreateConsumer<User>("support");
         failed.Subscribe("registrations.failed");
-        Console.WriteLine($"  the mail to {(await failed.ReadAsync().FirstAsync()).Value!.Name} is a dead letter");
+        Console.WriteLine($"  the email to {(await failed.ReadAsync().FirstAsync()).Value!.Name} was dead-lettered");
         await foreach (var mail in mails.Sent.Reader.ReadAllAsync().Take(2).Order()) Console.WriteLine($"  sent to {mail}");
     }
 
@@ -56,8 +56,8 @@ internal static class Registration
         public async Task SendAsync(User to)
         {
             var attempt = _attempts.AddOrUpdate(to.Name, 1, (_, attempts) => attempts + 1);
-            if (to.Name == "eve" || (to.Name == "bob" && attempt == 1)) throw new IOException("The mail server does not answer");
-            await Sent.Writer.WriteAsync($"{to.Mail} in attempt {attempt}");
+            if (to.Name == "eve" || (to.Name == "bob" && attempt == 1)) throw new IOException("The mail server is not responding");
+            await Sent.Writer.WriteAsync($"{to.Mail} on attempt {attempt}");
         }
     }
 }

@@ -39,7 +39,7 @@ internal static class Chain
         Console.Error.WriteLine($"  (calls: {calls}; topics: {topics})");
         var answers = calls.Answer / topics.Answer;
         var throughput = calls.BetweenParcels / topics.BetweenParcels;
-        Console.WriteLine($"  with topics, the customer gets the answer {AtLeast(3, answers)} times as fast");
+        Console.WriteLine($"  with topics, the customer gets a response {AtLeast(3, answers)} times as fast");
         Console.WriteLine($"  and the services ship {AtLeast(2, throughput)} times as many orders a second");
     }
 

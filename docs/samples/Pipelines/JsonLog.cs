@@ -64,9 +64,9 @@ internal static class JsonLog
     {
         var copies = cluster.DataDirectories.Select(data => Files(data, "*.log").SelectMany(Read).ToArray()).ToList();
         var segments = Files(cluster.DataDirectories[0], "*.log").ToList();
-        Console.WriteLine($"  2. {copies.Count(copy => copy.SequenceEqual(copies[0]))} brokers have the same bytes, "
-            + $"{(copies[0].Length < jsonBytes / 2 ? "less" : "more")} than half of the JSON, "
-            + $"in {(segments.Count > Partitions ? "several segments" : "one segment")} for each partition");
+        Console.WriteLine($"  2. {copies.Count(copy => copy.SequenceEqual(copies[0]))} brokers store identical bytes, "
+            + $"{(copies[0].Length < jsonBytes / 2 ? "less" : "more")} than half the size of the JSON, "
+            + $"in {(segments.Count > Partitions ? "several segments" : "one segment")} per partition");
     }
 
     private static async Task ShowIndexesAsync(ActorBrokerClient client, ThreeBrokers cluster)
@@ -80,7 +80,7 @@ internal static class JsonLog
         await consumer.SeekAsync(Start.AddMinutes(30));
         var found = await consumer.ReadAsync().FirstAsync();
         Console.WriteLine($"  3. {(withoutIndex == 0 ? "each" : "not each")} segment has indexes, "
-            + $"which find {found.Key} of {found.Timestamp:HH:mm:ss} at offset {found.Offset} of partition 0");
+            + $"which locate {found.Key} from {found.Timestamp:HH:mm:ss} at offset {found.Offset} of partition 0");
     }
 
     /// <summary>Module B stops after a third of the log, and starts again.</summary>
@@ -106,9 +106,9 @@ internal static class JsonLog
         await ReadAsync(Lines - (int)committed);
 
         var errors = entries.Values.Count(entry => entry.Level == "ERROR");
-        Console.WriteLine($"  4. module B fetched the partitions {string.Join(" and ", partitions)}");
+        Console.WriteLine($"  4. module B fetched partitions {string.Join(" and ", partitions)}");
         Console.WriteLine($"  5. it parsed {entries.Count} entries and found {errors} errors, such as a-99: {entries["a-99"].Text}");
-        Console.WriteLine($"  6. it stopped in between, and continued after the {committed} entries that it had committed");
+        Console.WriteLine($"  6. it stopped partway, and resumed after the {committed} entries that it had committed");
         return entries;
     }
 

@@ -33,7 +33,7 @@ internal static class Outbox
             events.Add(order.Id);
         }
 
-        Console.WriteLine($"  the topic has events for the orders {string.Join(' ', events)}");
+        Console.WriteLine($"  the topic contains events for orders {string.Join(' ', events)}");
         Console.WriteLine($"  the shop has {Summary(Query(shop, "SELECT id, apples FROM orders ORDER BY id"))}");
         Console.WriteLine($"  the warehouse has {Summary(Query(warehouse, "SELECT id, apples FROM reserved ORDER BY id"))}");
     }
@@ -78,7 +78,7 @@ internal static class Outbox
     }
 
     private static string Summary(List<long[]> orders) =>
-        $"the orders {string.Join(' ', orders.Select(row => row[0]))} with {orders.Sum(row => row[1])} apples";
+        $"orders {string.Join(' ', orders.Select(row => row[0]))} with {orders.Sum(row => row[1])} apples";
 
     /// <summary>A pool would keep the file open after the sample.</summary>
     private static SqliteConnection Open(string file)

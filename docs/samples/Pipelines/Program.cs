@@ -8,7 +8,7 @@ try
 {
     Console.WriteLine("A JSON log in seven steps");
     await JsonLog.RunAsync(files.FullName);
-    await RunAsync("Calls in a chain, and through the broker", Chain.RunAsync);
+    await RunAsync("Direct calls versus topics", Chain.RunAsync);
     await RunAsync("A burst of ten times the capacity", Burst.RunAsync);
     await RunAsync("An outbox", client => Outbox.RunAsync(client, files.FullName));
     await RunStreamsAsync("A word count", system => WordCount.RunAsync(system, files.FullName));

@@ -33,7 +33,7 @@ internal static class WordCount
 
             string[] words = ["to", "be", "dream"];
             var answers = await Task.WhenAll(words.Select(async word => $"{word} {await running.AskAsync(counts, word)}"));
-            Console.WriteLine($"  the {instance} instance answers: {string.Join(", ", answers)}");
+            Console.WriteLine($"  the {instance} instance reports: {string.Join(", ", answers)}");
         }
     }
 }

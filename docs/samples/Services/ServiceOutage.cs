@@ -34,7 +34,7 @@ internal static class ServiceOutage
         await foreach (var record in consumer.ReadAsync())
         {
             var order = record.Value!;
-            if (order.Id == crashAt) throw new InvalidOperationException("The lorry has a flat tyre");
+            if (order.Id == crashAt) throw new InvalidOperationException("The truck has a flat tire");
             Console.WriteLine($"  shipped order {order.Id}");
             await consumer.CommitAsync();
             if (order.Id == stopAfter) break;
