@@ -57,7 +57,7 @@ internal sealed class AmqpListener : IClientListener
         var host = AddressText.Of(remote.Address);
         if (!_parts.Limits.HasHandle(socket, address) || _parts.Limits.LimitFor(address, host, _counts) is not null) return false;
         // A consumer without heartbeats may be idle forever, so only TCP can detect that its machine is gone.
-        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+        socket.TrySet(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, 1);
         var accepted = (ClientSocket?)_parts.Tls?.Open(socket) ?? new TcpClientSocket(socket);
         accepted.Status = new(ClientProtocol.Amqp, _parts.Name, remote, local, _server.Time) { IsEncrypted = _parts.Tls is not null };
         var served = _server.ServeAsync(accepted, new(++_ids, address, "/" + host, _parts.Name, AddressText.Of(local.Address)));

@@ -61,4 +61,7 @@ internal static partial class Log
 
     [LoggerMessage(1015, LogLevel.Debug, "{File}: compacted {Segments} segments from {Before} to {After} bytes")]
     public static partial void Compacted(ILogger logger, string file, int segments, long before, long after);
+
+    [LoggerMessage(1030, LogLevel.Information, "The directory of partition {Partition} will be renamed or removed later: {Cause}")]
+    public static partial void ChangeDeferred(ILogger logger, string partition, string cause);
 }

@@ -169,8 +169,7 @@ internal sealed partial class PartitionLog
         catch (Exception e) when (LogStorageException.IsStorageError(e))
         {
             // Consumers would read the aborted records. Recovery builds the index again.
-            IsOffline = true;
-            Log.Offline(_logger, e, Directory);
+            Fail(e);
             throw;
         }
     }
@@ -215,8 +214,7 @@ internal sealed partial class PartitionLog
         }
         catch (Exception e) when (LogStorageException.IsStorageError(e))
         {
-            IsOffline = true;
-            Log.Offline(_logger, e, Directory);
+            Fail(e);
         }
     }
 }

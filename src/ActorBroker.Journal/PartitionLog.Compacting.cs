@@ -159,8 +159,8 @@ internal sealed partial class PartitionLog
         }
         catch (Exception e) when (LogStorageException.IsStorageError(e))
         {
-            IsOffline = true;
-            Log.Offline(_logger, e, Directory);
+            by.Dispose();
+            Fail(e);
             throw LogStorageException.From(e, Directory, "Replacing segments of");
         }
     }

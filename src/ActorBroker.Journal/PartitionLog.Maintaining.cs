@@ -23,6 +23,9 @@ internal sealed partial class PartitionLog
     /// skipped.</summary>
     private bool _isDeletionUnfinished;
 
+    /// <summary>The log start has moved, but the epoch file may still record the old one.</summary>
+    private bool _isStartUnsaved;
+
     /// <summary>Truncates the log at an offset, where a follower diverges from its leader.</summary>
     /// <param name="quarantines">Keeps the discarded records in the <see cref="Quarantine"/>, unless the disk is full.</param>
     /// <returns>The log's new end: the offset, or the start of the batch that contained it.</returns>
@@ -168,15 +171,26 @@ internal sealed partial class PartitionLog
         var segments = _segments;
         MoveLogStart(segments.All[count].BaseOffset);
         Publish(segments.From(count));
-        for (var i = 0; i < count; i++) MarkDeleted(segments.All[i], nowMs);
+        var deleted = 0;
+        try
+        {
+            for (; deleted < count; deleted++) MarkDeleted(segments.All[deleted], nowMs);
+        }
+        catch (IOException e) when (LogStorageException.IsInUse(e))
+        {
+            Publish(segments.From(deleted)); // They are below the log start, so the next maintenance run deletes them.
+            throw;
+        }
         _snapshots.DeleteBelow(segments.All[count].BaseOffset);
         Log.Retained(_logger, Directory, count, reason.ToString(), LogStartOffset.Value);
     }
 
     private void MoveLogStart(Offset offset)
     {
-        if (offset <= LogStartOffset) return;
+        if (offset <= LogStartOffset && !_isStartUnsaved) return;
+        offset = Offset.Max(offset, LogStartOffset);
         _isAsClosed = false;
+        _isStartUnsaved = true;
         Volatile.Write(ref _logStart, offset.Value);
         if (HighWatermark < offset) HighWatermark = offset;
         _epochs.Epochs = Epochs.TruncatedBefore(offset);
@@ -184,6 +198,7 @@ internal sealed partial class PartitionLog
         // The epochs record the log start. Recovery takes a segment that is deleted before they are saved for a missing one.
         UnlessDiskIsFull(SaveEpochs);
         if (!_epochs.Starts(offset)) _epochs.Discard();
+        _isStartUnsaved = false;
     }
 
     /// <summary>The last segment to keep, the position at which to truncate it, and the offset there.</summary>
@@ -243,8 +258,7 @@ internal sealed partial class PartitionLog
         }
         catch (Exception e) when (LogStorageException.IsStorageError(e))
         {
-            IsOffline = true;
-            Log.Offline(_logger, e, Directory);
+            Fail(e);
             throw LogStorageException.From(e, Directory, "Truncating");
         }
     }
@@ -279,7 +293,14 @@ internal sealed partial class PartitionLog
     private void MarkDeleted(LogSegment segment, long nowMs, string? quarantine = null)
     {
         UnlinkDeleted(deleted => deleted.Segment.BaseOffset == segment.BaseOffset); // The new segment needs these names.
-        segment.RenameToDeleted(quarantine);
+        try
+        {
+            segment.RenameToDeleted(quarantine);
+        }
+        finally
+        {
+            segment.Dispose(); // Its last reader closes the files. On Windows they would keep the directory from being renamed.
+        }
         _namesAreUnflushed = true;
         UnlinkLater(new(segment, nowMs + Math.Min(Config.FileDeleteDelayMs, long.MaxValue - nowMs)));
     }
@@ -297,9 +318,11 @@ internal sealed partial class PartitionLog
     {
         for (var i = _deleted.Count; i > 0; i--)
         {
-            var deleted = _deleted.Dequeue();
+            // A segment stays queued if its files can't be removed.
+            var deleted = _deleted.Peek();
             if (condition(deleted)) deleted.Segment.Unlink();
             else _deleted.Enqueue(deleted);
+            _deleted.Dequeue();
         }
         var nextMs = long.MaxValue;
         foreach (var deleted in _deleted) nextMs = Math.Min(nextMs, deleted.UnlinkAtMs);

@@ -144,6 +144,9 @@ internal sealed partial class PartitionLog : IDisposable
     /// <summary>A flush or the whole directory failed: appends are refused until the log is opened again.</summary>
     public bool IsOffline { get; private set; }
 
+    /// <summary>The log is offline only because a change was interrupted by a file in use. Recovery completes or undoes it.</summary>
+    public bool IsInterrupted { get; private set; }
+
     /// <summary>The disk failed at other work: this log writes nothing any more.</summary>
     public void TakeOffline() => IsOffline = true;
 
@@ -274,8 +277,7 @@ internal sealed partial class PartitionLog : IDisposable
     {
         if (flush.Failure is { } failure)
         {
-            IsOffline = true;
-            Log.Offline(_logger, failure, Directory);
+            Fail(failure);
             return;
         }
         if (flush.Step is not null) return;
@@ -357,6 +359,13 @@ internal sealed partial class PartitionLog : IDisposable
         {
             Log.MaintenanceFailed(_logger, e, Directory, "Writing a checkpoint (to be retried)");
         }
+    }
+
+    private void Fail(Exception cause)
+    {
+        IsInterrupted = (IsInterrupted || !IsOffline) && LogStorageException.IsInUse(cause);
+        IsOffline = true;
+        if (!IsInterrupted) Log.Offline(_logger, cause, Directory);
     }
 
     private void Guarded(string doing, Action action)

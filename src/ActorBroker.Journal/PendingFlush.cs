@@ -110,7 +110,8 @@ internal sealed class PendingFlush
         {
             if (Flushed is var (mark, generation)) mark.Raise(UpTo, generation, flushes: ClosesSegment);
         }
-        catch (IOException e) when (LogStorageException.KindOf(e) is LogStorageFailure.DiskFull or LogStorageFailure.OutOfHandles)
+        catch (IOException e) when (LogStorageException.KindOf(e)
+            is LogStorageFailure.DiskFull or LogStorageFailure.OutOfHandles or LogStorageFailure.InUse)
         {
             // The records are flushed. A mark that is too low only knows less, and the next flush raises it.
         }

@@ -274,6 +274,8 @@ internal sealed partial class FaultyFileSystem : ILogFileSystem
 
         public long LengthBytes => file.LengthBytes;
 
+        public bool IsCached(long position, int count) => file.IsCached(position, count);
+
         public int Read(Span<byte> buffer, long position)
         {
             disk.ThrowFault(path);

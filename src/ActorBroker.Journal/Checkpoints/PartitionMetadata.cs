@@ -25,10 +25,7 @@ internal static class PartitionMetadata
     {
         var found = Read(files, directory, out var hasChecksum);
         if (id.IsNone || (found == id && hasChecksum)) return;
-        if (!found.IsNone && found != id)
-            throw new LogStorageException(LogStorageFailure.Directory, directory,
-                $"{directory} belongs to a different topic with the same name (topic ID {found}, expected {id}). Move the directory "
-                + "elsewhere if its records are not needed.");
+        CheckOwner(directory, found, id);
         var path = Path.Combine(directory, FileName);
         if (found.IsNone && files.FileExists(path)) Log.CheckpointDamaged(logger, path, "using the topic ID from the cluster metadata");
         try
@@ -41,6 +38,17 @@ internal static class PartitionMetadata
         {
             // The log must open on a full disk. The next start adds the checksum.
         }
+    }
+
+    /// <exception cref="LogStorageException">The directory belongs to another topic.</exception>
+    public static void CheckOwner(ILogFileSystem files, string directory, TopicId id) => CheckOwner(directory, Read(files, directory), id);
+
+    private static void CheckOwner(string directory, TopicId found, TopicId id)
+    {
+        if (!found.IsNone && found != id)
+            throw new LogStorageException(LogStorageFailure.Directory, directory,
+                $"{directory} belongs to a different topic with the same name (topic ID {found}, expected {id}). Move the directory "
+                + "elsewhere if its records are not needed.");
     }
 
     private static TopicId Read(ILogFileSystem files, string directory, out bool hasChecksum)

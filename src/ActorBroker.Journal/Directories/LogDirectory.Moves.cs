@@ -19,6 +19,7 @@ internal sealed partial class LogDirectory
     /// <exception cref="LogStorageException">The folder can't be created.</exception>
     public LogCopy StartCopy(PartitionLog log)
     {
+        Guarded("Renaming a partition directory in", () => _deferred.Complete(log.Partition));
         var folder = FreeName(id => PartitionFolderName.OfFuture(log.Partition, id), log.TopicId.ToString());
         WhileOpen("Copying a log to", () => _files.CreateDirectory(folder));
         return new LogCopy(_files, log, folder);
@@ -61,11 +62,13 @@ internal sealed partial class LogDirectory
 
     /// <summary>Makes a complete copy the partition's folder. The other directory must have deleted its folder.</summary>
     /// <exception cref="LogStorageException">The folder may still have its name. The next start renames it.</exception>
-    public void UseCopy(LogCopy copy) => WhileOpen("Moving a log to", () => UseCopy(copy.Folder, copy.Source.Partition));
+    public void UseCopy(LogCopy copy) =>
+        Change(copy.Source.Partition, () => WhileOpen("Moving a log to", () => UseCopy(copy.Folder, copy.Source.Partition)));
 
     /// <summary>Removes a copy that is not used.</summary>
     /// <exception cref="LogStorageException">The next start removes the rest.</exception>
-    public void RemoveCopy(LogCopy copy) => WhileOpen("Removing a copy from", () => RemoveCopy(copy.Folder));
+    public void RemoveCopy(LogCopy copy) =>
+        Change(copy.Source.Partition, () => WhileOpen("Removing a copy from", () => RemoveCopy(copy.Folder)));
 
     /// <summary>Uses or removes the copies that the last process has left. All directories of the broker must be open, because a failed one
     /// may have the partition's folder.</summary>
@@ -98,7 +101,9 @@ internal sealed partial class LogDirectory
 
     private void UseCopy(string folder, TopicPartition partition)
     {
-        _files.RenameDirectory(folder, FolderOf(partition));
+        // A retry may find the rename done.
+        if (_files.DirectoryExists(folder) || !_files.DirectoryExists(FolderOf(partition)))
+            _files.RenameDirectory(folder, FolderOf(partition));
         _files.FlushDirectory(Path);
         _files.DeleteFile(System.IO.Path.Combine(FolderOf(partition), CompleteMark));
     }

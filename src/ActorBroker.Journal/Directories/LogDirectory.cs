@@ -22,6 +22,8 @@ internal sealed partial class LogDirectory : IDisposable
     private readonly DirectoryCheckpoints _checkpoints;
     private readonly BootMark? _boot;
     private readonly NewerCopies _newer;
+    private readonly PartitionFolders _folders;
+    private readonly DeferredChanges _deferred;
     private readonly ConcurrentDictionary<TopicPartition, FoundPartition> _unopened = new();
     private readonly ConcurrentDictionary<TopicPartition, PartitionLog> _logs = new();
 
@@ -47,12 +49,15 @@ internal sealed partial class LogDirectory : IDisposable
         _boot = owner.IsNested ? null : new(files, path);
         _checkpoints = new(files, path, logger);
         _newer = new(files, path);
+        _folders = new(path, MetaProperties.IgnoresCase(files, path));
+        _deferred = new(logger);
         Reserve = new(files, path);
         var folders = files.List(path).Where(entry => entry.IsDirectory).Select(entry => entry.Name).ToArray();
         foreach (var folder in folders)
         {
             if (!PartitionFolderName.TryParse(folder, out var partition)) continue;
             var directory = System.IO.Path.Combine(path, folder);
+            _folders.Add(partition, folder);
             if (TopicOf(directory) is { } topic) _unopened[partition] = new(partition, topic, directory);
         }
         // The last process may have stopped between the removal and the next checkpoint.
@@ -151,6 +156,7 @@ internal sealed partial class LogDirectory : IDisposable
     /// <exception cref="LogStorageException">The files can't be read or written, or belong to another topic.</exception>
     public PartitionLog OpenLog(TopicPartition partition, TopicId topicId, LogConfig config, long nowMs)
     {
+        Guarded("Renaming a partition directory in", () => _deferred.Complete(partition));
         if (_logs.TryGetValue(partition, out var open) && !open.IsClosed)
         {
             if (!open.IsAbandoned) throw new InvalidOperationException($"{partition} is open.");
@@ -178,16 +184,32 @@ internal sealed partial class LogDirectory : IDisposable
     /// <summary>
     /// Deletes a partition, whose log must be closed. Its folder is only renamed; <see cref="RemoveDeleted"/> removes it.
     /// </summary>
-    /// <param name="uniqueId">The new name has this id, because an earlier partition of the same name may be there too.</param>
-    public void Delete(TopicPartition partition, string uniqueId) =>
-        RenameFolder(partition, id => PartitionFolderName.OfDeleted(partition, id), uniqueId, "Deleting");
+    /// <exception cref="LogStorageException">The directory belongs to another topic, or can't be renamed.</exception>
+    public void Delete(TopicPartition partition, TopicId topic) => Change(partition, () =>
+    {
+        PartitionMetadata.CheckOwner(_files, FolderOf(partition), topic);
+        RenameFolder(partition, id => PartitionFolderName.OfDeleted(partition, id), topic.ToString(), "Deleting");
+    });
+
+    /// <summary>Returns whether the partition's directory is waiting to be renamed or removed, because a file in it was in use.</summary>
+    public bool HasDeferred(TopicPartition partition) => _deferred.Contains(partition);
+
+    /// <summary>Retries the deferred renames and removals.</summary>
+    /// <returns>False if there were none.</returns>
+    /// <exception cref="LogStorageException">One failed for another reason than a file in use.</exception>
+    public bool RetryDeferred()
+    {
+        if (_deferred.IsEmpty) return false;
+        Guarded("Renaming a partition directory in", _deferred.Retry);
+        return true;
+    }
 
     /// <summary>
     /// Renames the folder of a stray partition, which the cluster's metadata does not have. An administrator may look at the
     /// files, and delete them.
     /// </summary>
-    public void RenameStray(TopicPartition partition, string uniqueId) =>
-        RenameFolder(partition, id => PartitionFolderName.OfStray(partition, id), uniqueId, "Renaming stray partition");
+    public void RenameStray(TopicPartition partition, string uniqueId) => Change(partition, () =>
+        RenameFolder(partition, id => PartitionFolderName.OfStray(partition, id), uniqueId, "Renaming stray partition"));
 
     /// <summary>Returns whether the partition was created here while another directory, which may have an older copy, had failed.</summary>
     public bool HasNewerCopy(TopicPartition partition) => _newer.Contains(partition);
@@ -259,6 +281,7 @@ internal sealed partial class LogDirectory : IDisposable
     /// <summary>Closes the files as they are, and releases the lock.</summary>
     public void Dispose()
     {
+        _deferred.Close();
         _isClosed = true;
         // The next owner of the directory must not find this owner still at work.
         lock (_whileRemoving)
@@ -308,6 +331,9 @@ internal sealed partial class LogDirectory : IDisposable
         }
     }
 
+    private void Change(TopicPartition partition, Action change) =>
+        Guarded("Renaming a partition directory in", () => _deferred.Run(partition, change));
+
     private void Guarded(string doing, Action write)
     {
         try
@@ -338,10 +364,12 @@ internal sealed partial class LogDirectory : IDisposable
     /// <summary>If a replica moves away, back and away again, its first folder may still have the name.</summary>
     private string FreeName(Func<string, string> nameOf, string uniqueId)
     {
-        var path = System.IO.Path.Combine(Path, nameOf(uniqueId));
+        var path = PathFor(uniqueId);
         for (var count = 2; _files.DirectoryExists(path); count++)
-            path = System.IO.Path.Combine(Path, nameOf(string.Create(CultureInfo.InvariantCulture, $"{uniqueId}-{count}")));
+            path = PathFor(string.Create(CultureInfo.InvariantCulture, $"{uniqueId}-{count}"));
         return path;
+
+        string PathFor(string id) => System.IO.Path.Combine(Path, _folders.Unreserved(nameOf(id)));
     }
 
     private void RenameFolder(TopicPartition partition, Func<string, string> nameOf, string uniqueId, string doing, bool mustExist = false)
@@ -361,6 +389,7 @@ internal sealed partial class LogDirectory : IDisposable
         {
             throw LogStorageException.From(e, folder, doing);
         }
+        _folders.Remove(partition);
         _logs.TryRemove(partition, out _);
         _halfOpened.TryRemove(partition, out _);
         _unopened.TryRemove(partition, out _);
@@ -388,7 +417,7 @@ internal sealed partial class LogDirectory : IDisposable
         }
     }
 
-    private string FolderOf(TopicPartition partition) => System.IO.Path.Combine(Path, partition.ToString());
+    private string FolderOf(TopicPartition partition) => _folders.PathOf(partition);
 
     private MetaProperties Claim(DirectoryOwner owner)
     {

@@ -54,6 +54,11 @@ internal sealed record MetaProperties(string ClusterId, BrokerId Broker, TopicId
 
     internal static bool IsReserved(ILogFileSystem files, string directory) => files.FileExists(ReservationIn(directory));
 
+    /// <summary>Returns whether names are case-insensitive in a directory that contains this file or its reservation.</summary>
+    internal static bool IgnoresCase(ILogFileSystem files, string directory) =>
+        files.FileExists(Path.Combine(directory, FileName.ToUpperInvariant()))
+        || files.FileExists(Path.Combine(directory, FileName.ToUpperInvariant() + WholeFile.Temporary));
+
     private static string ReservationIn(string directory) => Path.Combine(directory, FileName + WholeFile.Temporary);
 
     public void Write(ILogFileSystem files, string directory) => WholeFile.Write(

@@ -6,13 +6,25 @@ namespace ActorBroker.Journal.Directories;
 /// <summary>
 /// Names of partitions' folders: <c>topic-3</c>; <c>topic-3.(id)-delete</c> for a deleted partition, <c>topic-3.(id)-stray</c>
 /// for a stray one, which the cluster's metadata does not have; <c>topic-3.(id)-future</c> for a copy from another data directory.
+/// Each may have a prefix such as <c>1+</c>: see <see cref="PartitionFolders"/>.
 /// </summary>
 internal static class PartitionFolderName
 {
     private const string Deleted = "-delete";
     private const string Stray = "-stray";
     private const string Future = "-future";
-    private const int MaxLength = 255;
+
+    /// <summary>Topic names never contain this character.</summary>
+    private const char PrefixEnd = '+';
+
+    /// <summary>File systems allow 255 characters, and a prefix needs two.</summary>
+    private const int MaxLength = 253;
+
+    public static string WithPrefix(int number, string name) => string.Create(CultureInfo.InvariantCulture, $"{number}{PrefixEnd}{name}");
+
+    /// <summary>Returns whether Windows reserves the name for a device. It ignores everything after the first dot.</summary>
+    public static bool IsDevice(string name) => name.Split('.')[0].ToUpperInvariant()
+        is "CON" or "PRN" or "AUX" or "NUL" or ['C', 'O', 'M', >= '0' and <= '9'] or ['L', 'P', 'T', >= '0' and <= '9'];
 
     public static bool IsDeleted(string name) => name.EndsWith(Deleted, StringComparison.Ordinal) && TryParseRemoved(name, out _);
 
@@ -37,6 +49,7 @@ internal static class PartitionFolderName
     public static bool TryParse(string name, out TopicPartition partition)
     {
         partition = default;
+        if (name.AsSpan().IndexOfAnyExceptInRange('0', '9') is > 0 and var end && name[end] == PrefixEnd) name = name[(end + 1)..];
         var dash = name.LastIndexOf('-');
         if (dash <= 0) return false;
         if (!int.TryParse(name.AsSpan(dash + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var number)) return false;

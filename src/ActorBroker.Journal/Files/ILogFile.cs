@@ -10,6 +10,9 @@ internal interface ILogFile : IDisposable
 
     long LengthBytes { get; }
 
+    /// <summary>Returns whether these bytes can probably be read without waiting for the disk.</summary>
+    bool IsCached(long position, int count) => true;
+
     /// <returns>How many bytes were read. The buffer is not full only at the file's end.</returns>
     /// <exception cref="WouldWaitException">The bytes are not in the page cache, and <see cref="DiskWaits"/> are refused.</exception>
     int Read(Span<byte> buffer, long position);

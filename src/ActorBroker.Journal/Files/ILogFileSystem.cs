@@ -1,7 +1,7 @@
 namespace ActorBroker.Journal.Files;
 
 /// <summary>
-/// The disk that the journal writes to. Paths are absolute or relative to the process; names are case-sensitive.
+/// The disk that the journal writes to. Paths are absolute or relative to the process. Names may be case-insensitive.
 /// </summary>
 /// <remarks>
 /// As in POSIX, a file's content is durable after <see cref="ILogFile.Flush"/>, and a created, renamed or removed name after

@@ -16,6 +16,7 @@ internal sealed class InMemoryFileSystem(TimeProvider clock) : ILogFileSystem
 
     public ILogFile Open(string path, LogFileMode mode)
     {
+        path = Normalize(path);
         lock (_names)
         {
             if (_files.TryGetValue(path, out var file))
@@ -34,22 +35,26 @@ internal sealed class InMemoryFileSystem(TimeProvider clock) : ILogFileSystem
 
     public bool FileExists(string path)
     {
+        path = Normalize(path);
         lock (_names) return _files.ContainsKey(path);
     }
 
     public bool DirectoryExists(string path)
     {
+        path = Normalize(path);
         lock (_names) return _directories.Contains(path);
     }
 
     public void CreateDirectory(string path)
     {
+        path = Normalize(path);
         lock (_names)
             for (var each = path; each.Length > 0 && _directories.Add(each); each = Parent(each)) ContentsOf(Parent(each)).Add(each);
     }
 
     public IReadOnlyList<LogFileInfo> List(string directory)
     {
+        directory = Normalize(directory);
         lock (_names)
         {
             if (!_directories.Contains(directory)) throw new DirectoryNotFoundException($"Could not find '{directory}'.");
@@ -64,6 +69,8 @@ internal sealed class InMemoryFileSystem(TimeProvider clock) : ILogFileSystem
 
     public void Rename(string from, string to)
     {
+        from = Normalize(from);
+        to = Normalize(to);
         lock (_names)
         {
             AddFile(to, RemoveFile(from) ?? throw new FileNotFoundException($"Could not find file '{from}'.", from));
@@ -72,6 +79,8 @@ internal sealed class InMemoryFileSystem(TimeProvider clock) : ILogFileSystem
 
     public void RenameDirectory(string from, string to)
     {
+        from = Normalize(from);
+        to = Normalize(to);
         lock (_names)
         {
             if (!_directories.Contains(from)) throw new DirectoryNotFoundException($"Could not find '{from}'.");
@@ -82,11 +91,13 @@ internal sealed class InMemoryFileSystem(TimeProvider clock) : ILogFileSystem
 
     public void DeleteFile(string path)
     {
+        path = Normalize(path);
         lock (_names) RemoveFile(path);
     }
 
     public void DeleteDirectory(string path)
     {
+        path = Normalize(path);
         lock (_names)
         {
             if (_directories.Contains(path)) MoveDirectory(path, null);
@@ -99,8 +110,12 @@ internal sealed class InMemoryFileSystem(TimeProvider clock) : ILogFileSystem
 
     public IDisposable? TryLock(string path)
     {
+        path = Normalize(path);
         lock (_names) return _locks.Add(path) ? new Held(this, path) : null;
     }
+
+    /// <summary>Windows accepts both separators.</summary>
+    private static string Normalize(string path) => path.Replace(Path.AltDirectorySeparatorChar, Path.DirectorySeparatorChar);
 
     private static string Parent(string path) => Path.GetDirectoryName(path) ?? "";
 

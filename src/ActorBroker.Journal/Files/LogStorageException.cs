@@ -27,26 +27,14 @@ public enum LogStorageFailure
 
     /// <summary>The data directory belongs to another broker or cluster, is in use, or has a corrupt <c>meta.properties</c>.</summary>
     Directory,
+
+    /// <summary>Another process, such as a backup tool, has the file open (Windows only). The operation can be retried.</summary>
+    InUse,
 }
 
 /// <summary>Thrown for all log storage errors. The message explains what an administrator can do.</summary>
 public sealed class LogStorageException : IOException
 {
-    // These are values of Linux's errno, which .NET puts into HResult.
-    private const int NotPermitted = 1;
-    private const int NoSuchFile = 2;
-    private const int OutOfMemory = 12;
-    private const int AccessDenied = 13;
-    private const int FileExists = 17;
-    private const int NotDirectory = 20;
-    private const int IsDirectory = 21;
-    private const int TooManyOpenFilesOfAll = 23;
-    private const int TooManyOpenFiles = 24;
-    private const int FileTooLarge = 27;
-    private const int NoSpace = 28;
-    private const int NameTooLong = 36;
-    private const int QuotaExceeded = 122;
-
     public LogStorageException(LogStorageFailure failure, string path, string message, Exception? cause = null)
         : base(message, cause)
     {
@@ -83,10 +71,7 @@ public sealed class LogStorageException : IOException
         LogStorageException known => known.Failure,
         FileNotFoundException or DirectoryNotFoundException or PathTooLongException or UnauthorizedAccessException =>
             LogStorageFailure.Inaccessible,
-        IOException { HResult: NoSpace or FileTooLarge or QuotaExceeded } => LogStorageFailure.DiskFull,
-        IOException { HResult: OutOfMemory or TooManyOpenFilesOfAll or TooManyOpenFiles } => LogStorageFailure.OutOfHandles,
-        IOException { HResult: NotPermitted or NoSuchFile or AccessDenied or FileExists or NotDirectory or IsDirectory or NameTooLong } =>
-            LogStorageFailure.Inaccessible,
+        IOException => SystemErrors.KindOf(failure.HResult),
         _ => LogStorageFailure.InputOutput,
     };
 
@@ -103,6 +88,8 @@ public sealed class LogStorageException : IOException
     internal static bool IsOfLog(Exception failure) => IsOfDisk(failure) || failure.GetBaseException() is DirectoryNotFoundException;
 
     internal static bool IsFull(Exception failure) => KindOf(failure) == LogStorageFailure.DiskFull;
+
+    internal static bool IsInUse(Exception failure) => KindOf(failure) == LogStorageFailure.InUse;
 
     /// <summary>Returns whether the error comes from the operating system, and not from the broker's own logic.</summary>
     internal static bool IsStorageError(Exception exception) => exception is IOException or UnauthorizedAccessException;

@@ -4,7 +4,8 @@ namespace ActorBroker.Journal.Files;
 
 /// <summary>A file of the operating system. Each call has its position, so that readers and the writer can share the
 /// handle.</summary>
-internal sealed class PhysicalFile(string path, SafeFileHandle handle) : ILogFile
+/// <param name="estimate">Null on Linux, where the kernel reports which bytes are cached.</param>
+internal sealed class PhysicalFile(string path, SafeFileHandle handle, PageCacheEstimate? estimate) : ILogFile
 {
     private bool _hasNoCachedReads;
 
@@ -12,8 +13,12 @@ internal sealed class PhysicalFile(string path, SafeFileHandle handle) : ILogFil
 
     public long LengthBytes => RandomAccess.GetLength(handle);
 
+    public bool IsCached(long position, int count) => estimate?.Contains(position, count) ?? UnixCalls.IsInMemory(handle, position, count);
+
     public int Read(Span<byte> buffer, long position)
     {
+        // Only the first byte is checked, because the buffer may extend past the end of the file.
+        if (estimate?.Contains(position, 1) == false) DiskWaits.ThrowIfRefused();
         var total = 0;
         while (total < buffer.Length)
         {
@@ -22,13 +27,24 @@ internal sealed class PhysicalFile(string path, SafeFileHandle handle) : ILogFil
             if (read == 0) break;
             total += read;
         }
+        if (!DiskWaits.AreRefused) estimate?.Read(position, total);
         return total;
     }
 
-    public void Write(ReadOnlySpan<byte> bytes, long position) => RandomAccess.Write(handle, bytes, position);
+    public void Write(ReadOnlySpan<byte> bytes, long position)
+    {
+        RandomAccess.Write(handle, bytes, position);
+        estimate?.Written(position, bytes.Length);
+    }
 
-    public void Write(IReadOnlyList<ReadOnlyMemory<byte>> buffers, long position) =>
+    public void Write(IReadOnlyList<ReadOnlyMemory<byte>> buffers, long position)
+    {
         RandomAccess.Write(handle, buffers, position);
+        if (estimate is null) return;
+        var count = 0L;
+        for (var i = 0; i < buffers.Count; i++) count += buffers[i].Length;
+        estimate.Written(position, count);
+    }
 
     public void SetLength(long lengthBytes) => RandomAccess.SetLength(handle, lengthBytes);
 

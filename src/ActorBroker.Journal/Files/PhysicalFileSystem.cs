@@ -5,7 +5,7 @@ namespace ActorBroker.Journal.Files;
 /// <summary>The operating system's files.</summary>
 internal sealed class PhysicalFileSystem : ILogFileSystem
 {
-    // These are values of Linux's errno.
+    // These errno values are the same on Linux and macOS.
     private const int InputOutputError = 5;
     private const int NoSuchDevice = 19;
     private const int ReadOnlyDisk = 30;
@@ -65,9 +65,9 @@ internal sealed class PhysicalFileSystem : ILogFileSystem
 
     private static ILogFile OpenFile(string path, LogFileMode mode)
     {
-        var handle = OpenHandle(path, mode);
+        var handle = SharingViolations.RetryOpen(path, () => OpenHandle(path, mode));
         var isUncached = mode == LogFileMode.ReadUncached && UnixCalls.TryBypassCache(handle);
-        return isUncached ? new UncachedFile(path, handle) : new PhysicalFile(path, handle);
+        return isUncached ? new UncachedFile(path, handle) : new PhysicalFile(path, handle, OperatingSystem.IsLinux() ? null : new());
     }
 
     private static SafeFileHandle OpenHandle(string path, LogFileMode mode) => File.OpenHandle(
@@ -107,6 +107,8 @@ internal sealed class PhysicalFileSystem : ILogFileSystem
     {
         try
         {
+            // NTFS updates the directory entry of a file that is being written only when the file is closed.
+            if (OperatingSystem.IsWindows()) entry.Refresh();
             var lengthBytes = entry is FileInfo file ? file.Length : 0;
             var lastWriteMs = new DateTimeOffset(entry.LastWriteTimeUtc).ToUnixTimeMilliseconds();
             return new(entry.Name, entry is DirectoryInfo, lengthBytes, lastWriteMs);
@@ -117,18 +119,19 @@ internal sealed class PhysicalFileSystem : ILogFileSystem
         }
     }
 
-    public void Rename(string from, string to) => File.Move(from, to, overwrite: true);
+    public void Rename(string from, string to) => SharingViolations.RetryChange(to, () => File.Move(from, to, overwrite: true));
 
-    public void RenameDirectory(string from, string to) => Directory.Move(from, to);
+    public void RenameDirectory(string from, string to) => SharingViolations.RetryChange(from, () => Directory.Move(from, to));
 
     /// <summary>Removes the file's name. Freeing the blocks of a segment of 1 GB takes up to half a second, in which its partition could
     /// not append. So another thread closes the file last, and then they are freed.</summary>
     public void DeleteFile(string path)
     {
         var file = new FileInfo(path);
-        if (!file.Exists || file.Length < LargeFileBytes)
+        // Some Windows file systems keep the name until the last handle is closed.
+        if (OperatingSystem.IsWindows() || !file.Exists || file.Length < LargeFileBytes)
         {
-            File.Delete(path);
+            SharingViolations.RetryChange(path, file.Delete);
             return;
         }
         var handle = TryOpen(path);
@@ -149,12 +152,17 @@ internal sealed class PhysicalFileSystem : ILogFileSystem
         }
     }
 
-    public void DeleteDirectory(string path) => Directory.Delete(path, recursive: true);
+    public void DeleteDirectory(string path) => SharingViolations.RetryChange(path, () => Directory.Delete(path, recursive: true));
 
-    public void FlushDirectory(string path) => UnixCalls.FlushDirectory(path);
+    public void FlushDirectory(string path)
+    {
+        if (OperatingSystem.IsWindows()) WindowsCalls.FlushDirectory(path);
+        else UnixCalls.FlushDirectory(path);
+    }
 
     public DiskSpace SpaceOf(string directory)
     {
+        if (OperatingSystem.IsWindows()) return WindowsCalls.SpaceOf(directory);
         var drive = new DriveInfo(Path.GetFullPath(directory));
         return new DiskSpace(drive.TotalSize, drive.AvailableFreeSpace);
     }
@@ -168,9 +176,13 @@ internal sealed class PhysicalFileSystem : ILogFileSystem
             return new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None, bufferSize: 0);
         }
         catch (IOException e) when (e is not (FileNotFoundException or DirectoryNotFoundException or PathTooLongException)
-            && e.HResult is not (InputOutputError or NoSuchDevice or ReadOnlyDisk))
+            && IsLockConflict(e))
         {
             return null;
         }
     }
+
+    private static bool IsLockConflict(IOException failure) => OperatingSystem.IsWindows()
+        ? LogStorageException.IsInUse(failure)
+        : failure.HResult is not (InputOutputError or NoSuchDevice or ReadOnlyDisk);
 }

@@ -27,10 +27,8 @@ internal static unsafe partial class UnixCalls
     /// <summary>The calls with positions are declared for 64 bits.</summary>
     private static bool IsLinux64 => OperatingSystem.IsLinux() && Environment.Is64BitProcess;
 
-    /// <summary>Does nothing on Windows, where a flush of the file includes its name.</summary>
     public static void FlushDirectory(string path)
     {
-        if (OperatingSystem.IsWindows()) return;
         var descriptor = Open(path, OperatingSystem.IsLinux() ? ReadOnlyCloseOnExec : 0);
         if (descriptor < 0) throw Failed("open", path);
         try

@@ -64,7 +64,7 @@ internal sealed class LogRange : IDisposable
     public bool HasDoubtfulOffsets { get; init; }
 
     /// <summary>Samples of the bytes are in the page cache, so reading probably does not wait for the disk.</summary>
-    public bool IsInMemory => IsEmpty || Handle is not { } handle || UnixCalls.IsInMemory(handle, Position, LengthBytes);
+    public bool IsInMemory => IsEmpty || File.IsCached(Position, LengthBytes);
 
     /// <summary>Reads the range into the page cache, unless it is there.</summary>
     /// <exception cref="IOException">The disk can't be read.</exception>

@@ -104,6 +104,7 @@ internal sealed class SharedFile : IDisposable
     {
         lock (_opening)
         {
+            if (_path.EndsWith(SegmentName.Deleted, StringComparison.Ordinal)) return; // The caller is retrying.
             IsDeleted = true; // A reader that no longer finds the file by its name must already see why.
             if (_files.FileExists(_path)) _files.Rename(_path, path);
             _path = path;

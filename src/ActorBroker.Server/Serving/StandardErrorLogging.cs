@@ -15,8 +15,13 @@ internal enum LogFormat
 internal static class StandardErrorLogging
 {
     /// <param name="level">The lowest level of events, until an admin client changes it.</param>
-    public static ILoggerFactory Create(LogLevel level, LogFormat format) => new LoggerLevels(LoggerFactory.Create(logging =>
+    /// <param name="toEventLog">Also logs to the Windows event log, because a service has no standard error.</param>
+    public static ILoggerFactory Create(LogLevel level, LogFormat format, bool toEventLog = false) =>
+        new LoggerLevels(LoggerFactory.Create(logging => Configure(logging, format, toEventLog)), level);
+
+    private static void Configure(ILoggingBuilder logging, LogFormat format, bool toEventLog)
     {
+        if (toEventLog && OperatingSystem.IsWindows()) WindowsService.AddEventLog(logging);
         logging.SetMinimumLevel(LogLevel.Trace).AddConsole(console => console.LogToStandardErrorThreshold = LogLevel.Trace);
         if (format == LogFormat.Json)
             logging.AddJsonConsole(json =>
@@ -34,5 +39,5 @@ internal static class StandardErrorLogging
                 text.UseUtcTimestamp = true;
                 text.ColorBehavior = LoggerColorBehavior.Disabled;
             });
-    }), level);
+    }
 }

@@ -189,13 +189,14 @@ internal sealed partial class ClusterRun
 
     private sealed record Replica(SimulatedBroker Broker, TopicPartition Partition)
     {
-        public string Directory => Broker.Folders.Single(folder => Broker.Disk.DirectoryExists(Path.Combine(folder, Partition.ToString())));
+        public string Directory =>
+            Broker.Folders.Single(folder => Broker.Disk.DirectoryExists(DataDirectory.FolderOf(Broker.Disk, folder, Partition)));
 
         public FaultyFileSystem Disk() => DeletedCorruption.Without(Broker.Disk, Directory, Partition);
 
         public ReplicaFiles Files() => new(Disk(), Directory, Partition);
 
-        public CommittedLog Committed() => new(Disk(), Path.Combine(Directory, Partition.ToString()));
+        public CommittedLog Committed() => new(Disk(), DataDirectory.FolderOf(Broker.Disk, Directory, Partition));
     }
 
     /// <summary>The AMQP workload checks the topics of its queues and delayed exchanges by their deliveries.</summary>

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using ActorBroker.Core.Metadata;
-using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Directories;
 using ActorBroker.Protocol;
 using ActorBroker.Tests.Simulation.Simulator.Brokers;
 using ActorBroker.Tests.Simulation.Simulator.Clients;
@@ -50,6 +50,7 @@ internal sealed partial class ClusterRun : IDisposable
     private readonly EventHistory _events = new();
     private readonly SinkDisk _sinkDisk;
     private readonly AmqpWorkload _amqp;
+    private readonly BackupTool _backup;
     private Auditor? _auditor;
     private Administrator? _administrator;
     private VoterChanger? _voterChanger;
@@ -77,6 +78,7 @@ internal sealed partial class ClusterRun : IDisposable
         ];
         _copies = new(Brokers) { ReplicasMove = _features.Administrator || _features.Balancing };
         _journal = new(Brokers);
+        _backup = new(Brokers, Features.RandomOf(seed, nameof(Features.Windows)));
         _storageRandom = Features.RandomOf(seed, nameof(Features.LyingDisks));
         Plan = plan ??
         [
@@ -105,6 +107,7 @@ internal sealed partial class ClusterRun : IDisposable
         + $"{_recorder.CommitCount} offsets, {_recorder.DeliveryCount} deliveries, "
         + $"{_events.Values.Count} events ({_events.Refused.Count} refused), {_amqp.History.Confirmed.Count} confirms, "
         + $"{_recorder.GenerationCount} generations, {_voterChanger?.Changes ?? 0} voter changes, "
+        + $"{Brokers.Sum(broker => broker.WindowsFiles?.Violations)} sharing violations, "
         + $"{Damages.Count} damages, {_leaders.Count} leader epochs{_features}, hashes {World.TraceHash:x} {_recorder.Hash:x}");
 
     public void Dispose()
@@ -131,6 +134,7 @@ internal sealed partial class ClusterRun : IDisposable
     {
         if (Begin() is { } failed) return failed;
         var begin = World.Now;
+        _backup.Start();
         foreach (var fault in Plan)
         {
             Run(begin + TimeSpan.FromSeconds(fault.AtSeconds) - World.Now);
@@ -138,6 +142,7 @@ internal sealed partial class ClusterRun : IDisposable
             Inflict(fault);
         }
         Run(begin + TimeSpan.FromSeconds(FaultPlan.LastFaultSeconds) - World.Now);
+        _backup.Stop();
         if (!CompletesVoters())
             return Failed(Violation() ?? $"the voters are not complete {SettleLimit} after the last fault: {Unhealthy()}");
         if (!RepairsDamage())
@@ -213,6 +218,7 @@ internal sealed partial class ClusterRun : IDisposable
         {
             World.RunFor(Look < end - World.Now ? Look : end - World.Now);
             RestartBrokers();
+            _backup.Step();
         }
     }
 
@@ -302,13 +308,10 @@ internal sealed partial class ClusterRun : IDisposable
     private string? Undeleted() => (
         from broker in Brokers
         let mine = broker.Metadata.Topics.Values.SelectMany(t => t.Partitions.Where(p => p.Replicas.Contains(broker.Id))
-            .Select(p => new TopicPartition(t.Name, p.Index).ToString())).ToHashSet()
+            .Select(p => new TopicPartition(t.Name, p.Index))).ToHashSet()
         from folder in broker.Folders.SelectMany(broker.Disk.List)
-        where IsReplica(folder) && !mine.Contains(folder.Name)
+        where folder.IsDirectory && PartitionFolderName.TryParse(folder.Name, out var partition) && !mine.Contains(partition)
         select $"{broker.Host} still has {folder.Name}").FirstOrDefault();
-
-    private static bool IsReplica(LogFileInfo folder) =>
-        folder.IsDirectory && int.TryParse(folder.Name.AsSpan(folder.Name.LastIndexOf('-') + 1), CultureInfo.InvariantCulture, out _);
 
     /// <summary>Is the broker in sync by its own metadata, and do no others have newer metadata?</summary>
     private bool IsInSync(SimulatedBroker broker)

@@ -58,6 +58,10 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
     /// AMQP, whose records would be due days after the end of the run.</summary>
     public bool WrongClock { get; init; }
 
+    /// <summary>File systems follow the rules of Windows, and a backup tool keeps files open. Not in runs with lying disks, whose checks
+    /// rely on a boot ID and on equal directory names on all brokers.</summary>
+    public bool Windows { get; init; }
+
     /// <summary>Disks know what they have flushed, which takes long with very many files.</summary>
     public bool PowerMayFail { get; init; } = true;
 
@@ -83,6 +87,7 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
             VoterChanges = Has(nameof(VoterChanges), percent: 40) && !Has(nameof(Disks), percent: 30),
             TopicConfigs = Has(nameof(TopicConfigs), percent: 50),
             LyingDisks = Has(nameof(LyingDisks), percent: 40),
+            Windows = Has(nameof(Windows), percent: 30) && !Has(nameof(LyingDisks), percent: 40),
             WrongClock = Has(nameof(LyingDisks), percent: 40) && Has(nameof(WrongClock), percent: 60)
                 && !Has(nameof(Delays), percent: 30) && !Has(nameof(Amqp), percent: 40),
         };
@@ -133,6 +138,7 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
         if (Disks > 1) all.Add("disks");
         if (LyingDisks) all.Add("lying disks");
         if (WrongClock) all.Add("a wrong clock");
+        if (Windows) all.Add("Windows");
         if (Racks) all.Add("racks");
         if (Administrator) all.Add("administrator");
         return all.Count == 0 ? "" : $" ({string.Join(", ", all)})";

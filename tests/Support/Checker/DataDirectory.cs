@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text;
 using ActorBroker.Journal.Checkpoints;
+using ActorBroker.Journal.Directories;
 using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Inspection;
 using ActorBroker.Journal.Segments;
@@ -20,7 +21,7 @@ internal static class DataDirectory
     /// <exception cref="InvalidDataException">A batch is damaged.</exception>
     public static ReplicaLog Read(ILogFileSystem files, string directory, BrokerId broker, TopicPartition partition)
     {
-        var folder = Path.Combine(directory, partition.ToString());
+        var folder = FolderOf(files, directory, partition);
         var segments = files.List(folder)
             .Where(file => SegmentName.TryParse(file.Name, out _, out var suffix) && suffix == SegmentName.Log)
             .Select(file => file.Name).Order(StringComparer.Ordinal).ToList();
@@ -34,6 +35,13 @@ internal static class DataDirectory
         }
         var highWatermark = Checkpoint(files, directory, OffsetCheckpoint.Replication, partition) ?? start;
         return new(broker, partition, start, highWatermark, records.ToImmutable());
+    }
+
+    /// <summary>Returns the directory of a partition, or its usual path if there is none.</summary>
+    public static string FolderOf(ILogFileSystem files, string directory, TopicPartition partition)
+    {
+        var prefixed = Path.Combine(directory, PartitionFolderName.WithPrefix(1, partition.ToString()));
+        return files.DirectoryExists(prefixed) ? prefixed : Path.Combine(directory, partition.ToString());
     }
 
     private static Offset? Checkpoint(ILogFileSystem files, string directory, string name, TopicPartition partition)

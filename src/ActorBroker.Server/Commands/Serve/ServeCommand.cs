@@ -18,6 +18,8 @@ namespace ActorBroker.Server.Commands;
 /// <summary><c>serve</c> runs a broker until a signal ends it.</summary>
 internal static class ServeCommand
 {
+    public const string WindowsServiceFlag = "--windows-service";
+
     /// <summary>Lets socket completions run on the thread that polls the sockets, which saves each request a thread switch.</summary>
     private const string InlineCompletions = "DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS";
 
@@ -50,8 +52,10 @@ internal static class ServeCommand
             "--log-level", "Minimum level of events to log to standard error", otherwise: () => LogLevel.Information);
         var format = command.Flag<LogFormat>(
             "--log-format", "Log format: plain text or JSON, one event per line", otherwise: () => LogFormat.Text);
+        var service = command.Switch(WindowsServiceFlag, "Run as a Windows service, and log to the Application event log");
         return command.Runs(async cancellation =>
         {
+            if (service.Value && !OperatingSystem.IsWindows()) throw new UsageException($"{service.Name} is only available on Windows.");
             var keys = new List<KeyValuePair<string, string?>>();
             if (data.Value is { } directory) keys.Add(new("log.dirs", directory));
             keys.AddRange(
@@ -59,7 +63,7 @@ internal static class ServeCommand
             HostAndPort? kafka = listen.Value is { } address ? AddressOf(listen.Name, address) : null;
             HostAndPort? rabbit = amqp.Value is { } added ? AddressOf(amqp.Name, added) : null;
             HostAndPort? web = noHttp.Value ? null : AddressOf(http.Name, http.Value);
-            using var logging = StandardErrorLogging.Create(level.Value, format.Value);
+            using var logging = StandardErrorLogging.Create(level.Value, format.Value, toEventLog: service.Value);
             return await RunAsync(io, Resolve(config.Value), keys, kafka, rabbit, web, logging, cancellation);
         });
     }

@@ -52,6 +52,7 @@ internal sealed class FileTarget(Sink sink, TopicId topic, TopicPartition source
         // A missing directory may be a disk that is not mounted, so the broker does not create it.
         if (!_files.DirectoryExists(root)) throw new DirectoryNotFoundException($"{BrokerConfigs.SinksFilesDir} {root} does not exist");
         var own = Folder(root, sink.Name);
+        if (_earlier.Count == 0) CheckOwnsFolder(root);
         WarnOnceAboutTimestamps(records);
         foreach (var ofDate in records.GroupBy(record => SinkFiles.DateOf(record.View.TimestampMs)))
         {
@@ -63,6 +64,15 @@ internal sealed class FileTarget(Sink sink, TopicId topic, TopicPartition source
             Publish(folder, first, content.Span, earlier.Where(other => other >= from && other < end && other != first), stopped);
             earlier.RemoveAll(other => other < end);
         }
+    }
+
+    /// <summary>On a case-insensitive file system, sinks named "Audit" and "audit" would replace each other's files.</summary>
+    private void CheckOwnsFolder(string root)
+    {
+        if (_files.List(root).Any(entry => entry.Name == sink.Name)) return;
+        throw new IOException(
+            $"Can't create a directory for sink '{sink.Name}' in '{root}': the file system reserves that name or treats it as an existing "
+            + "one. Create the sink under another name.");
     }
 
     private void Publish(string folder, Offset first, ReadOnlySpan<byte> content, IEnumerable<Offset> replaced, CancellationToken stopped)

@@ -82,6 +82,11 @@ internal sealed partial class DataDirectories
             }
             target.UseCopy(copy);
         }
+        catch (LogStorageException e) when (LogStorageException.IsInUse(e) && _files.DirectoryExists(copy.Source.Directory))
+        {
+            target.RemoveCopy(copy); // The original is untouched, and the log continues there.
+            throw;
+        }
         catch (LogStorageException e)
         {
             Fail(changing, e);

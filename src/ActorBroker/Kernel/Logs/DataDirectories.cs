@@ -269,7 +269,7 @@ internal sealed partial class DataDirectories : IDataDirectories
             _withDeleted.Add(home);
         }
         // In a failed directory, the next start renames the folder as a stray.
-        if (!HasFailed(home.Path)) home.Delete(partition, topic.ToString());
+        if (!HasFailed(home.Path)) home.Delete(partition, topic);
     }
 
     /// <summary>The directories with their open logs, in the order of <c>log.dirs</c>.</summary>
@@ -307,6 +307,20 @@ internal sealed partial class DataDirectories : IDataDirectories
         catch (LogStorageException e)
         {
             Log.ReserveFailed(_logger, e, directory.Path);
+        }
+    }
+
+    /// <summary>Retries the deletions and moves that had to wait for a file in use, and logs a failure.</summary>
+    public void RetryDeferred(LogDirectory directory)
+    {
+        try
+        {
+            if (!directory.RetryDeferred()) return;
+            lock (_gate) _withDeleted.Add(directory);
+        }
+        catch (LogStorageException e)
+        {
+            Log.RemoveFailed(_logger, e, directory.Path);
         }
     }
 
@@ -365,7 +379,8 @@ internal sealed partial class DataDirectories : IDataDirectories
                     + "Repair it, or remove it from log.dirs so that the partition is replicated again.");
             _targets.Remove(partition, out var target);
             home = _directories.Where(d => !_failures.ContainsKey(d.Path))
-                .MinBy(d => (!d.Vanished.Contains(partition), d.Reserve.IsFull, d != target, _homes.CountIn(d)))
+                // A deferred deletion must finish first, or a crash would leave the partition in two directories.
+                .MinBy(d => (!d.HasDeferred(partition), !d.Vanished.Contains(partition), d.Reserve.IsFull, d != target, _homes.CountIn(d)))
                 ?? throw Unusable(_paths[0], "All data directories have failed.");
             if (_failures.Count > 0) home.AddNewerCopy(partition);
             _homes.Set(partition, home);

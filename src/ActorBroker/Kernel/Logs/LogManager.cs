@@ -25,11 +25,13 @@ internal sealed class LogManager : ReceiveActor, IWithTimers
         Checkpoint,
         HighWatermarks,
         RemoveDeleted,
+        RetryDeferred,
         CheckRoom,
         MaintainFull,
     }
 
     private static readonly TimeSpan RoomInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan DeferredInterval = TimeSpan.FromSeconds(5);
 
     /// <summary>An operator who lowers the retention for a full disk must not wait for the usual maintenance.</summary>
     private static readonly TimeSpan FullMaintenanceInterval = TimeSpan.FromSeconds(5);
@@ -92,6 +94,9 @@ internal sealed class LogManager : ReceiveActor, IWithTimers
                 case Tick.RemoveDeleted:
                     OnEachDisk(tick, directories.RemoveDeleted);
                     break;
+                case Tick.RetryDeferred:
+                    OnEachDisk(tick, directories.RetryDeferred);
+                    break;
                 case Tick.CheckRoom:
                     foreach (var directory in directories.Healthy) AnnounceRoom(directory); // The check may wait for a busy disk.
                     OnEachDisk(tick, directories.CheckRoom);
@@ -115,6 +120,7 @@ internal sealed class LogManager : ReceiveActor, IWithTimers
         Timers.StartPeriodicTimer(
             Tick.HighWatermarks, Tick.HighWatermarks, BrokerConfigs.ReplicaHighWatermarkCheckpointInterval.Of(_options.Settings));
         Timers.StartPeriodicTimer(Tick.RemoveDeleted, Tick.RemoveDeleted, TimeSpan.FromSeconds(1), _options.DeleteDelay);
+        Timers.StartPeriodicTimer(Tick.RetryDeferred, Tick.RetryDeferred, DeferredInterval);
         Timers.StartPeriodicTimer(Tick.CheckRoom, Tick.CheckRoom, TimeSpan.Zero, RoomInterval);
         Timers.StartPeriodicTimer(Tick.MaintainFull, Tick.MaintainFull, FullMaintenanceInterval);
         if (_options.Cleaner is { } cleaner) StartCleaners(cleaner);

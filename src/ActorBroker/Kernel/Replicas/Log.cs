@@ -166,4 +166,7 @@ internal static partial class Log
 
     [LoggerMessage(6033, LogLevel.Information, "{Partition} has moved to {Folder}")]
     public static partial void Moved(ILogger log, TopicPartition partition, string folder);
+
+    [LoggerMessage(2090, LogLevel.Warning, "Partition {Partition} is offline until its log can be reopened: {Cause}")]
+    public static partial void Reopening(ILogger log, TopicPartition partition, string cause);
 }

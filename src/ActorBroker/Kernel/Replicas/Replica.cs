@@ -38,6 +38,12 @@ internal static class Replica
         public static readonly Maintain Instance = new();
     }
 
+    /// <summary>Asks the supervisor to replace the replica's actor, whose log went offline because a file was in use.</summary>
+    public sealed record Reopen
+    {
+        public static readonly Reopen Instance = new();
+    }
+
     /// <summary>The replica's data directory has become full, or has room again.</summary>
     public sealed record FreeSpaceChanged
     {

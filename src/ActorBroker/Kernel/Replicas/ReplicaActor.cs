@@ -22,6 +22,7 @@ internal sealed partial class ReplicaActor : UntypedActor, IWithTimers
     private const string DiskIsFull = "No space left on the leader's disk. Free up disk space or reduce retention.";
 
     private static readonly TimeSpan OpenRetryDelay = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ReopenDelay = TimeSpan.FromSeconds(1);
 
     private readonly ReplicaEnvironment _environment;
     private readonly RejectedBatches _refused = new();
@@ -146,6 +147,7 @@ internal sealed partial class ReplicaActor : UntypedActor, IWithTimers
             case Replica.RepairStep step: RunRepairStep(step); break;
             case Replica.Unrepairable unrepairable: _health?.SetUnrepairable(unrepairable.Ranges); break;
             case RetryOpen: if (_state is null && _stop is null) Assign(_assigned!); break;
+            case Replica.Reopen: Context.Parent.Tell(message); break;
             case Replica.FindOffset find: FindOffset(find); break;
             case Replica.FindEpochEnd find:
                 _asker.Tell(_offsets?.Find(_state!, find) ?? Replica.EpochEndFound.NotOpen, Self);
@@ -292,12 +294,20 @@ internal sealed partial class ReplicaActor : UntypedActor, IWithTimers
     /// <param name="isDirectory">True if the whole data directory has failed, which was logged once for all its replicas.</param>
     private void GoOffline(Exception why, bool isDirectory)
     {
-        if (!_isOffline && !isDirectory) Log.Offline(_environment.Log, why, _replica!.Partition);
+        if (!isDirectory && _disk!.CanReopenAfter(why)) ReopenLater(why);
+        else if (!_isOffline && !isDirectory) Log.Offline(_environment.Log, why, _replica!.Partition);
         SetOffline(true);
         _state = _state?.GoOffline();
         _leaderAppends?.RefuseUnflushed(ErrorCode.KafkaStorageError, why.Message);
         _followerAppends?.DropUnflushed();
         StopFetching();
+    }
+
+    private void ReopenLater(Exception cause)
+    {
+        if (Timers.IsTimerActive(Replica.Reopen.Instance)) return;
+        Log.Reopening(_environment.Log, _replica!.Partition, cause.Message);
+        Timers.StartSingleTimer(Replica.Reopen.Instance, Replica.Reopen.Instance, ReopenDelay);
     }
 
     private void SetOffline(bool isOffline)

@@ -33,7 +33,8 @@ internal sealed class PortListener : IAsyncDisposable
         if (address.Address.Equals(IPAddress.IPv6Any)) _socket.DualMode = true; // As in Kafka, all interfaces include those of IPv4.
         // ReuseAddress is not set, because on Linux it also sets SO_REUSEPORT, and two brokers would share a port. A port in TIME_WAIT can
         // be bound without it.
-        if (options.ReceiveBufferBytes is { } bytes) _socket.ReceiveBufferSize = bytes; // Accepted sockets inherit this size.
+        SetBufferSize(SocketOptionName.ReceiveBuffer, options.ReceiveBufferBytes); // Accepted sockets inherit this size.
+        SetBufferSize(SocketOptionName.SendBuffer, options.SendBufferBytes);
         try
         {
             _socket.Bind(address);
@@ -88,12 +89,18 @@ internal sealed class PortListener : IAsyncDisposable
         }
     }
 
+    /// <summary>Linux caps an excessive size, but macOS rejects it.</summary>
+    private void SetBufferSize(SocketOptionName buffer, int? size)
+    {
+        if (size is { } bytes && !_socket.TrySet(SocketOptionLevel.Socket, buffer, bytes)) Log.BufferRejected(_log, _name, buffer, bytes);
+    }
+
     private void Accept(Socket socket, Func<Socket, bool> serve)
     {
         try
         {
-            socket.NoDelay = true;
-            if (_options.SendBufferBytes is { } bytes) socket.SendBufferSize = bytes;
+            socket.TrySet(SocketOptionLevel.Tcp, SocketOptionName.NoDelay, 1);
+            if (_options.SendBufferBytes is { } bytes) socket.TrySet(SocketOptionLevel.Socket, SocketOptionName.SendBuffer, bytes);
             if (!serve(socket)) socket.Dispose();
         }
         catch

@@ -47,6 +47,9 @@ internal sealed class SimulatedBroker : IDisposable
     /// <summary>All disks of the broker: each has a folder of <see cref="Folders"/>.</summary>
     public FaultyFileSystem Disk { get; }
 
+    /// <summary>The current process's view of <see cref="Disk"/>, or null unless the run has <see cref="Features.Windows"/>.</summary>
+    public WindowsFileSystem? WindowsFiles { get; private set; }
+
     public DiskDelay DiskDelay { get; }
 
     public bool HasSlowDisk => DiskDelay.Latency > TimeSpan.Zero;
@@ -114,6 +117,7 @@ internal sealed class SimulatedBroker : IDisposable
         StartFailed = null;
         HasSystem = false;
         _stop = new();
+        WindowsFiles = _features.Windows ? new(Disk) : null;
         Voter.Starts();
         Node = _world.StartProcess(Host, node => _ = RunAsync(node));
         Node.Time.SetRate(1 + ((_world.Random.NextDouble() - 0.5) * 0.002)); // Real clocks are ten times better.
@@ -155,7 +159,7 @@ internal sealed class SimulatedBroker : IDisposable
     {
         _failing = folder;
         HasFailedDisk = true;
-        bool Fails(string path) => path.StartsWith(folder + "/", StringComparison.Ordinal);
+        bool Fails(string path) => path.StartsWith(folder + Path.DirectorySeparatorChar, StringComparison.Ordinal);
         Disk.FailWrite = onFlush ? null : Fails;
         Disk.FailFlush = Fails;
     }
@@ -183,7 +187,8 @@ internal sealed class SimulatedBroker : IDisposable
         try
         {
             var time = node.Time;
-            var environment = new BrokerEnvironment(Disk, time, new SimulatedLogging(node, _leaders, Voter), () => NewId(node.Random))
+            var files = (ILogFileSystem?)WindowsFiles ?? Disk;
+            var environment = new BrokerEnvironment(files, time, new SimulatedLogging(node, _leaders, Voter), () => NewId(node.Random))
             {
                 FetchSources = (options, clock) => new SocketFetchSources(options, clock, async (host, port, cancellation) =>
                     new SimulatedSocket(node, await node.ConnectAsync(host, port, cancellation).ConfigureAwait(false))),

@@ -27,7 +27,8 @@ internal sealed partial class Administrator(ClusterClient cluster, Recorder reco
     private const int MaxPartitions = 3;
 
     /// <summary>The name of a topic that is created and deleted again and again.</summary>
-    public const string Reused = "reused";
+    /// <remarks>It differs from the main topic only in case, so their directories collide on Windows.</remarks>
+    public const string Reused = "T";
 
     private readonly Dictionary<TopicPartition, BrokerId[]> _final = [];
     private int _topics;

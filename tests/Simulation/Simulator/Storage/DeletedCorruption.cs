@@ -1,6 +1,7 @@
 using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
+using ActorBroker.Tests.Support.Checker;
 
 namespace ActorBroker.Tests.Simulation.Simulator.Storage;
 
@@ -13,7 +14,7 @@ internal static class DeletedCorruption
     public static FaultyFileSystem Without(FaultyFileSystem disk, string directory, TopicPartition partition)
     {
         var start = new ReplicaFiles(disk, directory, partition).Start;
-        var folder = Path.Combine(directory, partition.ToString());
+        var folder = DataDirectory.FolderOf(disk, directory, partition);
         var first = PathsIn(disk, folder).FirstOrDefault(DiskImage.IsSegment);
         if (first is null || !SegmentName.TryParse(Path.GetFileName(first), out var baseOffset, out _) || baseOffset >= start) return disk;
         var bytes = disk.ReadAll(first);

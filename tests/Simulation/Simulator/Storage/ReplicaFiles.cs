@@ -7,13 +7,14 @@ using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using static System.FormattableString;
+using ActorBroker.Tests.Support.Checker;
 
 namespace ActorBroker.Tests.Simulation.Simulator.Storage;
 
 /// <summary>Verifies the files of one replica, and compares them with those of another.</summary>
 internal sealed class ReplicaFiles(FaultyFileSystem disk, string directory, TopicPartition partition)
 {
-    private readonly string _folder = Path.Combine(directory, partition.ToString());
+    private readonly string _folder = DataDirectory.FolderOf(disk, directory, partition);
 
     /// <summary>The log start offset, from the checkpoint and the name of the first segment.</summary>
     public Offset Start

@@ -259,12 +259,12 @@ public sealed class LogDirectoryTests
         log.AppendMany(3);
         var range = log.Read(0);
         log.Close(clean: false);
-        directory.Delete(Orders, "f00d");
-        Assert.True(_files.DirectoryExists("/data/orders-0.f00d-delete"));
+        directory.Delete(Orders, Id);
+        Assert.True(_files.DirectoryExists($"/data/orders-0.{Id}-delete"));
 
         Assert.Equal(0, directory.OpenLog(Orders, new TopicId(43), LogConfig.Default, TestBatch.Time).LogEndOffset.Value);
         directory.RemoveDeleted();
-        Assert.False(_files.DirectoryExists("/data/orders-0.f00d-delete"));
+        Assert.False(_files.DirectoryExists($"/data/orders-0.{Id}-delete"));
         Assert.Equal(3, TestBatch.Split(range.ToArray()).Count);
         range.Dispose();
     }
@@ -275,14 +275,14 @@ public sealed class LogDirectoryTests
     {
         var directory = Open();
         directory.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time).Close(clean: false);
-        directory.Delete(Orders, "f00d");
+        directory.Delete(Orders, Id);
         directory.Close(clean: true);
         directory.RemoveDeleted();
-        Assert.True(_files.DirectoryExists("/data/orders-0.f00d-delete"));
+        Assert.True(_files.DirectoryExists($"/data/orders-0.{Id}-delete"));
 
         using var again = Open();
         again.RemoveDeleted();
-        Assert.False(_files.DirectoryExists("/data/orders-0.f00d-delete"));
+        Assert.False(_files.DirectoryExists($"/data/orders-0.{Id}-delete"));
     }
 
     [Fact]
@@ -290,7 +290,7 @@ public sealed class LogDirectoryTests
     {
         var directory = Open();
         directory.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time).Close(clean: false);
-        directory.Delete(Orders, "f00d");
+        directory.Delete(Orders, Id);
         var closing = new Thread(directory.Dispose);
         var calls = 0;
         var hasWaited = false;
@@ -317,12 +317,12 @@ public sealed class LogDirectoryTests
         log.Close(clean: false);
         directory.WriteCheckpoints();
         _files.FreeBytes = 0;
-        directory.Delete(Orders, "f00d");
+        directory.Delete(Orders, Id);
         Assert.Throws<LogStorageException>(directory.RemoveDeleted); // The checkpoints still name the partition.
-        Assert.DoesNotContain(_files.List("/data/orders-0.f00d-delete"), file => file.Name.EndsWith(".log", StringComparison.Ordinal));
+        Assert.DoesNotContain(_files.List($"/data/orders-0.{Id}-delete"), file => file.Name.EndsWith(".log", StringComparison.Ordinal));
         _files.FreeBytes = long.MaxValue;
         directory.RemoveDeleted();
-        Assert.False(_files.DirectoryExists("/data/orders-0.f00d-delete"));
+        Assert.False(_files.DirectoryExists($"/data/orders-0.{Id}-delete"));
     }
 
     [Fact]
@@ -351,7 +351,7 @@ public sealed class LogDirectoryTests
         var writes = 0;
         _files.Watch = call =>
             writes += call.Kind == FileCallKind.Write && call.Path.Contains("-offset-checkpoint", StringComparison.Ordinal) ? 1 : 0;
-        foreach (var partition in partitions) directory.Delete(partition, "f00d");
+        foreach (var partition in partitions) directory.Delete(partition, Id);
         Assert.Equal(0, writes);
         directory.RemoveDeleted();
         Assert.Equal(3, writes);
@@ -370,7 +370,7 @@ public sealed class LogDirectoryTests
             _files.Watch = null;
             next.Start();
             SpinWait.SpinUntil(() => next.ThreadState.HasFlag(ThreadState.WaitSleepJoin)); // Until this thread has written.
-            directory.Delete(Orders, "f00d");
+            directory.Delete(Orders, Id);
         };
         directory.WriteCheckpoints();
         next.Join();
@@ -386,7 +386,7 @@ public sealed class LogDirectoryTests
         log.Commit();
         using var compaction = new LogCompaction(log, log.FindDirty(TestBatch.Time)!.Value, 1000, TestBatch.Time);
         log.Close(clean: false);
-        directory.Delete(Orders, "f00d");
+        directory.Delete(Orders, Id);
         Assert.Null(compaction.Continue());
         log.SaveRecoveryPoint(); // As if the compaction had begun a moment before.
         directory.WriteCheckpoints();
@@ -405,7 +405,7 @@ public sealed class LogDirectoryTests
         deleted.AdvanceLogStart(new(4), TestBatch.Time);
         directory.WriteCheckpoints();
         deleted.Close(clean: false);
-        directory.Delete(Orders, "f00d");
+        directory.Delete(Orders, Id);
         for (var records = 0; records <= 6; records += 6)
         {
             if (afterCrash || records > 0)
@@ -428,7 +428,7 @@ public sealed class LogDirectoryTests
         for (var i = 0; i < 3; i++)
         {
             directory.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time).Close(clean: false);
-            directory.Delete(Orders, "f00d");
+            directory.Delete(Orders, Id);
         }
         Assert.False(_files.DirectoryExists("/data/orders-0"));
         Assert.Equal(3, _files.List(Data).Count(entry => entry.Name.EndsWith("-delete", StringComparison.Ordinal)));
@@ -442,7 +442,7 @@ public sealed class LogDirectoryTests
         using var directory = Open();
         var partition = new TopicPartition(new string('t', 249), 0);
         directory.OpenLog(partition, Id, LogConfig.Default, TestBatch.Time).Close(clean: true);
-        directory.Delete(partition, new string('a', 32));
+        directory.Delete(partition, Id);
         Assert.All(_files.List(Data), entry => Assert.InRange(entry.Name.Length, 1, 255));
     }
 

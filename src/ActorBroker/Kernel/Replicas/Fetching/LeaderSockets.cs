@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using ActorBroker.Sockets;
 
 namespace ActorBroker.Replicas.Fetching;
 
@@ -30,7 +31,7 @@ internal static class LeaderSockets
             var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
             try
             {
-                if (receiveBufferBytes is { } bytes) socket.ReceiveBufferSize = bytes;
+                if (receiveBufferBytes is { } bytes) socket.TrySet(SocketOptionLevel.Socket, SocketOptionName.ReceiveBuffer, bytes);
                 await socket.ConnectAsync(address, port, either.Token).ConfigureAwait(false);
                 LimitSilence(socket);
                 return socket;
@@ -48,13 +49,13 @@ internal static class LeaderSockets
     private static void LimitSilence(Socket socket)
     {
         // Keep-alive probes detect a cut while this side waits for a response. The last option detects a cut while a request is not
-        // acknowledged.
-        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
-        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, 1);
-        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 1);
-        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, SilentSeconds - 1);
+        // acknowledged. On a system without these options, replica.socket.timeout.ms still applies.
+        socket.TrySet(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, 1);
+        socket.TrySet(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, 1);
+        socket.TrySet(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 1);
+        socket.TrySet(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, SilentSeconds - 1);
         var (option, value) = OperatingSystem.IsLinux() ? (LinuxOption, SilentSeconds * 1000)
             : (OperatingSystem.IsWindows() ? WindowsOption : MacOption, SilentSeconds);
-        socket.SetRawSocketOption((int)SocketOptionLevel.Tcp, option, BitConverter.GetBytes(value));
+        socket.TrySet(tuned => tuned.SetRawSocketOption((int)SocketOptionLevel.Tcp, option, BitConverter.GetBytes(value)));
     }
 }

@@ -15,6 +15,13 @@ internal sealed class ReplicaSupervisor(ReplicaEnvironment environment, Props re
     private (Replica.Assign Assign, IActorRef Asker)? _assigned;
     private (ReplicaId Replica, IActorRef Asker)? _stopping;
 
+    /// <summary>The assignment of a replica whose log still has to be deleted. If its actor ends first, one more is started for
+    /// that.</summary>
+    private (Replica.Assign Assign, Replica.Stop Stop)? _undeleted;
+
+    /// <summary>The current actor was stopped at its own request, and has not failed.</summary>
+    private bool _isReopening;
+
     /// <summary>All replicas share their props, because Akka interprets an expression to create them.</summary>
     public static Props Props(ReplicaEnvironment environment)
     {
@@ -33,10 +40,17 @@ internal sealed class ReplicaSupervisor(ReplicaEnvironment environment, Props re
         {
             case Replica.Assign assign:
                 _assigned = (assign, Sender);
+                _undeleted = null;
                 (_replica ??= Start()).Forward(assign);
                 break;
             case Replica.Stop stop: Stop(stop); break;
-            case Replica.Stopped: break; // The log is closed. Terminated follows, and then the actor's name is free.
+            case Replica.Stopped: _undeleted = null; break; // The log is closed. Terminated follows, and then the actor's name is free.
+            case Replica.Assigned: break; // The actor that was started for a deletion has opened the log.
+            case Replica.Reopen:
+                if (_assigned is null || !Sender.Equals(_replica)) break;
+                _isReopening = true;
+                Context.Stop(_replica);
+                break;
             case Terminated: ReplicaEnded(); break;
             case Restart:
                 if (_assigned is var (last, asker) && _replica is null) (_replica = Start()).Tell(last, asker);
@@ -52,9 +66,10 @@ internal sealed class ReplicaSupervisor(ReplicaEnvironment environment, Props re
 
     private void Stop(Replica.Stop stop)
     {
+        if (stop.Delete && _assigned is var (assign, _)) _undeleted = (assign, stop);
         _assigned = null;
         _stopping = (stop.Replica, Sender);
-        if (_replica is null) End();
+        if (_replica is null) ReplicaEnded();
         else _replica.Tell(stop, Self);
     }
 
@@ -63,8 +78,16 @@ internal sealed class ReplicaSupervisor(ReplicaEnvironment environment, Props re
         _replica = null;
         if (_assigned is var (assign, _))
         {
-            Log.Restarted(environment.Log, assign.Id);
+            if (!_isReopening) Log.Restarted(environment.Log, assign.Id);
+            _isReopening = false;
             Timers.StartSingleTimer(new Restart(), new Restart(), RestartDelay);
+        }
+        else if (_undeleted is var (last, stop))
+        {
+            _undeleted = null;
+            _replica = Start();
+            _replica.Tell(last, Self);
+            _replica.Tell(stop, Self);
         }
         else End();
     }

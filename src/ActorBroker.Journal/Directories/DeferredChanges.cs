@@ -1,0 +1,76 @@
+using System.Collections.Concurrent;
+using ActorBroker.Journal.Files;
+using ActorBroker.Protocol;
+using Microsoft.Extensions.Logging;
+
+namespace ActorBroker.Journal.Directories;
+
+/// <summary>Renames and removals of partition directories that have to wait. Windows rejects them while any file in the directory is open,
+/// whether in a backup tool or in one of the broker's own fetch responses. Thread-safe.</summary>
+/// <remarks>A partition's changes run in order, and must be safe to retry. They are kept only in memory: to the next process, a deferred
+/// change looks like a crash just before it.</remarks>
+internal sealed class DeferredChanges(ILogger logger)
+{
+    private readonly Lock _gate = new();
+    private readonly ConcurrentDictionary<TopicPartition, Queue<Action>> _changes = new();
+    private bool _isClosed;
+
+    public bool IsEmpty => _changes.IsEmpty;
+
+    public bool Contains(TopicPartition partition) => _changes.ContainsKey(partition);
+
+    /// <summary>Makes a change now, or defers it if a file is in use.</summary>
+    public void Run(TopicPartition partition, Action change)
+    {
+        try
+        {
+            Complete(partition);
+            change();
+        }
+        catch (IOException e) when (LogStorageException.IsInUse(e))
+        {
+            Log.ChangeDeferred(logger, partition.ToString(), e.Message);
+            lock (_gate) _changes.GetOrAdd(partition, static _ => new()).Enqueue(change);
+        }
+    }
+
+    /// <summary>Makes the deferred changes of a partition.</summary>
+    /// <exception cref="IOException">A change failed again, and stays deferred.</exception>
+    public void Complete(TopicPartition partition)
+    {
+        if (!Contains(partition)) return;
+        lock (_gate)
+        {
+            if (_isClosed || !_changes.TryGetValue(partition, out var changes)) return;
+            while (changes.TryPeek(out var change))
+            {
+                change();
+                changes.Dequeue();
+            }
+            _changes.TryRemove(partition, out _);
+        }
+    }
+
+    /// <summary>Makes all changes whose files are no longer in use.</summary>
+    public void Retry()
+    {
+        // The fixed order keeps simulations reproducible.
+        foreach (var partition in _changes.Keys.OrderBy(key => key.ToString(), StringComparer.Ordinal))
+        {
+            try
+            {
+                Complete(partition);
+            }
+            catch (IOException e) when (LogStorageException.IsInUse(e))
+            {
+                // The cause was logged when the change was deferred.
+            }
+        }
+    }
+
+    /// <summary>Waits for a running change and prevents further ones, because another process may take over the directory.</summary>
+    public void Close()
+    {
+        lock (_gate) _isClosed = true;
+    }
+}

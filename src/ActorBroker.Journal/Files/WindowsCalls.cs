@@ -1,0 +1,66 @@
+using System.Runtime.InteropServices;
+using System.Runtime.Versioning;
+using Microsoft.Win32.SafeHandles;
+
+namespace ActorBroker.Journal.Files;
+
+/// <summary>The Win32 file operations that .NET does not expose.</summary>
+[SupportedOSPlatform("windows")]
+internal static partial class WindowsCalls
+{
+    private const uint GenericWrite = 0x4000_0000;
+    private const uint BackupSemantics = 0x0200_0000;
+    private const int InvalidFunction = 1;
+    private const int AccessDenied = 5;
+    private const int NotSupported = 50;
+
+    /// <summary>Makes the renames and deletions in a directory durable. Does nothing on a file system that can't flush directories, such
+    /// as some network shares.</summary>
+    public static void FlushDirectory(string path)
+    {
+        using var directory = SharingViolations.RetryOpen(path, () => OpenDirectory(path));
+        if (!directory.IsInvalid && !FlushFileBuffers(directory)) ThrowUnlessUnsupported(path);
+    }
+
+    /// <summary>Unlike <see cref="DriveInfo"/>, this supports network shares and volumes that are mounted in a directory.</summary>
+    public static DiskSpace SpaceOf(string directory) => GetDiskFreeSpace($@"{LongPath(directory)}\", out var usable, out var total, out _)
+        ? new(total, usable)
+        : throw Failed(directory, Marshal.GetLastPInvokeError());
+
+    private static SafeFileHandle OpenDirectory(string path)
+    {
+        var handle = CreateFile(
+            $@"{LongPath(path)}\", GenericWrite, FileShare.ReadWrite | FileShare.Delete, 0, FileMode.Open, BackupSemantics, 0);
+        if (handle.IsInvalid) ThrowUnlessUnsupported(path);
+        return handle;
+    }
+
+    private static void ThrowUnlessUnsupported(string path)
+    {
+        var error = Marshal.GetLastPInvokeError();
+        if (error is not (InvalidFunction or AccessDenied or NotSupported)) throw Failed(path, error);
+    }
+
+    /// <summary>Adds the prefix that lifts the limit of 260 characters, which a topic name alone can nearly reach.</summary>
+    private static string LongPath(string path) => Path.GetFullPath(path).TrimEnd('\\') switch
+    {
+        ['\\', '\\', '?' or '.', '\\', ..] and var device => device,
+        ['\\', '\\', .. var share] => $@"\\?\UNC\{share}",
+        var local => $@"\\?\{local}",
+    };
+
+    private static IOException Failed(string path, int error) =>
+        new($"{Marshal.GetPInvokeErrorMessage(error)} : '{path}'", SystemErrors.HResultOfWin32(error));
+
+    [LibraryImport("kernel32", EntryPoint = "CreateFileW", SetLastError = true, StringMarshalling = StringMarshalling.Utf16)]
+    private static partial SafeFileHandle CreateFile(
+        string path, uint access, FileShare share, nint security, FileMode mode, uint flags, nint template);
+
+    [LibraryImport("kernel32", SetLastError = true)]
+    [return: MarshalAs(UnmanagedType.Bool)]
+    private static partial bool FlushFileBuffers(SafeFileHandle file);
+
+    [LibraryImport("kernel32", EntryPoint = "GetDiskFreeSpaceExW", SetLastError = true, StringMarshalling = StringMarshalling.Utf16)]
+    [return: MarshalAs(UnmanagedType.Bool)]
+    private static partial bool GetDiskFreeSpace(string directory, out long usableBytes, out long totalBytes, out long freeBytes);
+}
