@@ -287,20 +287,14 @@ internal sealed partial class PartitionLog
         if (index >= _segments.Count) return;
         var old = _segments;
         Publish(old.UpTo(index));
+        foreach (var segment in old.All[index..]) segment.CloseFiles(); // After a failed rename, closing the log would miss them.
         for (var i = old.Count - 1; i >= index; i--) MarkDeleted(old.All[i], nowMs, quarantine);
     }
 
     private void MarkDeleted(LogSegment segment, long nowMs, string? quarantine = null)
     {
         UnlinkDeleted(deleted => deleted.Segment.BaseOffset == segment.BaseOffset); // The new segment needs these names.
-        try
-        {
-            segment.RenameToDeleted(quarantine);
-        }
-        finally
-        {
-            segment.Dispose(); // Its last reader closes the files. On Windows they would keep the directory from being renamed.
-        }
+        segment.RenameToDeleted(quarantine);
         _namesAreUnflushed = true;
         UnlinkLater(new(segment, nowMs + Math.Min(Config.FileDeleteDelayMs, long.MaxValue - nowMs)));
     }

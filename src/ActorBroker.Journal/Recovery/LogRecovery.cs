@@ -43,10 +43,23 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
 
     public RecoveredLog Run()
     {
+        try
+        {
+            return Recover();
+        }
+        catch // Nobody else would close these files, and on Windows they would keep the directory from being deleted.
+        {
+            foreach (var segment in _segments) segment.Dispose();
+            throw;
+        }
+    }
+
+    private RecoveredLog Recover()
+    {
         _files.CreateDirectory(place.Directory);
         PartitionMetadata.Claim(_files, place.Directory, place.TopicId, logger);
         var folder = new LogFolder(_files, place.Directory, logger);
-        foreach (var offset in folder.SegmentOffsets) _segments.Add(Load(folder, offset));
+        foreach (var offset in folder.SegmentOffsets) Load(folder, offset);
         var mark = FlushedMark.Open(_files, Path.Combine(place.Directory, FlushedMark.FileName));
         _flushed = Offset.Max(checkpoint.RecoveryPoint, mark.End);
         var firstToScan = FirstToScan();
@@ -93,12 +106,13 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
         };
     }
 
-    private LogSegment Load(LogFolder folder, Offset offset)
+    private void Load(LogFolder folder, Offset offset)
     {
         var isIndexed = folder.HasIndexes(offset);
         if (!isIndexed) folder.CreateIndexes(offset);
         var segment = new LogSegment(_files, place.Directory, offset, folder.SizesOf(offset));
-        if (isIndexed) return segment;
+        _segments.Add(segment);
+        if (isIndexed) return;
         _needsFlush = true;
         Log.IndexesRebuilt(logger, segment.Path);
         try
@@ -109,7 +123,6 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
         {
             Log.MaintenanceFailed(logger, e, place.Directory, "Rebuilding an index"); // The segment's repair writes new indexes.
         }
-        return segment;
     }
 
     /// <summary>Returns the index of the segment with the last flushed record, whose indexes may not be flushed. After a clean stop it

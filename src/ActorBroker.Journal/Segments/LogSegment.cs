@@ -352,6 +352,7 @@ internal sealed partial class LogSegment : ISegmentFacts, IDisposable
     /// <param name="quarantine">The folder that keeps the log file, or null.</param>
     public void RenameToDeleted(string? quarantine = null)
     {
+        CloseFiles(); // On Windows, open files would keep the directory from being renamed.
         _isQuarantined = quarantine is not null;
         _log.RenameToDeleted(
             quarantine is null ? _log.Path + SegmentName.Deleted : System.IO.Path.Combine(quarantine, System.IO.Path.GetFileName(Path)));
@@ -377,6 +378,12 @@ internal sealed partial class LogSegment : ISegmentFacts, IDisposable
     public void Dispose()
     {
         Keys.Close(deletesFile: false);
+        CloseFiles();
+    }
+
+    /// <summary>From now on, each file is open only while it has a reader.</summary>
+    public void CloseFiles()
+    {
         _log.Dispose();
         foreach (var index in IndexFiles) index.Dispose();
     }

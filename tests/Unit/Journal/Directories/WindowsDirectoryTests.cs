@@ -104,6 +104,21 @@ public sealed class WindowsDirectoryTests
         Assert.Equal(["orders-0"], Subdirectories());
     }
 
+    [Fact]
+    public void A_failed_recovery_leaves_no_file_open()
+    {
+        using var directory = Open();
+        var log = Log(directory, Orders, Id);
+        log.AppendMany(100);
+        log.Close(clean: false);
+        _files.Hold(Path.ChangeExtension(log.Segments.Active.Path, ".timeindex"));
+        Assert.Throws<LogStorageException>(() => Log(directory, Orders, Id));
+
+        _files.ReleaseAll();
+        directory.Delete(Orders, Id);
+        Assert.False(directory.HasDeferred(Orders));
+    }
+
     [Theory]
     [InlineData(".log")]
     [InlineData(".timeindex")]
