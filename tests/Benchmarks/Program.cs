@@ -1,6 +1,7 @@
 using ActorBroker.Tests.Benchmarks.Bare;
 using ActorBroker.Tests.Benchmarks.Clients;
 using ActorBroker.Tests.Benchmarks.Cluster;
+using ActorBroker.Tests.Benchmarks.Comparison;
 using ActorBroker.Tests.Benchmarks.Disks;
 using ActorBroker.Tests.Benchmarks.Groups;
 using ActorBroker.Tests.Benchmarks.Harness;
@@ -13,6 +14,7 @@ using ActorBroker.Tests.Benchmarks.Web;
 
 // dotnet run -c Release --project tests/Benchmarks -- followed by one of these lines:
 //   [--rounds N] [NAME...]       the names are in the table below; the default is all of them
+//   compare [--rounds N] [--records N] [NAME=ADDRESS...]
 //   failover [--kills N]
 //   partitions BROKERS PARTITIONS
 //   rebalances [MEMBERS PARTITIONS]
@@ -32,6 +34,8 @@ if (args is ["bare", var mode, var folder])
     BareServer.Run(mode, folder);
     return 0;
 }
+
+if (args is ["compare", .. var compared]) return await BrokerComparison.RunAsync(compared);
 
 if (args is ["failover", .. var options])
 {

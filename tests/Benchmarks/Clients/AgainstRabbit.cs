@@ -59,7 +59,7 @@ internal static class AgainstRabbit
         }
     }
 
-    private static async Task<Sample> RateAsync(Uri broker, int bytes, int messages)
+    public static async Task<Sample> RateAsync(Uri broker, int bytes, int messages)
     {
         var elapsed = await TransferAsync(broker, bytes, new long[messages], ackEach: 100, async publish =>
         {
@@ -68,7 +68,7 @@ internal static class AgainstRabbit
         return new(messages / elapsed.TotalSeconds);
     }
 
-    private static async Task<Percentiles> LatencyAsync(Uri broker)
+    public static async Task<Percentiles> LatencyAsync(Uri broker)
     {
         var due = new long[WarmUp + Measured];
         var arrived = new long[WarmUp + Measured];
