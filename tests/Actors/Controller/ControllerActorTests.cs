@@ -401,7 +401,7 @@ public class ControllerActorTests : ControllerKit
     [Fact]
     public void A_repeated_registration_with_the_id_of_another_broker_is_logged_once()
     {
-        const string Line = "the registration: DuplicateBrokerRegistration";
+        const string Line = "(registration): DuplicateBrokerRegistration";
         var log = new LogLines();
         var controller = Start(out _, Policy, log);
         controller.Tell(new BrokerHeartbeat(Self, 5, 0, 0, HasGap: false), At(There));

@@ -73,7 +73,7 @@ public sealed class QueueRedriveTests : IAsyncLifetime
 
         await RunAsync("queues declare Shop:Error --vhost shop");
         report = (await RunAsync("dlq redrive Shop:Error --vhost shop")).Error;
-        Assert.Contains("0 records of Shop:Error (vhost shop)", report, StringComparison.Ordinal);
+        Assert.Contains("0 records from 'Shop:Error (vhost shop)'", report, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -24,7 +24,7 @@ public sealed class ClusterFaultTests
             .WaitAsync(BrokerCluster.MaxWait);
         Assert.Contains("broker.id = 1", refused.Message, StringComparison.Ordinal);
         Assert.Contains("Another process is already registered as broker 1", refused.Message, StringComparison.Ordinal);
-        await cluster.LogOf(1).UntilAsync("the registration: DuplicateBrokerRegistration");
+        await cluster.LogOf(1).UntilAsync("(registration): DuplicateBrokerRegistration");
         Assert.Equal(1, cluster[1].Host.Metadata.Current.Brokers[new BrokerId(1)].Epoch);
         using var client = await TestKafkaClient.ConnectAsync(cluster[1]);
         await client.CreateAsync("t", 1);
@@ -213,7 +213,7 @@ public sealed class ClusterFaultTests
         Assert.False(one.IsCompleted);
         var two = cluster.StartOneAsync(2);
         await cluster.LogOf(1).UntilAsync("No controller was elected");
-        await cluster.LogOf(1).UntilAsync("1 has an empty disk; 2 has an empty disk; 3 does not answer");
+        await cluster.LogOf(1).UntilAsync("1 has an empty disk; 2 has an empty disk; 3 is not responding");
         Assert.False(one.IsCompleted || two.IsCompleted);
         await Task.WhenAll(cluster.StartOneAsync(3), one, two).WaitAsync(BrokerCluster.MaxWait);
         await cluster.UntilAsync(image => image.Brokers.Values.Count(b => b.IsActive) == 3);

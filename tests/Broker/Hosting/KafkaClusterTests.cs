@@ -48,10 +48,10 @@ public sealed class KafkaClusterTests
     }
 
     [Theory]
-    [InlineData("process.roles=broker", "needs controller.quorum.voters")]
+    [InlineData("process.roles=broker", "requires controller.quorum.voters")]
     [InlineData($"{Voter} process.roles=broker", "its roles must be broker,controller")]
     [InlineData($"{Voter} process.roles=controller", "only listeners in controller.listener.names")]
-    [InlineData("process.roles=controller controller.listener.names=C listeners=C://:9093", "needs controller.quorum.voters")]
+    [InlineData("process.roles=controller controller.listener.names=C listeners=C://:9093", "requires controller.quorum.voters")]
     [InlineData($"{Voter} akka.actor.provider=local", "requires a cluster, which conflicts")]
     [InlineData("controller.quorum.voters=a:9093", "is not in the form ID@HOST:PORT")]
     [InlineData("node.id=1 broker.id=2", "conflicting values for the same setting")]
@@ -99,7 +99,8 @@ public sealed class KafkaClusterTests
             options.Listeners.AsEnumerable());
         Assert.Equal("x", options.Settings["listener.name.out_host.scram-sha-256.sasl.jaas.config"]);
         Assert.Equal(Path.Combine("/etc/kafka/secrets", "k.p12"), options.Settings["ssl.keystore.location"]);
-        Assert.EndsWith("no effect: KAFKA_JMX_PORT, KAFKA_SASL_PASSWORD.", Assert.Single(options.Warnings), StringComparison.Ordinal);
+        Assert.EndsWith(
+            "not broker settings: KAFKA_JMX_PORT, KAFKA_SASL_PASSWORD.", Assert.Single(options.Warnings), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -239,7 +239,7 @@ public sealed class OptionsTests : IDisposable
     {
         var problem = Assert.Single(
             Assert.Throws<BrokerConfigException>(() => OptionsLoader.Load(null, [new("ssl.engine.factory.class", "k")])).Problems);
-        Assert.Contains("ssl.engine.factory.class asks for a setting of TLS", problem, StringComparison.Ordinal);
+        Assert.Contains("ssl.engine.factory.class configures a TLS option", problem, StringComparison.Ordinal);
     }
 
     [Fact]

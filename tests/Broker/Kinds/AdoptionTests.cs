@@ -116,7 +116,7 @@ public sealed class AdoptionTests
         var id = broker.Image.Topic("t")!.Id;
 
         var error = await Assert.ThrowsAsync<KafkaException>(() => EnsureChangelogAsync(broker, "t", partitions: 2));
-        Assert.Contains("the sink archive, the config segment.bytes", error.Message, StringComparison.Ordinal);
+        Assert.Contains("sink 'archive', config 'segment.bytes'", error.Message, StringComparison.Ordinal);
         await EnsureChangelogAsync(broker, "t", partitions: 1);
 
         Assert.Equal((id, TopicKind.Changelog), (broker.Image.Topic("t")!.Id, broker.Image.RoleOf("t").Kind));

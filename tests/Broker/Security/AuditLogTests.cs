@@ -26,8 +26,8 @@ public sealed class AuditLogTests
 
         string[] expected =
         [
-            "creation of topic t: done", "creation of topic bad?name: InvalidTopicException", "change of some.password of Broker : done",
-            "change of producer_byte_rate of ClientQuota user=alice: done", "deletion of topic t: done",
+            "creation of topic t: done", "creation of topic bad?name: InvalidTopicException", "change of some.password on Broker : done",
+            "change of producer_byte_rate on ClientQuota user=alice: done", "deletion of topic t: done",
             "creation of topic automatic: done",
         ];
         Assert.Equal(expected, audit.Lines.Select(line => line[(line.IndexOf(": ", StringComparison.Ordinal) + 2)..]));
@@ -57,7 +57,7 @@ public sealed class AuditLogTests
             [new(ConfigResourceType.BrokerLogger, $"{broker.Host.Options.Id}", [new("ActorBroker.Audit", ConfigOperation.Set, "FATAL")])]));
         Assert.Equal(ErrorCode.None, changed.Responses[0].ErrorCode);
         await client.AskAsync(new CreateTopicsRequest([new() { Name = "t" }]));
-        Assert.EndsWith($"change of ActorBroker.Audit of BrokerLogger {broker.Host.Options.Id}: done", Assert.Single(audit.Lines),
+        Assert.EndsWith($"change of ActorBroker.Audit on BrokerLogger {broker.Host.Options.Id}: done", Assert.Single(audit.Lines),
             StringComparison.Ordinal);
     }
 

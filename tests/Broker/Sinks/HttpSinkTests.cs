@@ -112,7 +112,7 @@ public sealed class HttpSinkTests : SinkTest
         await UntilAtAsync(8);
         Assert.Equal(["1", "2", "4", "5", "6", "8"], Server.Values);
         Assert.Equal(["bad", "bad"], await Client.ReadValuesAsync("dead", 0));
-        Assert.Contains($"answers {status}", (await RunAsync("dlq show dead --group sink-s")).Out, StringComparison.Ordinal);
+        Assert.Contains($"returned {status}", (await RunAsync("dlq show dead --group sink-s")).Out, StringComparison.Ordinal);
         Assert.Equal((6, 2), (Metric("records_total"), Metric("dead_letters_total")));
 
         await Client.DeleteTopicAsync("dead");
@@ -137,9 +137,9 @@ public sealed class HttpSinkTests : SinkTest
 
     [Theory]
     [InlineData("slow", "did not respond within 1000 ms")]
-    [InlineData("closes", "fails: ")]
-    [InlineData("503", "answers 503")]
-    [InlineData("401", "answers 401")]
+    [InlineData("closes", "failed: ")]
+    [InlineData("503", "returned 503")]
+    [InlineData("401", "returned 401")]
     [InlineData("307", "returned 307, and sinks do not follow redirects")]
     public async Task A_bad_server_is_reported_and_gets_all_records_when_it_has_recovered(string fault, string problem)
     {
@@ -214,7 +214,7 @@ public sealed class HttpSinkTests : SinkTest
         Server.AnswerWith(_ => 503);
         await CreateAsync();
         await Client.ProduceAsync("t", 0, "1", "2");
-        await UntilProblemAsync("answers 503");
+        await UntilProblemAsync("returned 503");
         await Client.DeleteRecordsAsync("t", 0, before: 2);
         await UntilAtAsync(2);
         Assert.True(Log.Has("Warning Skipping 2 offsets of t-0 below offset 2: they were deleted before sink 's'"));
@@ -330,12 +330,12 @@ public sealed class HttpSinkTests : SinkTest
         await CreateAsync();
         await RunAsync($"configs alter broker {Broker.Id} --add sinks.http.allowed.origins=http://other", succeeds: false);
         Assert.Contains(
-            "http://other is not in sinks.http.allowed.origins",
+            "http://other is not listed in the broker setting sinks.http.allowed.origins",
             (await RunAsync("sinks create other --topic t --url http://other/in", succeeds: false)).Error, StringComparison.Ordinal);
         Configs["sinks.http.allowed.origins"] = "";
         await RestartAsync();
         await Client.ProduceAsync("t", 0, "1");
-        await UntilProblemAsync("is not in sinks.http.allowed.origins");
+        await UntilProblemAsync("is not listed in the broker setting sinks.http.allowed.origins");
         Assert.Empty(Server.Batches);
         await RunAsync("sinks delete s");
     }

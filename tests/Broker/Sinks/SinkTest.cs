@@ -84,7 +84,7 @@ public abstract class SinkTest : IAsyncLifetime
     {
         await UntilAsync(
             async () => (await PartitionAsync(sink)).GetProperty("problem").ToString().Contains(text, StringComparison.Ordinal), text);
-        Assert.True(Log.Has($"Warning Sink {sink} waits") && Log.Has(text));
+        Assert.True(Log.Has($"Warning Sink '{sink}' is stalled") && Log.Has(text));
     }
 
     private async Task<JsonElement> PartitionAsync(string sink) =>

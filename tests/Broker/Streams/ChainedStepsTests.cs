@@ -164,7 +164,7 @@ public sealed class ChainedStepsTests : StreamsKit
     {
         (await CreateAsync<string>("views", 4)).Count("counts").Tumbling(Second, Second).Count("windows");
         await CreateAsync<long>("counts", 1);
-        Assert.Contains("counts has 1", (await Assert.ThrowsAsync<TopologyException>(() => StartAsync("state"))).Message);
+        Assert.Contains("'counts' has 1", (await Assert.ThrowsAsync<TopologyException>(() => StartAsync("state"))).Message);
     }
 
     [Fact]

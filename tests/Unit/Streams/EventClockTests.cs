@@ -65,8 +65,8 @@ public sealed class EventClockTests
     [InlineData("id", 0, 50, 500, null)]
     [InlineData("id", 0, 50, 501, "tombstones")]
     [InlineData("other", 0, 50, 0, "re-created")]
-    [InlineData("id", 0, 9, 0, "outside")]
-    [InlineData("id", 11, 50, 0, "outside")]
+    [InlineData("id", 0, 9, 0, "out of range")]
+    [InlineData("id", 11, 50, 0, "out of range")]
     public void A_store_is_used_only_if_the_changelog_still_has_all_that_it_lacks(
         string id, long start, long end, long now, string? problem)
     {

@@ -102,7 +102,7 @@ internal sealed class QueueRedrive(RedriveQueueRequest request, Func<string, str
     public void Published(string target, string? failure)
     {
         if (failure is null) _moved++;
-        else _failed.TryAdd(target, $"was not accepted by {DisplayNameOf(target)} ({failure})");
+        else _failed.TryAdd(target, $"was rejected by '{DisplayNameOf(target)}' ({failure})");
         Count(target, failure is null ? null : _failed[target], isMoved: failure is null);
     }
 

@@ -180,7 +180,7 @@ public sealed class JournalTests(PersistenceBroker broker) : PersistenceTest(bro
     {
         await Start().EntityAsync("a");
         var more = Start("akka.persistence.journal.actorbroker.partitions = 2");
-        Assert.Contains("has 1 partitions", (await Assert.ThrowsAsync<ConfigurationException>(() => more.EntityAsync("a"))).Message);
+        Assert.Contains("has 1 partition(s)", (await Assert.ThrowsAsync<ConfigurationException>(() => more.EntityAsync("a"))).Message);
 
         await using var client = new KafkaClient(ActorBrokerClient.Get(more.System).Options);
         await new TopicAdmin(client).CreateAsync(new() { Name = $"{Topic}-plain" }, default);

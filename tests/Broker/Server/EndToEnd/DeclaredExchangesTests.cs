@@ -22,7 +22,8 @@ public sealed class DeclaredExchangesTests(WebFixture web) : IClassFixture<WebFi
         await RunAsync("exchanges bind events exchange:later --key #");
         await RunAsync("exchanges bind later queue:jobs --key job");
         await RunAsync("exchanges bind later queue:brief --key note");
-        Assert.Contains("none' does not exist", await RunAsync("exchanges bind later queue:none --key a", exit: 1), StringComparison.Ordinal);
+        Assert.Contains(
+            "none' does not exist", await RunAsync("exchanges bind later queue:none --key a", exit: 1), StringComparison.Ordinal);
         Assert.Matches("events +topic +exchange:later +#", await RunAsync("exchanges list"));
         Assert.Matches(@"brief +/ +temporary +\d+ .*\njobs +/ +durable", await RunAsync("queues list"));
         using (var page = new StreamReader(await web.Http.GetStreamAsync("/api/dashboard/live/exchanges?filter=jobs")))

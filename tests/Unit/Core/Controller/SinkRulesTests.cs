@@ -35,7 +35,7 @@ public sealed class SinkRulesTests
     public void An_allowed_target_is_accepted(string sink) => Assert.Equal(ApiResult.Ok, Add("a", sink));
 
     [Theory]
-    [InlineData("s?url=http://api.example.com", "is not in sinks.http.allowed.origins")]
+    [InlineData("s?url=http://api.example.com", "is not listed in the broker setting sinks.http.allowed.origins")]
     [InlineData("s?url=https://api.example.com:444", "is not listed in")]
     [InlineData("s?url=https://api.example.com.evil.org", "is not listed in")]
     [InlineData("s?url=https://evil.org#@api.example.com", "is not listed in")]
@@ -44,19 +44,19 @@ public sealed class SinkRulesTests
     [InlineData("..?format=jsonl", "Sink names must")]
     [InlineData("a/b?format=jsonl", "Sink names must")]
     [InlineData("_s?format=jsonl", "Sink names must")]
-    [InlineData("s", "either url or format")]
+    [InlineData("s", "either 'url' or 'format'")]
     [InlineData("s?format=../x", "jsonl or parquet")]
     [InlineData("s?format=jsonl&timeout.ms=1", "does not support option 'timeout.ms'")]
     [InlineData("s?format=jsonl&batch.bytes=2000000000", "a number from 1 to 33554432")]
-    [InlineData("s?url=https://api.example.com&max.attempts=3", "needs dead.letters")]
+    [InlineData("s?url=https://api.example.com&max.attempts=3", "requires 'dead.letters'")]
     [InlineData("s?url=https://api.example.com&dead.letters=a", "can't use its source topic")]
     [InlineData("s?url=https://api.example.com&dead.letters=b", "Can't use 'b' as a dead-letter topic")]
     public void A_wrong_sink_is_refused(string sink, string message) =>
         Assert.Contains(message, Add("a", sink).Message, StringComparison.Ordinal);
 
     [Theory]
-    [InlineData("s?format=jsonl", "has no sinks.files.dir")]
-    [InlineData("s?url=http://127.0.0.1", "is not in sinks.http.allowed.origins")]
+    [InlineData("s?format=jsonl", "sinks.files.dir is not set")]
+    [InlineData("s?url=http://127.0.0.1", "is not listed in the broker setting sinks.http.allowed.origins")]
     public void By_default_no_target_is_allowed(string sink, string message)
     {
         var cluster = Clusters.Of(1);

@@ -73,7 +73,7 @@ public sealed class TopicKindRulesTests
     public void A_topic_becomes_a_journal_only_if_it_fits()
     {
         Create("t", TopicKind.Plain, ("retention.consumed", "true"));
-        Assert.Contains("needs cleanup.policy=compact, key.index.enable=true", Set("t", "compaction.strategy", "sequence").Message);
+        Assert.Contains("requires cleanup.policy=compact, key.index.enable=true", Set("t", "compaction.strategy", "sequence").Message);
         Set("t", "cleanup.policy", "compact");
         Set("t", "key.index.enable", "true");
         Assert.Contains("can't have retention.consumed=true", Set("t", "compaction.strategy", "sequence").Message);
@@ -102,7 +102,7 @@ public sealed class TopicKindRulesTests
         Assert.Single(Image.TopicsChangedSince(before));
         Assert.Equal(TopicRole.Plain, ClusterSnapshot.Of(_cluster.State).Restore().Image.RoleOf("t"));
         Assert.True(Set("t", "compaction.strategy", null).IsOk);
-        Assert.Contains("needs compaction.strategy=sequence", _cluster.SetKind("t", TopicKind.Journal).Message);
+        Assert.Contains("requires compaction.strategy=sequence", _cluster.SetKind("t", TopicKind.Journal).Message);
         Assert.True(Set("t", "compaction.strategy", "sequence").IsOk);
         Assert.Equal(TopicKind.Journal, Image.RoleOf("t").Kind);
         Assert.Equal(ErrorCode.PolicyViolation, _cluster.SetKind("t", TopicKind.Changelog).Error);

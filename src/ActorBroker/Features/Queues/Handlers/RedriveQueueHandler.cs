@@ -36,8 +36,8 @@ internal sealed class RedriveQueueHandler(LocalQueues queues) : ApiHandler<Redri
     private string? ObstacleOf(string origin)
     {
         var image = queues.Image;
-        if (image.Topic(origin) is null) return image.Queue(origin) is null ? $"came from {origin}, which does not exist," : null;
+        if (image.Topic(origin) is null) return image.Queue(origin) is null ? $"came from '{origin}', which does not exist," : null;
         var result = TopicKindRules.Check(image, origin, TopicOperation.RedriveTo, ErrorCode.PolicyViolation);
-        return result.IsOk ? null : $"can't be sent back ({result.Message})";
+        return result.IsOk ? null : $"could not be sent back ({result.Message})";
     }
 }
