@@ -87,7 +87,7 @@ public sealed class HealthReportTests
     [Theory]
     [InlineData(5, 9, "lost offsets 5 to 8")]
     [InlineData(5, 6, "lost offset 5")]
-    [InlineData(5, -1, "may have lost offsets from 5 on")]
+    [InlineData(5, -1, "may have lost offsets from 5 onward")]
     [InlineData(-1, -1, "may have lost an unknown range of offsets")]
     public void Data_loss_says_as_much_as_is_known(long from, long to, string text) => Assert.StartsWith(
         $"Data loss: orders-0 {text} in an unclean leader election.",
