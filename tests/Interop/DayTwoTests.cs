@@ -41,7 +41,7 @@ public sealed class DayTwoTests(ITestOutputHelper output) : IAsyncLifetime
         await UntilWrittenAsync(producer);
 
         foreach (var id in (int[])[4, 5]) await AddAsync(id, _cluster.Voters(), _cluster.BootstrapServer(1));
-        Assert.Contains("Voters: 1,2,3,4,5, all counting", await _cluster.RepeatAsync(Healthy), StringComparison.Ordinal);
+        Assert.Contains("Voters: 1,2,3,4,5, all in quorum", await _cluster.RepeatAsync(Healthy), StringComparison.Ordinal);
         await _cluster.RunAsync("actorbroker cluster balance --execute -b $B");
         Assert.Contains("Follower", await _cluster.FollowAsync("voters.md", "## Kafka tools", 1), StringComparison.Ordinal);
         await UntilWrittenAsync(producer);
@@ -123,7 +123,7 @@ public sealed class DayTwoTests(ITestOutputHelper output) : IAsyncLifetime
         await _cluster.RepeatAsync($"! {Healthy} > $BACKUP && grep 'Data loss: t-0' $BACKUP");
         // The returning replicas may report the lost offsets again after the first acceptance.
         await _cluster.RepeatAsync(
-            $"actorbroker log accept-loss t --execute -b $B && {Healthy} > $BACKUP && grep 'Voters: 1,2,3, all counting' $BACKUP");
+            $"actorbroker log accept-loss t --execute -b $B && {Healthy} > $BACKUP && grep 'Voters: 1,2,3, all in quorum' $BACKUP");
         await _cluster.StopAsync(1, "KILL");
         await ProduceAsync("c");
         Assert.Equal(["a", "b", "c"], await StoredAsync());

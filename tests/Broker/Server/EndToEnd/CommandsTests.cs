@@ -43,7 +43,8 @@ public sealed class CommandsTests(RunningBroker broker) : IClassFixture<RunningB
         foreach (var (flags, reason) in new[]
         {
             ("downgrade --metadata 1", "can't be lowered"), ("upgrade --feature metadata.version=25", "supports metadata.version 1 to 7"),
-            ("disable --feature share.version", "share.version=1"), ("upgrade --metadata 2 --feature metadata.version=2", "twice"),
+            ("disable --feature share.version", "share.version=1"),
+            ("upgrade --metadata 2 --feature metadata.version=2", "Duplicate feature"),
         }) Assert.Contains(reason, await broker.FailAsync($"kafka-features.sh {flags}"), StringComparison.Ordinal);
     }
 
@@ -220,7 +221,7 @@ public sealed class CommandsTests(RunningBroker broker) : IClassFixture<RunningB
     {
         await broker.RunAsync("topics create --topic keyed");
         var error = await broker.FailAsync("produce --topic keyed --key-separator :", "a:1\nb:2\nno key\nc:3\n");
-        Assert.Contains("Line 3 has no key separator. Records sent before this line: 2", error, StringComparison.Ordinal);
+        Assert.Contains("Line 3 is missing the key separator. Records sent before this line: 2", error, StringComparison.Ordinal);
         Assert.Equal("1\n2\n", (await broker.RunAsync("consume --topic keyed --from-beginning --max-messages 2")).Out);
     }
 

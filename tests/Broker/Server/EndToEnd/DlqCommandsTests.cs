@@ -40,8 +40,8 @@ public sealed class DlqCommandsTests(RunningBroker broker) : IClassFixture<Runni
             "produce empty --property parse.headers=true --property parse.key=true",
             "__dlq.errors.topic:jobs,__dlq.errors.partition:0,__dlq.errors.offset:7\tjobs-0@7\tjobs-0@7\n");
         var redriven = (await broker.RunAsync("dlq redrive empty")).Error;
-        Assert.Contains("empty-0@1 does not include a copy of the record and is skipped", redriven, StringComparison.Ordinal);
-        Assert.Contains("empty-0@0 does not include a copy of the record and is skipped", redriven, StringComparison.Ordinal);
+        Assert.Contains("empty-0@1 does not include a copy of the record and was skipped", redriven, StringComparison.Ordinal);
+        Assert.Contains("empty-0@0 does not include a copy of the record and was skipped", redriven, StringComparison.Ordinal);
         Assert.Contains("Sent back 0 records from 'empty'", redriven, StringComparison.Ordinal);
     }
 
@@ -74,7 +74,7 @@ public sealed class DlqCommandsTests(RunningBroker broker) : IClassFixture<Runni
         string[] filters =
             ["--until 2001-01-01", "--since 2999-01-01", "--origin other", "--key key3", "--reason TEXT1", "--reason rejected", "-t"];
         List<string> counts = [];
-        foreach (var filter in filters) counts.Add(Words((await broker.RunAsync($"dlq redrive {filter} mixed")).Error)[0]);
+        foreach (var filter in filters) counts.Add(Words((await broker.RunAsync($"dlq redrive {filter} mixed")).Error)[2]);
         Assert.Equal(["0", "0", "0", "1", "1", "0", "2"], counts);
         Assert.Equal(["3", "1", "0", "2"], (await broker.RunAsync("consume mails --from-beginning --max-messages 4")).Lines);
     }
@@ -89,7 +89,7 @@ public sealed class DlqCommandsTests(RunningBroker broker) : IClassFixture<Runni
         foreach (var sent in new[] { 1, 0 })
         {
             var report = (await broker.RunAsync("dlq redrive steps")).Error;
-            Assert.Contains("steps-0@0 comes from a failed timer", report, StringComparison.Ordinal);
+            Assert.Contains("steps-0@0 came from a failed timer", report, StringComparison.Ordinal);
             Assert.Contains($"Sent back {sent} record{(sent == 1 ? "" : "s")} from 'steps'", report, StringComparison.Ordinal);
         }
 

@@ -62,7 +62,7 @@ public sealed class RegistryShellTests(RunningBroker broker) : IClassFixture<Run
     [InlineData("get /brokers/topics/t/partitions/2/state", 1, "Node does not exist")]
     [InlineData("deleteall /brokers/topics/t", 2, "read-only")]
     [InlineData("set /controller 1", 2, "read-only")]
-    [InlineData("ls -R /", 2, "no option")]
+    [InlineData("ls -R /", 2, "Unknown option '-R'")]
     [InlineData("get brokers", 2, "starts with '/'")]
     [InlineData("list", 2, "Unknown command 'list'")]
     [InlineData("--json", 2, "--json requires a command")]

@@ -85,7 +85,7 @@ public sealed class TopicsCopyTests(RunningBroker broker) : IClassFixture<Runnin
         await broker.RunAsync("topics create compacted --config cleanup.policy=compact");
         Assert.Contains("timestamps", await RefusalAsync("keyless", "stamped"));
         Assert.Contains("same topic", await RefusalAsync("keyless", "keyless"));
-        Assert.Contains("incomplete", await broker.FailAsync("topics copy keyless compacted"));
+        Assert.Contains("The copy failed after", await broker.FailAsync("topics copy keyless compacted"));
     }
 
     [Fact]

@@ -46,8 +46,8 @@ public sealed class SearchTests(WebFixture web) : IClassFixture<WebFixture>
     [Theory]
     [InlineData("( --match regex", "regular expression")]
     [InlineData("1 --json-path $.a[?(@.b)]", "not a supported JSON path")]
-    [InlineData("--from yesterday", "--from: 'yesterday'")]
-    [InlineData("--from 1.5", "--from: '1.5'")]
+    [InlineData("--from yesterday", "--from: invalid position 'yesterday'")]
+    [InlineData("--from 1.5", "--from: invalid position '1.5'")]
     [InlineData("--ignorecase", "--ignore-case")]
     public async Task A_wrong_search_is_explained(string arguments, string message)
     {
