@@ -87,9 +87,6 @@ internal sealed class Declarations(VirtualHost host, BrokerId self, string user,
         CheckNotReserved("queue", declare.Queue);
         var arguments = new Arguments(declare.Arguments, host.Describe(queue));
         var settings = QueueArguments.SettingsOf(declare, arguments);
-        // The previous release accepts these declarations without priorities, so they must keep working during an upgrade.
-        // The queue logs a warning whenever it starts.
-        if (!host.Image.Allows(MetadataVersion.V7)) settings = settings with { MaxPriority = 0, HasHighPriority = false };
         if (settings.DeadLetterExchange is { } exchange)
         {
             host.Check(Right.ReadTopic, queue);

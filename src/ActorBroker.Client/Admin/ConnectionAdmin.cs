@@ -20,8 +20,7 @@ internal sealed class ConnectionAdmin(KafkaClient client)
         EveryBroker.AskAsync(client, new ListConnectionsRequest(host, protocol), response =>
         {
             KafkaException.ThrowIfError(response.ErrorCode, "Listing connections requires the Describe permission on the cluster.");
-            // A broker of the previous release ignores the protocol, and lists its AMQP connections.
-            return response.Connections.Where(each => protocol is ClientProtocol.Any || each.Protocol == protocol);
+            return response.Connections.AsEnumerable();
         }, cancellation);
 
     /// <summary>Closes a connection of any protocol.</summary>

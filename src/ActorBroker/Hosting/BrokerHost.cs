@@ -241,12 +241,10 @@ internal sealed class BrokerHost : IAsyncDisposable
             .WithClusterTls(options, environment.Logging.CreateLogger<BrokerHost>());
     }
 
-    /// <summary>The roles of a node contain the id of its broker. The previous release's role is removed, because the configuration may
-    /// still have it.</summary>
+    /// <summary>The roles of a node contain the id of its broker.</summary>
     private static Config RolesOf(BrokerOptions options)
     {
-        var roles = options.Config.GetStringList("akka.cluster.roles", []).Where(role => role != LastRelease.Role)
-            .Union([BrokerRole.Of(options.Id)], StringComparer.Ordinal);
+        var roles = options.Config.GetStringList("akka.cluster.roles", []).Union([BrokerRole.Of(options.Id)], StringComparer.Ordinal);
         return ConfigurationFactory.ParseString($"akka.cluster.roles = [{string.Join(", ", roles.Select(r => $"\"{r}\""))}]");
     }
 

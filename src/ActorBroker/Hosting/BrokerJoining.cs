@@ -29,7 +29,7 @@ internal sealed class BrokerJoining(
     /// <param name="newId">The cluster's id if this is its first broker.</param>
     /// <param name="stopped">Completes when the broker has stopped.</param>
     /// <param name="registered">Is called with the broker epoch when the broker is registered.</param>
-    /// <exception cref="LogStorageException">The data directories belong to another cluster or have <see cref="ObsoleteState"/>, or the
+    /// <exception cref="LogStorageException">The data directories belong to another cluster, or the
     /// controller's journal can't be read.</exception>
     /// <exception cref="BrokerConfigException">Another broker has the id, or the cluster needs a newer release.</exception>
     /// <returns>The cluster's id.</returns>
@@ -42,8 +42,6 @@ internal sealed class BrokerJoining(
             && id != wanted)
             throw new BrokerConfigException(
                 [$"cluster.id = {wanted}: the actual cluster ID is {id}. Correct or remove this setting (or CLUSTER_ID)."]);
-        if (ObsoleteState.ProblemWith(image) is { } obsolete)
-            throw new LogStorageException(LogStorageFailure.Directory, _options.Logs.Directories[0], obsolete);
         if (image.ClusterId.Length == 0) ControllerStorage.CheckIsNew(parts.Directories);
         else if (!image.Brokers.ContainsKey(_options.Id)) ControllerStorage.CheckIsKnown(parts.Directories, image);
         var directories = parts.Directories.Identify(image, _options.Id);

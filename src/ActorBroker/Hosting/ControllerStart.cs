@@ -72,7 +72,6 @@ internal static class ControllerStart
         var environment = parts.Environment;
         var system = parts.System.ActorSystem;
         var self = Cluster.Get(system).SelfAddress;
-        parts.System.Start(LastRelease.Props(parts.Options.Id), LastRelease.Name);
         var member = ClusterMember.Props(new ClusterMemberParts(
             parts.Options.Id, parts.Nodes, Seeds, why => Rejoin(parts, why), environment.Logging.CreateLogger<ClusterMember>()));
         return new ControllerCluster(

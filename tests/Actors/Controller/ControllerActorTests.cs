@@ -46,25 +46,6 @@ public class ControllerActorTests : ControllerKit
         Assert.Equal(response.Version, MetadataImage.Empty.Apply(delta).Version);
     }
 
-    /// <summary>An older controller has dropped the levels from the registration.</summary>
-    [Fact]
-    public void The_levels_of_a_heartbeat_are_stored_once_until_the_upgrade_is_finalized()
-    {
-        var controller = Start(out _);
-        controller.Tell(Ask(1, _register with { Incarnation = 5 }), TestActor);
-        var version = ExpectMsg<Response>().Version;
-        var heartbeat = new BrokerHeartbeat(new BrokerId(0), 5, version, version, HasGap: false) { Versions = MetadataVersions.Supported };
-        controller.Tell(heartbeat, TestActor);
-        ExpectMsg<BrokerHeartbeatResponse>();
-        var stored = Assert.IsType<MetadataEvent.BrokerRegistered>(Assert.Single(ExpectMsg<MetadataDelta>().Events)).Broker;
-        Assert.Equal((1, MetadataVersions.Supported), (stored.Epoch, stored.Versions));
-
-        controller.Tell(heartbeat with { Version = version + 1 }, TestActor);
-        ExpectMsg<BrokerHeartbeatResponse>();
-        controller.Tell(Ask(2, new ControllerCommand.RaiseMetadataVersion(MetadataVersion.V2)), TestActor);
-        Assert.Equal([new MetadataEvent.MetadataVersionRaised(MetadataVersion.V2)], ExpectMsg<MetadataDelta>().Events.ToArray());
-    }
-
     [Fact]
     public void A_broker_of_an_older_release_gets_no_metadata_but_the_reason()
     {

@@ -170,7 +170,7 @@ public sealed class ControllerNodeTests : TestKit
         Assert.Equal(NodeStep.Found, _member.FishForMessage<NodeOrders>(_ => true).Step);
         node.Tell(Heartbeat(1), TestActor);
         controller.ExpectMsg<BrokerHeartbeat>();
-        node.Tell(new ClusterMember.Changed(7, NodeStatus.Up, [7], []));
+        node.Tell(new ClusterMember.Changed(7, NodeStatus.Up, [7]));
         Assert.Equal(NodeStatus.Up, controller.ExpectMsg<BrokerHeartbeat>().Node!.Status); // At once, as it unfences the broker.
     }
 
@@ -193,16 +193,6 @@ public sealed class ControllerNodeTests : TestKit
         node.Tell(Ask(2), TestActor);
         Assert.Equal(2, next.ExpectMsg<Request>().Number);
         controller.ExpectNoMsg(TimeSpan.FromMilliseconds(20));
-    }
-
-    [Fact]
-    public void Younger_brokers_of_the_last_release_count_in_the_pre_vote_and_hear_of_the_election()
-    {
-        var controller = CreateTestProbe();
-        var old = new LastRelease.Node(new(2), NodeOf(2), IsYounger: true);
-        var node = StartNode(Props.Create(() => new ElectedController(controller, new Epoch(5))));
-        node.Tell(new ClusterMember.Changed(7, NodeStatus.Up, [7, 8], [old]));
-        _others.FishForMessage(message => message is ControllerElected { Broker.IsNone: true });
     }
 
     private IActorRef StartCandidate()

@@ -55,8 +55,7 @@ public class SerializerTests() : TestKit(Reference.Document.Akka)
         [
             new ControllerElected(new Epoch(8)) { Broker = new(2), ClusterId = "c" },
             new FindController(new(3), ControllerVisibility.Campaigns, "c"),
-            new FoundController(new(3), ControllerVisibility.Follows, "a", "c"), new LastRelease.FindCluster(new(3)),
-            new LastRelease.FoundBroker(new(3), IsInCluster: true),
+            new FoundController(new(3), ControllerVisibility.Follows, "a", "c"),
         ];
         Assert.All(plain, message => Assert.Equal(message, Again<ControllerSerializer>(message)));
         MetadataEvent[] events = [new MetadataEvent.ClusterCreated("c"), new MetadataEvent.TopicDeleted(new TopicId(3))];

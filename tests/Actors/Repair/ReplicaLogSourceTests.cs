@@ -40,7 +40,6 @@ public sealed class ReplicaLogSourceTests
         Assert.Equal(9, await CommittedOfEpoch3Async(behind with { UncleanEpoch = new(3) }));
         Assert.Equal(0, await CommittedOfEpoch3Async(behind with { UncleanEpoch = new(4) }));
         Assert.Equal(0, await CommittedOfEpoch3Async(behind with { Health = lost }));
-        Assert.Equal(0, await CommittedOfEpoch3Async(behind, tracksHealth: false));
         foreach (var kind in new[] { ReplicaFaultKind.Diverged, ReplicaFaultKind.Truncated, ReplicaFaultKind.RolledBack })
         {
             var faulty = PartitionHealth.Healthy with { Faults = [new(Two, kind, new(7), new(9), IsAccepted: true)] };
@@ -48,10 +47,10 @@ public sealed class ReplicaLogSourceTests
         }
     }
 
-    private static async Task<long> CommittedOfEpoch3Async(PartitionImage partition, bool tracksHealth = true)
+    private static async Task<long> CommittedOfEpoch3Async(PartitionImage partition)
     {
         var peer = new ScriptedLeader();
-        using var source = new ReplicaLogSource(peer, new TopicId(5), partition, Two) { TracksHealth = tracksHealth };
+        using var source = new ReplicaLogSource(peer, new TopicId(5), partition, Two);
         var reading = source.ReadAsync(new(7));
         var batch = EmptyBatches.Of(new(new(7), new(9)), LeaderEpochs.Empty.Assign(new(3), Offset.Zero));
         ScriptedLeader.Respond(await peer.NextAsync(), (new() { HighWatermark = new(9) }, batch));

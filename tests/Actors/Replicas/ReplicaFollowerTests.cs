@@ -134,7 +134,7 @@ public sealed class ReplicaFollowerTests : ReplicaTest
         for (var from = 0; from < 6; from += 2) await Fetch(9, from, Batch(from, 1, records: 2), highWatermark: from + 2);
         var assign = Assignment(epoch: new(9), replicas: [One, Two], leader: Two);
         var health = PartitionHealth.Healthy with { Faults = [new(One, ReplicaFaultKind.Diverged, new(4), new(6), IsAccepted: true)] };
-        await AssignAsync(assign with { TracksHealth = true, Image = assign.Image with { Health = health } });
+        await AssignAsync(assign with { Image = assign.Image with { Health = health } });
 
         var processed = await Fetch(9, 6, [], outcome: FetchOutcome.Truncate, diverging: new(new(1), new(leaderEnd)));
         Assert.Equal((truncates, truncates ? leaderEnd : 6), (processed.Succeeded, processed.LogEnd.Value));
@@ -153,7 +153,7 @@ public sealed class ReplicaFollowerTests : ReplicaTest
         var assign = Assignment(epoch: new(9), replicas: [One, Two], leader: Two);
         var fault = new ReplicaFault(Two, ReplicaFaultKind.Corrupt, new(corruptFrom), new(corruptFrom + 2), isAccepted);
         var health = PartitionHealth.Healthy with { Faults = [fault] };
-        await AssignAsync(assign with { TracksHealth = true, Image = assign.Image with { Health = health } });
+        await AssignAsync(assign with { Image = assign.Image with { Health = health } });
 
         var processed = await Fetch(9, 4, [], outcome: FetchOutcome.Truncate, diverging: new(new(1), new(4)));
         Assert.Equal(expectedEnd, processed.LogEnd.Value);
@@ -248,7 +248,7 @@ public sealed class ReplicaFollowerTests : ReplicaTest
     private async Task FollowAsync(Epoch epoch, bool isInSync)
     {
         var assign = Assignment(epoch: epoch, replicas: [One, Two], leader: Two);
-        await AssignAsync(assign with { TracksHealth = true, Image = assign.Image with { Isr = isInSync ? [One, Two] : [Two] } });
+        await AssignAsync(assign with { Image = assign.Image with { Isr = isInSync ? [One, Two] : [Two] } });
         await Received<ReplicaFetchers.Follow>();
     }
 

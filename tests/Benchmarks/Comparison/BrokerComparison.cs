@@ -15,7 +15,8 @@ internal static class BrokerComparison
 
     public static Task<int> RunAsync(string[] args)
     {
-        var rounds = new Option<uint>("--rounds") { Description = "Measured rounds, after one warm-up round", DefaultValueFactory = _ => 5 };
+        var rounds =
+            new Option<uint>("--rounds") { Description = "Measured rounds, after one warm-up round", DefaultValueFactory = _ => 5 };
         var records = new Option<int>("--records") { Description = "Records per throughput test", DefaultValueFactory = _ => 500_000 };
         var brokers = new Argument<string[]>("brokers")
         {

@@ -92,13 +92,12 @@ internal sealed class ChaosNode : IAsyncDisposable
         }
         var seeds = string.Join(", ", all.Select(node => $"\"akka.tcp://actorbroker@{node.Address.Address}:{node.RemotePort}\""));
         var config = release is null ? Repository.ClusterConfig : Path.Combine(release, "hocon", "cluster.conf");
-        var (amqp, amqpProtocol) = release is null ? ($",AMQP://{AmqpAddress}", ",AMQP:AMQP") : ("", ""); // The last release has no AMQP.
         Process = await BrokerProcess.StartAsync(Data, Address.ToString(), config,
         [
             $"broker.id={Id}",
-            $"listeners=PLAINTEXT://{Address},AKKA://{AkkaAddress},BROKERS://{host}:{replication}{amqp}",
+            $"listeners=PLAINTEXT://{Address},AKKA://{AkkaAddress},BROKERS://{host}:{replication},AMQP://{AmqpAddress}",
             $"advertised.listeners=PLAINTEXT://{Address},BROKERS://{host}:{advertisedReplication}",
-            $"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,AKKA:AKKA,BROKERS:PLAINTEXT{amqpProtocol}",
+            $"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,AKKA:AKKA,BROKERS:PLAINTEXT,AMQP:AMQP",
             "inter.broker.listener.name=BROKERS",
             .. release is null ? ["amqp.loopback.users=none"] : Array.Empty<string>(), // Clients may be in another network namespace.
             $"akka.remote.dot-netty.tcp.hostname=\"{host}\"",

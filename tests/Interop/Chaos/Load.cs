@@ -46,7 +46,7 @@ internal sealed class Load : IAsyncDisposable
     public IEnumerable<HistoryClient> All => Producers.Concat(Groups.Values.SelectMany(members => members));
 
     /// <param name="perSecond">Records of each producer.</param>
-    /// <param name="usesGateway">Programs with stock Akka.Remote take part. The last release has no gateway.</param>
+    /// <param name="usesGateway">Programs with stock Akka.Remote take part.</param>
     public static Load Start(ChaosCluster cluster, string topic, int partitions, int perSecond, bool usesGateway = false) =>
         new(cluster.Bootstrap, usesGateway ? cluster.AkkaBootstrap : null, topic, partitions, perSecond);
 

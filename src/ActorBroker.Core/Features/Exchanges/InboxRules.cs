@@ -24,8 +24,7 @@ internal static class InboxRules
         if (!result.IsOk) return result;
         if (edit.Image.Exchange(topic.Name) is { } declared && Conflict(declared, command) is { } conflict)
             return new(ErrorCode.InvalidConfig, $"A client has already declared exchange '{topic.Name}' {conflict}.");
-        var user = edit.Image.Allows(MetadataVersion.V7) ? command.User : "";
-        edit.Add(new MetadataEvent.InboxChanged(topic.Name, command.Type, command.Alternate) { User = user });
+        edit.Add(new MetadataEvent.InboxChanged(topic.Name, command.Type, command.Alternate) { User = command.User });
         // The controller can't know whether the topic is empty.
         if (existing is not null && command.Bindings.IsEmpty
             && edit.Image.Exchange(topic.Name) is { Bindings.IsEmpty: true, Alternate: null })

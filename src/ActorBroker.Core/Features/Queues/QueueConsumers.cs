@@ -214,7 +214,8 @@ internal sealed class QueueConsumers(IQueueTransport transport, IQueueEvents eve
     }
 
     private void Ask(
-        QueueLink link, Func<long, QueueMessage> attempt, TimeSpan timeout, Action<QueueResponse, QueuePlace?> answered, bool deletes = false)
+        QueueLink link, Func<long, QueueMessage> attempt, TimeSpan timeout, Action<QueueResponse, QueuePlace?> answered,
+        bool deletes = false)
     {
         link.Requests++;
         Flush();

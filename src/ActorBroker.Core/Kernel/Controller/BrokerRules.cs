@@ -58,11 +58,9 @@ internal static class BrokerRules
         return new Decision(sweep.Events, new ControllerCommand.RegisterBroker.Answer(clusterId, epoch));
     }
 
-    /// <summary>Checks a node that has only the controller role. The last release would show such a node to clients, and give it
-    /// replicas.</summary>
+    /// <summary>Checks a node that has only the controller role.</summary>
     private static ApiResult AdmitsOnlyController(MetadataImage image, BrokerId id) =>
-        image.ClusterId.Length == 0 ? ApiResult.Ok
-        : !image.HasReplicas(id) ? VersionGate.Needs(image, MetadataVersion.V2, "process.roles=controller")
+        !image.HasReplicas(id) ? ApiResult.Ok
         : new(
             ErrorCode.InvalidRequest,
             $"Broker {id} still hosts replicas, so it requires the broker role. Start it with that role, then move the replicas by running "
@@ -82,9 +80,7 @@ internal static class BrokerRules
         };
         if (isFenced) edit = edit with { Isr = p.Isr.Remove(id) };
         if (isClean) return edit;
-        var othersMayBeBetter = image.Allows(MetadataVersion.V5)
-            ? p.Replicas.Length > 1
-            : p.Isr.Any(r => r != id) || p.Elr.Any(r => r != id);
+        var othersMayBeBetter = p.Replicas.Length > 1;
         return edit with { Isr = othersMayBeBetter ? edit.Isr.Remove(id) : edit.Isr, Incomplete = [id] };
     }
 

@@ -18,7 +18,8 @@ internal sealed record ClusterSnapshot(long Version, ImmutableArray<MetadataEven
         var image = state.Image;
         var events = ImmutableArray.CreateBuilder<MetadataEvent>();
         if (image.ClusterId.Length > 0) events.Add(new MetadataEvent.ClusterCreated(image.ClusterId));
-        if (image.MetadataVersion > MetadataVersion.V1) events.Add(new MetadataEvent.MetadataVersionRaised(image.MetadataVersion));
+        if (image.MetadataVersion > MetadataVersion.Unversioned)
+            events.Add(new MetadataEvent.MetadataVersionRaised(image.MetadataVersion));
         foreach (var broker in image.Brokers.Values) events.Add(new MetadataEvent.BrokerRegistered(broker));
         if (!image.Voters.Voters.IsEmpty) events.Add(new MetadataEvent.VotersRecorded(image.Voters));
         events.AddRange(image.Routes.Declarations());

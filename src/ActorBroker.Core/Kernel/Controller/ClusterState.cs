@@ -77,7 +77,8 @@ internal sealed record ClusterState(MetadataImage Image, long NextProducerId, Ep
         var level = Image.MetadataVersion;
         foreach (var change in decision.Events)
         {
-            Invariant.Holds(VersionGate.LevelOf(change) <= level);
+            var required = VersionGate.LevelOf(change);
+            Invariant.Holds(required <= level || required == MetadataVersions.Supported.Min);
             if (change is MetadataEvent.MetadataVersionRaised raised) level = raised.Level;
         }
         return decision;
@@ -90,7 +91,6 @@ internal sealed record ClusterState(MetadataImage Image, long NextProducerId, Ep
         ControllerCommand.DecommissionBroker c => DecommissionRules.Decommission(Image, c, policy),
         ControllerCommand.UnregisterBroker c => BrokerRules.Unregister(Image, c, policy),
         ControllerCommand.RaiseMetadataVersion c => VersionRules.Raise(Image, c),
-        ControllerCommand.RecordVersions c => VersionRules.Record(Image, c),
         ControllerCommand.RecordVoters c => new([new MetadataEvent.VotersRecorded(c.Voters)], new ControllerCommand.RecordVoters.Answer()),
         ControllerCommand.CreateTopics c => TopicRules.Create(Image, c, policy, FirstEpoch),
         ControllerCommand.DeleteTopics c => TopicRules.Delete(Image, c, policy),

@@ -61,7 +61,7 @@ internal static class ConfigRules
     {
         foreach (var feature in policy.Features)
             if (feature.CheckConfigs(image, topic, changes) is { IsOk: false } rejection) return rejection;
-        return KeyIndexRules.Check(image, changes);
+        return ApiResult.Ok;
     }
 
     private static IEnumerable<MetadataEvent> EventsOf(
@@ -196,9 +196,16 @@ internal static class ConfigRules
                 $"Cannot update these configs dynamically: [{name}]. Set it in the broker's configuration file and restart the broker.");
     }
 
-    private static ApiResult UnknownTopicKey(string name) => ObsoleteState.ProblemWithConfig(name) is { } problem
-        ? new(ErrorCode.InvalidConfig, problem)
-        : UnknownKey("topic", name, TopicConfigs.All.Select(k => k.Name));
+    private static ApiResult UnknownTopicKey(string name) => name switch
+    {
+        "sinks" => NotAConfig(name, "sinks create"),
+        "exchange.type" or "exchange.alternate" => NotAConfig(name, "exchanges create"),
+        "exchange.bindings" => NotAConfig(name, "exchanges bind"),
+        _ => UnknownKey("topic", name, TopicConfigs.All.Select(k => k.Name)),
+    };
+
+    private static ApiResult NotAConfig(string name, string command) =>
+        new(ErrorCode.InvalidConfig, $"'{name}' is not a topic config. Use: actorbroker {command}");
 
     private static ApiResult UnknownKey(string resource, string name, IEnumerable<string> known) =>
         new(ErrorCode.InvalidConfig, $"Unknown {resource} config '{name}'. Valid configs: {string.Join(", ", known)}.");

@@ -140,7 +140,6 @@ internal sealed record IsrResult(
 /// <param name="IsOnlyFull">True if the replica is offline only because its disk is full, so it can still be read.</param>
 internal readonly record struct ReplicaStorage(TopicId Topic, int Partition, bool IsOffline, bool IsOnlyFull = false)
 {
-    /// <summary>The last release reads this state as "offline".</summary>
     private const sbyte OnlyFull = 2;
 
     internal static ReplicaStorage Read(ref WireReader wire)

@@ -13,8 +13,7 @@ internal abstract partial record ControllerCommand
     [Message("create-topics")]
     public sealed record CreateTopics(ImmutableArray<NewTopic> Topics, bool ValidateOnly = false) : ControllerCommand
     {
-        /// <summary>The roles of those topics that are managed or auto-created. Below <see cref="MetadataVersion.V6"/> the topics are
-        /// created without them.</summary>
+        /// <summary>The roles of those topics that are managed or auto-created.</summary>
         [Tag(0)]
         public ImmutableArray<NamedRole> Roles { get; init; } = [];
 

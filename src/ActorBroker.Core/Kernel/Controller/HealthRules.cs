@@ -10,7 +10,6 @@ internal static class HealthRules
     /// <summary>Records the faults, positions and losses of a report. Partitions that the broker no longer has are ignored.</summary>
     public static void Record(PartitionSweep sweep, ControllerCommand.ReportReplicas report)
     {
-        if (!sweep.Image.Allows(MetadataVersion.V5)) return;
         var broker = report.Broker;
         Each(report.Faults, each => (each.Topic, each.Partition), (p, faults) => WithFaults(p, broker, faults));
         Each(report.Positions, each => (each.Topic, each.Partition), (p, positions) => WithPosition(p, broker, positions.Last()));

@@ -8,12 +8,6 @@ namespace ActorBroker.Core.Controller;
 /// <summary>The rules for a key index, which any plain topic can have.</summary>
 internal static class KeyIndexRules
 {
-    /// <summary>Checks the configs of a new topic, or a change of them.</summary>
-    public static ApiResult Check(MetadataImage image, ImmutableSortedDictionary<string, string?> changes) =>
-        changes.GetValueOrDefault(TopicConfigs.KeyIndex) == "true"
-            ? VersionGate.Needs(image, MetadataVersion.V3, "A key index")
-            : ApiResult.Ok;
-
     /// <summary>With more partitions, a key would move away from its records, and its sequence numbers would start again.</summary>
     public static ApiResult CheckMorePartitions(MetadataImage image, string topic) =>
         TopicConfigs.KeyIndex.Of(image, topic)

@@ -24,8 +24,6 @@ internal sealed class LeaderElection(MetadataImage image, PartitionImage partiti
         return edit.Unclean || policy.UncleanElection ? Unclean(comparison) : new(BrokerId.None);
     }
 
-    private bool ComparesLogs => image.Allows(MetadataVersion.V5);
-
     private BrokerId FromCompleteReplicas()
     {
         var replicas = partition.Replicas;
@@ -47,8 +45,6 @@ internal sealed class LeaderElection(MetadataImage image, PartitionImage partiti
 
     private BrokerId ByComparison(LogComparison comparison)
     {
-        // Brokers of earlier releases report no positions, so the last leader is the best guess.
-        if (!ComparesLogs) return First([partition.Leader.IsNone ? partition.LastLeader : partition.Leader], CanLead);
         if (partition.Replicas is [var only] && !partition.Health.Has(only, ReplicaFaultKind.AnyIncomplete)) return First([only], CanLead);
         if (!comparison.Missing.IsEmpty) return BrokerId.None;
         // The other replicas get a moment to report too: after a power cut, one of them may have kept more of its unflushed records.
@@ -60,7 +56,6 @@ internal sealed class LeaderElection(MetadataImage image, PartitionImage partiti
     {
         ImmutableArray<BrokerId> available = [.. partition.Replicas.Where(CanLead)];
         if (available.IsEmpty) return new(BrokerId.None);
-        if (!ComparesLogs) return new(available[0], IsUnclean: true);
         // While brokers return from a power cut, the first one must not be elected merely because it is the first.
         var isSettled = !partition.NeedsLogComparison && available.All(comparison.HasReported);
         if (!isSettled && !edit.IsOverdue && !edit.Unclean) return new(BrokerId.None);

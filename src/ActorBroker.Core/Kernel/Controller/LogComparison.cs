@@ -34,7 +34,7 @@ internal sealed class LogComparison(PartitionImage partition)
 
     /// <summary>Returns the replicas that a partition's election is waiting for. It is empty if no comparison is pending.</summary>
     public static ImmutableArray<BrokerId> AwaitedBy(MetadataImage image, PartitionImage partition) =>
-        partition is { Leader.IsNone: true, NeedsLogComparison: true } && image.Allows(MetadataVersion.V5)
+        partition is { Leader.IsNone: true, NeedsLogComparison: true }
             ? new LogComparison(partition).Missing
             : [];
 

@@ -127,7 +127,6 @@ internal readonly ref struct PartitionTransition(MetadataImage image, TopicImage
     /// forgotten.</summary>
     private PartitionHealth HealthOf(PartitionImage before, PartitionEdit edit, ImmutableArray<BrokerId> replicas, bool commits)
     {
-        if (!_image.Allows(MetadataVersion.V5)) return PartitionHealth.Healthy;
         var health = edit.Health ?? before.Health;
         if (health.IsHealthy && edit.Incomplete.IsEmpty) return health;
         var demoted = edit.Incomplete.Where(r => before.Isr.Contains(r) || before.Elr.Contains(r));

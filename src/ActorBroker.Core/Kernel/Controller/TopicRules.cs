@@ -81,8 +81,6 @@ internal static class TopicRules
             return new ApiResult(ErrorCode.UnknownTopicId, $"Unknown topic ID {topic.Id}.");
         if (found is null)
             return new ApiResult(ErrorCode.UnknownTopicOrPartition, $"Topic '{topic.Name}' does not exist.");
-        // Until an upgrade is finalized, the kind that a config implies can't be removed, so nothing could delete a journal.
-        if (!image.Allows(MetadataVersion.V6) && image.RoleOf(found.Name).Kind == TopicKind.Journal) return ApiResult.Ok;
         return TopicKindRules.Check(image, found.Name, TopicOperation.DeleteTopic, ErrorCode.PolicyViolation);
     }
 
@@ -126,8 +124,7 @@ internal static class TopicRules
             .ToImmutableArray();
         events = [new MetadataEvent.TopicCreated(new TopicImage(topic.Name, topic.Id, partitions))];
         if (configs.Count > 0) events = events.Add(new MetadataEvent.ConfigChanged(ConfigResource.Topic(topic.Name), configs));
-        // Until an upgrade is finalized, a client's topic is created without its kind, as it would be by Kafka.
-        if (role != TopicRole.Plain && role.Kind == kind && image.Allows(MetadataVersion.V6))
+        if (role != TopicRole.Plain && role.Kind == kind)
             events = events.Add(new MetadataEvent.TopicRoleChanged(topic.Id, role));
         return ApiResult.Ok;
     }

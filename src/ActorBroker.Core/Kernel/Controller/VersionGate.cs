@@ -1,5 +1,4 @@
 using ActorBroker.Core.Metadata;
-using ActorBroker.Protocol;
 using static ActorBroker.Core.Controller.ControllerCommand;
 using static ActorBroker.Core.Metadata.MetadataEvent;
 
@@ -16,13 +15,8 @@ internal static class VersionGate
     {
         ClusterCreated or BrokerRegistered or BrokerChanged or BrokerUnregistered or TopicCreated or PartitionsAdded or PartitionsChanged
             or UncleanElection or RecordsLost or TopicDeleted or ConfigChanged or CredentialChanged or AclCreated or AclDeleted
-            or ProducerIdsAllocated => MetadataVersion.V1,
-        MetadataVersionRaised => MetadataVersion.V1, // VersionRules commits it only if all brokers support the new level.
-        VotersRecorded => MetadataVersion.V2,
-        TopicRoleChanged or SinkChanged or SinkDeleted or InboxChanged => MetadataVersion.V6,
-        QueueDeclared { Queue.Settings: { } settings } when ExtendedQueueSettings.Of(settings) is not null => MetadataVersion.V7,
-        PolicyChanged or PolicyApplied => MetadataVersion.V7,
-        RoutesChanged => MetadataVersion.V4,
+            or ProducerIdsAllocated or MetadataVersionRaised or VotersRecorded or TopicRoleChanged or SinkChanged or SinkDeleted
+            or RoutesChanged => MetadataVersion.V7,
         _ => throw new ArgumentOutOfRangeException(nameof(change), change, "No metadata.version is defined for this event."),
     };
 
@@ -33,47 +27,9 @@ internal static class VersionGate
     {
         RegisterBroker or ChangeBroker or DecommissionBroker or UnregisterBroker or CreateTopics or DeleteTopics or CreatePartitions
             or ChangeConfigs or AlterCredentials or CreateAcls or DeleteAcls or AlterPartition or ReportReplicas or ElectLeaders
-            or AlterReassignments or AllocateProducerIds => null,
-        RecordVersions => null, // Only the controller itself issues this command.
-        AcceptDataLoss c => Needs(image, MetadataVersion.V5, "Accepting data loss") is { IsOk: false } no
-            ? new AcceptDataLoss.Answer([.. c.Partitions.Select(partition => new PartitionResult(partition, no))])
-            : null,
-        EndLogComparisons => null, // Only the controller itself issues this command.
-        Balance => null, // Only the controller itself issues this command.
-        ReportSizes => Needs(image, MetadataVersion.V2, "Balancing by size") is { IsOk: false } no ? new ReportSizes.Answer(no) : null,
+            or AlterReassignments or AllocateProducerIds or AcceptDataLoss or EndLogComparisons or Balance or ReportSizes
+            or RecordVoters or DescribeQuorum or ChangeTopicKind or ChangeSink or ChangeRoutes or AddVoter or RemoveVoter => null,
         RaiseMetadataVersion c => VersionRules.Check(image, c.Level) is { IsOk: false } no ? new RaiseMetadataVersion.Answer(no) : null,
-        RecordVoters => null, // Only the controller itself issues this command.
-        DescribeQuorum =>
-            Needs(image, MetadataVersion.V2, "DescribeQuorum") is { IsOk: false } no ? new DescribeQuorum.Answer(no, null) : null,
-        ChangeTopicKind => Needs(image, MetadataVersion.V6, "A topic kind") is { IsOk: false } no ? new ChangeTopicKind.Answer(no) : null,
-        ChangeSink => Needs(image, MetadataVersion.V6, "A sink") is { IsOk: false } no ? new ChangeSink.Answer(no) : null,
-        DeclareQueue { Queue.Settings: { } settings } when ExtendedQueueSettings.Of(settings) is not null =>
-            Needs(image, MetadataVersion.V7, "A queue with priorities, a byte limit or reject-publish-dlx") is { IsOk: false } no
-                ? new RoutesResponse(no)
-                : null,
-        DeclareQueue { Queue.IsDurable: true } =>
-            Needs(image, MetadataVersion.V6, "A durable queue") is { IsOk: false } no ? new RoutesResponse(no) : null,
-        CreateInbox or DeclareExchange { Exchange.Delays: true } =>
-            Needs(image, MetadataVersion.V6, "An exchange with a topic") is { IsOk: false } no ? new RoutesResponse(no) : null,
-        DeclareQueue { Queue.Settings.KeepsDeadLetters: true } =>
-            Needs(image, MetadataVersion.V6, "At-least-once dead-lettering") is { IsOk: false } no ? new RoutesResponse(no) : null,
-        ChangePolicy => Needs(image, MetadataVersion.V7, "A policy") is { IsOk: false } no ? new RoutesResponse(no) : null,
-        ChangeRoutes =>
-            Needs(image, MetadataVersion.V4, "Changing queues or their exchanges") is { IsOk: false } no ? new RoutesResponse(no) : null,
-        AddVoter => Needs(image, MetadataVersion.V2, "Adding a voter") is { IsOk: false } no ? new AddVoter.Answer(new(no, false)) : null,
-        RemoveVoter =>
-            Needs(image, MetadataVersion.V2, "Removing a voter") is { IsOk: false } no ? new RemoveVoter.Answer(new(no, false))
-                : null,
         _ => throw new ArgumentOutOfRangeException(nameof(command), command, "No metadata.version is defined for this command."),
     };
-
-    /// <summary>Refuses a feature until the cluster has its level. A line of <see cref="Refusal"/> puts the verdict into its command's
-    /// answer.</summary>
-    /// <param name="what">The subject of the error's sentence, for example "A change of the voters".</param>
-    public static ApiResult Needs(MetadataImage image, MetadataVersion level, string what) => image.Allows(level)
-        ? ApiResult.Ok
-        : new ApiResult(
-            ErrorCode.UnsupportedVersion,
-            $"{what} requires metadata.version {(short)level}, but the cluster is at {(short)image.MetadataVersion}. Upgrade all brokers, "
-            + "then run: actorbroker cluster upgrade");
 }

@@ -12,8 +12,10 @@ internal static class VersionRules
         ? ApiResult.Ok
         : new ApiResult(
             ErrorCode.UnsupportedVersion,
-            $"The cluster is at metadata.version {(short)image.MetadataVersion}, but this broker's release supports only {versions}. Run "
-            + "the same release as the other brokers.");
+            $"The cluster is at metadata.version {(short)image.MetadataVersion}, but this broker's release supports only {versions}. "
+            + (image.MetadataVersion < versions.Min
+                ? "Start the previous release again, and finalize its upgrade or copy the topics to a new cluster."
+                : "Run the same release as the other brokers."));
 
     internal static ApiResult Check(MetadataImage image, MetadataVersion level)
     {
@@ -27,9 +29,6 @@ internal static class VersionRules
             return new ApiResult(
                 ErrorCode.InvalidUpdateVersion,
                 $"This release supports metadata.version {MetadataVersions.Supported}, not {(short)level}.");
-        // An older controller may have accepted such objects while this broker was running.
-        if (level >= MetadataVersion.V6 && ObsoleteState.ProblemWith(image) is { } obsolete)
-            return new ApiResult(ErrorCode.InvalidUpdateVersion, obsolete);
         var behind = image.Brokers.Values.Where(b => !b.Versions.Contains(level))
             .Select(b => $"broker {b.Id}{(b.IsFenced ? " (not running)" : "")} supports {b.Versions}").ToList();
         return behind.Count == 0
@@ -44,12 +43,4 @@ internal static class VersionRules
     internal static Decision Raise(MetadataImage image, ControllerCommand.RaiseMetadataVersion command) => new(
         command.ValidateOnly || command.Level == image.MetadataVersion ? [] : [new MetadataEvent.MetadataVersionRaised(command.Level)],
         new ControllerCommand.RaiseMetadataVersion.Answer(ApiResult.Ok));
-
-    /// <summary>Stores the levels of a broker. The event repeats the registration with its epoch, because older brokers can read that
-    /// event.</summary>
-    internal static Decision Record(MetadataImage image, ControllerCommand.RecordVersions command) => new(
-        image.Brokers.TryGetValue(command.Broker, out var broker) && broker.Epoch == command.Epoch
-            ? [new MetadataEvent.BrokerRegistered(broker with { Versions = command.Versions })]
-            : [],
-        new ControllerCommand.RecordVersions.Answer());
 }

@@ -32,8 +32,7 @@ internal sealed record ExchangeImage(
 
     public ExchangeOrigins Origins => _origins;
 
-    /// <summary>The user that has created the exchange's own topic. It is empty without such a topic, and if the topic is older than
-    /// <see cref="MetadataVersion.V7"/>.</summary>
+    /// <summary>The user that has created the exchange's own topic. It is empty without such a topic.</summary>
     public string TopicUser => _topicUser;
 
     /// <summary>The policy that applies to the exchange, or null.</summary>

@@ -24,7 +24,7 @@ internal sealed record MetadataImage
     public string ClusterId { get; private init; } = "";
 
     /// <summary>The level that all brokers support.</summary>
-    public MetadataVersion MetadataVersion { get; private init; } = MetadataVersion.V1;
+    public MetadataVersion MetadataVersion { get; private init; } = MetadataVersion.Unversioned;
 
     public ImmutableSortedDictionary<BrokerId, BrokerImage> Brokers { get; private init; } =
         ImmutableSortedDictionary<BrokerId, BrokerImage>.Empty;
@@ -289,8 +289,7 @@ internal sealed record MetadataImage
         var all = configs.Count == 0 ? Configs.Remove(e.Resource) : Configs.SetItem(e.Resource, configs.ToImmutable());
         var added = e.Resource.Type is ConfigResourceType.Group or ConfigResourceType.ClientQuota ? all.Count - Configs.Count : 0;
         var trail = e.Resource.Type == ConfigResourceType.Topic && Topic(e.Resource.Name) is { } topic ? Trail.Add(topic.Id) : Trail;
-        var routes = ObsoleteState.AfterConfigs(Routes, e);
-        return this with { Configs = all, Routes = routes, ConfiguredGroups = ConfiguredGroups + added, Trail = trail };
+        return this with { Configs = all, ConfiguredGroups = ConfiguredGroups + added, Trail = trail };
     }
 }
 

@@ -3,8 +3,8 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Metadata;
 
-/// <summary>What the controller knows about the storage of a partition's replicas. It is recorded from <see cref="MetadataVersion.V5"/>
-/// on, and is <see cref="Healthy"/> for almost all partitions.</summary>
+/// <summary>What the controller knows about the storage of a partition's replicas. It is
+/// <see cref="Healthy"/> for almost all partitions.</summary>
 /// <param name="LastKnownElr">Replicas that were in sync or eligible until they may have lost records (KIP-966). A log comparison waits for
 /// them. The list is empty while the ISR has <c>min.insync.replicas</c>.</param>
 /// <param name="Faults">The faults that replicas have reported and that still exist.</param>

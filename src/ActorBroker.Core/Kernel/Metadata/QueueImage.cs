@@ -27,10 +27,6 @@ internal sealed record QueueImage(
     /// <summary>True if the queue was declared as one of RabbitMQ's quorum queues.</summary>
     public bool IsQuorum() => Declaration.Split('&').Contains("x-queue-type=quorum");
 
-    /// <summary>True if the queue asked for priorities below <see cref="MetadataVersion.V7"/>, and so has none.</summary>
-    public bool LacksPriorities() => Settings.MaxPriority == 0
-        && Array.Exists(Declaration.Split('&'), static each => each.Split('=') is ["x-max-priority", not "0"]);
-
     /// <summary>The policy that <see cref="Settings"/> include, or null.</summary>
     [NotSent] public AppliedPolicy? Policy { get; init; }
 
@@ -78,7 +74,7 @@ internal sealed record QueueSettings(
     public bool HasLengthLimit() => MaxLength >= 0 || MaxBytes >= 0;
 }
 
-/// <summary>Carries the <see cref="QueueSettings"/> of <see cref="MetadataVersion.V7"/> in a tagged field.</summary>
+/// <summary>Carries the less common <see cref="QueueSettings"/> in a tagged field.</summary>
 internal sealed record ExtendedQueueSettings(long MaxBytes, bool DeadLettersRejected, int MaxPriority, bool HasHighPriority)
 {
     /// <returns>Null if the queue uses none of these settings.</returns>

@@ -76,7 +76,6 @@ internal sealed partial record RouteTable
         MetadataEvent.InboxChanged e => WithInbox(e),
         MetadataEvent.PolicyChanged e => With(e),
         MetadataEvent.PolicyApplied(var target, var policy) => WithPolicy(target, policy),
-        // The journal of an earlier release can have bindings of exchanges that existed only as topic configs: see ObsoleteState.
         MetadataEvent.BindingChanged e => Exchanges.ContainsKey(e.Exchange) ? WithBinding(e.Exchange, e.Binding, e.IsBound) : this,
         _ => throw new ArgumentOutOfRangeException(nameof(change), change, "Unknown metadata event."),
     };

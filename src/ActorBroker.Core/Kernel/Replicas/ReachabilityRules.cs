@@ -33,7 +33,7 @@ internal sealed class ReachabilityRules(BrokerId self, int silentChecks, Func<Br
         var contacts = Others(image, partition).Select(contactOf).ToList();
         // With one follower, either end of the link may be at fault. Trying the other end is worth it only if writes fail without it.
         var mayBlameSelf = contacts.Count > 1 || (contacts.Count == 1 && minInSync > 1);
-        if (mayBlameSelf && image.Allows(MetadataVersion.V5) && !health.Has(self, ReplicaFaultKind.Unreachable))
+        if (mayBlameSelf && !health.Has(self, ReplicaFaultKind.Unreachable))
         {
             var shortest = contacts.Min(contact => contact.ChecksWithoutRequest);
             if (shortest >= _unreachableChecks) return SilenceResponse.ReportUnreachable;

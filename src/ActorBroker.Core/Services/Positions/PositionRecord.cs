@@ -28,7 +28,7 @@ internal static class PositionRecordCodec
     private const short SnapshotKey = 1000;
     private const short DeltaKey = 1001;
 
-    /// <summary>The value version that brokers below <see cref="Metadata.MetadataVersion.V6"/> read. It has no last update.</summary>
+    /// <summary>The value version of a position without a last update.</summary>
     private const short PlainVersion = 1000;
 
     private const short SequencedVersion = 1001;

@@ -58,20 +58,19 @@ internal sealed class PositionTable
 
     /// <summary>A leader loads the position. Its epoch is stored first, so that the next coordinator fences earlier leaders too.</summary>
     /// <param name="start">The start of a position that does not exist yet, or none if it must not be created.</param>
-    /// <param name="allowsDeltas">False while some brokers can't read deltas.</param>
     /// <param name="found">The position before this read, or null if there is none. For a queue, it is the first page.</param>
     public PositionDecision Read(
-        PositionKey key, Epoch leaderEpoch, Offset start, bool allowsDeltas, long nowMs, out PositionRecord.Snapshot? found)
+        PositionKey key, Epoch leaderEpoch, Offset start, long nowMs, out PositionRecord.Snapshot? found)
     {
         found = null;
         var position = _positions.GetValueOrDefault(key);
         if (position?.LeaderEpoch > leaderEpoch) return new(ErrorCode.FencedLeaderEpoch);
         if (PendingOf(key) is not null) return new(ErrorCode.UnstableOffsetCommit);
         if (position is null && start.IsNone) return new(ErrorCode.None);
-        var maxRanges = key.Kind is OwnerKind.Queue && allowsDeltas ? PageRanges : int.MaxValue;
+        var maxRanges = key.Kind is OwnerKind.Queue ? PageRanges : int.MaxValue;
         found = position?.PageAt(key, nowMs, position.Start, maxRanges)
             ?? new(key, new(0, Epoch.None, new(start, [])), new(0, leaderEpoch, ""));
-        if (position is null || !allowsDeltas) return new(found with { Stored = found.Stored with { LeaderEpoch = leaderEpoch } });
+        if (position is null) return new(found with { Stored = found.Stored with { LeaderEpoch = leaderEpoch } });
         var fence = new PositionUpdate(position.Epoch, leaderEpoch, position.Last.Sequence, new(position.Start, []));
         return new(RecordOf(key, position, fence, nowMs, asSnapshot: false));
     }

@@ -53,8 +53,7 @@ internal static class ClusterRecover
             }
             journal.Recover((uint)RandomNumberGenerator.GetInt32(int.MaxValue));
             output.Line($"Recovered: broker {journal.Broker} is now the only voter. Start it first, then start the other brokers. Those "
-                + "listed in its controller.quorum.voters will become voters again"
-                + (journal.Recovery.Image.Allows(MetadataVersion.V2) ? "." : " after you run: actorbroker cluster upgrade"));
+                + "listed in its controller.quorum.voters will become voters again.");
             return ExitCode.Ok;
         });
     }

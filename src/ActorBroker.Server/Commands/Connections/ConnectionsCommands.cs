@@ -76,10 +76,9 @@ internal static class ConnectionsCommands
         : Protocols.TryGetValue(text, out var protocol) ? protocol
         : throw new UsageException($"{flag.Name}: unknown protocol '{text}'. Expected one of {string.Join(", ", Protocols.Keys)}");
 
-    /// <summary>A new connection, such as this command's own, is not worth the wait. A broker of the previous release names no listener,
-    /// and has no rates.</summary>
+    /// <summary>A new connection, such as this command's own, is not worth the wait.</summary>
     private static bool NeedsSecondSample(ListConnectionsResponse.Connection connection) =>
-        connection.Listener is not null && connection.AgeMs > RateWindow.TotalMilliseconds
+        connection.AgeMs > RateWindow.TotalMilliseconds
         && (connection.BytesInPerSecond < 0 || connection.BytesOutPerSecond < 0);
 
     private static Row RowOf(BrokerId broker, ListConnectionsResponse.Connection connection)

@@ -276,10 +276,8 @@ internal sealed class ExchangeForwarder : UntypedActor, IWithTimers, IPositionOw
         Timers.StartPeriodicTimer(Tick.CheckQueues, Tick.CheckQueues, CheckQueuesInterval);
     }
 
-    /// <summary>An older release can't store that a queue lags. Until the upgrade is finalized, the queue therefore rejects the records,
-    /// as it does in that release.</summary>
     private bool LeaveBehind(QueueImage queue, RecordCopy first) =>
-        !Image.Allows(MetadataVersion.V7) || _forwarding.Lagging.TryAdd(queue, first.Offset, _environment.Positions.Time.MonotonicNow());
+        _forwarding.Lagging.TryAdd(queue, first.Offset, _environment.Positions.Time.MonotonicNow());
 
     /// <summary>The publisher retries without a limit, so it would wait forever for a queue that is blocked, or became unavailable
     /// during the round. It is replaced only when no other target can be about to store a record, which would then arrive twice.</summary>

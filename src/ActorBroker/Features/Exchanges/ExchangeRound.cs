@@ -24,9 +24,8 @@ internal sealed class ExchangeRound(
 
     private readonly ExchangeImage _exchange = image.Routes.OfInbox(source.Topic)!;
 
-    /// <summary>True for a delay topic, whose messages have no order to keep. An older release would ignore the mark of a deferred copy,
-    /// and route it to all queues again.</summary>
-    private readonly bool _defers = image.Routes.OfDelayTopic(source.Topic) is not null && image.Allows(MetadataVersion.V7);
+    /// <summary>True for a delay topic, whose messages have no order to keep.</summary>
+    private readonly bool _defers = image.Routes.OfDelayTopic(source.Topic) is not null;
     private long _bytes;
     private CompressionCodec _codec;
 

@@ -54,9 +54,6 @@ internal sealed class LocalQueues(
     /// <summary>Limits the log lines of all publishers about targets that accept no messages.</summary>
     public RepeatedEvent Stalls { get; } = new(parts.Environment.ClientTime);
 
-    /// <summary>Limits the log lines about queues that <see cref="QueueImage.LacksPriorities"/>.</summary>
-    public RepeatedEvent MissingPriorities { get; } = new(parts.Environment.ClientTime, lines: 100);
-
     /// <summary>The temporary queues that the controller has deleted because it has fenced this broker. When the number grows, a listener
     /// must close its connections, because clients declare their queues again only after they have reconnected.</summary>
     public int LostQueues => Volatile.Read(ref _lostQueues);

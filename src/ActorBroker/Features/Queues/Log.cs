@@ -22,10 +22,4 @@ internal static partial class Log
         "Queue '{Queue}' has reached its limit of {Limit} unacknowledged messages, including {DeadLetters} waiting to be dead-lettered, "
         + "and has paused delivery. The limit is max.message.bytes of __share_group_state divided by 32, up to 2,000,000")]
     public static partial void TooManyUnfinished(ILogger log, string queue, long limit, long deadLetters);
-
-    [LoggerMessage(19008, LogLevel.Warning,
-        "Queue '{Queue}' ignores x-max-priority and delivers in arrival order, because it was declared below metadata.version 7. Finalize "
-        + "the upgrade with 'actorbroker cluster upgrade', then declare a new queue and run 'actorbroker queues move' ({Count} such queues "
-        + "since last logged)")]
-    public static partial void NoPriorities(ILogger log, string queue, int count);
 }

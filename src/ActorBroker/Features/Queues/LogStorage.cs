@@ -180,7 +180,7 @@ internal sealed class LogStorage : IQueueStorage, IPositionOwner
         var image = _store.Image;
         if (image.Version == _limitVersion) return;
         _limitVersion = image.Version;
-        cursor.MaxInFlight = image.Allows(MetadataVersion.V7) ? InFlightLimit.For(_store.MaxBatchBytes) : InFlightLimit.Lowest;
+        cursor.MaxInFlight = InFlightLimit.For(_store.MaxBatchBytes);
     }
 
     private void ReportLimit(QueueCursor cursor)

@@ -38,8 +38,7 @@ internal sealed class LogTarget(QueuePublisher publisher, TopicId topic, TopicPa
         // A policy may have changed the queue's limits.
         if (queue is not null && Queues.Image.Queue(queue.Name) is { } current && current.Id == topic) queue = current;
         if (queue is null || !queue.Settings.RejectsPublish || !queue.Settings.HasLengthLimit()) Write(Batch.Length);
-        else if (Queues.Image.Allows(MetadataVersion.V7)) Ask(AdmitRequest, Admitted);
-        else Ask(id => new QueueMessage.Request(id, QueueOperation.Inspect), Inspected);
+        else Ask(AdmitRequest, Admitted);
     }
 
     public void Answered(RecordWriter.Append append)
@@ -92,14 +91,6 @@ internal sealed class LogTarget(QueuePublisher publisher, TopicId topic, TopicPa
             Ask(id => new QueueMessage.Enqueue(id, IsReply: false, Records()) { AreRejected = true }, taken => End(queue, taken));
         }
         else End(queue, answer);
-    }
-
-    /// <summary>An older leader reserves nothing, so publishers that ask at the same time can exceed the length together.</summary>
-    private void Inspected(QueueResponse answer)
-    {
-        var room = queue!.Settings.MaxLength - answer.Messages;
-        if (room > 0) Write((int)Math.Min(Batch.Length, room));
-        else End(queue, new(QueueError.None));
     }
 
     private void Release()

@@ -73,8 +73,6 @@ internal sealed class QueueActor : UntypedActor, IDisposable
 
     protected override void PreStart()
     {
-        if (_queue.LacksPriorities() && _queues.MissingPriorities.Occurred(out var count))
-            Log.NoPriorities(_queues.Log, _queue.DisplayName(), count);
         FollowPolicy(Now);
         Continue(Now);
     }

@@ -217,7 +217,8 @@ internal sealed class QueuePublisher(LocalQueues queues, IActorRef owner, Action
         var view = record.View;
         var count = topic.Partitions.Length;
         var index = view.HasKey ? Murmur2.PartitionOf(view.Key, count) : (int)((uint)Requests.Address.Id.Value % count);
-        return _publishTargets.GetValueOrDefault((topic.Id, index)) ?? Open(new LogTarget(this, topic.Id, new(topic.Name, index), queue: null));
+        return _publishTargets.GetValueOrDefault((topic.Id, index))
+            ?? Open(new LogTarget(this, topic.Id, new(topic.Name, index), queue: null));
     }
 
     private PublishTarget Open(PublishTarget target)

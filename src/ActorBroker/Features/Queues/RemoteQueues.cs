@@ -122,7 +122,8 @@ internal sealed class RemoteQueues : ReceiveActor, IWithTimers
         if (!Timers.IsTimerActive(peer)) Timers.StartSingleTimer(peer, peer, StallLimit);
     }
 
-    private static byte[] BytesOf(QueueEnvelope envelope) => WireWriter.ToBytes(wire => IRemoteQueueMessage.Codec.WriteWithName(wire, envelope));
+    private static byte[] BytesOf(QueueEnvelope envelope) =>
+        WireWriter.ToBytes(wire => IRemoteQueueMessage.Codec.WriteWithName(wire, envelope));
 
     private void Drop(Peer peer)
     {
@@ -144,7 +145,8 @@ internal sealed class RemoteQueues : ReceiveActor, IWithTimers
         {
             var wire = new WireReader(pieces.WrittenSpan);
             // Another broker may have had this node's address before.
-            if (IRemoteQueueMessage.Codec.ReadWithName(ref wire) is QueueEnvelope envelope && envelope.To.Broker == _queues.Self) _queues.Send(envelope);
+            if (IRemoteQueueMessage.Codec.ReadWithName(ref wire) is QueueEnvelope envelope && envelope.To.Broker == _queues.Self)
+                _queues.Send(envelope);
         }
         catch (Exception e) when (e is WireException or RecordFormatException)
         {

@@ -17,10 +17,10 @@ internal static partial class ControllerMessages
     [Message("request")]
     public sealed record Request(UInt128 Incarnation, long Number, ControllerCommand Command) : IControllerMessage
     {
-        /// <summary>The <see cref="CommandSource.User"/>. It is empty if the sender runs an older release.</summary>
+        /// <summary>The <see cref="CommandSource.User"/>.</summary>
         [Tag(0)] public string User { get; init; } = "";
 
-        /// <summary>The <see cref="CommandSource.Connection"/>. It is empty if the sender runs an older release.</summary>
+        /// <summary>The <see cref="CommandSource.Connection"/>.</summary>
         [Tag(1)] public string Connection { get; init; } = "";
     }
 
@@ -50,10 +50,10 @@ internal static partial class ControllerMessages
         /// <summary>The levels that the broker's program supports.</summary>
         [Tag(0, Always = true)] public MetadataVersions Versions { get; init; } = MetadataVersions.Unreported;
 
-        /// <summary>The node's report, or null if the broker has no cluster or runs the previous release.</summary>
+        /// <summary>The node's report, or null if the broker has no cluster.</summary>
         [Tag(1)] public NodeReport? Node { get; init; }
 
-        /// <summary>The broker's wall clock in milliseconds since 1970, or 0 if it has no cluster or runs an older release.</summary>
+        /// <summary>The broker's wall clock in milliseconds since 1970, or 0 if it has no cluster.</summary>
         [Tag(2)] public long ClockMs { get; init; }
     }
 
@@ -64,7 +64,7 @@ internal static partial class ControllerMessages
         /// <summary>The send time that the heartbeat carried.</summary>
         public long SentAt { get; init; }
 
-        /// <summary>The orders for the node, or null if the heartbeat had no report or the controller runs the previous release.</summary>
+        /// <summary>The orders for the node, or null if the heartbeat had no report.</summary>
         [Tag(1)] public NodeOrders? Orders { get; init; }
 
         /// <summary>Why the broker gets no metadata and must not start, or null.</summary>
@@ -90,7 +90,7 @@ internal static partial class ControllerMessages
     public sealed record FindController(BrokerId Broker, ControllerVisibility Sight, string ClusterId = "") : IControllerMessage;
 
     /// <param name="Broker">The sender.</param>
-    /// <param name="Controller">The controller's node, or null if there is no controller or it runs the previous release.</param>
+    /// <param name="Controller">The controller's node, or null if there is no controller.</param>
     [Message("found-controller")]
     public sealed record FoundController(BrokerId Broker, ControllerVisibility Sight, string? Controller, string ClusterId = "")
         : IControllerMessage;
@@ -99,10 +99,10 @@ internal static partial class ControllerMessages
     [Message("controller-elected")]
     public sealed record ControllerElected(Epoch Epoch) : IControllerMessage
     {
-        /// <summary>The sender's broker, or none if the sender runs the previous release.</summary>
+        /// <summary>The sender's broker.</summary>
         [Tag(0, Always = true)] public BrokerId Broker { get; init; } = BrokerId.None;
 
-        /// <summary>The cluster's id. It is empty if no broker has registered yet, or the sender runs the previous release.</summary>
+        /// <summary>The cluster's id. It is empty if no broker has registered yet.</summary>
         [Tag(0)] public string ClusterId { get; init; } = "";
     }
 }

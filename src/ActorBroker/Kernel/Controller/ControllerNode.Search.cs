@@ -35,7 +35,7 @@ internal sealed partial class ControllerNode
     private readonly Search? _search;
     private BrokerId _controllerBroker = BrokerId.None;
 
-    /// <summary>The controller's node, or null for the previous release, which sends no <see cref="NodeOrders"/>.</summary>
+    /// <summary>The controller's node, which sends the <see cref="NodeOrders"/>, or null until one is known.</summary>
     private Address? _ordersFrom;
     private (ClusterMember.Changed State, TimeSpan Since)? _member;
     private ControllerActor.Elected? _elected;
@@ -54,7 +54,8 @@ internal sealed partial class ControllerNode
     private sealed record Tick;
 
     private ControllerVisibility Sight =>
-        !_controller.IsNobody() ? ControllerVisibility.Follows : _own.IsNobody() ? ControllerVisibility.Seeks : ControllerVisibility.Campaigns;
+        !_controller.IsNobody() ? ControllerVisibility.Follows
+            : _own.IsNobody() ? ControllerVisibility.Seeks : ControllerVisibility.Campaigns;
 
     private Search StartSearch(ControllerCluster cluster)
     {
@@ -104,11 +105,6 @@ internal sealed partial class ControllerNode
     {
         foreach (var (node, at) in search.Seekers)
             if (Now - at > search.Cluster.Timeout) search.Seekers.Remove(node);
-        foreach (var old in _member?.State.OfLastRelease ?? [])
-        {
-            if (IsController) search.Cluster.NodeAt(old.Address).Tell(new ControllerElected(_epoch), _own);
-            else if (old.IsYounger && _controller.IsNobody()) search.PreVote.Heard(old.Broker, ControllerVisibility.Seeks, Now);
-        }
         if (_controller.IsNobody()) Seek();
         else if (!IsController && search.PreVote.IsControllerSilent(Now))
         {
@@ -151,7 +147,7 @@ internal sealed partial class ControllerNode
     {
         if (!_controller.IsNobody() || (found.ClusterId.Length > 0 && IsForeign(search, found.ClusterId))) return;
         search.PreVote.Heard(found.Broker, found.Sight, Now);
-        if (found is not { Sight: ControllerVisibility.Follows, Controller: null }) search.Member.Tell(ClusterMember.OrdersWillCome.Instance);
+        search.Member.Tell(ClusterMember.OrdersWillCome.Instance);
         // The controller may be on a broker that this broker does not know, such as a new voter.
         if (found.Controller is { } text && Address.Parse(text) is var node && !search.Cluster.Seeds().Contains(node))
             search.Cluster.NodeAt(node).Tell(new FindController(_parts.Self, Sight, search.Cluster.Id()), Self);

@@ -75,7 +75,6 @@ internal sealed class DiskWatcher : ReceiveActor, IWithTimers
 
     private void Report()
     {
-        if (!_peers.Image.Allows(MetadataVersion.V5)) return;
         var self = _parts.Broker;
         var affected = _detectors.Values.All(detector => detector.Fault == ReplicaFaultKind.None) ? _peers.Faulty : AllPartitions();
         foreach (var (topic, partition) in affected)

@@ -28,8 +28,7 @@ internal sealed class ClusterMember : ReceiveActor, IWithTimers
     /// admitted twice.</summary>
     private const int AttemptsPerMember = 10;
 
-    /// <summary>After this many intervals without orders, the node asks the seed nodes. A controller of the previous release sends no
-    /// orders, and contacts only members.</summary>
+    /// <summary>After this many intervals without hearing from any broker, the node tries to join through the seed nodes.</summary>
     private const int IntervalsUntilSeeds = 8;
 
     private readonly Cluster _cluster = Cluster.Get(Context.System);
@@ -44,9 +43,9 @@ internal sealed class ClusterMember : ReceiveActor, IWithTimers
     private int _intervalsWithoutOrders;
 
     /// <summary>Reports this node's status and the uids of the members to the parent.</summary>
-    public sealed record Changed(long Uid, NodeStatus Status, ImmutableArray<long> Members, ImmutableArray<LastRelease.Node> OfLastRelease);
+    public sealed record Changed(long Uid, NodeStatus Status, ImmutableArray<long> Members);
 
-    /// <summary>The parent reports an answer from a broker whose controller sends orders, or that has no controller.</summary>
+    /// <summary>The parent reports a response from another broker, so a controller will send orders.</summary>
     public sealed record OrdersWillCome
     {
         public static readonly OrdersWillCome Instance = new();
@@ -128,8 +127,7 @@ internal sealed class ClusterMember : ReceiveActor, IWithTimers
     }
 
     private void Report() => Context.Parent.Tell(new Changed(
-        _cluster.SelfUniqueAddress.Uid, Status, [.. _members.Keys.Select(member => (long)member.Uid)],
-        [.. LastRelease.Among(_members.Values, _members.GetValueOrDefault(_cluster.SelfUniqueAddress))]));
+        _cluster.SelfUniqueAddress.Uid, Status, [.. _members.Keys.Select(member => (long)member.Uid)]));
 
     private void Follow(NodeOrders orders)
     {

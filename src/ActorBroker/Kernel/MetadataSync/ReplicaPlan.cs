@@ -48,7 +48,7 @@ internal sealed class ReplicaPlan(BrokerId broker, BrokerSettings settings)
         var log = LogOf(values, rules.TimestampType, BrokerConfigs.ProducerIdExpirationMs.Of(image, broker, settings)) with
         {
             DeletesConsumed = TopicConfigs.RetentionConsumed.Of(image, topic.Name),
-            CompactsFinished = rules.Kind == TopicKind.Queue && image.Allows(MetadataVersion.V7),
+            CompactsFinished = rules.Kind == TopicKind.Queue,
             QuarantineMs = BrokerConfigs.LogQuarantineRetentionMs.Of(settings),
         };
         var replicated = log with { IsReplicated = true };
@@ -58,7 +58,6 @@ internal sealed class ReplicaPlan(BrokerId broker, BrokerSettings settings)
                 new TopicPartition(topic.Name, p.Index), topic.Id, p, p.Replicas.Length > 1 ? replicated : log, rules, minInSync)
             {
                 Throttle = ThrottleOf(image.ConfigsOf(ConfigResource.Topic(topic.Name)), p.Index),
-                TracksHealth = image.Allows(MetadataVersion.V5),
             }),
         ];
     }
@@ -71,7 +70,7 @@ internal sealed class ReplicaPlan(BrokerId broker, BrokerSettings settings)
 
     private static bool Same(Replica.Assign a, Replica.Assign b) =>
         a.Image.PartitionEpoch == b.Image.PartitionEpoch && a.Log == b.Log && a.Rules == b.Rules && a.MinInSync == b.MinInSync
-        && a.Throttle == b.Throttle && a.TracksHealth == b.TracksHealth;
+        && a.Throttle == b.Throttle;
 
     private static LogConfig LogOf(TopicSettings topic, TimestampType timestamps, long producerIdExpirationMs) => new()
     {

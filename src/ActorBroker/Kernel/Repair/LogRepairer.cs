@@ -150,9 +150,6 @@ internal sealed class LogRepairer : ReceiveActor, IWithTimers
         var brokers = image.Brokers;
         foreach (var id in partition.Replicas.Where(id => id != environment.Broker).OrderByDescending(partition.Isr.Contains))
             if (brokers.GetValueOrDefault(id) is { IsFenced: false } broker && broker.EndpointFor(environment.Listener) is { } endpoint)
-                yield return new ReplicaLogSource(environment.Connections.Open(endpoint), log.TopicId, partition, id)
-                {
-                    TracksHealth = image.Allows(MetadataVersion.V5),
-                };
+                yield return new ReplicaLogSource(environment.Connections.Open(endpoint), log.TopicId, partition, id);
     }
 }

@@ -14,9 +14,6 @@ internal sealed class ReplicaLogSource(IFetchSource connection, TopicId topic, P
     /// <summary>After these faults, a replica's high watermark may cover records that the partition has replaced.</summary>
     private const ReplicaFaultKind OtherHistory = ReplicaFaultKind.Diverged | ReplicaFaultKind.Truncated | ReplicaFaultKind.RolledBack;
 
-    /// <summary>True if the metadata records unclean elections and diverged replicas.</summary>
-    public bool TracksHealth { get; init; }
-
     public async Task<SourceBatches?> ReadAsync(Offset from)
     {
         while (true)
@@ -51,7 +48,7 @@ internal sealed class ReplicaLogSource(IFetchSource connection, TopicId topic, P
     private bool MayBeRevoked(byte[] batches)
     {
         if (partition.Isr.Contains(replica)) return false;
-        if (!TracksHealth || !partition.Health.Losses.IsEmpty || partition.Health.Has(replica, OtherHistory)) return true;
+        if (!partition.Health.Losses.IsEmpty || partition.Health.Has(replica, OtherHistory)) return true;
         return !RecordBatchHeader.TryRead(batches, out var first) || first.LeaderEpoch < partition.UncleanEpoch;
     }
 

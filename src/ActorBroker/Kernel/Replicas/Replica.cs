@@ -23,9 +23,6 @@ internal static class Replica
     {
         public ReplicaThrottle Throttle { get; init; }
 
-        /// <summary>True if the controller records faults and compares logs (<see cref="MetadataVersion.V5"/>).</summary>
-        public bool TracksHealth { get; init; }
-
         public ReplicaId Id => new(Topic, Partition.Partition);
     }
 

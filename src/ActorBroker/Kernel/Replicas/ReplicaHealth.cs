@@ -55,9 +55,9 @@ internal sealed class ReplicaHealth
     /// complete.</summary>
     public bool IsIncomplete => !_incomplete.IsEmpty;
 
-    /// <summary>True if the controller knows what the log has lost, or can't record it.</summary>
+    /// <summary>True if the controller knows what the log has lost.</summary>
     public bool IsLossRecorded =>
-        !_assigned.TracksHealth || _incomplete.All(fault => Recorded(ReplicaFaultKind.AnyIncomplete).Any(fault.IsSameAs));
+        _incomplete.All(fault => Recorded(ReplicaFaultKind.AnyIncomplete).Any(fault.IsSameAs));
 
     /// <summary>True if the log can't tell a retry from a new batch until it is repaired. An only replica goes on, as no repair will
     /// come.</summary>
@@ -129,7 +129,7 @@ internal sealed class ReplicaHealth
     /// <param name="epoch">The leader epoch of the last of them.</param>
     public bool MayDiscard(OffsetRange committed, Epoch epoch)
     {
-        if (!_assigned.TracksHealth || epoch < _assigned.Image.UncleanEpoch) return true;
+        if (epoch < _assigned.Image.UncleanEpoch) return true;
         var accepted = Recorded(ReplicaFaultKind.Diverged).Where(fault => fault.IsAccepted).Select(RangeOf).ToList();
         if (accepted.Exists(range => range.From <= committed.From)) return true;
         // The leader lacks more than the operator has given up, so the larger range needs a new report and a new decision.
@@ -146,7 +146,7 @@ internal sealed class ReplicaHealth
     public void ReportPosition(Offset highWatermark)
     {
         var image = _assigned.Image;
-        if (!_assigned.TracksHealth || !image.Leader.IsNone || IsEligibleLeader) return;
+        if (!image.Leader.IsNone || IsEligibleLeader) return;
         if (image.Replicas.Length == 1 && !image.Health.Has(Self, ReplicaFaultKind.AnyIncomplete)) return;
         var epochs = PartitionLog.Epochs.Entries.TakeLast(LogPosition.MaxEpochs).Select(e => new EpochBoundary(e.Epoch, e.StartOffset));
         var position = new LogPosition(Self, PartitionLog.LogEndOffset, highWatermark, [.. epochs]);
@@ -173,11 +173,8 @@ internal sealed class ReplicaHealth
 
     private IEnumerable<ReplicaFault> Recorded(ReplicaFaultKind kinds) => _assigned.Image.Health.Faults.Where(f => f.Is(Self, kinds));
 
-    private void Report(ReplicaFaultKind kinds, ImmutableArray<ReplicaFault> faults)
-    {
-        if (_assigned.TracksHealth)
-            _environment.Offline.Tell(new FaultReport(_replica.Topic, _replica.Partition.Partition, kinds, faults), _replica.Actor);
-    }
+    private void Report(ReplicaFaultKind kinds, ImmutableArray<ReplicaFault> faults) =>
+        _environment.Offline.Tell(new FaultReport(_replica.Topic, _replica.Partition.Partition, kinds, faults), _replica.Actor);
 
     private void RequestRepair()
     {

@@ -29,8 +29,6 @@ internal interface IGroupPositionOwner : IPositionOwner
 
     /// <summary>An attempt to load the position has failed or timed out, and the next one begins.</summary>
     void LoadRetried();
-
-    PositionState Snapshot();
 }
 
 /// <summary>Runs the <see cref="PositionWriter"/> of one position for the actor that owns it. The actor calls <see cref="Load"/>, passes
@@ -153,15 +151,7 @@ internal sealed class PositionClient(PositionKey key, Leadership leadership, Pos
         _writer.Attach(owner.Open(position));
     }
 
-    private void Write(PositionUpdate update, OffsetTransaction? transaction)
-    {
-        if (owner is IGroupPositionOwner group && !store.Image.Allows(MetadataVersion.V6))
-        {
-            var complete = new StoredPosition(update.Epoch, update.LeaderEpoch, group.Snapshot());
-            Send(new WriteGroupPosition(key.Owner, key.Topic, key.Partition, update.Sequence, complete, IsNew: false));
-        }
-        else Send(new UpdatePosition(key, update, transaction));
-    }
+    private void Write(PositionUpdate update, OffsetTransaction? transaction) => Send(new UpdatePosition(key, update, transaction));
 
     /// <summary>The coordinator responds within its own write timeout, but a request may first wait for the previous write.</summary>
     private void Send(IRequest request)

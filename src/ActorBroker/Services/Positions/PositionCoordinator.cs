@@ -106,7 +106,7 @@ internal sealed class PositionCoordinator(Leadership leadership, PositionsEnviro
     private ConsumedFound Find(FindConsumed find)
     {
         var found = new ConsumedFound(find.Check, ConsumedIn(find.Topics, withQueues: true)) { Epochs = EpochsIn([.. find.Topics]) };
-        return Image.Allows(MetadataVersion.V7) ? found with { Queues = ProgressOfQueues(find.Topics) } : found;
+        return found with { Queues = ProgressOfQueues(find.Topics) };
     }
 
     /// <summary>A share group is left out, because its administrator may set a start beyond the epoch of its last leader.</summary>
@@ -208,9 +208,8 @@ internal sealed class PositionCoordinator(Leadership leadership, PositionsEnviro
 
     private (PositionDecision, IPositionMessage) Read(ReadPosition read)
     {
-        var allowsDeltas = Image.Allows(MetadataVersion.V6);
         var decision = read.Page.IsNone
-            ? _table.Read(read.KeyOf(), read.LeaderEpoch, read.InitialStart, allowsDeltas, NowMs, out var found)
+            ? _table.Read(read.KeyOf(), read.LeaderEpoch, read.InitialStart, NowMs, out var found)
             : _table.ReadPage(read.KeyOf(), read.LeaderEpoch, read.Page, NowMs, out found);
         var hasMore = read.Kind is OwnerKind.Queue && found?.Stored.State.Ranges.Length >= PositionTable.PageRanges;
         var last = found?.Last == LastUpdate.None ? null : found?.Last;

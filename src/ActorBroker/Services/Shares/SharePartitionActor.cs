@@ -97,8 +97,6 @@ internal sealed class SharePartitionActor : UntypedActor, IWithTimers, IGroupPos
 
     void IGroupPositionOwner.LoadRetried() => _requests += _early.RemoveAll(IsAnsweredEarly);
 
-    PositionState IGroupPositionOwner.Snapshot() => _serving!.Value.Leader.Partition.Snapshot(Now);
-
     protected override void PreStart() => _position.Load();
 
     protected override void PostStop()

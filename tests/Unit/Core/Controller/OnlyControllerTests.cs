@@ -46,10 +46,6 @@ public class OnlyControllerTests
     }
 
     [Fact]
-    public void A_cluster_of_the_last_release_admits_none() =>
-        Assert.Equal(ErrorCode.UnsupportedVersion, Register(Clusters.Of(1, versions: MetadataVersions.Unreported), 7));
-
-    [Fact]
     public void The_controller_applies_the_settings_that_only_the_brokers_have()
     {
         var cluster = OfBrokersWith(minInSync: [2, 2, 2]);

@@ -65,7 +65,6 @@ public sealed class RouteRulesTests
         Do(Queue("a", home: 0), Queue("b", home: 1), Queue("c", home: 2), Fanout("x", autoDelete: true), Bound("x", "queue:a"));
         _cluster.Change(0, BrokerChange.Fence);
         _cluster.Register(1);
-        _cluster.Do(new RecordVersions(new(2), Image.Brokers[new(2)].Epoch, MetadataVersions.Supported));
         Assert.Equal(["c"], Image.Queues.Keys);
         Assert.Null(Image.Exchange("x"));
         Assert.Equal(ErrorCode.BrokerNotAvailable, Try(Queue("a", home: 0)));
@@ -94,17 +93,6 @@ public sealed class RouteRulesTests
             [Queue("r"), Fanout("y"), Bound("x", "queue:q", "key"), new DeclareQueue(other with { Declaration = new('x', 4097) })],
             command => Assert.Equal(ErrorCode.PolicyViolation, Try(command)));
         Do(new DeclareQueue(other), Bound("x", "queue:r"));
-    }
-
-    [Fact]
-    public void Below_level_6_no_queue_or_exchange_has_a_topic()
-    {
-        _cluster = Clusters.Of(1, versions: new(MetadataVersion.V1, MetadataVersion.V5));
-        Assert.All<ChangeRoutes>(
-            [Queue("q"), Inbox("x"), Fanout("x", delays: true)], command => Assert.Equal(ErrorCode.UnsupportedVersion, Try(command)));
-        Do(Queue("q", home: 0), Fanout("x"), Bound("x", "queue:q"));
-        _cluster = Clusters.Of(1, versions: new(MetadataVersion.V1, MetadataVersion.V3));
-        Assert.Equal(ErrorCode.UnsupportedVersion, Try(Queue("q", home: 0)));
     }
 
     [Fact]

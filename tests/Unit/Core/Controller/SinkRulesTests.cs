@@ -65,11 +65,6 @@ public sealed class SinkRulesTests
     }
 
     [Fact]
-    public void A_cluster_with_an_older_broker_has_no_sinks() => Assert.Equal(
-        ErrorCode.UnsupportedVersion,
-        Change(Clusters.Of(1, versions: new(MetadataVersion.V1, MetadataVersion.V5)), SinkOperation.Create, "t", "s?format=jsonl").Error);
-
-    [Fact]
     public void A_sink_keeps_its_id_until_it_is_deleted_and_each_change_marks_its_topic()
     {
         var topic = _cluster.Image.Topic("a")!.Id;

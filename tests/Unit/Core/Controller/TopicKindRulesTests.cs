@@ -59,17 +59,6 @@ public sealed class TopicKindRulesTests
     }
 
     [Fact]
-    public void Before_the_upgrade_is_finalized_only_the_config_implies_a_kind()
-    {
-        _cluster = Clusters.Of(1, versions: new(MetadataVersion.V1, MetadataVersion.V5));
-        Assert.True(Create("changelog", TopicKind.Changelog).IsOk);
-        Assert.True(Create("events", TopicKind.Plain, ("compaction.strategy", "sequence")).IsOk);
-        Assert.Equal((TopicKind.Plain, TopicKind.Journal), (Image.RoleOf("changelog").Kind, Image.RoleOf("events").Kind));
-        Assert.Equal(ErrorCode.InvalidConfig, Set("events", "retention.consumed", "true").Error);
-        Assert.True(_cluster.Delete("events").Result.IsOk);
-    }
-
-    [Fact]
     public void A_topic_becomes_a_journal_only_if_it_fits()
     {
         Create("t", TopicKind.Plain, ("retention.consumed", "true"));

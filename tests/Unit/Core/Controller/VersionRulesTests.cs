@@ -2,62 +2,36 @@ using System.Runtime.CompilerServices;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
-using FsCheck;
-using FsCheck.Fluent;
 
 namespace ActorBroker.Tests.Unit.Core.Controller;
 
 public class VersionRulesTests
 {
-    /// <summary>What the release with level 1 can read. These lists never grow.</summary>
-    private static readonly string[] FirstEvents =
-    [
-        "ClusterCreated", "BrokerRegistered", "BrokerChanged", "BrokerUnregistered", "TopicCreated", "PartitionsAdded", "PartitionsChanged",
-        "UncleanElection", "RecordsLost", "TopicDeleted", "ConfigChanged", "CredentialChanged", "AclCreated", "AclDeleted",
-        "ProducerIdsAllocated",
-    ];
-
-    private static readonly string[] FirstCommands =
-    [
-        "RegisterBroker", "ChangeBroker", "DecommissionBroker", "UnregisterBroker", "CreateTopics", "DeleteTopics", "CreatePartitions",
-        "ChangeConfigs", "AlterCredentials", "CreateAcls", "DeleteAcls", "AlterPartition", "ReportReplicas", "ElectLeaders",
-        "AlterReassignments", "AllocateProducerIds",
-    ];
+    /// <summary>A release that supports an earlier level as well, as the next one will.</summary>
+    private static readonly MetadataVersions Upgraded = new(MetadataVersion.Unversioned, MetadataVersions.Supported.Max);
 
     [Fact]
-    public void Each_event_that_the_first_release_lacks_needs_a_higher_level() => Assert.All(
-        OneOfEach<MetadataEvent>().Where(e => e is not MetadataEvent.MetadataVersionRaised),
-        e => Assert.Equal(FirstEvents.Contains(e.GetType().Name), VersionGate.LevelOf(e) == MetadataVersion.V1));
+    public void Every_event_has_a_supported_level() =>
+        Assert.All(OneOfEach<MetadataEvent>(), e => Assert.True(MetadataVersions.Supported.Contains(VersionGate.LevelOf(e))));
 
     [Fact]
-    public void Each_command_passes_the_gate_and_those_of_the_first_release_are_never_refused()
+    public void Every_command_passes_the_gate_at_the_highest_level() => Assert.All(
+        OneOfEach<ControllerCommand>().Where(command => command is not ControllerCommand.RaiseMetadataVersion),
+        command => Assert.Null(VersionGate.Refusal(Clusters.Of(1).Image, command)));
+
+    [Fact]
+    public void The_metadata_of_a_development_build_is_rejected()
     {
-        var image = Clusters.Of(1, versions: MetadataVersions.Unreported).Image;
-        foreach (var uninitialized in OneOfEach<ControllerCommand>())
-        {
-            var command = uninitialized is ControllerCommand.AcceptDataLoss ? new ControllerCommand.AcceptDataLoss([]) : uninitialized;
-            var refusal = VersionGate.Refusal(image, command);
-            if (FirstCommands.Contains(command.GetType().Name)) Assert.Null(refusal);
-            else if (command is ControllerCommand.ChangeRoutes) Assert.IsType<RoutesResponse>(refusal);
-            else if (refusal is not null) Assert.Equal(command.GetType(), refusal.GetType().DeclaringType);
-        }
+        var result = VersionRules.Admits(Clusters.Of(1, versions: MetadataVersions.Unreported).Image, MetadataVersions.Supported);
+        Assert.Equal(ErrorCode.UnsupportedVersion, result.Error);
+        Assert.Contains("Start the previous release again", result.Message, StringComparison.Ordinal);
     }
-
-    [Fact]
-    public void A_cluster_with_an_older_broker_has_only_events_that_it_can_read() => Prop.ForAll(AnyCommands.All.ToArbitrary(), commands =>
-    {
-        var cluster = Clusters.Of(3, versions: MetadataVersions.Unreported);
-        cluster.Register(9); // No command names this broker.
-        cluster.Versions = MetadataVersions.Supported;
-        foreach (var command in commands) cluster.Do(AnyCommands.Now(command, cluster.Image));
-        Assert.All(cluster.Events.Concat(ClusterSnapshot.Of(cluster.State).Events), e => Assert.Contains(e.GetType().Name, FirstEvents));
-    }).Check(Runs.Of(50));
 
     [Fact]
     public void A_new_cluster_has_the_highest_level_of_its_first_broker()
     {
         Assert.Equal(MetadataVersions.Supported.Max, Clusters.Of(1).Image.MetadataVersion);
-        Assert.Equal(MetadataVersion.V1, Clusters.Of(1, versions: MetadataVersions.Unreported).Image.MetadataVersion);
+        Assert.Equal(MetadataVersion.Unversioned, Clusters.Of(1, versions: MetadataVersions.Unreported).Image.MetadataVersion);
     }
 
     [Fact]
@@ -65,20 +39,19 @@ public class VersionRulesTests
     {
         var cluster = Clusters.Of(3, versions: MetadataVersions.Unreported);
         cluster.Change(2, BrokerChange.Fence);
-        cluster.Versions = MetadataVersions.Supported;
+        cluster.Versions = Upgraded;
         cluster.Register(0);
         Assert.Contains("broker 1 supports 1, broker 2 (not running) supports 1", Raise(cluster).Message, StringComparison.Ordinal);
 
         cluster.Register(2);
-        cluster.Do(new ControllerCommand.RecordVersions(new BrokerId(1), Epoch: 7, MetadataVersions.Supported));
         Assert.Equal(ErrorCode.InvalidUpdateVersion, Raise(cluster).Error);
-        cluster.Do(new ControllerCommand.RecordVersions(new BrokerId(1), Epoch: 1, MetadataVersions.Supported));
+        cluster.Change(1, BrokerChange.Fence);
+        cluster.Register(1);
         Assert.True(Raise(cluster, validateOnly: true).IsOk);
-        var refusal = VersionGate.Needs(cluster.Image, MetadataVersion.V2, "That");
-        Assert.Contains("actorbroker cluster upgrade", refusal.Message, StringComparison.Ordinal);
+        Assert.False(cluster.Image.Allows(MetadataVersion.V7));
 
         Assert.True(Raise(cluster).IsOk);
-        Assert.True(VersionGate.Needs(cluster.Image, MetadataVersion.V2, "That").IsOk);
+        Assert.True(cluster.Image.Allows(MetadataVersion.V7));
         Assert.True(Raise(cluster).IsOk);
     }
 
@@ -100,7 +73,7 @@ public class VersionRulesTests
         Assert.Same(before, cluster.Image);
     }
 
-    private static ApiResult Raise(Clusters cluster, MetadataVersion level = MetadataVersion.V2, bool validateOnly = false) =>
+    private static ApiResult Raise(Clusters cluster, MetadataVersion level = MetadataVersion.V7, bool validateOnly = false) =>
         ((ControllerCommand.RaiseMetadataVersion.Answer)cluster.Do(new ControllerCommand.RaiseMetadataVersion(level, validateOnly)))
             .Result;
 

@@ -107,7 +107,7 @@ public sealed class PositionTableTests
         _store.Read();
         _store.Table.Apply(_store.Table.Update(Key, Update(2, start: 9), isTransactional: true, 0).Record!, 0, producerId: 3);
 
-        Assert.Equal(ErrorCode.UnstableOffsetCommit, _store.Table.Read(Key, Epoch.Zero, Offset.Zero, true, 0, out _).Error);
+        Assert.Equal(ErrorCode.UnstableOffsetCommit, _store.Table.Read(Key, Epoch.Zero, Offset.Zero, 0, out _).Error);
         Assert.Equal(ErrorCode.FencedStateEpoch, _store.Update(Update(1, start: 4)));
         _store.Table.EndTransaction(producerId: 3, commits);
         Assert.Equal(new(start), _store.Read().Stored.State.Start);

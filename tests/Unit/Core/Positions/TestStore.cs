@@ -36,7 +36,7 @@ internal sealed class TestStore
 
     public PositionRecord.Snapshot Read(int leaderEpoch = 0, PositionKey? key = null)
     {
-        Assert.Equal(ErrorCode.None, Commit(Table.Read(key ?? Key, new(leaderEpoch), Offset.Zero, true, NowMs, out var found)));
+        Assert.Equal(ErrorCode.None, Commit(Table.Read(key ?? Key, new(leaderEpoch), Offset.Zero, NowMs, out var found)));
         return found!;
     }
 

@@ -62,7 +62,8 @@ public class AclProperties
             c =>
             {
                 var set = c.acls.Aggregate(AclSet.Empty, (all, acl) => all.Add(acl));
-                var rights = new ClientPermissions(new([], c.open), new KafkaPrincipal(KafkaPrincipal.User, "alice"), "10.0.0.1", () => set);
+                var rights =
+                    new ClientPermissions(new([], c.open), new KafkaPrincipal(KafkaPrincipal.User, "alice"), "10.0.0.1", () => set);
                 // Each pattern's own name, and a longer one that no other pattern has.
                 var names = c.acls.Where(acl => !acl.IsForAll())
                     .SelectMany(acl => new[] { acl.ResourceName, acl.ResourceName + "?" }).Append("?");

@@ -104,7 +104,7 @@ internal sealed class JournalRecovery
         var isr = Remaining(p.Isr);
         var elr = Remaining(p.Elr);
         ImmutableArray<BrokerId> best = Remaining([.. last.IsNone ? [] : new[] { last }, .. isr, .. elr, .. p.Replicas]);
-        var isBehind = isr.IsEmpty && elr.IsEmpty && Image.Allows(MetadataVersion.V5);
+        var isBehind = isr.IsEmpty && elr.IsEmpty;
         return next with
         {
             Health = isBehind ? next.Health.WithLoss(new(DataLossCause.UncleanElection, Offset.None, Offset.None)) : next.Health,

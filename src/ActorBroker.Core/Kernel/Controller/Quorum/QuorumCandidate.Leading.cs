@@ -51,7 +51,8 @@ internal sealed partial class QuorumCandidate
         change.RepeatedAt = now;
         var outcome = change.Decide(voters, _voters, Committed, VoterTimeout, now);
         if (outcome.Result.IsOk && !VotersAreCommitted())
-            outcome = new(new ApiResult(ErrorCode.RequestTimedOut, "The previous voter change has not been committed yet."), IsPending: true);
+            outcome =
+                new(new ApiResult(ErrorCode.RequestTimedOut, "The previous voter change has not been committed yet."), IsPending: true);
         if (outcome.IsPending) return outcome;
         if (outcome.Result.IsOk)
         {

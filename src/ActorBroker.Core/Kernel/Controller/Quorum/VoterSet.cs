@@ -9,8 +9,7 @@ namespace ActorBroker.Core.Controller.Quorum;
 /// <param name="Disk">The id that the voter chose when the disk was empty.</param>
 /// <param name="IsFounding">True if the broker became a voter with this disk, so it has lost no votes or entries. A disk that replaced a
 /// lost disk may lack some until it is confirmed.</param>
-/// <param name="Address">The address, or null until the voters first change; until then the configuration has the address. Brokers of
-/// <see cref="Metadata.MetadataVersion.V1"/> can't read a set with addresses.</param>
+/// <param name="Address">The address, or null until the voters first change; until then the configuration has the address.</param>
 internal readonly record struct VoterDisk(UInt128 Disk, bool IsFounding, VoterAddress? Address = null)
 {
     /// <summary>These are the bits of a byte that was a boolean before voters had addresses.</summary>

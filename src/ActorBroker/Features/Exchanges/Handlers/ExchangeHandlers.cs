@@ -66,7 +66,8 @@ internal sealed class CreateExchangeHandler(IController controller, TopicIds ids
         {
             User = context.Principal.Name,
         };
-        var answer = await controller.AskAsync(context, command, timeoutMs: 0, failure => new RoutesResponse(failure)).ConfigureAwait(false);
+        var answer =
+            await controller.AskAsync(context, command, timeoutMs: 0, failure => new RoutesResponse(failure)).ConfigureAwait(false);
         return new(answer.Result.Error, answer.Result.Message);
     }
 
@@ -96,7 +97,8 @@ internal sealed class AlterBindingHandler(MetadataCache metadata, IController co
         ControllerCommand command = request.IsBound
             ? new ControllerCommand.Bind(request.Exchange, binding)
             : new ControllerCommand.Unbind(request.Exchange, binding);
-        var answer = await controller.AskAsync(context, command, timeoutMs: 0, failure => new RoutesResponse(failure)).ConfigureAwait(false);
+        var answer =
+            await controller.AskAsync(context, command, timeoutMs: 0, failure => new RoutesResponse(failure)).ConfigureAwait(false);
         return new(answer.Result.Error, answer.Result.Message);
     }
 }
@@ -108,7 +110,8 @@ internal sealed class DeleteExchangeHandler(IController controller) : ApiHandler
     protected override async ValueTask<DeleteExchangeResponse> HandleAsync(DeleteExchangeRequest request, RequestContext context)
     {
         var command = new ControllerCommand.DeleteExchange(request.Exchange, IfUnused: false);
-        var answer = await controller.AskAsync(context, command, timeoutMs: 0, failure => new RoutesResponse(failure)).ConfigureAwait(false);
+        var answer =
+            await controller.AskAsync(context, command, timeoutMs: 0, failure => new RoutesResponse(failure)).ConfigureAwait(false);
         return new(answer.Result.Error, answer.Result.Message);
     }
 }

@@ -68,7 +68,7 @@ internal sealed class LeaderProbes : ReceiveActor, IWithTimers
             ];
         }
         var isAnySilent = _environment.Leaders.Check(_leaders, ReachabilityRules.ChecksBeforeProbe);
-        if ((!isAnySilent && _unreachable.Count == 0) || !image.Allows(MetadataVersion.V5)) return [];
+        if (!isAnySilent && _unreachable.Count == 0) return [];
         return
         [
             .. _leaders.Where(_environment.Leaders.IsSilent).Union(_unreachable).Where(image.IsServing)

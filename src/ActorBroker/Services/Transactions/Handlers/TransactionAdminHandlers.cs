@@ -135,7 +135,10 @@ internal sealed class WriteTxnMarkersHandler(TransactionMarkers markers) : ApiHa
         (_, access) => access.MayOnCluster(AclOperation.Alter) || access.Rights.Check(Right.ClusterAction, AclMatching.ClusterName));
 
     protected override WriteTxnMarkersRequest WithoutRepeats(WriteTxnMarkersRequest request) =>
-        request with { Markers = Array.ConvertAll(request.Markers, marker => marker with { Topics = RequestDuplicates.Once(marker.Topics) }) };
+        request with
+        {
+            Markers = Array.ConvertAll(request.Markers, marker => marker with { Topics = RequestDuplicates.Once(marker.Topics) }),
+        };
 
     protected override async ValueTask<WriteTxnMarkersResponse> HandleAsync(WriteTxnMarkersRequest request, RequestContext context) =>
         new(await request.Markers.InOrderAsync(async marker => new WriteTxnMarkersResponse.Marker(

@@ -118,7 +118,8 @@ internal sealed class VoterRequests(MetadataCache metadata, IController controll
         return new RaftVoterResponse(result.Error, result.Message);
     }
 
-    private async Task<ApiResult> RepeatAsync<TResponse>(ControllerCommand command, TimeSpan timeout, Func<TResponse, VoterOutcome> outcomeOf)
+    private async Task<ApiResult> RepeatAsync<TResponse>(
+        ControllerCommand command, TimeSpan timeout, Func<TResponse, VoterOutcome> outcomeOf)
         where TResponse : ControllerResponse
     {
         var started = time.GetTimestamp();
