@@ -40,6 +40,7 @@
   expanded: true
   items:
     - href: deploy.md
+    - href: windows.md
     - href: configure.md
     - href: security.md
     - href: permissions.md

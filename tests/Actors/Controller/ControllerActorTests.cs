@@ -433,7 +433,8 @@ public class ControllerActorTests : ControllerKit
         Assert.Equal(2, ExpectMsg<MetadataDelta>().From);
     }
 
-    private static BrokerHeartbeat VoterHeartbeat => new(Voter, 0, 0, 0, HasGap: false) { Versions = MetadataVersions.Supported };
+    private static BrokerHeartbeat VoterHeartbeat =>
+        new(Voter, 0, 0, 0, HasGap: false) { Versions = new(MetadataVersion.Unversioned, MetadataVersions.Supported.Max) };
 
     /// <summary>Asks as the voter's broker, whose session this renews.</summary>
     private MetadataImage ImageOf(IActorRef controller)

@@ -122,13 +122,13 @@ public sealed class DurableQueueTests : TestKit, IAsyncLifetime
     [Fact]
     public void A_queue_that_stops_at_its_limit_of_unfinished_messages_logs_that_once()
     {
-        Open(new(Offset.Zero, []), Epoch.None, records: 30_001);
-        Consume([.. Enumerable.Range(0, 30_000).Select(offset => (long)offset)]);
+        Open(new(Offset.Zero, []), Epoch.None, records: 32_769);
+        Consume([.. Enumerable.Range(0, 32_768).Select(offset => (long)offset)]);
 
         Send(new Request(2, QueueOperation.Count));
         Expect<Answer>();
 
-        Assert.Equal(1, _log.Count("Queue 't' has reached its limit of 30000 unacknowledged messages"));
+        Assert.Equal(1, _log.Count("Queue 't' has reached its limit of 32768 unacknowledged messages"));
     }
 
     private static StoredRange Finished(long offset) => StoredRange.Of(new(offset), new(offset + 1), DeliveryState.Acknowledged);

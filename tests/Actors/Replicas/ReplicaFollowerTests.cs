@@ -114,7 +114,7 @@ public sealed class ReplicaFollowerTests : ReplicaTest
         await FollowAsync(new(9));
         await Fetch(9, 0, Batch(0, 1, records: 2));
         await Fetch(9, 2, Batch(2, 3, records: 2));
-        await Fetch(9, 4, Batch(4, 5, records: 2), highWatermark: 6);
+        await Fetch(9, 4, Batch(4, 5, records: 2), highWatermark: 2);
         // The leader does not have epoch 5. Its largest earlier one is 4, which this log does not have.
         var processed = await Fetch(9, 6, [], outcome: FetchOutcome.Truncate, diverging: new(new(4), new(6)));
         Assert.Equal((true, new Offset(4), new Epoch(3)), (processed.Succeeded, processed.LogEnd, processed.LastEpoch));

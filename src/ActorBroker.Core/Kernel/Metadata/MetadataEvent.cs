@@ -20,7 +20,8 @@ internal abstract partial record MetadataEvent
     [Message("metadata-version-raised")]
     public sealed record MetadataVersionRaised(MetadataVersion Level) : MetadataEvent
     {
-        internal MetadataVersionRaised AfterRead(short _) => MetadataVersions.Supported.Contains(Level)
+        /// <summary>A journal may still contain the lower levels that the cluster has passed through.</summary>
+        internal MetadataVersionRaised AfterRead(short _) => Level > MetadataVersion.None && Level <= MetadataVersions.Supported.Max
             ? this
             : throw new WireException($"Found metadata.version {(short)Level}, but this release supports {MetadataVersions.Supported}.");
     }
