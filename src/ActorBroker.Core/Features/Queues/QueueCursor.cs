@@ -121,7 +121,7 @@ internal abstract class QueueCursor(QueuePosition position, Backlog backlog, Off
 /// one batch of the position store.</summary>
 internal static class InFlightLimit
 {
-    /// <summary>The limit with Kafka's default batch size, and while some brokers can't read a position in pages.</summary>
+    /// <summary>The limit never falls below this, however small the batches are.</summary>
     public const int Lowest = 30_000;
 
     /// <summary>The limit while the queue <see cref="QueueCursor.IsOverdrawn"/>.</summary>
