@@ -61,7 +61,7 @@ public sealed class ClusterTaskTests(BrowserFixture browser)
     {
         await using var visit = await browser.OpenAsync("#/cluster");
         var id = browser.Cluster.ControllerId() == 3 ? 2 : 3;
-        var voters = visit.Main.Locator("[aria-label^=Voters] tbody tr");
+        var voters = visit.Main.Locator("[aria-label='Metadata quorum voters'] tbody tr");
         await visit.ClickAsync("Remove…", voters.Nth(id - 1));
         await visit.SubmitAsync($"cluster remove-voter {id}");
         await Expect(voters).ToHaveCountAsync(2);
@@ -79,7 +79,7 @@ public sealed class ClusterTaskTests(BrowserFixture browser)
         await visit.ClickAsync("Decommission…", visit.Row("Broker 3"));
         await Expect(visit.Dialog.Locator(".command")).ToContainTextAsync("actorbroker cluster decommission 3");
         await visit.ClickAsync("Decommission", visit.Dialog);
-        await Expect(visit.Dialog.Locator(".output.bad")).ToContainTextAsync("Broker 3 is now a voter");
+        await Expect(visit.Dialog.Locator(".output.bad")).ToContainTextAsync("Broker 3 is a voter");
         await visit.ScreenshotAsync("rejected decommission");
     }
 

@@ -86,7 +86,7 @@ public sealed class PageTests(BrowserFixture browser)
         foreach (var (address, text) in (ValueTuple<string, string>[])
         [
             ("#/", "billing"), ("#/topics", "1 topic"), ("#/groups", "billing"), ("#/queues", "no queues"), ("#/alarms", "permission"),
-            ("#/topics/hostile", "not authorized to describe"), ("#/record/hostile/0/0", "No ACL allows"),
+            ("#/topics/hostile", "not authorized to describe"), ("#/record/hostile/0/0", "not authorized to perform"),
             ("#/records/hostile?text=img", "incomplete"),
             ("#/records?text=img", "0 results"), ("#/dead-letters", "no pending dead letters"), ("#/clients", "permission"),
             ("#/cluster", "Describe permission"), ("#/security?view=acls", "permission"), ("#/security", "Check a permission"),
