@@ -6,7 +6,7 @@
 name: actorbroker
 
 x-broker: &broker
-  image: actorbroker:0.1.0
+  image: actorbroker:0.2.0
   build: { context: .., dockerfile: ops/Dockerfile }
   command:
     - serve

@@ -85,7 +85,7 @@ spec:
                   matchLabels: { app: actorbroker }
       containers:
         - name: broker
-          image: actorbroker:0.1.0
+          image: actorbroker:0.2.0
           args:
             - serve
             - --config
