@@ -5,7 +5,6 @@ namespace ActorBroker.Tests.Unit.Hosting;
 /// <summary>The files for Kubernetes and Docker Compose are safe as they are shipped.</summary>
 public sealed partial class DeploymentFilesTests
 {
-    private static readonly string[] Kubernetes = Read("kubernetes/actorbroker.yaml").Split("\n---\n");
     private static readonly string Compose = Read("compose.yaml");
 
     [Fact]
@@ -46,7 +45,7 @@ public sealed partial class DeploymentFilesTests
     public void The_containers_of_compose_have_limits(string setting) => Assert.Contains(setting, Compose, StringComparison.Ordinal);
 
     private static string Kind(string kind) =>
-        Kubernetes.Single(document => document.Contains($"\nkind: {kind}\n", StringComparison.Ordinal));
+        Read($"helm/templates/{kind.ToLowerInvariant()}.yaml").Replace("{{ .Release.Name }}", "actorbroker", StringComparison.Ordinal);
 
     private static string Read(string file) => Comment().Replace(File.ReadAllText(Repository.PathOf("ops", file)), "");
 

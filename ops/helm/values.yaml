@@ -1,0 +1,21 @@
+# No image is published. Build one with ops/Dockerfile and push it to your registry.
+image: actorbroker:0.2.0
+# For example: [{ name: registry-credentials }]
+imagePullSecrets: []
+
+# The number of brokers, at least 3. The first three are the voters (docs/how-to/voters.md).
+replicas: 3
+
+# Resources per broker. The memory limit includes the page cache, which serves recent records. The .NET heap can use up to 75% of it.
+cpu: 1
+memory: 2Gi
+
+# The volume for each broker. These values can't be changed after installation. An empty class selects the cluster's default.
+storage: 20Gi
+storageClass: ""
+
+# Broker configs (docs/reference/broker-configs.md). They are visible in the pod spec, so don't put secrets here.
+settings:
+  amqp.loopback.users: none
+  default.replication.factor: 3
+  min.insync.replicas: 2
