@@ -73,10 +73,16 @@ run_tests() {
 # Usage: run_check NAME LIMIT [ARGUMENTS OF THE BENCHMARKS]
 # Runs a benchmark that also checks its results. It counts as one test.
 run_check() {
+  run_command "$1" "$2" dotnet run -c Release --no-build --project tests/Benchmarks -- "${@:3}"
+}
+
+# Usage: run_command NAME LIMIT COMMAND [ARGUMENTS]
+# Runs a command and counts it as one test.
+run_command() {
   local name=$1 limit=$2 started=$SECONDS result=passed
   shift 2
   echo "=== $name"
-  timeout --kill-after 30s "$limit" dotnet run -c Release --no-build --project tests/Benchmarks -- "$@" || result=failed
+  timeout --kill-after 30s "$limit" "$@" || result=failed
   if [ "$result" = passed ]; then passed=$((passed + 1)); else failed=$((failed + 1)); fi
   report+="$name: $result in $((SECONDS - started)) s"$'\n'
 }

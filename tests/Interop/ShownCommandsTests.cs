@@ -18,15 +18,22 @@ public sealed class ShownCommandsTests
         return FollowAsync(Repository.PathOf("docs", "tutorials", "first-broker.md"));
     }
 
-    private static async Task FollowAsync(string file)
+    private static Task FollowAsync(string file) =>
+        FollowAsync(file, Repository.Broker, Repository.PathOf("ops", "bin"), serverOverride: Repository.Broker);
+
+    /// <param name="file">The page.</param>
+    /// <param name="executable">The broker to start.</param>
+    /// <param name="directory">The directory that provides the page's commands.</param>
+    /// <param name="serverOverride">The executable for the scripts to run, or empty to let them locate it.</param>
+    internal static async Task FollowAsync(string file, string executable, string directory, string serverOverride = "")
     {
         using var folder = new TempFolder();
-        await using var broker = await BrokerProcess.StartAsync(folder["data"]);
+        await using var broker = await BrokerProcess.StartAsync(folder["data"], $"127.0.0.1:{Ports.Free()}", "", [], executable: executable);
         var environment = new Dictionary<string, string>
         {
-            ["ACTORBROKER_SERVER"] = Repository.Broker,
+            ["ACTORBROKER_SERVER"] = serverOverride,
             ["ACTORBROKER_BOOTSTRAP_SERVERS"] = broker.Bootstrap,
-            ["PATH"] = $"{Path.GetDirectoryName(Repository.Script("actorbroker"))}:{Environment.GetEnvironmentVariable("PATH")}",
+            ["PATH"] = $"{directory}:{Environment.GetEnvironmentVariable("PATH")}",
         };
         var page = await File.ReadAllLinesAsync(file);
         var commands = page.Index().Where(line => line.Item.StartsWith(Prompt, StringComparison.Ordinal)).ToList();
