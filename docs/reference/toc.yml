@@ -12,6 +12,7 @@
   expanded: true
   items:
     - href: features.md
+    - href: compatibility.md
     - href: differences-from-kafka.md
     - href: amqp-differences.md
     - href: cli.md
