@@ -24,7 +24,7 @@ internal static class AgainstRabbit
 
     private static async Task OneNodeAsync(TextWriter output, int rounds, int messages)
     {
-        var ours = new Uri($"amqp://127.0.0.1:{LocalCluster.FreePorts(1)}");
+        var ours = new Uri($"amqp://127.0.0.1:{Ports.Free(1)}");
         using var rabbit = await RabbitServer.StartAsync();
         using var broker = ServerProcess.Broker($"listeners=PLAINTEXT://127.0.0.1:0,AMQP://{ours.Authority}");
         output.WriteLine("One node");

@@ -23,7 +23,7 @@ internal static class DeclarationsAgainstRabbit
 
     private static async Task CompareDurableAsync(TextWriter output, int queues)
     {
-        var ours = new Uri($"amqp://127.0.0.1:{LocalCluster.FreePorts(1)}");
+        var ours = new Uri($"amqp://127.0.0.1:{Ports.Free(1)}");
         using var rabbit = await RabbitServer.StartAsync();
         using var broker = StartBroker(ours);
         output.WriteLine($"{queues} durable queues, from one connection");
@@ -33,7 +33,7 @@ internal static class DeclarationsAgainstRabbit
 
     private static async Task CompareExclusiveAsync(TextWriter output)
     {
-        var ours = new Uri($"amqp://127.0.0.1:{LocalCluster.FreePorts(1)}");
+        var ours = new Uri($"amqp://127.0.0.1:{Ports.Free(1)}");
         using var rabbit = await RabbitServer.StartAsync();
         using var broker = StartBroker(ours);
         await new Pairs(output, Rounds, "RabbitMQ").RunAsync(

@@ -19,7 +19,7 @@ internal static class ThroughGateway
 
     public static async Task RunAsync(TextWriter output, int rounds)
     {
-        var port = LocalCluster.FreePorts(1);
+        var port = Ports.Free(1);
         using var broker = ServerProcess.Broker(
             "num.partitions=1", "group.share.auto.offset.reset=earliest", $"listeners=PLAINTEXT://127.0.0.1:0,AKKA://127.0.0.1:{port}");
         using var system = ActorSystem.Create("bench", ConfigurationFactory.ParseString(

@@ -11,7 +11,7 @@ internal static class Tls
     public static async Task RunAsync(Pairs pairs)
     {
         using var certificates = new Certificates();
-        var port = LocalCluster.FreePorts(1);
+        var port = Ports.Free(1);
         using var broker = ServerProcess.Broker(
         [
             .. Producers.Retention, $"listeners=PLAINTEXT://127.0.0.1:0,SSL://127.0.0.1:{port}",

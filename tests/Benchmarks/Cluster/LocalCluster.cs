@@ -20,7 +20,7 @@ internal sealed class LocalCluster : IAsyncDisposable
     private LocalCluster(int count, string[] settings)
     {
         Ids = [.. Enumerable.Range(1, count)];
-        _kafkaPort = FreePorts(3 * count);
+        _kafkaPort = Ports.Free(3 * count);
         _environment["ACTORBROKER_CLUSTER_DIR"] = _folder.FullName;
         _environment["ACTORBROKER_CLUSTER_KAFKA_PORT"] = Text(_kafkaPort);
         _environment["ACTORBROKER_CLUSTER_REMOTE_PORT"] = Text(_kafkaPort + count);
@@ -138,30 +138,6 @@ internal sealed class LocalCluster : IAsyncDisposable
         await process.WaitForExitAsync();
         if (process.ExitCode != 0)
             throw new InvalidOperationException($"local-cluster.sh {string.Join(' ', arguments)} failed: {output}");
-    }
-
-    /// <summary>The first of several consecutive free ports.</summary>
-    internal static int FreePorts(int count)
-    {
-        while (true)
-        {
-            var first = Random.Shared.Next(20_000, 30_000);
-            if (Enumerable.Range(first, count).All(IsFree)) return first;
-        }
-    }
-
-    private static bool IsFree(int port)
-    {
-        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        try
-        {
-            socket.Bind(new IPEndPoint(IPAddress.Loopback, port));
-            return true;
-        }
-        catch (SocketException)
-        {
-            return false;
-        }
     }
 
     private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using ActorBroker.Tests.Benchmarks.Clients;
-using ActorBroker.Tests.Benchmarks.Cluster;
 using ActorBroker.Tests.Benchmarks.Sockets;
 
 namespace ActorBroker.Tests.Benchmarks.Comparison;
@@ -57,7 +56,7 @@ internal static class BrokerComparison
 
     private static ServerProcess StartTemporary(List<(string Name, string Address)> brokers)
     {
-        var port = LocalCluster.FreePorts(2);
+        var port = Ports.Free(2);
         brokers.Add(("ActorBroker", $"127.0.0.1:{port}"));
         brokers.Add(("ActorBroker", $"amqp://127.0.0.1:{port + 1}"));
         return ServerProcess.Broker($"listeners=PLAINTEXT://127.0.0.1:{port},AMQP://127.0.0.1:{port + 1}");

@@ -26,7 +26,7 @@ internal static class Dashboards
     public static async Task RunAsync(TextWriter output, int rounds)
     {
         await FirstScreen.RunAsync(output, rounds);
-        var port = LocalCluster.FreePorts(1);
+        var port = Ports.Free(1);
         using var broker = ServerProcess.WithDashboard(
             port, "log.retention.check.interval.ms=1000", "log.retention.bytes=1073741824", "log.segment.delete.delay.ms=0");
         using (var socket = new FrameSocket(broker.Port)) KafkaFrames.CreateTopic(socket, Topic, Connections);

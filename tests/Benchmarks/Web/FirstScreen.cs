@@ -15,7 +15,7 @@ internal static class FirstScreen
 
     public static async Task RunAsync(TextWriter output, int rounds)
     {
-        var port = LocalCluster.FreePorts(1);
+        var port = Ports.Free(1);
         using var broker = ServerProcess.WithDashboard(port, "offsets.topic.num.partitions=1");
         using var browser = new Browser(port);
         Coordinator.Create(broker, Topic, partitions: 1);

@@ -17,7 +17,7 @@ internal static class ManyTopics
 
     public static async Task RunAsync(TextWriter output, int rounds)
     {
-        var port = LocalCluster.FreePorts(1);
+        var port = Ports.Free(1);
         using var broker = ServerProcess.WithDashboard(port);
         string[] names = [.. Enumerable.Range(0, Topics).Select(i => $"topic-{i}")];
         using (var socket = new FrameSocket(broker.Port)) Fill(socket, names);

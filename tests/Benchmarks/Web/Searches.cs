@@ -24,7 +24,7 @@ internal static class Searches
 
     public static async Task RunAsync(TextWriter output, int rounds)
     {
-        var port = LocalCluster.FreePorts(1);
+        var port = Ports.Free(1);
         using var broker = ServerProcess.WithDashboard(port);
         using var socket = new FrameSocket(broker.Port);
         KafkaFrames.CreateTopic(socket, "orders", Partitions);
