@@ -1,16 +1,16 @@
-# The steps that .ci/run and .ci/long share. Both scripts read this file in the project's root.
+# Functions shared by .ci/run and .ci/long. Source this file from the repository root.
 set -uo pipefail
 export CI=true DOTNET_NOLOGO=1 DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_CLI_UI_LANGUAGE=en MSBUILDTERMINALLOGGER=off
-# The C# compiler runs for only minutes. Without profiling its own code, it needs a third less CPU time.
+# The C# compiler is too short-lived to benefit from profile-guided optimization. Disabling it cuts CPU time by a third.
 export DOTNET_TieredPGO=0
 log=$(mktemp)
 trap 'rm -f "$log"' EXIT
 passed=0 failed=0 skipped=0 report=""
 
-# Installs the clients and servers that the tests with processes use.
+# Installs the clients and servers required by the Category=Process tests.
 install_programs() {
   export DEBIAN_FRONTEND=noninteractive
-  # The tests start the servers themselves. While this policy exists, Debian's packages start no daemon. Containers already have it.
+  # The tests start their own servers, so stop Debian packages from starting daemons. Containers already have this policy.
   local policy=/usr/sbin/policy-rc.d own_policy=false status
   if [ ! -e "$policy" ]; then printf '#!/bin/sh\nexit 101\n' > "$policy" && chmod +x "$policy" && own_policy=true; fi
   apt-get update -qq &&
@@ -22,11 +22,11 @@ install_programs() {
   [ "$status" -eq 0 ] || abort "apt-get failed."
   npm ci --silent --prefix tests/Interop/Scripts/node || abort "npm ci failed."
   .ci/rabbitmq > /dev/null || abort "micromamba could not install RabbitMQ."
-  # Debian has no DuckDB, which reads the files of sinks. Only the link is in the PATH, because the environment also has an openssl.
+  # The sink tests need DuckDB, which Debian doesn't package. Link only the executable, to keep conda's openssl off the PATH.
   if ! command -v duckdb >/dev/null; then
     local duckdb=$HOME/.cache/actorbroker/duckdb
     [ -x "$duckdb/bin/duckdb" ] || micromamba create -y -q -p "$duckdb" --override-channels -c conda-forge duckdb-cli=1.5.1 >/dev/null ||
-      abort "Put duckdb into the PATH, or install micromamba, which gets it from conda-forge."
+      abort "Failed to install DuckDB from conda-forge. Install micromamba, or add duckdb to your PATH."
     ln -sf "$duckdb/bin/duckdb" /usr/local/bin/duckdb
   fi
 }
@@ -37,15 +37,15 @@ build() {
   report+="build: $((SECONDS - started)) s"$'\n'
 }
 
-# Builds the documents and the reference of the .NET types. It reads the assemblies that `build` has made.
+# Builds the documentation site and API reference. Requires the assemblies from `build`.
 build_site() {
   local started=$SECONDS
   dotnet tool restore && dotnet docfx .build/docfx.json --warningsAsErrors || abort "docfx failed."
   report+="site: $((SECONDS - started)) s"$'\n'
 }
 
-# Usage: run_tests NAME LIMIT [ARGUMENTS OF dotnet test]
-# The test runner ends a single test that hangs. LIMIT, such as 20m, also ends a runner that hangs.
+# Usage: run_tests NAME LIMIT [TEST_ARGUMENTS]
+# The test runner times out individual tests. LIMIT (for example, 20m) guards against the runner itself hanging.
 run_tests() {
   local name=$1 limit=$2 started=$SECONDS status p f s
   shift 2
@@ -61,7 +61,7 @@ run_tests() {
     }
     END { print p + 0, f + 0, s + 0 }' "$log")
   report+="$name: $p passed, $f failed, $s skipped in $((SECONDS - started)) s"$'\n'
-  # The logs of a failed test can be long, so the report at the end repeats its name and the start of its message.
+  # Failures are easy to miss in long logs, so repeat each test's name and the start of its message in the summary.
   if [ "$f" -ne 0 ]; then report+=$(grep -A 6 '^  Failed ' "$log" | cut -c 1-300 | head -n 40)$'\n'; fi
   if [ "$f" -eq 0 ] && { [ "$status" -ne 0 ] || [ "$p" -eq 0 ]; }; then
     report+="$name counts as one failure: a test host crashed or hung, or no test ran (exit code $status)."$'\n'
@@ -70,8 +70,8 @@ run_tests() {
   passed=$((passed + p)) failed=$((failed + f)) skipped=$((skipped + s))
 }
 
-# Usage: run_check NAME LIMIT [ARGUMENTS OF THE BENCHMARKS]
-# Runs a benchmark that also checks its results. It counts as one test.
+# Usage: run_check NAME LIMIT [BENCHMARK_ARGUMENTS]
+# Runs a benchmark that verifies its own results, and counts it as one test.
 run_check() {
   run_command "$1" "$2" dotnet run -c Release --no-build --project tests/Benchmarks -- "${@:3}"
 }
@@ -93,10 +93,10 @@ abort() {
   finish
 }
 
-# Prints the counts as the last line, and ends the script.
+# Prints the summary, with the totals on the last line, and exits.
 finish() {
   printf '%s' "$report"
-  if [ "$skipped" -ne 0 ]; then echo "No test may be skipped here, because all programs are installed."; fi
+  if [ "$skipped" -ne 0 ]; then echo "Skipped tests fail the run, because all their dependencies should be installed."; fi
   echo "$passed passed, $failed failed, $skipped skipped"
   exit $((failed + skipped > 0))
 }
