@@ -77,7 +77,7 @@ launch() {
     done
     mkdir -p "$(home "$id")"
     : > "$(home "$id")/out.log" # Removes the ready line of the last process.
-    # Use a separate process group so that Ctrl-C in this terminal does not stop the broker.
+    # Use a separate process group so that Ctrl+C in this terminal does not stop the broker.
     set -m
     # shellcheck disable=SC2086 # The arguments are several words.
     ACTORBROKER_BROKER_ID=$id \

@@ -9,7 +9,7 @@ mkdir -p "$logs" || exit
 start=(bash -c 'echo $$ >> "$0" && exec "$@"' "$logs/pids" "$bin/actorbroker" kafka-server-start)
 [[ ${1:-} == -daemon ]] || exec "${start[@]}" "$@"
 
-# Use a separate process group so that Ctrl-C in this terminal does not stop the broker.
+# Use a separate process group so that Ctrl+C in this terminal does not stop the broker.
 set -m
 exec 3< <(exec nohup "${start[@]}" "${@:2}" 2>> "$logs/server.log" < /dev/null)
 # A voter can't serve clients until the other voters are running, and the caller may not start them until this script returns.

@@ -36,13 +36,13 @@ internal sealed partial class ConnectionLog(ILogger log, TimeProvider time)
     private static string Printable(string text) => PrintableText.Of(text[..Math.Min(text.Length, MaxLength)].TrimEnd('.'));
 
     [LoggerMessage(7701, LogLevel.Warning,
-        "Closed AMQP connection {Id} from {Client}: {Why}. Connections closed with errors since last logged: {Count}")]
+        "Closed AMQP connection {Id} from {Client}: {Why}. Connections closed with errors since last report: {Count}")]
     private static partial void Closed(ILogger log, long id, string client, string why, int count);
 
     [LoggerMessage(7702, LogLevel.Information,
-        "Closed channel {Channel} on AMQP connection {Id} from {Client}: {Why}. Channels closed since last logged: {Count}")]
+        "Closed channel {Channel} on AMQP connection {Id} from {Client}: {Why}. Channels closed since last report: {Count}")]
     private static partial void Refused(ILogger log, int channel, long id, string client, string why, int count);
 
-    [LoggerMessage(7703, LogLevel.Error, "AMQP connection {Id} from {Client} failed. Failures since last logged: {Count}")]
+    [LoggerMessage(7703, LogLevel.Error, "AMQP connection {Id} from {Client} failed. Failures since last report: {Count}")]
     private static partial void Failed(ILogger log, Exception cause, long id, string client, int count);
 }

@@ -12,6 +12,9 @@ namespace ActorBroker.Server.Commands;
 /// <param name="Error">The writer for errors, warnings and progress.</param>
 internal sealed partial record CommandIo(Stream In, Stream Out, TextWriter Error, bool InIsTerminal, bool ErrorIsTerminal)
 {
+    /// <summary>The keystrokes that end terminal input, for use in prompts.</summary>
+    public static string EndOfInputKeys => OperatingSystem.IsWindows() ? "Ctrl+Z and Enter on a new line" : "Ctrl+D";
+
     /// <summary>True if the user wants no colours (https://no-color.org), or the terminal may not support them.</summary>
     private static readonly bool _isPlain = Environment.GetEnvironmentVariable("NO_COLOR") is { Length: > 0 }
         || Environment.GetEnvironmentVariable("TERM") is null or "dumb";

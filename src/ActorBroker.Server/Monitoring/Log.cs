@@ -10,11 +10,11 @@ internal static partial class Log
     [LoggerMessage(9202, LogLevel.Information, "Alert {Id} is resolved")]
     public static partial void AlarmResolved(ILogger log, string id);
 
-    [LoggerMessage(9203, LogLevel.Warning, "Failed to deliver alerts: {Reason} (occurrences since last logged: {Count})")]
+    [LoggerMessage(9203, LogLevel.Warning, "Failed to deliver alerts: {Reason} (occurrences since last report: {Count})")]
     public static partial void AlarmsNotDelivered(ILogger log, string reason, int count);
 
     [LoggerMessage(9204, LogLevel.Warning,
-        "Failed to read or write the history or alert files: {Reason} (occurrences since last logged: {Count})")]
+        "Failed to read or write the history or alert files: {Reason} (occurrences since last report: {Count})")]
     public static partial void MonitorNotStored(ILogger log, string reason, int count);
 
     [LoggerMessage(9205, LogLevel.Error, "Failed to evaluate the cluster state; retrying at the next interval")]

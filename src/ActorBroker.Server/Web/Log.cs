@@ -21,6 +21,6 @@ internal static partial class Log
         "Imported definitions with {Errors} errors and {Warnings} warnings; the HTTP response lists the objects that were skipped")]
     public static partial void PartlyImported(ILogger log, int errors, int warnings);
 
-    [LoggerMessage(9101, LogLevel.Warning, "Group metrics are incomplete: {Reason} (occurrences since last logged: {Count})")]
+    [LoggerMessage(9101, LogLevel.Warning, "Group metrics are incomplete: {Reason} (occurrences since last report: {Count})")]
     public static partial void MetricsLackValues(ILogger log, string reason, int count);
 }

@@ -19,11 +19,11 @@ internal sealed record Sweep(string Name, string Title, string Axis, int Brokers
         new("partitions", "Single records, one broker", "partitions", 1, run => run.PartitionsAsync(), Cpu, [Latency, Memory]),
         new("replicas", "Single records, three brokers", "partitions", 3, run => run.PartitionsAsync(), Cpu, [Latency, Memory]),
         new("connections", "Single records, many connections", "connections", 1, run => run.ConnectionsAsync(), Cpu, [Latency, Memory]),
-        new("batches", "Full load, size of a batch", "records in a batch", 1, run => run.BatchesAsync(), Cpu, [Rate]),
+        new("batches", "Full load, batch size", "records per batch", 1, run => run.BatchesAsync(), Cpu, [Rate]),
         new("spread", "Full load, many partitions", "partitions", 1, run => run.SpreadAsync(), Cpu, [Rate]),
         new("topics", "Full load, many topics", "topics", 1, run => run.TopicsAsync(), Cpu, [Rate]),
-        new("leaders", "Full load, three brokers", "brokers that lead", 3, run => run.LeadersAsync(), Busiest, [Cpu, Rate]),
-        new("reads", "Cold and warm reads", "KiB in a fetch", 1, run => run.ReadsAsync(), Rate, [Cpu]),
+        new("leaders", "Full load, three brokers", "leader brokers", 3, run => run.LeadersAsync(), Busiest, [Cpu, Rate]),
+        new("reads", "Cold and warm reads", "KiB per fetch", 1, run => run.ReadsAsync(), Rate, [Cpu]),
         new("order", "Ordered processing, 1 ms each", "handlers", 1, run => run.OrderAsync(), Rate, []),
     ];
 

@@ -30,9 +30,9 @@ internal sealed class Sweeps(Testbed brokers, int largest, Action<string, int, C
             all = await GrowAsync(all, count);
             var trickle = new Trickle(all, all[..1]);
             if (count == 1) await WarmUpAsync(trickle);
-            report("one is busy", count, await trickle.RunAsync(brokers));
-            report("all are busy in turn", count, await (trickle with { Busy = all }).RunAsync(brokers));
-            if (Count == 1) report("one is busy; no fetch session", count, await (trickle with { HasSession = false }).RunAsync(brokers));
+            report("one busy", count, await trickle.RunAsync(brokers));
+            report("all busy (round-robin)", count, await (trickle with { Busy = all }).RunAsync(brokers));
+            if (Count == 1) report("one busy; no fetch session", count, await (trickle with { HasSession = false }).RunAsync(brokers));
         }
     }
 
@@ -41,7 +41,7 @@ internal sealed class Sweeps(Testbed brokers, int largest, Action<string, int, C
         Led[] all = [];
         await WarmUpAsync();
         foreach (var count in Decades)
-            report("all are busy in turn", count, await brokers.FloodAsync(all = await GrowAsync(all, count), BatchRecords, Requests));
+            report("all busy (round-robin)", count, await brokers.FloodAsync(all = await GrowAsync(all, count), BatchRecords, Requests));
     }
 
     public async Task TopicsAsync()
@@ -51,7 +51,7 @@ internal sealed class Sweeps(Testbed brokers, int largest, Action<string, int, C
         {
             report("one partition each", topics, await brokers.FloodAsync(await brokers.CreateAsync(topics, 1), BatchRecords, Requests));
             var partitions = await brokers.CreateAsync(topics, 1000 / topics);
-            report("1000 partitions together", topics, await brokers.FloodAsync(partitions, BatchRecords, Requests));
+            report("1000 partitions in total", topics, await brokers.FloodAsync(partitions, BatchRecords, Requests));
         }
     }
 
@@ -77,8 +77,8 @@ internal sealed class Sweeps(Testbed brokers, int largest, Action<string, int, C
                 sockets.Add(new(partition[0].Port));
                 KafkaFrames.Ask(sockets[^1], new ApiVersionsRequest("", ""), version: 0);
             }
-            report("one is busy", count, await (trickle with { Producers = [sockets[0]] }).RunAsync(brokers));
-            report("all are busy in turn", count, await (trickle with { Producers = [.. sockets] }).RunAsync(brokers));
+            report("one busy", count, await (trickle with { Producers = [sockets[0]] }).RunAsync(brokers));
+            report("all busy (round-robin)", count, await (trickle with { Producers = [.. sockets] }).RunAsync(brokers));
         }
         foreach (var socket in sockets) socket.Dispose();
     }
@@ -97,7 +97,7 @@ internal sealed class Sweeps(Testbed brokers, int largest, Action<string, int, C
                 await dd.WaitForExitAsync();
                 if (dd.ExitCode != 0) throw new InvalidOperationException($"dd has not removed {segment} from the page cache");
             }
-            report("from the disk", kilobytes, Read(partition[0], kilobytes));
+            report("from disk", kilobytes, Read(partition[0], kilobytes));
             report("from the page cache", kilobytes, Read(partition[0], kilobytes));
         }
     }
@@ -120,8 +120,8 @@ internal sealed class Sweeps(Testbed brokers, int largest, Action<string, int, C
             n => new ProducerRecord(topic[0].Topic, BitConverter.GetBytes(n % 1000), new byte[100], n % topic.Length))));
         foreach (var count in UpTo(1, 2, 4, 8, 16))
         {
-            report("1 partition; a worker for each key", count, await RunWorkersAsync(one[0].Topic, count));
-            report("16 partitions; a consumer for each handler", count, await RunLoopsAsync([.. many.Chunk(many.Length / count)]));
+            report("1 partition; one worker per key", count, await RunWorkersAsync(one[0].Topic, count));
+            report("16 partitions; one consumer per handler", count, await RunLoopsAsync([.. many.Chunk(many.Length / count)]));
         }
     }
 

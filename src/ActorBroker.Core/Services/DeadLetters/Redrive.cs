@@ -15,7 +15,7 @@ internal static class Redrive
     public static string? ObstacleOf(DeadLetterInfo? info, byte[]? key, byte[]? value) => info switch
     {
         null => NotALetter,
-        { Reason: DeadLetterReason.TimerFailed } => "came from a failed timer, has no input record to restore,",
+        { Reason: DeadLetterReason.TimerFailed } => "came from a failed timer rather than an input record",
         { Topic: null } => "does not specify an origin",
         _ when !HasCopy(info, key, value) => "does not include a copy of the record",
         _ when TopicNames.Problem(info.Topic) is not null => "has an origin that is not a valid topic name",

@@ -15,7 +15,7 @@ internal static class ConsumeCommand
 {
     private const string Classic = "--consumer-property group.protocol=classic";
 
-    /// <summary>The time to leave the group after Ctrl-C. A consumer whose coordinator is dead can't leave.</summary>
+    /// <summary>The time to leave the group after Ctrl+C. A consumer whose coordinator is dead can't leave.</summary>
     private static readonly TimeSpan LeaveLimit = TimeSpan.FromSeconds(5);
 
     public static Command Create(CommandIo io)

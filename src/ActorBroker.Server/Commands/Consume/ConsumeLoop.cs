@@ -6,7 +6,7 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Server.Commands;
 
-/// <summary>Prints the records of <c>consume</c> until a limit or Ctrl-C. A record counts as consumed only after the output is flushed, so
+/// <summary>Prints the records of <c>consume</c> until a limit or Ctrl+C. A record counts as consumed only after the output is flushed, so
 /// a crash loses none.</summary>
 internal sealed class ConsumeLoop(CommandIo io, KafkaClient client, ConsumeRequest request, Action<ConsumedRecord> write, Stream output)
 {
@@ -106,7 +106,7 @@ internal sealed class ConsumeLoop(CommandIo io, KafkaClient client, ConsumeReque
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
-            // Ctrl-C is the normal end of a consumer without a limit.
+            // Ctrl+C is the normal end of a consumer without a limit.
         }
         return progress.Count;
 

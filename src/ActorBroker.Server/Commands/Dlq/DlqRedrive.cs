@@ -61,7 +61,7 @@ internal static class DlqRedrive
 
     private static async Task<byte[]> ReadValueAsync(CommandIo io, KafkaClient client, CancellationToken cancellation)
     {
-        if (io.InIsTerminal) io.Error.WriteLine("Enter the corrected value, then press Ctrl-D.");
+        if (io.InIsTerminal) io.Error.WriteLine($"Enter the corrected value, then press {CommandIo.EndOfInputKeys}.");
         var value = await WholeInput.ReadAsync(io.In, new ProducerOptions(client.Options.Settings).MaxRequestBytes, cancellation);
         // Empty input is far more likely a forgotten redirection than a correction.
         return value.Length > 0 ? value : throw new UsageException(

@@ -28,7 +28,7 @@ internal sealed class ProduceRun(CommandIo io, RecordProducer producer, Func<Rea
 
     public async Task SendWholeAsync(Stream input, int maxBytes, CancellationToken cancellation)
     {
-        if (IsTyped(input)) io.Error.WriteLine("Enter the value, then press Ctrl-D.");
+        if (IsTyped(input)) io.Error.WriteLine($"Enter the value, then press {CommandIo.EndOfInputKeys}.");
         await SendAsync(await WholeInput.ReadAsync(input, maxBytes, cancellation), cancellation);
         await producer.FlushAsync(cancellation);
     }
@@ -39,7 +39,7 @@ internal sealed class ProduceRun(CommandIo io, RecordProducer producer, Func<Rea
         var length = lines.CanSeek ? lines.Length : isTyped ? 0 : LengthOfInput();
         using var progress = new ProgressLine(io, "records", isShown: !isTyped);
         progress.Done = () => length > 0 ? (progress.Bytes + progress.Count) / (double)length : null; // Each line ends with one more byte.
-        if (isTyped) io.Error.WriteLine("Enter one record per line. Press Ctrl-D to finish.");
+        if (isTyped) io.Error.WriteLine($"Enter one record per line. Press {CommandIo.EndOfInputKeys} to finish.");
         try
         {
             var reader = new LineReader(lines, maxLineBytes);

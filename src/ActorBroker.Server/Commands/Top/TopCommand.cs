@@ -64,7 +64,7 @@ internal static class TopCommand
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
-            // Ctrl-C is the normal end.
+            // Ctrl+C is the normal end.
         }
     }
 

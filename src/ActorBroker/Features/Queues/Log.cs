@@ -6,7 +6,7 @@ namespace ActorBroker.Queues;
 internal static partial class Log
 {
     [LoggerMessage(19001, LogLevel.Warning,
-        "Queue '{Queue}' reached its memory limit (queue.memory.bytes); blocking publishers ({Count} times since last logged)")]
+        "Queue '{Queue}' reached its memory limit (queue.memory.bytes); blocking publishers ({Count} times since last report)")]
     public static partial void NoMemory(ILogger log, string queue, int count);
 
     [LoggerMessage(19003, LogLevel.Warning, "Failed to delete queue '{Queue}': {Why}")]

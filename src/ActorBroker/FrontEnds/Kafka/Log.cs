@@ -14,12 +14,12 @@ internal static partial class Log
 
     [LoggerMessage(7004, LogLevel.Warning,
         "Closed connection {Id} from {Client} because the client is not using the Kafka protocol: {Why}. Connections closed for malformed "
-        + "requests since last logged: {Count}")]
+        + "requests since last report: {Count}")]
     public static partial void NotKafka(ILogger log, long id, string client, string why, int count);
 
     [LoggerMessage(7009, LogLevel.Warning,
         "Closed connection {Id} from {Client} after an invalid request from client {ClientId}: {Why}. Connections closed for malformed "
-        + "requests since last logged: {Count}")]
+        + "requests since last report: {Count}")]
     public static partial void BadRequest(ILogger log, long id, string client, string? clientId, string why, int count);
 
     [LoggerMessage(7011, LogLevel.Debug, "Connection {Id} from {Client} authenticated as {Principal}")]
@@ -27,14 +27,14 @@ internal static partial class Log
 
     [LoggerMessage(7012, LogLevel.Warning,
         "Closed connection {Id} from {Client} because authentication failed: {Why}. Connections closed for malformed requests or failed "
-        + "authentication since last logged: {Count}")]
+        + "authentication since last report: {Count}")]
     public static partial void LoginRefused(ILogger log, long id, string client, string why, int count);
 
     [LoggerMessage(7013, LogLevel.Warning,
-        "Rejected client {Client} on listener {Name}: {Why}. Rejections since last logged: {Count}")]
+        "Rejected client {Client} on listener {Name}: {Why}. Rejections since last report: {Count}")]
     public static partial void AkkaRefused(ILogger log, EndPoint client, string name, string why, int count);
 
-    [LoggerMessage(7020, LogLevel.Error, "The gateway failed to handle a request from {Client}. Failures since last logged: {Count}")]
+    [LoggerMessage(7020, LogLevel.Error, "The gateway failed to handle a request from {Client}. Failures since last report: {Count}")]
     public static partial void GatewayFailed(ILogger log, Exception cause, EndPoint client, int count);
 
     [LoggerMessage(7005, LogLevel.Error,

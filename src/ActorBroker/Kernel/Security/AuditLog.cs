@@ -75,7 +75,7 @@ internal static partial class AuditLog
 
     [LoggerMessage(
         9704, LogLevel.Information,
-        "{Principal} at {Address} failed to authenticate over HTTP. Failed attempts since last logged: {Count}")]
+        "{Principal} at {Address} failed to authenticate over HTTP. Failed attempts since last report: {Count}")]
     private static partial void LoginFailed(ILogger log, KafkaPrincipal principal, string address, int count);
 
     private static IEnumerable<(string What, ApiResult Result)> ChangesOf(ControllerCommand command, ControllerResponse answer) =>

@@ -12,6 +12,6 @@ internal static partial class Log
 
     [LoggerMessage(19101, LogLevel.Warning,
         "User or address '{User}' reached its share of the memory pool '{Pool}' ({UsedBytes} of {MaxBytes} bytes in use); delaying or "
-        + "rejecting its clients. See memory.budget.bytes. Occurrences since last logged: {Count}")]
+        + "rejecting its clients. See memory.budget.bytes. Occurrences since last report: {Count}")]
     public static partial void MemoryLimitReached(ILogger log, string user, string pool, long usedBytes, long maxBytes, int count);
 }

@@ -66,7 +66,7 @@ public sealed class WebLoginTests : IDisposable
         Assert.Equal(HttpStatusCode.OK, (await SendAsync(http, "admin", "/api/topics/t/records", new StringContent("hello"))).Status);
         Assert.Equal(HttpStatusCode.OK, (await SendAsync(http, "admin", "/api/dashboard/commands", Command("topics delete t"))).Status);
         Assert.Equal(
-            ["User:alice at 127.0.0.1 failed to authenticate over HTTP. Failed attempts since last logged: "
+            ["User:alice at 127.0.0.1 failed to authenticate over HTTP. Failed attempts since last report: "
                 + "1", "User:admin at 127.0.0.1 sent a command from the dashboard"], audit.Lines);
     }
 

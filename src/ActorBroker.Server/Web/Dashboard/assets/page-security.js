@@ -155,7 +155,7 @@ export const changes = {
     })],
   }),
   removeQuota: quota => ({
-    title: `Remove the quota ${quota.quota}`, run: 'Remove', loses: 'These clients will fall back to the default quota, if there is one.',
+    title: `Remove quota ${quota.quota}`, run: 'Remove', loses: 'These clients will fall back to the default quota, if there is one.',
     commands: () => [command('quotas alter', [], Object.assign({ }, ...Object.entries(entities).map(([field, flags]) => entity(...flags, quota[field])), { delete: quota.quota }))],
   }),
 };
