@@ -306,7 +306,18 @@ internal sealed partial class PartitionLog
     }
 
     /// <summary>Removes the files of deleted segments after their delay, unless a reader still uses them.</summary>
-    private void UnlinkDeleted(long nowMs) => UnlinkDeleted(deleted => deleted.UnlinkAtMs <= nowMs && !deleted.Segment.IsInUse);
+    private void UnlinkDeleted(long nowMs)
+    {
+        try
+        {
+            UnlinkDeleted(deleted => deleted.UnlinkAtMs <= nowMs && !deleted.Segment.IsInUse);
+        }
+        catch (IOException e) when (LogStorageException.IsInUse(e))
+        {
+            _deleted.Enqueue(_deleted.Dequeue()); // The next call starts with the other segments.
+            Log.MaintenanceFailed(_logger, e, Directory, "Removing a deleted segment (will be retried)");
+        }
+    }
 
     private void UnlinkDeleted(Predicate<DeletedSegment> condition)
     {

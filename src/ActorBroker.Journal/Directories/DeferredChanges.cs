@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Runtime.ExceptionServices;
 using ActorBroker.Journal.Files;
 using ActorBroker.Protocol;
 using Microsoft.Extensions.Logging;
@@ -52,8 +53,10 @@ internal sealed class DeferredChanges(ILogger logger)
     }
 
     /// <summary>Makes all changes whose files are no longer in use.</summary>
+    /// <exception cref="IOException">The last failure for another reason. It does not hold up the other partitions.</exception>
     public void Retry()
     {
+        ExceptionDispatchInfo? failure = null;
         // The fixed order keeps simulations reproducible.
         foreach (var partition in _changes.Keys.OrderBy(key => key.ToString(), StringComparer.Ordinal))
         {
@@ -65,7 +68,12 @@ internal sealed class DeferredChanges(ILogger logger)
             {
                 // The cause was logged when the change was deferred.
             }
+            catch (Exception e) when (LogStorageException.IsStorageError(e))
+            {
+                failure = ExceptionDispatchInfo.Capture(e);
+            }
         }
+        failure?.Throw();
     }
 
     /// <summary>Waits for a running change and prevents further ones, because another process may take over the directory.</summary>

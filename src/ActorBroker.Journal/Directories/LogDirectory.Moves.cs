@@ -19,7 +19,6 @@ internal sealed partial class LogDirectory
     /// <exception cref="LogStorageException">The folder can't be created.</exception>
     public LogCopy StartCopy(PartitionLog log)
     {
-        Guarded("Renaming a partition directory in", () => _deferred.Complete(log.Partition));
         var folder = FreeName(id => PartitionFolderName.OfFuture(log.Partition, id), log.TopicId.ToString());
         WhileOpen("Copying a log to", () => _files.CreateDirectory(folder));
         return new LogCopy(_files, log, folder);

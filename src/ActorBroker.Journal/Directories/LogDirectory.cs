@@ -160,7 +160,14 @@ internal sealed partial class LogDirectory : IDisposable
         if (_logs.TryGetValue(partition, out var open) && !open.IsClosed)
         {
             if (!open.IsAbandoned) throw new InvalidOperationException($"{partition} is open.");
-            if (!FitsOnDisk("Closing a log in", () => open.Close(clean: true))) open.Close(clean: false);
+            try
+            {
+                FitsOnDisk("Closing a log in", () => open.Close(clean: true));
+            }
+            finally
+            {
+                open.Close(clean: false); // A log that stayed open could be neither recovered nor deleted.
+            }
         }
         // If the log was open before in this process, its own state counts, not that of the directory.
         var isClean = open?.IsClosedCleanly ?? WasClosedCleanly || !_unopened.ContainsKey(partition);
@@ -194,15 +201,11 @@ internal sealed partial class LogDirectory : IDisposable
     /// <summary>Returns whether the partition's directory is waiting to be renamed or removed, because a file in it was in use.</summary>
     public bool HasDeferred(TopicPartition partition) => _deferred.Contains(partition);
 
+    public bool HasDeferred() => !_deferred.IsEmpty;
+
     /// <summary>Retries the deferred renames and removals.</summary>
-    /// <returns>False if there were none.</returns>
-    /// <exception cref="LogStorageException">One failed for another reason than a file in use.</exception>
-    public bool RetryDeferred()
-    {
-        if (_deferred.IsEmpty) return false;
-        Guarded("Renaming a partition directory in", _deferred.Retry);
-        return true;
-    }
+    /// <exception cref="LogStorageException">One failed for a reason other than a file in use.</exception>
+    public void RetryDeferred() => Guarded("Renaming a partition directory in", _deferred.Retry);
 
     /// <summary>
     /// Renames the folder of a stray partition, which the cluster's metadata does not have. An administrator may look at the
@@ -374,8 +377,8 @@ internal sealed partial class LogDirectory : IDisposable
 
     private void RenameFolder(TopicPartition partition, Func<string, string> nameOf, string uniqueId, string doing, bool mustExist = false)
     {
-        if (_logs.TryGetValue(partition, out var log) && !log.IsClosed)
-            throw new InvalidOperationException($"{partition} is open.");
+        if (_logs.TryGetValue(partition, out var log) && log.IsAbandoned) log.Close(clean: false);
+        if (log is { IsClosed: false }) throw new InvalidOperationException($"{partition} is open.");
         var folder = FolderOf(partition);
         try
         {

@@ -16,6 +16,7 @@ internal static unsafe partial class UnixCalls
     private const int NoSuchCall = 38;
     private const int NotSupported = 95;
     private const int SetStatusFlags = 4;
+    private const int FullSyncOfMacOS = 51;
     private const int DirectOfX64 = 0x4000;
     private const int DirectOfArm64 = 0x10000;
     private const int OpenFilesOfLinux = 7;
@@ -33,6 +34,8 @@ internal static unsafe partial class UnixCalls
         if (descriptor < 0) throw Failed("open", path);
         try
         {
+            // On macOS, fsync leaves the changes in the drive's cache. Not every file system there supports the stronger call.
+            if (OperatingSystem.IsMacOS() && FileControl(descriptor, FullSyncOfMacOS) == 0) return;
             if (FSync(descriptor) != 0) throw Failed("fsync", path);
         }
         finally
@@ -134,6 +137,9 @@ internal static unsafe partial class UnixCalls
 
     [LibraryImport("libc", EntryPoint = "fcntl")]
     private static partial int FileControl(SafeFileHandle file, int command, int argument);
+
+    [LibraryImport("libc", EntryPoint = "fcntl")]
+    private static partial int FileControl(int descriptor, int command);
 
     [LibraryImport("libc", EntryPoint = "getrlimit")]
     private static partial int GetResourceLimit(int resource, out ResourceLimit limit);

@@ -64,8 +64,5 @@ internal sealed class ConsumedSerializer(ExtendedActorSystem system)
 internal sealed class ForwarderSerializer(ExtendedActorSystem system)
     : PeerSerializer<IForwarderMessage>(system, 9210, IForwarderMessage.Codec);
 
-internal sealed class GuardedAppendSerializer(ExtendedActorSystem system)
-    : PeerSerializer<IGuardedAppendMessage>(system, 9211, IGuardedAppendMessage.Codec);
-
 internal sealed class QueueSerializer(ExtendedActorSystem system)
     : PeerSerializer<IRemoteQueueMessage>(system, 9212, IRemoteQueueMessage.Codec);

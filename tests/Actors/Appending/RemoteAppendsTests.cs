@@ -48,7 +48,7 @@ public sealed class RemoteAppendsTests() : TestKit("akka.test.single-expect-defa
     }
 
     [Fact]
-    public async Task An_older_broker_can_read_neither_a_transactional_append_nor_the_end_of_a_large_one()
+    public async Task An_append_keeps_its_transactional_id_and_a_large_one_is_sent_in_parts()
     {
         var leader = TestActor;
         var sender = Sys.ActorOf(RemoteAppends.Props(TestAppender.Of(), _ => leader, TimeProvider.System));
@@ -57,23 +57,10 @@ public sealed class RemoteAppendsTests() : TestKit("akka.test.single-expect-defa
         sender.Tell(new Forward(transactional, Partition, new(2)));
         sender.Tell(new Forward(TestAppend.Of(3, valueBytes: 1 << 19), Partition, new(2)));
 
-        var serializer = new GuardedAppendSerializer((ExtendedActorSystem)Sys);
-        var bytes = serializer.ToBinary(await ExpectMsgAsync<GuardedAppend>());
-        Assert.Equal("id", Assert.IsType<GuardedAppend>(serializer.FromBinary(bytes, "append")).Append.TransactionalId);
-        await ExpectMsgAsync<BatchPart>();
-        await ExpectMsgAsync<GuardedAppend>();
-    }
-
-    [Fact]
-    public void An_append_of_an_older_broker_has_no_origin_and_is_not_refused()
-    {
         var serializer = new AppendSerializer((ExtendedActorSystem)Sys);
-        var bytes = serializer.ToBinary(new AppendBatch(1, Partition, -1, TimeSpan.FromSeconds(1), [42], AppendOrigin.Producer, "id"));
-        var read = Assert.IsType<AppendBatch>(serializer.FromBinary(bytes, "append"));
-        Assert.Equal((AppendOrigin.Producer, "id"), (read.Origin, read.TransactionalId));
-
-        byte[] withoutTags = [.. bytes[..(Array.IndexOf(bytes, (byte)42) + 1)], 0];
-        read = Assert.IsType<AppendBatch>(serializer.FromBinary(withoutTags, "append"));
-        Assert.Equal((AppendOrigin.Delayed, null), (read.Origin, read.TransactionalId));
+        var bytes = serializer.ToBinary(await ExpectMsgAsync<AppendBatch>());
+        Assert.Equal("id", Assert.IsType<AppendBatch>(serializer.FromBinary(bytes, "append")).TransactionalId);
+        await ExpectMsgAsync<BatchPart>();
+        await ExpectMsgAsync<AppendBatch>();
     }
 }

@@ -12,11 +12,6 @@ namespace ActorBroker.Appending;
 [MessageFamily]
 internal partial interface IAppendMessage;
 
-/// <summary>A message of <see cref="RemoteAppends"/> that an older broker would misread. That broker lacks the serializer, so it drops
-/// the message, and the sender retries until the leader is upgraded.</summary>
-[MessageFamily]
-internal partial interface IGuardedAppendMessage;
-
 /// <summary><c>/user/broker/appends</c>: sends batches to the leaders on other brokers, and appends those that other brokers
 /// send.</summary>
 /// <remarks>Akka.Remote limits the size of a message and has no back-pressure, and its connection also carries the cluster's heartbeats. So
@@ -48,11 +43,10 @@ internal sealed class RemoteAppends : ReceiveActor, IWithTimers
 
     /// <summary>The next bytes of a batch whose <see cref="AppendBatch"/> follows. The answer is <see cref="Received"/>.</summary>
     [Message("part")]
-    public sealed record BatchPart(long Ticket, byte[] Bytes) : IGuardedAppendMessage;
+    public sealed record BatchPart(long Ticket, byte[] Bytes) : IAppendMessage;
 
     /// <summary>Asks another broker to append a batch. That broker answers with <see cref="BatchAppended"/>.</summary>
     /// <param name="Batch">The bytes after those of the last <see cref="BatchPart"/>.</param>
-    /// <param name="Origin">An older broker sends no origin. Its batches have passed its own checks, so no rule refuses them.</param>
     /// <param name="TransactionalId">The first batch of this transaction adds the partition to it. Null means no transaction.</param>
     [Message("append")]
     public sealed record AppendBatch(
@@ -61,17 +55,12 @@ internal sealed class RemoteAppends : ReceiveActor, IWithTimers
         short Acks,
         [Codec(typeof(Milliseconds))] TimeSpan Timeout,
         byte[] Batch,
-        [Tag(0, Always = true, Default = AppendOrigin.Delayed)] AppendOrigin Origin,
+        [Tag(0, Always = true)] AppendOrigin Origin,
         [Tag(0)] string? TransactionalId) : IAppendMessage;
-
-    /// <summary>An older broker must not get this append. It would not add the partition to the transaction, so no marker would ever end
-    /// it there, and it would store the last part of a large batch as a whole batch.</summary>
-    [Message("append")]
-    public sealed record GuardedAppend([Inline] AppendBatch Append) : IGuardedAppendMessage;
 
     /// <summary>Confirms that the bytes have arrived, so that they no longer count for the window.</summary>
     [Message("received")]
-    public sealed record Received(long Ticket, int Bytes) : IGuardedAppendMessage;
+    public sealed record Received(long Ticket, int Bytes) : IAppendMessage;
 
     [Message("appended")]
     public sealed record BatchAppended(long Ticket, ErrorCode Error, string? Message) : IAppendMessage;
@@ -108,7 +97,6 @@ internal sealed class RemoteAppends : ReceiveActor, IWithTimers
         Receive<Forward>(Enqueue);
         Receive<BatchPart>(Collect);
         Receive<AppendBatch>(Append);
-        Receive<GuardedAppend>(guarded => Append(guarded.Append));
         Receive<Received>(received =>
         {
             if (!_unanswered.TryGetValue(received.Ticket, out var outgoing)) return;
@@ -177,8 +165,7 @@ internal sealed class RemoteAppends : ReceiveActor, IWithTimers
         link.Unsent.Dequeue();
         var append = new AppendBatch(
             outgoing.Ticket, partition, request.Acks, request.Timeout, bytes, request.Origin, request.TransactionalId);
-        var isForAnyVersion = request.TransactionalId is null && bytes.Length == request.Batch.Length;
-        leader.Tell(isForAnyVersion ? append : new GuardedAppend(append), Self);
+        leader.Tell(append, Self);
     }
 
     private void Confirm(Outgoing outgoing, int bytes)

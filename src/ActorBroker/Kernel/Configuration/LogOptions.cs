@@ -40,6 +40,9 @@ internal sealed record LogOptions(ImmutableArray<string> Directories, BrokerSett
         var key = settings[BrokerConfigs.LogDirs] is null ? BrokerConfigs.LogDir.Name : BrokerConfigs.LogDirs.Name;
         var directories = ConfigRule.Elements(settings[key] ?? "");
         if (directories.Length == 0) problem(key, "must list at least one directory.");
+        // A properties file turns C:\data into C:data, which is relative to the current directory.
+        if (OperatingSystem.IsWindows() && directories.Any(path => path is [_, ':', ..] && !Path.IsPathFullyQualified(path)))
+            problem(key, "has no separator after the drive letter. Use forward slashes, as in C:/data.");
         if (directories.Select(Path.GetFullPath).Distinct().Count() < directories.Length) problem(key,
             "lists the same directory more than once.");
         return new LogOptions([.. directories], settings);

@@ -42,7 +42,9 @@ internal sealed partial class DataDirectories
         {
             foreach (var (partition, target) in _targets) // .NET allows removing during the enumeration.
                 if (_homes.TryGet(partition, out var home) && home == target) _targets.Remove(partition);
-            return _move = RequestedMoves().FirstOrDefault(move => move.Log is { IsClosed: false, IsAbandoned: false });
+            // The copy of a canceled move must be gone first. After a crash, it could be mistaken for the new one.
+            return _move = RequestedMoves().FirstOrDefault(move => move.Log is { IsClosed: false, IsAbandoned: false }
+                && !_directories.Any(directory => directory.HasDeferred(move.Log.Partition)));
         }
     }
 

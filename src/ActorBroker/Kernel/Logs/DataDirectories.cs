@@ -55,7 +55,7 @@ internal sealed partial class DataDirectories : IDataDirectories
             foreach (var found in directory.Found)
                 _homes.Set(
                     found.Partition, _homes.TryGet(found.Partition, out var other) ? Newer(found, other, directory) : directory);
-        if (failures.Count > 0) return;
+        if (failures.Count > 0 || directories.Any(directory => directory.HasDeferred())) return; // An older copy may still exist.
         foreach (var directory in Healthy) Write(directory, static directory => directory.ClearNewerCopies());
     }
 
@@ -313,15 +313,16 @@ internal sealed partial class DataDirectories : IDataDirectories
     /// <summary>Retries the deletions and moves that had to wait for a file in use, and logs a failure.</summary>
     public void RetryDeferred(LogDirectory directory)
     {
+        if (!directory.HasDeferred()) return;
         try
         {
-            if (!directory.RetryDeferred()) return;
-            lock (_gate) _withDeleted.Add(directory);
+            directory.RetryDeferred();
         }
         catch (LogStorageException e)
         {
             Log.RemoveFailed(_logger, e, directory.Path);
         }
+        lock (_gate) _withDeleted.Add(directory);
     }
 
     /// <summary>Removes the files of deleted partitions.</summary>

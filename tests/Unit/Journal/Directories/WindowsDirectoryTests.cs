@@ -109,7 +109,9 @@ public sealed class WindowsDirectoryTests
     {
         using var directory = Open();
         var log = Log(directory, Orders, Id);
-        log.AppendMany(100);
+        log.AppendMany(500);
+        log.Close(clean: true); // This writes the indexes, which recovery must then truncate.
+        log = Log(directory, Orders, Id);
         log.Close(clean: false);
         _files.Hold(Path.ChangeExtension(log.Segments.Active.Path, ".timeindex"));
         Assert.Throws<LogStorageException>(() => Log(directory, Orders, Id));
@@ -117,6 +119,33 @@ public sealed class WindowsDirectoryTests
         _files.ReleaseAll();
         directory.Delete(Orders, Id);
         Assert.False(directory.HasDeferred(Orders));
+    }
+
+    [Fact]
+    public void A_log_whose_actor_has_stopped_can_be_deleted()
+    {
+        using var directory = Open();
+        var log = Log(directory, Orders, Id);
+        log.AppendMany(3);
+        log.Abandon();
+        directory.Delete(Orders, Id);
+        directory.RemoveDeleted();
+        Assert.Empty(Subdirectories());
+    }
+
+    [Fact]
+    public void A_deleted_segment_that_is_in_use_does_not_prevent_a_clean_shutdown()
+    {
+        var directory = Open();
+        var log = directory.OpenLog(Orders, Id, new LogConfig { SegmentBytes = 1024 }, TestBatch.Time);
+        log.AppendMany(100);
+        var first = log.Segments.All[0].Path;
+        log.AdvanceLogStart(log.Segments.Active.BaseOffset, TestBatch.Time);
+        _files.Hold($"{first}.deleted");
+        directory.Close(clean: true);
+
+        using var reopened = Open();
+        Assert.Equal((1, true), (_files.Violations, reopened.WasClosedCleanly));
     }
 
     [Theory]
