@@ -125,7 +125,7 @@ internal readonly ref struct PartitionTransition(MetadataImage image, TopicImage
 
     /// <summary>Returns the health before the election: replicas that lose their eligibility are remembered, and removed replicas are
     /// forgotten.</summary>
-    private PartitionHealth HealthOf(PartitionImage before, PartitionEdit edit, ImmutableArray<BrokerId> replicas, bool commits)
+    private static PartitionHealth HealthOf(PartitionImage before, PartitionEdit edit, ImmutableArray<BrokerId> replicas, bool commits)
     {
         var health = edit.Health ?? before.Health;
         if (health.IsHealthy && edit.Incomplete.IsEmpty) return health;
