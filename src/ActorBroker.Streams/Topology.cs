@@ -59,7 +59,7 @@ public sealed class Topology
     public string Describe()
     {
         var steps = JsonNode.Parse(MetadataTopic.ToJson(Declare()));
-        return JsonSerializer.Serialize(steps, Indented);
+        return JsonSerializer.Serialize(steps, Indented).ReplaceLineEndings("\n");
     }
 
     /// <summary>

@@ -47,15 +47,17 @@ internal sealed class Certificates : IDisposable
     /// <param name="hasIntermediate">The issuer signs an intermediate issuer, and that one signs the certificate. The file has
     /// both.</param>
     /// <param name="purpose">The only extended key usage; null: all are allowed.</param>
+    /// <param name="hasAddress">Whether the certificate is also valid for 127.0.0.1.</param>
     /// <returns>The path of the file.</returns>
     public string Issue(
-        string file, string subject = "CN=localhost", string? password = null, bool hasIntermediate = false, string? purpose = null)
+        string file, string subject = "CN=localhost", string? password = null, bool hasIntermediate = false, string? purpose = null,
+        bool hasAddress = true)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest(subject, key, HashAlgorithmName.SHA256);
         var names = new SubjectAlternativeNameBuilder();
         names.AddDnsName("localhost");
-        names.AddIpAddress(IPAddress.Loopback);
+        if (hasAddress) names.AddIpAddress(IPAddress.Loopback);
         request.CertificateExtensions.Add(names.Build());
         if (purpose is not null) request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new Oid(purpose)], critical: false));
         var issuer = hasIntermediate ? _intermediate : _issuer;

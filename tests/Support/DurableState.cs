@@ -14,16 +14,17 @@ internal sealed class DurableState
 
     public IReadOnlyCollection<string> Directories => _directories;
 
-    public void CreateFile(string path, DurableFile file) => _unflushed.Add(new(NameChangeKind.CreateFile, path, File: file));
+    public void CreateFile(string path, DurableFile file) => _unflushed.Add(new(NameChangeKind.CreateFile, Paths.Native(path), File: file));
 
-    public void CreateDirectory(string path) => _unflushed.Add(new(NameChangeKind.CreateDirectory, path));
+    public void CreateDirectory(string path) => _unflushed.Add(new(NameChangeKind.CreateDirectory, Paths.Native(path)));
 
-    public void Rename(string from, string to) => _unflushed.Add(new(NameChangeKind.Rename, from, to));
+    public void Rename(string from, string to) => _unflushed.Add(new(NameChangeKind.Rename, Paths.Native(from), Paths.Native(to)));
 
-    public void Delete(string path) => _unflushed.Add(new(NameChangeKind.Delete, path));
+    public void Delete(string path) => _unflushed.Add(new(NameChangeKind.Delete, Paths.Native(path)));
 
     public void FlushDirectory(string path)
     {
+        path = Paths.Native(path);
         var rest = new List<NameChange>();
         foreach (var change in _unflushed)
         {
@@ -52,6 +53,7 @@ internal sealed class DurableState
     /// <summary>Removes a folder as if it had never been there.</summary>
     public void Replace(string directory)
     {
+        directory = Paths.Native(directory);
         _unflushed.RemoveAll(change => IsUnder(directory, change.Path) || (change.To is { } to && IsUnder(directory, to)));
         Apply(new(NameChangeKind.Delete, directory));
     }

@@ -1,3 +1,5 @@
+using System.Reflection;
+
 namespace ActorBroker.Tests.Support;
 
 /// <summary>Files of the repository from which these tests were built.</summary>
@@ -7,7 +9,8 @@ internal static class Repository
 
     /// <summary>The executable, built with the same configuration as these tests.</summary>
     public static string Broker { get; } = Path.Combine(
-        _root, "src", "ActorBroker.Server", "bin", Configuration(), "net10.0", "actorbroker");
+        _root, "src", "ActorBroker.Server", "bin", Configuration(), "net10.0",
+        OperatingSystem.IsWindows() ? "actorbroker.exe" : "actorbroker");
 
     public static string Clients { get; } = Path.Combine(_root, "tests", "Interop", "Scripts");
 
@@ -49,7 +52,7 @@ internal static class Repository
         PathOf("tests", kind, name, "bin", Configuration(), "net10.0", $"ActorBroker.Tests.{kind}.{name}.dll");
 
     private static string Configuration() =>
-        AppContext.BaseDirectory.Contains("/Debug/", StringComparison.Ordinal) ? "Debug" : "Release";
+        typeof(Repository).Assembly.GetCustomAttribute<AssemblyConfigurationAttribute>()!.Configuration;
 
     private static string FindRoot()
     {

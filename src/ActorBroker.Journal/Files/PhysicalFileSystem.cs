@@ -80,7 +80,9 @@ internal sealed class PhysicalFileSystem : ILogFileSystem
         },
         mode is LogFileMode.ReadExisting or LogFileMode.ReadUncached ? FileAccess.Read : FileAccess.ReadWrite,
         FileShare.ReadWrite | FileShare.Delete,
-        FileOptions.Asynchronous);
+        // Only sendfile needs this option. On Windows, it would route each blocking call through the sockets' completion port, and under
+        // Wine a failed write could then crash the runtime.
+        OperatingSystem.IsWindows() ? FileOptions.None : FileOptions.Asynchronous);
 
     public bool FileExists(string path) => File.Exists(path);
 

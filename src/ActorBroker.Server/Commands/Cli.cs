@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Parsing;
+using System.Text;
 using ActorBroker.Client;
 using ActorBroker.Protocol.Configs;
 using ActorBroker.Protocol.Records;
@@ -44,7 +45,7 @@ internal static class Cli
         }
         try
         {
-            var helpText = new StreamWriter(io.Out) { AutoFlush = true };
+            using var helpText = new StringWriter();
             var exit = await parsed.InvokeAsync(
                 new()
                 {
@@ -55,6 +56,8 @@ internal static class Cli
                 },
                 cancellation);
             if (parsed.Action is HelpAction) Examples.Write(helpText, parsed.CommandResult.Command);
+            // System.CommandLine uses the system's line ending, and a CR would become part of each shell completion.
+            if (helpText.ToString() is { Length: > 0 } text) io.Out.Write(Encoding.UTF8.GetBytes(text.ReplaceLineEndings("\n")));
             return exit;
         }
         catch (IOException e) when (e.HResult == BrokenPipe)

@@ -403,7 +403,7 @@ public sealed class ReplicaActorTests : ReplicaTest
         var isFlushed = false;
         Logs.Disk.FailFlush = path =>
         {
-            isFlushed |= path.EndsWith("/00000000000000000000.log", StringComparison.Ordinal);
+            isFlushed |= path.EndsWith(Paths.Native("/00000000000000000000.log"), StringComparison.Ordinal);
             return false;
         };
         await Append(replica, TestAppend.Of(5, valueBytes: 30));

@@ -13,7 +13,7 @@ public sealed class MissingFileTests : AcceptanceTest
     {
         Files = new FaultyFileSystem(PhysicalFileSystem.Instance)
         {
-            Fault = path => _isDenied && path.Contains("/idle-0", StringComparison.Ordinal)
+            Fault = path => _isDenied && path.Contains(Paths.Native("/idle-0"), StringComparison.Ordinal)
                 ? new UnauthorizedAccessException($"Access to the path '{path}' is denied.")
                 : null,
         };

@@ -16,7 +16,8 @@ public sealed class TlsTests : IDisposable
     public async Task The_rights_of_a_program_are_those_of_its_certificate()
     {
         await using var broker = await StartAsync(
-            "SSL", ("ssl.client.auth", "required"), ("ssl.truststore.location", _certificates.Issuer),
+            "SSL", ("ssl.keystore.location", _certificates.Issue("broker.pem")),
+            ("ssl.client.auth", "required"), ("ssl.truststore.location", _certificates.Issuer),
             ("ssl.principal.mapping.rules", "RULE:^CN=([^,]+).*$/$1/"), ("authorizer.class.name", "acls"), ("super.users", "User:alice"));
         await using var alice = ClientOf("localhost", ("ssl.keystore.location", _certificates.Issue("alice.pem", "CN=alice")));
         await using var bob = ClientOf("localhost", ("ssl.keystore.location", _certificates.Issue("bob.pem", "CN=bob")));
@@ -35,7 +36,7 @@ public sealed class TlsTests : IDisposable
     }
 
     [Theory]
-    [InlineData("SSL", "SSL", "127.0.0.2", null, "RemoteCertificateNameMismatch")]
+    [InlineData("SSL", "SSL", "127.0.0.1", null, "RemoteCertificateNameMismatch")]
     [InlineData("SSL", "SSL", "localhost", "other", "certificate chain")]
     [InlineData("SSL", "PLAINTEXT", "localhost", null, "whether the listener requires TLS")]
     [InlineData("PLAINTEXT", "SSL", "localhost", null, "Check that the listener uses TLS")]
@@ -45,7 +46,8 @@ public sealed class TlsTests : IDisposable
     {
         using var others = new Certificates();
         await using var broker = await StartAsync(
-            listener, ("ssl.client.auth", problem == "required" ? "required" : "none"), ("ssl.truststore.location", _certificates.Issuer));
+            listener, ("ssl.keystore.location", _certificates.Issue("broker.pem", hasAddress: false)),
+            ("ssl.client.auth", problem == "required" ? "required" : "none"), ("ssl.truststore.location", _certificates.Issuer));
         var options = OptionsOf(
             host, ("security.protocol", client), ("ssl.truststore.location", (problem == "other" ? others : _certificates).Issuer))
             with
@@ -61,7 +63,6 @@ public sealed class TlsTests : IDisposable
         {
             ["listeners"] = $"PLAINTEXT://127.0.0.1:0,OTHER://0.0.0.0:{_port}",
             ["listener.security.protocol.map"] = $"OTHER:{protocol}",
-            ["ssl.keystore.location"] = _certificates.Issue("broker.pem"),
         },
     });
 

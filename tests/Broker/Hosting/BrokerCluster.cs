@@ -173,7 +173,7 @@ internal sealed class BrokerCluster : IAsyncDisposable
         var files = _files[id] = new FaultyFileSystem(disk)
         {
             Fault = path => _failedFolders.TryGetValue(id, out var failed)
-                && (failed.Length == 0 || path == failed || path.StartsWith($"{failed}/", StringComparison.Ordinal))
+                && (failed.Length == 0 || path == failed || path.StartsWith(Paths.Native($"{failed}/"), StringComparison.Ordinal))
                     ? FaultyFileSystem.InputOutputError(path)
                     : null,
         };

@@ -143,7 +143,7 @@ public sealed class KafkaClusterTests
     public async Task A_new_cluster_gets_the_configured_id_and_no_broker_starts_with_another_one()
     {
         using var folder = new TempFolder();
-        var lines = $"listeners=PLAINTEXT://127.0.0.1:0 log.dir={folder.Path}";
+        var lines = $"listeners=PLAINTEXT://127.0.0.1:0 log.dir={Paths.WithSlashes(folder.Path)}";
         await (await EmbeddedBroker.StartAsync(Load($"{lines} cluster.id=first"))).DisposeAsync();
         var refusal = await Assert.ThrowsAsync<BrokerConfigException>(() => EmbeddedBroker.StartAsync(Load($"{lines} cluster.id=second")));
         Assert.Contains("the actual cluster ID is first", refusal.Message, StringComparison.Ordinal);

@@ -205,7 +205,7 @@ public sealed class DataDirectoriesTests
 
     private FaultyFileSystem Files => new(_files)
     {
-        Fault = path => path == _failed || path.StartsWith($"{_failed}/", StringComparison.Ordinal)
+        Fault = path => path == _failed || path.StartsWith(Paths.Native($"{_failed}/"), StringComparison.Ordinal)
             ? FaultyFileSystem.InputOutputError(path)
             : null,
     };

@@ -115,7 +115,8 @@ public sealed class LogMoveTests
         var content = ContentOf(log);
         var move = Start(directories, log);
         move.Continue();
-        _files.Fault = path => log.IsClosedCleanly && path == "a/orders-0" && _files.List("b").Any(HasMark) ? Broken(path) : null;
+        _files.Fault = path =>
+            log.IsClosedCleanly && path == Paths.Native("a/orders-0") && _files.List("b").Any(HasMark) ? Broken(path) : null;
         Assert.Throws<LogStorageException>(() => move.Switch());
         move.End();
         _files.EndProcess();

@@ -20,7 +20,7 @@ public sealed class SlowDiskTests
         {
             FailFlush = path =>
             {
-                if (path.StartsWith("slow/", StringComparison.Ordinal)) mayFlush.Wait();
+                if (path.StartsWith(Paths.Native("slow/"), StringComparison.Ordinal)) mayFlush.Wait();
                 return false;
             },
         };

@@ -331,7 +331,7 @@ public sealed class StorageFaultTests
     private static string[] SegmentsOf(BrokerCluster cluster, int id) =>
     [
         .. cluster.DiskOf(id).List(Folder).Where(file => file.Name.EndsWith(".log", StringComparison.Ordinal))
-            .Select(file => $"{Folder}/{file.Name}").Order(StringComparer.Ordinal),
+            .Select(file => Paths.Native($"{Folder}/{file.Name}")).Order(StringComparer.Ordinal),
     ];
 
     private static byte[] BytesOf(BrokerCluster cluster, int id) =>

@@ -1,4 +1,3 @@
-using System.Runtime.Versioning;
 using ActorBroker.Diagnostics;
 using ActorBroker.Gateway;
 using ActorBroker.Tests.Broker.Hosting;
@@ -10,7 +9,6 @@ namespace ActorBroker.Tests.Broker.Security;
 public sealed class SecretsAndLogsTests
 {
     [Fact]
-    [UnsupportedOSPlatform("windows")]
     public async Task Only_the_owner_can_read_the_journal_of_the_controller_also_one_of_an_older_broker()
     {
         const UnixFileMode owner = UnixFileMode.UserRead | UnixFileMode.UserWrite;
@@ -20,7 +18,8 @@ public sealed class SecretsAndLogsTests
             await (await EmbeddedBroker.StartAsync(new() { DataDirectory = data.Path })).DisposeAsync();
             var files = Directory.GetFiles(Path.Combine(data.Path, "__cluster_metadata"), "*", SearchOption.AllDirectories);
             Assert.NotEmpty(files);
-            Assert.All(files, file => Assert.Equal(owner, File.GetUnixFileMode(file)));
+            if (OperatingSystem.IsWindows()) continue; // The files inherit the permissions of the data directory.
+            foreach (var file in files) Assert.Equal(owner, File.GetUnixFileMode(file));
             foreach (var file in files) File.SetUnixFileMode(file, owner | UnixFileMode.OtherRead);
         }
     }

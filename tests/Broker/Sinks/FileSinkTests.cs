@@ -95,7 +95,7 @@ public sealed class FileSinkTests : SinkTest
     {
         var outside = Directory.CreateDirectory(Path.Combine(Root, "outside"));
         Directory.CreateDirectory(Path.GetDirectoryName(Path.Combine(Root, link))!);
-        Directory.CreateSymbolicLink(Path.Combine(Root, link), outside.FullName);
+        using var created = await DirectoryLink.CreateAsync(Path.Combine(Root, link), outside.FullName);
         await RunAsync(Create);
         await Client.ProduceAsync("t", 0, TestBatch.At(0, "a"));
         await UntilProblemAsync("is a symbolic link");

@@ -51,7 +51,7 @@ public class IncludeTests
     {
         _files["conf/a.conf"] = "include \"b.conf\", include \"/etc/c.conf\", include url(\"u\")";
         Parse("include \"conf/a.conf\"");
-        Assert.Equal(["conf/a.conf", "conf/b.conf", "/etc/c.conf", "u"], _asked.Select(a => a.Item2));
+        Assert.Equal(["conf/a.conf", Path.Combine("conf", "b.conf"), "/etc/c.conf", "u"], _asked.Select(a => a.Item2));
     }
 
     [Fact]

@@ -39,7 +39,7 @@ internal static class CompletionCommand
         return command.Runs(() =>
         {
             var output = new Output(io, json: false);
-            foreach (var line in Scripts[shell.Value].Split('\n')) output.Line(line);
+            foreach (var line in Scripts[shell.Value].ReplaceLineEndings("\n").Split('\n')) output.Line(line);
             return ExitCode.Ok;
         });
     }

@@ -13,6 +13,9 @@ internal sealed class LineReader(Stream stream, int maxLineBytes = LineReader.Ma
     private int _searched; // This number of bytes from _start on has no \n.
     private bool _isComplete;
 
+    /// <summary>Whether <c>\r\n</c> is also a line ending. The default is true on Windows, whose consoles and shells write it.</summary>
+    public bool AcceptsCrLf { get; init; } = OperatingSystem.IsWindows();
+
     /// <summary>Waits for more bytes, after <see cref="TryTake"/> has found no line. Overwrites the lines taken before.</summary>
     /// <returns>False if there are no more lines.</returns>
     /// <exception cref="FormatException">A line is too long.</exception>
@@ -42,6 +45,7 @@ internal sealed class LineReader(Stream stream, int maxLineBytes = LineReader.Ma
             return false;
         }
         line = _buffer.AsMemory(_start, length);
+        if (AcceptsCrLf && found >= 0 && line.Span is [.., (byte)'\r']) line = line[..^1];
         _start = Math.Min(_start + length + 1, _end);
         _searched = 0;
         return true;

@@ -55,7 +55,7 @@ internal sealed class CommandRunner(KafkaClient client) : IDisposable
         using var input = new MemoryStream(Encoding.UTF8.GetBytes(line.Input ?? ""));
         using var output = new BoundedStream(MaxOutputBytes);
         using var errors = new BoundedStream(MaxErrorBytes);
-        await using var errorWriter = new StreamWriter(errors) { AutoFlush = true };
+        await using var errorWriter = new StreamWriter(errors) { AutoFlush = true, NewLine = "\n" };
         var io = new CommandIo(input, output, TextWriter.Synchronized(errorWriter), InIsTerminal: false, ErrorIsTerminal: false)
         {
             Broker = client.Options,

@@ -64,7 +64,8 @@ public abstract class PersistenceTest(PersistenceBroker broker) : IClassFixture<
     /// <summary>The settings of Akka.Persistence.Sql on a SQLite file, with the serializer and the event adapter of the tests.</summary>
     internal static Config SqlConfig(string file)
     {
-        var database = $"""connection-string = "Data Source={file}", provider-name = SQLite.MS, auto-initialize = on""";
+        var source = Paths.WithSlashes(file);
+        var database = $"""connection-string = "Data Source={source}", provider-name = SQLite.MS, auto-initialize = on""";
         return ConfigurationFactory.ParseString($$"""
             {{Common("sql")}}
             akka.persistence.journal.plugin = akka.persistence.journal.sql

@@ -1,5 +1,6 @@
 using System.Text;
 using ActorBroker.Server.Commands;
+using ActorBroker.Tests.Broker.Hosting;
 using ActorBroker.Tests.Broker.Server.Support;
 
 namespace ActorBroker.Tests.Broker.Server.Commands;
@@ -66,7 +67,7 @@ public sealed class CommandLineTests
         string line, string error, string command)
     {
         var (_, io) = await TestIo.RunAsync("", line.Split(' '));
-        Assert.Equal($"error: {error}{Environment.NewLine}Try: {command} --help{Environment.NewLine}", io.Error);
+        Assert.Equal($"error: {error}\nTry: {command} --help\n", io.Error);
     }
 
     [Fact]
@@ -202,8 +203,9 @@ public sealed class CommandLineTests
     [Fact]
     public async Task The_flag_zookeeper_is_deprecated_and_the_warning_names_the_new_one()
     {
-        var (_, io) = await TestIo.RunAsync(
-            "", "topics", "list", "--zookeeper", "127.0.0.1:2181/chroot", "--command-config", "/dev/null");
+        using var folder = new TempFolder();
+        var config = folder.Write("empty.properties", "");
+        var (_, io) = await TestIo.RunAsync("", "topics", "list", "--zookeeper", "127.0.0.1:2181/chroot", "--command-config", config);
         Assert.Contains("--zookeeper is deprecated", io.Error, StringComparison.Ordinal);
         Assert.Contains("use --bootstrap-server 127.0.0.1:9092", io.Error, StringComparison.Ordinal);
     }

@@ -1,4 +1,3 @@
-using System.Runtime.Versioning;
 using ActorBroker.Server.Commands;
 using ActorBroker.Server.Serving;
 
@@ -71,11 +70,12 @@ public sealed class ZooKeeperLookupTests : IDisposable
     }
 
     [Fact]
-    [UnsupportedOSPlatform("windows")]
     public void A_directory_that_other_users_can_write_to_is_not_used()
     {
         var brokers = new LocalBrokers(_folder);
         using var listing = brokers.Add(One);
+        Assert.Single(brokers.Running());
+        if (OperatingSystem.IsWindows()) return; // The directory inherits the permissions of the user profile.
         File.SetUnixFileMode(_folder, File.GetUnixFileMode(_folder) | UnixFileMode.OtherWrite);
         Assert.Empty(brokers.Running());
         Assert.Throws<UnauthorizedAccessException>(() => brokers.Add(One));

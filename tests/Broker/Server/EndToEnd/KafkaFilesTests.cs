@@ -130,8 +130,9 @@ public sealed class KafkaFilesTests : IDisposable
             Assert.Equal([0, 1, 2], mended.Cluster.Voters.Select(voter => voter.Id.Value));
             Assert.Null(ZooKeeperAddress.Claim(mended));
         }
-        using var next = ZooKeeperAddress.Claim(Options(1, address));
-        File.Delete(next!.Name);
+        var next = ZooKeeperAddress.Claim(Options(1, address));
+        next!.Dispose();
+        File.Delete(next.Name);
     }
 
     [Theory]

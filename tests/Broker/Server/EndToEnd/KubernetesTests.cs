@@ -8,7 +8,7 @@ public sealed class KubernetesTests : IAsyncLifetime
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(120);
 
     private readonly string _folder = Directory.CreateTempSubdirectory("pods").FullName;
-    private readonly int _port = Ports.Free();
+    private readonly int _firstPort = Ports.Free(3);
     private readonly List<EmbeddedBroker> _running = [];
 
     public Task InitializeAsync() => Task.CompletedTask;
@@ -45,10 +45,10 @@ public sealed class KubernetesTests : IAsyncLifetime
         Configs = new Dictionary<string, string?>
         {
             ["broker.id"] = $"{pod}",
-            ["controller.quorum.voters"] = string.Join(",", Enumerable.Range(0, 3).Select(i => $"{i}@{AddressOf(i)}:{_port}")),
+            ["controller.quorum.voters"] = string.Join(",", Enumerable.Range(0, 3).Select(i => $"{i}@{AddressOf(i)}:{PortOf(i)}")),
             ["akka.remote.dot-netty.tcp.hostname"] = $"\"{AddressOf(pod)}\"",
             ["akka.remote.dot-netty.tcp.bind-hostname"] = $"\"{AddressOf(pod)}\"",
-            ["akka.remote.dot-netty.tcp.port"] = $"{_port}",
+            ["akka.remote.dot-netty.tcp.port"] = $"{PortOf(pod)}",
             ["broker.session.timeout.ms"] = "60000",
         },
     });
@@ -59,5 +59,8 @@ public sealed class KubernetesTests : IAsyncLifetime
         _running.Clear();
     }
 
-    private static string AddressOf(int pod) => $"127.0.0.{pod + 1}";
+    /// <summary>macOS has only one IPv4 loopback address, so the pods use different ports there instead.</summary>
+    private static string AddressOf(int pod) => OperatingSystem.IsMacOS() ? "127.0.0.1" : $"127.0.0.{pod + 1}";
+
+    private int PortOf(int pod) => OperatingSystem.IsMacOS() ? _firstPort + pod : _firstPort;
 }

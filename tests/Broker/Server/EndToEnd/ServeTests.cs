@@ -85,7 +85,7 @@ public sealed class ServeTests : IDisposable
     {
         var file = Path.Combine(_folder, "server.properties");
         await File.WriteAllTextAsync(
-            file, $"broker.id=7\nlog.dirs={_folder}/logs\nlisteners=PLAINTEXT://127.0.0.1:0\nnum.partitions=5\n");
+            file, $"broker.id=7\nlog.dirs={Paths.WithSlashes(_folder)}/logs\nlisteners=PLAINTEXT://127.0.0.1:0\nnum.partitions=5\n");
         await using var broker = await ServingAsync("--config", file);
         await TestIo.RunAsync("", "topics", "create", "--topic", "five", "--bootstrap-server", broker.Address);
         var (_, io) = await TestIo.RunAsync(

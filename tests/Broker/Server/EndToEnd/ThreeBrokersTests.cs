@@ -39,7 +39,7 @@ public sealed class ThreeBrokersTests : IAsyncLifetime
         return file;
     }
 
-    private string DataOf(int place) => Path.Combine(_folder, $"kafka-logs-{place}");
+    private string DataOf(int place) => Paths.WithSlashes(Path.Combine(_folder, $"kafka-logs-{place}"));
 
     public async Task DisposeAsync()
     {

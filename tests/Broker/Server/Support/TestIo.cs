@@ -12,7 +12,8 @@ internal sealed class TestIo
 
     public string Out => Encoding.UTF8.GetString(_out.ToArray());
 
-    public string Error => _error.ToString();
+    /// <summary>Standard error, with LF in place of the system's line ending.</summary>
+    public string Error => _error.ToString().Replace(Environment.NewLine, "\n", StringComparison.Ordinal);
 
     public JsonElement Json => JsonDocument.Parse(Out).RootElement;
 

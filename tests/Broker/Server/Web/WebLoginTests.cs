@@ -48,7 +48,7 @@ public sealed class WebLoginTests : IDisposable
         await using var server = WebServer.Start(broker, groups, new HostAndPort("127.0.0.1", 0), NullLoggerFactory.Instance);
         using var without = await ConnectAsync(server);
         await Assert.ThrowsAsync<HttpRequestException>(() => StatusAsync(without, "/healthz/ready"));
-        using var certificate = X509Certificate2.CreateFromPemFile(_certificates.Issue("alice.pem"), _certificates.PathOf("alice.pem"));
+        using var certificate = X509CertificateLoader.LoadPkcs12FromFile(_certificates.Issue("alice.p12"), null);
         using var with = await ConnectAsync(server, certificate);
         Assert.Equal(HttpStatusCode.OK, await StatusAsync(with, "/api/topics"));
     }

@@ -142,7 +142,10 @@ public sealed class LogDirectoryTests
 
         using var again = Open();
         Assert.Equal(
-            [new(Dashed, new TopicId(43), "/data/a-b.c_d-12"), new FoundPartition(Orders, Id, "/data/orders-0")],
+            [
+                new FoundPartition(Dashed, new TopicId(43), Path.Combine(Data, "a-b.c_d-12")),
+                new FoundPartition(Orders, Id, Path.Combine(Data, "orders-0")),
+            ],
             again.Found.OrderBy(found => found.Partition.Topic, StringComparer.Ordinal));
     }
 

@@ -120,10 +120,25 @@ public sealed class PhysicalDirectoryTests : IDisposable
         Assert.All(logs, log => Assert.Equal(100, log.RecoveryPoint.Value));
     }
 
-    private static string[] OpenFilesUnder(string folder) =>
-        [.. Directory.GetFiles("/proc/self/fd")
+    /// <summary>Lists the open files. On Linux, this includes files that have been deleted.</summary>
+    private static string[] OpenFilesUnder(string folder) => OperatingSystem.IsLinux()
+        ? [.. Directory.GetFiles("/proc/self/fd")
             .Select(fd => new FileInfo(fd).LinkTarget ?? "")
-            .Where(path => path.StartsWith(folder, StringComparison.Ordinal))];
+            .Where(path => path.StartsWith(folder, StringComparison.Ordinal))]
+        : [.. Directory.GetFiles(folder).Where(IsOpen)];
+
+    private static bool IsOpen(string path)
+    {
+        try
+        {
+            File.OpenHandle(path, share: FileShare.None).Dispose();
+            return false;
+        }
+        catch (IOException)
+        {
+            return true;
+        }
+    }
 
     private LogDirectory Open() => LogDirectory.Open(
         PhysicalFileSystem.Instance, _data, new DirectoryOwner("cluster-1", new BrokerId(1), new TopicId(7)),

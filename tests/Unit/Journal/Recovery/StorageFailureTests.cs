@@ -258,7 +258,7 @@ public sealed class StorageFailureTests
             new LogPlace(_disk.Files, $"/data/t-{partition}", new("t", partition), TestDisk.Id), LogConfig.Default,
             CheckpointedOffsets.None, TestBatch.Time, NullLogger.Instance)).ToArray();
         foreach (var log in logs) log.AppendMany(2);
-        _disk.Files.FailFlush = path => path.StartsWith("/data/t-1/", StringComparison.Ordinal);
+        _disk.Files.FailFlush = path => Paths.WithSlashes(path).StartsWith("/data/t-1/", StringComparison.Ordinal);
         var flushes = logs.Select(log => log.BeginFlush()).ToArray();
         logs[0].AppendMany(1);
         Assert.Throws<LogStorageException>(() => PendingFlush.RunAll(flushes));

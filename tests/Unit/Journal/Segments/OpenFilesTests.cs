@@ -24,7 +24,7 @@ public sealed class OpenFilesTests : IDisposable
                 file.Release();
                 Assert.InRange(_open.Count, 1, MaxIdle + 1);
             }
-        Assert.All(files, file => Assert.Equal([0, 1, 2], File.ReadAllBytes(file.Path)));
+        Assert.All(files, file => Assert.Equal([0, 1, 2], WholeFile.Read(PhysicalFileSystem.Instance, file.Path)));
     }
 
     [Fact]

@@ -10,7 +10,7 @@ namespace ActorBroker.Tests.Unit.Journal.Support;
 /// <param name="clock">Gives the files their times. By default it is the system's clock.</param>
 internal sealed class TestDisk(TimeProvider? clock = null)
 {
-    public const string Folder = "/data/orders-0";
+    public static readonly string Folder = Paths.Native("/data/orders-0");
     public static readonly TopicPartition Orders = new("orders", 0);
     public static readonly TopicId Id = new(42);
 

@@ -73,6 +73,13 @@ public sealed class LineParserTests
     }
 
     [Fact]
+    public async Task A_Windows_line_ending_is_not_part_of_the_line()
+    {
+        using var stream = new MemoryStream(Bytes("a\r\n\r\nb\rc\nd\r"));
+        Assert.Equal(["a", "", "b\rc", "d\r"], await ReadAsync(stream, acceptsCrLf: true));
+    }
+
+    [Fact]
     public async Task A_line_can_be_longer_than_the_buffer()
     {
         var text = string.Concat(Enumerable.Repeat("0123456789", 50_000));
@@ -80,10 +87,10 @@ public sealed class LineParserTests
         Assert.Equal([text, text], await ReadAsync(stream));
     }
 
-    private static async Task<List<string>> ReadAsync(Stream stream)
+    private static async Task<List<string>> ReadAsync(Stream stream, bool acceptsCrLf = false)
     {
         var lines = new List<string>();
-        var reader = new LineReader(stream);
+        var reader = new LineReader(stream) { AcceptsCrLf = acceptsCrLf };
         while (await reader.ReadAsync(CancellationToken.None))
             while (reader.TryTake(out var line)) lines.Add(Encoding.UTF8.GetString(line.Span));
         return lines;
