@@ -357,7 +357,7 @@ internal sealed partial class PartitionLog : IDisposable
         }
         catch (Exception e) when (LogStorageException.IsFull(e))
         {
-            Log.MaintenanceFailed(_logger, e, Directory, "Writing a checkpoint (to be retried)");
+            Log.MaintenanceFailed(_logger, e, Directory, "Writing a checkpoint (will be retried)");
         }
     }
 

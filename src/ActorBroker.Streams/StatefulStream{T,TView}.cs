@@ -46,7 +46,7 @@ public sealed class StatefulStream<T, TView> : TopicStream<T>
         if (Step.Migrations.Select(each => each.From).Append(states.Shape).Any(shape => ShapeChanges.AreEqual(shape, old.Shape)))
             throw new ArgumentException(
                 $"{old.Shape.Type} has the same shape as another state type of step '{Step.Name}', so stored values can't be told apart. "
-                + "Rename the property whose meaning changes.", nameof(migrate));
+                + "Rename the property whose meaning has changed.", nameof(migrate));
         Step.Migrations.Add(new(old.Shape, bytes =>
         {
             var converted = new ArrayBufferWriter<byte>();

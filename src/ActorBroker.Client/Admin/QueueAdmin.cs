@@ -198,7 +198,7 @@ internal sealed class QueueAdmin(KafkaClient client)
             }
             catch (Exception e) when (!isRepeatable && Retry.IsRetriable(e))
             {
-                throw new KafkaException(ErrorCode.UnknownServerError, $"The request may or may not have run: {e.Message}", e);
+                throw new KafkaException(ErrorCode.UnknownServerError, $"The request may or may not have been processed: {e.Message}", e);
             }
         }
     }

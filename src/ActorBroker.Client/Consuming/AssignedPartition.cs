@@ -315,7 +315,7 @@ internal sealed class AssignedPartition(TopicPartition id)
 
 /// <summary>A partition lacks records that the consumer needs.</summary>
 internal sealed class OffsetGapException(TopicPartition partition, Offset offset)
-    : Exception($"Records of partition '{partition}' at or after offset {offset} were removed, probably by compaction.")
+    : Exception($"Records in partition '{partition}' at or after offset {offset} were removed, probably by compaction.")
 {
     public TopicPartition Partition => partition;
 }

@@ -46,13 +46,14 @@ internal static class DeliveryLimit
     private static Notice StillRaised(string group) => new(
         LogLevel.WarningLevel,
         $"Share group '{group}' has a dead-letter topic, but its {LimitConfig} is {Highest}, so the broker dead-letters a record only "
-        + $"after that many deliveries. Workers set it while a group has no dead-letter topic. Reset it with {ResetCommand(group)}");
+        + "after that many deliveries. Workers raise the limit when a group has no dead-letter topic. Reset it with "
+        + $"{ResetCommand(group)}");
 
     private static string ResetCommand(string group) => $"`actorbroker groups alter {group} --delete-config {LimitConfig}`";
 
     private static Notice MayDrop(string group, string reason) => new(
         LogLevel.WarningLevel,
-        $"The broker may drop records of share group '{group}' regardless of the failure policy, because {reason}. Each restart or lost "
+        $"The broker may drop records for share group '{group}' regardless of the failure policy, because {reason}. Each restart or lost "
         + $"connection counts as a delivery of the records in progress. Set the group's {DeadLetterConfig}, or {LimitConfig}={Highest}");
 
     /// <summary>A message for the log.</summary>

@@ -22,7 +22,8 @@ internal sealed class PartitionFolders(string directory, bool ignoresCase)
         {
             if (!_names.TryAdd(partition, name))
                 throw new LogStorageException(LogStorageFailure.Directory, directory,
-                    $"'{directory}' contains partition {partition} twice, as '{_names[partition]}' and '{name}'. Move one of them away.");
+                    $"'{directory}' contains partition {partition} twice, as '{_names[partition]}' and '{name}'. Move one of them "
+                    + "elsewhere.");
             _taken.Add(name);
         }
     }

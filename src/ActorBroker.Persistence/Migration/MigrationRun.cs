@@ -107,7 +107,8 @@ internal sealed class MigrationRun(
         if (original is null ? range.Highest == 0 : number > original.Metadata.SequenceNr || EventComparer.IsNewer(existing, original))
             throw Mismatch(id, $"the target has snapshot {number}, which is newer than any in the source ({SnapshotRemedy})");
         if (original is null && range.First > 1 && !range.IsEmpty)
-            throw Mismatch(id, $"the source lacks snapshot {number}, and the events before {range.First} are deleted ({SnapshotRemedy})");
+            throw Mismatch(id,
+                $"the source is missing snapshot {number}, and the events before {range.First} have been deleted ({SnapshotRemedy})");
     }
 
     private async Task CopyAsync(List<MigratedEvent> events)

@@ -67,7 +67,7 @@ internal sealed class TopicWriter(EventLog log, ExtendedActorSystem system, stri
                 throw new KafkaException(
                     ErrorCode.MessageTooLarge,
                     $"Event {stored.SequenceNr} of '{stored.PersistenceId}' needs up to {size} bytes, but topic '{log.Topic.Options.Name}' "
-                    + $"has room for {room}. Raise max.message.bytes in topic-configs.");
+                    + $"has room for only {room}. Raise max.message.bytes in topic-configs.");
             if (bytes + size > room)
             {
                 yield return BatchOf(events, previous);

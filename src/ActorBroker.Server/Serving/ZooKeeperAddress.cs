@@ -22,7 +22,8 @@ internal static class ZooKeeperAddress
         if (options.Cluster.IsClustered || options.Settings[Key] is not { Length: > 0 } address) return null;
         var isLocal = ConfigRule.Elements(address.Split('/')[0]).All(server => OpenPorts.IsLoopback(HostOf(server)));
         // This broker can't see brokers on other machines. But one of three brokers has an id above 1, and a cluster has replicas.
-        if (!isLocal && options.Id.Value > 1) throw Refusal(options, isLocal, $"broker {options.Id} seems to be one of several brokers");
+        if (!isLocal && options.Id.Value > 1)
+            throw Refusal(options, isLocal, $"broker {options.Id} appears to be part of a multi-broker cluster");
         if (!isLocal && options.Settings.Given.Any(IsReplicated))
             throw Refusal(options, isLocal, "a configured replication factor requires multiple brokers");
         var name = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(address.Replace("localhost", "127.0.0.1"))))[..16];

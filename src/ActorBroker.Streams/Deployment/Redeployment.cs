@@ -115,7 +115,7 @@ internal sealed class Redeployment
         if (topic is not null || input.Writer is not null)
             LoseData(
                 step, $"its input '{input.Topic}' was deleted after the state had been computed from it",
-                () => $"To keep the state and add the records of the new topic, {AcceptLoss}. Otherwise {Rebuild(step, input.Writer)}.");
+                () => $"To keep the state and add the records from the new topic, {AcceptLoss}. Otherwise, {Rebuild(step, input.Writer)}.");
         return input with { TopicId = topic?.Id, FirstOffsets = topic?.Starts ?? [], AcceptedGaps = topic?.Ends ?? [] };
     }
 
@@ -142,7 +142,7 @@ internal sealed class Redeployment
             Reject(
                 step, $"its state was stored as {stored.Type}, which both {shape.Type} and {doubtful.From.Type} can read, so it can't tell "
                 + "whether the migration applies",
-                $"To run it, give {doubtful.From.Type} exactly the stored properties. Otherwise remove the MigrateState call.");
+                $"To run it, give {doubtful.From.Type} exactly the stored properties. Otherwise, remove the MigrateState call.");
             return false;
         }
         var removed = stored.Members.UnionBy(record.RemovedMembers, member => member.Key)
@@ -182,7 +182,7 @@ internal sealed class Redeployment
             else if (input.IsStored) Reject(step, $"{problem} has old results in its state", $"Undo the change, or {Rebuild(step)}.");
             else if (IsRunning(step.Name) || hasBacklog)
                 Reject(
-                    step, $"{problem} may have old results left to read",
+                    step, $"{problem} may still have unread old results",
                     $"Run the previous version until '{name}' has no lag and stop all its instances, or {Rebuild(step)}.");
             else Notes.Add(
                 $"The result type of step '{step.Name}' is changing. Step '{name}' must already have processed all earlier results.");
@@ -216,7 +216,7 @@ internal sealed class Redeployment
             LoseData(
                 step, $"it starts from the beginning, but the older results of step '{input.Writer}' have a different type or have been "
                     + "deleted",
-                () => $"{Regenerate(step, input)} To compute the step from the newer results, {AcceptLoss}.");
+                () => $"{Regenerate(step, input)} To build the step's state from the newer results, {AcceptLoss}.");
         else if (isVerified && input.LacksRecords(topic.Starts)) ReportPurged(step, input, topic);
         var first = topic.Starts.Select((start, partition) => Math.Max(start, input.FirstOffsets.ElementAtOrDefault(partition)));
         return input with { FirstOffsets = [.. first] };
@@ -237,7 +237,7 @@ internal sealed class Redeployment
             LoseData(
                 step, problem,
                 () => (input.Writer is null ? "If the step was renamed, restore its name to keep its state." : Regenerate(step, input))
-                    + $" To compute the step from the remaining records, {AcceptLoss}.");
+                    + $" To build the step's state from the remaining records, {AcceptLoss}.");
     }
 
     /// <summary>Compaction may have removed records before the application began to read a topic, which is no loss. But those offsets

@@ -32,7 +32,7 @@ internal sealed class InputPositions(StepContext context, Progress? progress)
         if (stored is { } processed && next < processed && processed <= end)
             throw new TopologyException(
                 $"Step '{step.Name}' would process records twice: the offset of group '{step.Group}' in {partition} was moved back from "
-                + $"{processed} to {next}. To continue where the state ends, delete the group. To reprocess the input, run "
+                + $"{processed} to {next}. To resume where the step left off, delete the group. To reprocess the input, run "
                 + $"{step.ResetCommand}.");
         if (next < start)
             return LoseData($"offsets {next} to {start.Value - 1} of {partition} were deleted before the step processed them", start);

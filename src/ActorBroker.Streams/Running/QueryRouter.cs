@@ -22,7 +22,7 @@ internal sealed class QueryRouter(ActorSystem system, ActorBrokerClient client, 
     public async Task<StoredSlot[]> AskAsync(StepRunner runner, RecordKey key, CancellationToken cancellation)
     {
         var partition = Murmur2.PartitionOf(key.Bytes.Span, runner.Partitions);
-        var why = "the step is busy with a commit.";
+        var why = "the step is busy committing.";
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         limit.CancelAfter((int)Math.Min(timeout.Ms(), int.MaxValue));
         try

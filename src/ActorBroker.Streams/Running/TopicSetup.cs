@@ -85,7 +85,7 @@ internal sealed class TopicSetup(KafkaClient client)
             throw new TopologyException(
                 $"Topic '{inputs[0].Name}' has {count} partitions, but the state of step '{step.Name}' is divided into "
                 + $"{changelog.Partitions.Length}, so keys would be separated from their state. "
-                + $"{step.Topology.RepartitionAdvice(step.Inputs[0].Topic)} From then on, the topic can gain partitions at any time.");
+                + $"{step.Topology.RepartitionAdvice(step.Inputs[0].Topic)} After that, you can add partitions to the topic at any time.");
         var tombstoneMs = await RequireCompactedAsync(step.Changelog, cancellation).ConfigureAwait(false);
         await PrepareOutputAsync(step, count, cancellation).ConfigureAwait(false);
         foreach (var topic in new[] { step.Topology.LateTopic, options.FailurePolicy.DeadLetterTopic }.OfType<string>())

@@ -34,7 +34,7 @@ internal sealed class StateMigration
         _ranges = [.. progress?.Versions ?? [new(progress is null ? _current : 0, Through: null)]];
         if (_ranges.Exists(range => range.Version > _current))
             throw new TopologyException(
-                $"A newer version of the application has migrated the state of step '{step.Name}'. Deploy it here too.");
+                $"A newer version of the application has migrated the state of step '{step.Name}'. Upgrade this instance to that version.");
     }
 
     public bool IsDone => _ranges is [var only] && only.Version == _current;

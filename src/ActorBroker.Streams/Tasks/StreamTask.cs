@@ -165,7 +165,8 @@ internal sealed class StreamTask
         {
             if (input.First.Key is null && !_step.Repartitions) throw new InvalidDataException("The record has no key.");
             var record = input.Input.Read(input.First, out var atMs);
-            if (atMs < 0) throw new InvalidDataException($"The record's event time, {atMs} ms, is before 1970. Is it missing?");
+            if (atMs < 0)
+                throw new InvalidDataException($"The record's event time, {atMs} ms, is before 1970. The timestamp may be missing.");
             if (atMs > nowMs + _maxAheadMs)
                 throw new InvalidDataException(
                     $"The record's event time is {atMs - nowMs} ms in the future, which exceeds MaxTimestampAhead.");

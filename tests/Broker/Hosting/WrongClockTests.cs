@@ -18,7 +18,7 @@ public sealed class WrongClockTests
         await CreateAsync(client, "t");
         await client.ProduceAsync("t", 0, "kept");
         cluster.TimeOf(1).Ahead = Month;
-        await cluster.LogOf(1).UntilAsync("s ahead of the cluster's");
+        await cluster.LogOf(1).UntilAsync("s ahead of the rest of the cluster");
         var skew = Measured.Of(cluster[1]).Single(each => each.Name == "actorbroker_clock_skew_seconds");
         Assert.Equal(Month.TotalSeconds, skew.Value, tolerance: 60);
         Assert.True(cluster[1].Host.Metadata.Clock.IsSkewed);
@@ -45,7 +45,7 @@ public sealed class WrongClockTests
         using var coordinator = await TestKafkaClient.ConnectAsync(cluster[id]);
         await UntilAsync(async () => await coordinator.CommitAsync("g", "t", 0, 7) == ErrorCode.None);
         cluster.TimeOf(id).Ahead = Month;
-        await cluster.LogOf(id).UntilAsync("s ahead of the cluster's");
+        await cluster.LogOf(id).UntilAsync("s ahead of the rest of the cluster");
         await MaintenanceAsync(client);
         Assert.Equal(7, (await coordinator.CommittedAsync("g", "t", 0)).CommittedOffset.Value);
     }
@@ -57,7 +57,7 @@ public sealed class WrongClockTests
         using var client = await TestKafkaClient.ConnectAsync(cluster[1]);
         await CreateAsync(client, "t", timestamps: "LogAppendTime");
         cluster.TimeOf(1).Ahead = -Month;
-        await cluster.LogOf(1).UntilAsync("s behind the cluster's");
+        await cluster.LogOf(1).UntilAsync("s behind the rest of the cluster");
         var appended = await client.TryProduceAsync("t", 0, TestBatch.Of("new"));
         Assert.Equal(ErrorCode.None, appended.ErrorCode);
         Assert.InRange(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() - appended.LogAppendTimeMs, -60_000, 600_000);

@@ -45,7 +45,7 @@ internal sealed class QueueRedrive(RedriveQueueRequest request, Func<string, str
     {
         { Filter.Offsets.Length: > DeadLetterFilter.MaxOffsets } => $"A request can select at most {DeadLetterFilter.MaxOffsets} offsets.",
         { Discards: true, Targets.Length: > 0 } or { Discards: true, Replacement: not null } =>
-            "A request can't both discard messages and send them to their origins.",
+            "A request can't both discard messages and redrive them.",
         { Replacement: not null, Filter.Offsets: not [_] } => "A request with a replacement value must select exactly one offset.",
         _ => null,
     };

@@ -50,7 +50,7 @@ internal sealed record LostRecords(TopicPartition Partition, string Reason, Offs
         var why = isUnclean ? "in an unclean leader election" : "because no replica had a complete log";
         return new(
             partition, isUnclean ? "unclean-election" : "all-replicas-incomplete", loss.From, loss.To,
-            $"Data loss: {partition} {verb} {OffsetsText(loss.From, loss.To)} {why}.", "clears this report");
+            $"Data loss: {partition} {verb} {OffsetsText(loss.From, loss.To)} {why}.", "clears this warning");
     }
 
     private static LostRecords Unrepairable(

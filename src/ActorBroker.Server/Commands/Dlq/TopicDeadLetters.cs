@@ -81,7 +81,7 @@ internal sealed class TopicDeadLetters(string topic, TopicRange log, Dictionary<
         var planned = builders.ToDictionary(each => each.Key, each => each.Value.Build(Log.Ends[each.Key]));
         if (planned.Values.Any(each => each.ToMetadata().Length > RedriveProgress.MaxMetadataLength))
             throw new InvalidDataException(
-                $"Nothing was changed: the selected dead letters in '{topic}' are too scattered to track which were handled. Narrow the "
+                $"Nothing was changed: the selected dead letters in '{topic}' are too scattered to be marked as handled. Narrow the "
                 + "selection with --until, or include the records in between");
         return planned;
     }

@@ -18,7 +18,7 @@ internal sealed class OffsetTarget(Verb command)
     private readonly Flag<string?> _datetime = command.Flag<string?>(
         "--to-datetime", "Reset to the first record at or after this time, such as 2026-01-31T12:00:00.000; UTC if no zone is given");
     private readonly Flag<string?> _duration = command.Flag<string?>(
-        "--by-duration", "Reset to this long ago, such as PT1H or P1DT2H");
+        "--by-duration", "Reset to the current time minus this duration, such as PT1H or P1DT2H");
     private readonly Flag<long?> _shift = command.Flag<long?>("--shift-by",
         "Shift the offset by this amount; negative values move it backward");
 

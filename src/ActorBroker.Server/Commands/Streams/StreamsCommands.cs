@@ -50,7 +50,7 @@ internal static class StreamsCommands
             io, "reset", "Delete a stopped application's state so that it is rebuilt on the next start");
         var application = Names.One(command, "APPLICATION", "The application ID");
         var steps = command.Flag<string[]>("--step", "Reset this step and all steps downstream of it; default: all steps", "STEP");
-        var execute = command.Switch("--execute", "Reset the steps; without it, this is a dry run");
+        var execute = command.Switch("--execute", "Reset the steps; by default, only show what would be reset");
         var acceptsLoss = command.Switch("--accept-data-loss",
             "Reset even if some previously processed records are no longer in the input topics");
         return command.Runs(async (client, output, cancellation) =>

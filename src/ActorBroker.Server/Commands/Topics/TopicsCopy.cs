@@ -65,7 +65,7 @@ internal static class TopicsCopy
         var ends = await OffsetQueries.ListAsync(
             range.Client, range.Ends.ToDictionary(end => end.Key, _ => OffsetQueries.Latest), cancellation);
         foreach (var (partition, end) in ends.Where(end => end.Value > range.Ends[end.Key]))
-            io.Warn($"Copying of '{partition}' stops at offset {range.Ends[partition]}. Later records, up to offset {end}, were written "
+            io.Warn($"The copy of '{partition}' stops at offset {range.Ends[partition]}. Later records, up to offset {end}, were written "
                 + "after the copy started or are blocked by an open transaction.");
     }
 

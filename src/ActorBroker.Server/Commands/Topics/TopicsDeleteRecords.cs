@@ -79,7 +79,8 @@ internal static class TopicsDeleteRecords
         }
 
         output.Table(Columns, rows.Select(row => row.Cells()));
-        foreach (var reader in unread) output.Line($"The {reader.Kind} '{reader.Name}' has not read {reader.Records} of these records.");
+        foreach (var reader in unread)
+            output.Line($"Records in this range that {reader.Kind} '{reader.Name}' has not read yet: {reader.Records}.");
         output.Line($"{Plural.Of(records, "record")} would be lost.");
         io.Warn("Nothing was changed. Add --execute to delete these records.");
     }
@@ -106,7 +107,7 @@ internal static class TopicsDeleteRecords
 
         var failures = results.Where(result => result.Value.ErrorCode != ErrorCode.None).ToList();
         foreach (var (partition, result) in failures)
-            io.Fail($"Failed to delete records of partition '{partition}': {ErrorTexts.SentenceOf(result.ErrorCode)}");
+            io.Fail($"Failed to delete records from partition '{partition}': {ErrorTexts.SentenceOf(result.ErrorCode)}");
         return failures.Count == 0 ? ExitCode.Ok : ExitCode.Failed;
     }
 

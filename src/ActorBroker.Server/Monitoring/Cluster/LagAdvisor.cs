@@ -73,7 +73,7 @@ internal static class LagAdvisor
         var behind = partitions.Where(p => p.Records > 0 && !(p.State.Lag.Seconds < MinLag.TotalSeconds)).ToList();
         if (behind.Count == 0) return [];
         if (group.Kind is ConsumerKind.ShareGroup)
-            return [new("The members are too slow. Add consumers: a share group can have more members than partitions.")];
+            return [new("The members can't keep up. Add consumers: a share group can have more members than partitions.")];
         if (behind.Count > 1 && behind.TrueForAll(p => p.StandsStill >= Stuck))
             return [new("No member has committed an offset for a while. They may be waiting on a shared dependency, such as a database.")];
         if (StuckPartition(behind) is { } stuck) return [StuckAt(group.Name, stuck)];

@@ -127,7 +127,7 @@ internal sealed class ExchangeForwarder : UntypedActor, IWithTimers, IPositionOw
         return position;
     }
 
-    void IPositionOwner.Resign() => _forwarding.Failed("the position store has fenced its write", isTemporary: false);
+    void IPositionOwner.Resign() => _forwarding.Failed("its position update was fenced", isTemporary: false);
 
     protected override void PreStart() => Continue();
 

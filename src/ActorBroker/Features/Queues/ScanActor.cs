@@ -181,7 +181,7 @@ internal sealed class ScanActor : UntypedActor, IQueueEvents, IDisposable
     private void TimedOut()
     {
         foreach (var ticket in _moving.Keys.ToList())
-            Published(ticket, new(ErrorCode.RequestTimedOut, "no response; the message may have been stored there too"));
+            Published(ticket, new(ErrorCode.RequestTimedOut, "no response; the message may still have been stored there"));
         Close();
     }
 

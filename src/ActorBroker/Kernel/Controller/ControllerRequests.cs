@@ -13,7 +13,7 @@ internal static class ControllerRequests
 
     public static readonly ApiResult TimedOut = new(
         ErrorCode.RequestTimedOut,
-        "The controller did not respond in time; the change may still take effect. Check its result before you try again.");
+        "The controller did not respond in time; the change may still take effect. Check whether it was applied before you try again.");
 
     /// <param name="timeoutMs">The client's timeout. With 0 or less, the request gets the default of 30 seconds.</param>
     public static TimeSpan TimeoutOf(int timeoutMs) =>

@@ -31,7 +31,7 @@ internal static class HealthMetrics
         Add(
             "actorbroker_repair_remaining_offsets",
             image => [new(PartitionsOf(image).SelectMany(p => p.Health.Faults).Sum(OffsetsToRepair))],
-            "Corrupt offsets that replicas still have to copy from other replicas");
+            "Corrupt offsets waiting to be repaired from other replicas");
         Add(
             "actorbroker_data_loss_partitions", image => [new(PartitionsOf(image).Count(p => !p.Health.Losses.IsEmpty))],
             "Partitions with unacknowledged data loss");

@@ -34,6 +34,6 @@ internal static partial class Log
     public static partial void NoLongerStuck(ILogger log, int count, TopicPartition partition);
 
     [LoggerMessage(8090, LogLevel.Warning,
-        "Clock skew: the clock of broker {Broker} is {Seconds} s {Direction} the cluster's. Check time synchronization (NTP)")]
+        "Clock skew: the clock on broker {Broker} is {Seconds} s {Direction} the rest of the cluster. Check time synchronization (NTP)")]
     public static partial void ClockSkew(ILogger log, BrokerId broker, long seconds, string direction);
 }

@@ -11,7 +11,7 @@ internal static partial class Log
         + "it. Check the health of the disk")]
     public static partial void Repaired(ILogger log, TopicPartition partition, OffsetRange offsets, long bytes, int remaining);
 
-    [LoggerMessage(6102, LogLevel.Information, "{Partition}: can't repair from {Source} now: {Cause}")]
+    [LoggerMessage(6102, LogLevel.Information, "{Partition}: can't repair from {Source} at the moment: {Cause}")]
     public static partial void SourceFailed(ILogger log, TopicPartition partition, ILogSource source, string cause);
 
     [LoggerMessage(6103, LogLevel.Warning, "{Partition}: the repair failed and will be retried")]

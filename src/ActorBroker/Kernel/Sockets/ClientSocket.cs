@@ -36,7 +36,8 @@ internal abstract class ClientSocket : IDisposable
     /// <summary>Sends a range directly from its file, if <see cref="SendsFrom"/> allows it.</summary>
     /// <exception cref="SocketException">The connection is closed.</exception>
     /// <exception cref="EndOfStreamException">The file is shorter than the range.</exception>
-    public virtual ValueTask SendAsync(LogRange range) => throw new NotSupportedException("This connection can't send from files.");
+    public virtual ValueTask SendAsync(LogRange range) =>
+        throw new NotSupportedException("This connection can't send data directly from files.");
 
     /// <summary>Asks the client to request metadata, if it has a protocol for that.</summary>
     public virtual void AnnounceMetadata()

@@ -86,7 +86,7 @@ internal sealed class FrameReader(
         socket.Status?.CountReceived(received);
         if (received == 0)
             return _start == _end
-                ? false : throw new FrameException($"closed in the middle of a request, after {_end - _start} bytes of it");
+                ? false : throw new FrameException($"closed in the middle of a request, after {_end - _start} bytes");
         _end += received;
         _isBusy = received >= IdleBytes && !IsLargeFrameNext();
         return true;
@@ -100,7 +100,7 @@ internal sealed class FrameReader(
         if (size < 0) throw new FrameException($"request size {size} is negative");
         if (size <= MaxFrameBytes) return size;
         throw size >> 8 == TlsHandshake
-            ? new FrameException("the client uses TLS, and this listener does not (listener.security.protocol.map)")
+            ? new FrameException("the client uses TLS, but this listener does not (listener.security.protocol.map)")
             : new FrameException($"request size {size} exceeds the limit of {MaxFrameBytes} (socket.request.max.bytes)");
     }
 

@@ -213,7 +213,7 @@ public sealed class MigrationTests(PersistenceBroker broker) : PersistenceTest(b
     }
 
     [Theory]
-    [InlineData("trimmed", "the source lacks snapshot 3")]
+    [InlineData("trimmed", "the source is missing snapshot 3")]
     [InlineData("a", "newer than any in the source")]
     public async Task A_snapshot_that_the_source_cannot_replace_is_deleted_only_on_request(string id, string reason)
     {

@@ -174,7 +174,7 @@ public class ConsumerGroupTests
         Assert.Equal("0 1 2 3", Partitions(Beat("b", 2)));
         _bench.PassSeconds(46);
         Assert.Equal(GroupState.Empty, _bench.Group.State);
-        Assert.Equal("client-b sent no heartbeat for 45 s", Assert.Single(_bench.Group.History[^1].Reasons));
+        Assert.Equal("client-b did not send a heartbeat for 45 s", Assert.Single(_bench.Group.History[^1].Reasons));
     }
 
     [Fact]

@@ -30,7 +30,7 @@ public class GroupHistoryTests
             _bench.Heartbeat(_bench.Joined(a).MemberId, _bench.Group.Generation, "a");
         }
         Rejoin("a");
-        Assert.Equal("3: 1 members: c sent no heartbeat for 10 s", History()[^1]);
+        Assert.Equal("3: 1 members: c did not send a heartbeat for 10 s", History()[^1]);
         SyncAndBeat();
 
         _bench.Leave(("", "a"));
@@ -56,7 +56,7 @@ public class GroupHistoryTests
         _bench.PassSeconds(30);
         Beat("a", 1);
         _bench.PassSeconds(30);
-        Assert.Equal("4: 1 members: client-c sent no heartbeat for 45 s", History()[^1]);
+        Assert.Equal("4: 1 members: client-c did not send a heartbeat for 45 s", History()[^1]);
 
         Beat("a", -1);
         Assert.Equal("5: 0 members: client-a left", History()[^1]);

@@ -59,7 +59,7 @@ public class DenialTests
     {
         var bobs = Allow with { Principal = "User:bob", Host = "10.0.0.2" };
         Assert.Equal(Explain(Closed, Write), Explain(Closed, Write, bobs, bobs with { PermissionType = AclPermission.Deny }));
-        Assert.EndsWith("applies only to resources without any ACL.", Explain(Open, Write, bobs).Reason);
+        Assert.EndsWith("applies only to resources that have no ACLs.", Explain(Open, Write, bobs).Reason);
     }
 
     [Fact]

@@ -54,7 +54,7 @@ internal static class AclExplanation
             attempt.Right.Type, attempt.Name, AclPatternType.Literal, attempt.Principal, host, operation, AclPermission.Allow);
         var detail = ofOtherHost is not null ? $"; an ACL allows it only from {ofOtherHost.Host}"
             : otherOperations.Count > 0 ? $"; the user's ACLs allow only {string.Join(", ", otherOperations)}"
-            : policy.AllowsWithoutAcl ? $", and {OpenKey} applies only to resources without any ACL"
+            : policy.AllowsWithoutAcl ? $", and {OpenKey} applies only to resources that have no ACLs"
             : "";
         // Clients choose these names. In an ACL, a wildcard would allow every resource or every user.
         var isFixable = attempt.Name is not ("" or AclMatching.Any) && attempt.Principal != AclMatching.AnyUser;

@@ -195,7 +195,7 @@ internal sealed partial class ClassicMembership(GroupContext Context) : Membersh
             Invariant.Holds(!member.IsWaiting || member.IsNew);
             Remove(member, ErrorCode.UnknownMemberId, member.IsWaiting
                 ? $"waited {Context.Settings.NewMemberJoinTimeout.TotalSeconds:0.#} s for the other members"
-                : $"sent no heartbeat for {member.SessionTimeout.TotalSeconds:0.#} s");
+                : $"did not send a heartbeat for {member.SessionTimeout.TotalSeconds:0.#} s");
             RebalanceWithoutMember();
         }
     }

@@ -140,7 +140,7 @@ internal sealed class ConsumerMembership : Membership
         switch (timer)
         {
             case GroupTimer.Member(var id) when Members.TryGet(id, out var member):
-                Members.Remove(member, $"sent no heartbeat for {Members.SessionTimeoutOf(member).TotalSeconds:0.#} s");
+                Members.Remove(member, $"did not send a heartbeat for {Members.SessionTimeoutOf(member).TotalSeconds:0.#} s");
                 break;
             case GroupTimer.Rebalance(var id) when Members.TryGet(id, out var member):
                 Members.Remove(member, (member.MustRejoin ? "did not rejoin" : "did not release its partitions")

@@ -79,7 +79,7 @@ internal sealed class ShareMembership(GroupContext context) : Groups.Membership(
                 Assign();
                 break;
             case GroupInput.TimerFired(GroupTimer.Member(var id)) when _members.ContainsKey(id):
-                Remove(id, $"sent no heartbeat for {Configs.SessionTimeout.TotalSeconds:0.#} s");
+                Remove(id, $"did not send a heartbeat for {Configs.SessionTimeout.TotalSeconds:0.#} s");
                 break;
             case GroupInput.TimerFired or GroupInput.CheckAssignment: break;
             default: throw new ArgumentException($"Unexpected input {input}.", nameof(input));
