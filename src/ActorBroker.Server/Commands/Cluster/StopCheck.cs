@@ -128,7 +128,7 @@ internal sealed record StopCheck(int NeededBy, bool EndsCluster, int Behind)
         return $"{partitions.Length} ({string.Join(", ", partitions.Take(MaxNamedPartitions))}{more})";
     }
 
-    /// <summary>Reads the voters from the configs if the cluster can't describe them. Below metadata.version 2 they never change.</summary>
+    /// <summary>Reads the voters from the configs if the cluster can't describe them.</summary>
     /// <returns>The voters, or empty if the broker is alone.</returns>
     private static async Task<BrokerId[]> ConfiguredVotersAsync(KafkaClient client, BrokerId broker, CancellationToken cancellation)
     {

@@ -13,8 +13,6 @@ namespace ActorBroker.Positions;
 internal partial interface IPositionMessage;
 
 /// <summary>The messages between the owner of a position and its coordinator, which may be on another broker.</summary>
-/// <remarks>Brokers below metadata.version 6 know only share groups, and neither the tagged fields nor <see cref="UpdatePosition"/> and
-/// <see cref="ResetPosition"/>.</remarks>
 internal static class PositionMessages
 {
     public interface IRequest : IPositionMessage, ICoordinatorRequest
