@@ -5,8 +5,13 @@ namespace ActorBroker.Journal.Files;
 /// <summary>A file of the operating system. Each call has its position, so that readers and the writer can share the
 /// handle.</summary>
 /// <param name="estimate">Null on Linux, where the kernel reports which bytes are cached.</param>
-internal sealed class PhysicalFile(string path, SafeFileHandle handle, PageCacheEstimate? estimate) : ILogFile
+/// <param name="second">Another handle to the same file, or null.</param>
+internal sealed class PhysicalFile(string path, SafeFileHandle handle, PageCacheEstimate? estimate, SafeFileHandle? second = null) : ILogFile
 {
+    /// <summary>The handle for calls that wait for the disk. Windows serializes the calls on a handle, so a flush or a cold read on the
+    /// main one would block the socket threads that use this file.</summary>
+    private readonly SafeFileHandle _slowHandle = second ?? handle;
+
     private bool _hasNoCachedReads;
 
     public SafeFileHandle Handle => handle;
@@ -19,11 +24,12 @@ internal sealed class PhysicalFile(string path, SafeFileHandle handle, PageCache
     {
         // Only the first byte is checked, because the buffer may extend past the end of the file.
         if (estimate?.Contains(position, 1) == false) DiskWaits.ThrowIfRefused();
+        var source = DiskWaits.AreRefused || estimate?.Contains(position, buffer.Length) == true ? handle : _slowHandle;
         var total = 0;
         while (total < buffer.Length)
         {
             var read = DiskWaits.AreRefused ? ReadCached(buffer[total..], position + total) : 0;
-            if (read == 0) read = RandomAccess.Read(handle, buffer[total..], position + total);
+            if (read == 0) read = RandomAccess.Read(source, buffer[total..], position + total);
             if (read == 0) break;
             total += read;
         }
@@ -52,9 +58,13 @@ internal sealed class PhysicalFile(string path, SafeFileHandle handle, PageCache
 
     public void WriteBack(long position, long count) => UnixCalls.WriteBack(handle, path, position, count);
 
-    public void Flush() => RandomAccess.FlushToDisk(handle);
+    public void Flush() => RandomAccess.FlushToDisk(_slowHandle);
 
-    public void Dispose() => handle.Dispose();
+    public void Dispose()
+    {
+        _slowHandle.Dispose();
+        handle.Dispose();
+    }
 
     public override string ToString() => path;
 

@@ -66,6 +66,8 @@ internal sealed class PhysicalFileSystem : ILogFileSystem
     private static ILogFile OpenFile(string path, LogFileMode mode)
     {
         var handle = SharingViolations.RetryOpen(path, () => OpenHandle(path, mode));
+        if (OperatingSystem.IsWindows() && mode == LogFileMode.OpenExisting)
+            return new PhysicalFile(path, handle, new(), WindowsCalls.TryReopen(handle));
         var isUncached = mode == LogFileMode.ReadUncached && UnixCalls.TryBypassCache(handle);
         return isUncached ? new UncachedFile(path, handle) : new PhysicalFile(path, handle, OperatingSystem.IsLinux() ? null : new());
     }

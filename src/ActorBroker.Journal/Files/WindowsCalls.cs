@@ -8,6 +8,7 @@ namespace ActorBroker.Journal.Files;
 [SupportedOSPlatform("windows")]
 internal static partial class WindowsCalls
 {
+    private const uint GenericRead = 0x8000_0000;
     private const uint GenericWrite = 0x4000_0000;
     private const uint BackupSemantics = 0x0200_0000;
     private const int InvalidFunction = 1;
@@ -26,6 +27,13 @@ internal static partial class WindowsCalls
     public static DiskSpace SpaceOf(string directory) => GetDiskFreeSpace($@"{LongPath(directory)}\", out var usable, out var total, out _)
         ? new(total, usable)
         : throw Failed(directory, Marshal.GetLastPInvokeError());
+
+    /// <summary>Opens a second, independent handle for reading and writing.</summary>
+    /// <returns>Null if that fails. The first handle can do the same work.</returns>
+    public static SafeFileHandle? TryReopen(SafeFileHandle file) =>
+        ReOpenFile(file, GenericRead | GenericWrite, FileShare.ReadWrite | FileShare.Delete, 0) is { IsInvalid: false } second
+            ? second
+            : null;
 
     private static SafeFileHandle OpenDirectory(string path)
     {
@@ -55,6 +63,9 @@ internal static partial class WindowsCalls
     [LibraryImport("kernel32", EntryPoint = "CreateFileW", SetLastError = true, StringMarshalling = StringMarshalling.Utf16)]
     private static partial SafeFileHandle CreateFile(
         string path, uint access, FileShare share, nint security, FileMode mode, uint flags, nint template);
+
+    [LibraryImport("kernel32")]
+    private static partial SafeFileHandle ReOpenFile(SafeFileHandle file, uint access, FileShare share, uint flags);
 
     [LibraryImport("kernel32", SetLastError = true)]
     [return: MarshalAs(UnmanagedType.Bool)]
