@@ -28,7 +28,8 @@ public sealed class ShownCommandsTests
     internal static async Task FollowAsync(string file, string executable, string directory, string serverOverride = "")
     {
         using var folder = new TempFolder();
-        await using var broker = await BrokerProcess.StartAsync(folder["data"], $"127.0.0.1:{Ports.Free()}", "", [], executable: executable);
+        await using var broker = await BrokerProcess.StartAsync(
+            folder["data"], $"127.0.0.1:{Ports.Free()}", "", [], executable: executable);
         var environment = new Dictionary<string, string>
         {
             ["ACTORBROKER_SERVER"] = serverOverride,

@@ -42,6 +42,7 @@ public sealed class SimulationTests(Simulators simulators, ITestOutputHelper out
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Earlier_failures_of_the_simulation_do_not_return()
     {
         var (_, failed) = await simulators.RunAsync(["regressions"]);
@@ -53,6 +54,7 @@ public sealed class SimulationTests(Simulators simulators, ITestOutputHelper out
     [InlineData(0)] // This seed has flushes, transactions, delays and compaction.
     [InlineData(2)] // This seed has members, a share group, an exchange, topic configs and an administrator.
     [InlineData(8)] // This seed has AMQP clients, an exchange, balancing and voter changes.
+    [Trait("Category", "Slow")]
     public async Task A_seed_gives_the_same_run_in_each_process_with_or_without_a_trace(int seed)
     {
         var trace = Path.GetTempFileName();

@@ -50,7 +50,9 @@ internal sealed class QueueAdmin(KafkaClient client)
             var isLoading = queues.Exists(queue => queue.Statistics is null && isAwaited(queue.Name));
             var left = LoadTimeout - time.GetElapsedTime(started);
             if (!isLoading || left <= TimeSpan.Zero) return queues;
-            await Task.Delay(pause < left ? pause : left, time, cancellation);
+            // A delay below a millisecond returns immediately, so an unlimited pause could keep doubling until it overflows.
+            if (pause > left) pause = left;
+            await Task.Delay(pause, time, cancellation);
         }
     }
 

@@ -6,7 +6,8 @@ namespace ActorBroker.Journal.Files;
 /// handle.</summary>
 /// <param name="estimate">Null on Linux, where the kernel reports which bytes are cached.</param>
 /// <param name="second">Another handle to the same file, or null.</param>
-internal sealed class PhysicalFile(string path, SafeFileHandle handle, PageCacheEstimate? estimate, SafeFileHandle? second = null) : ILogFile
+internal sealed class PhysicalFile(string path, SafeFileHandle handle, PageCacheEstimate? estimate, SafeFileHandle? second = null)
+    : ILogFile
 {
     /// <summary>The handle for calls that wait for the disk. Windows serializes the calls on a handle, so a flush or a cold read on the
     /// main one would block the socket threads that use this file.</summary>

@@ -7,6 +7,7 @@ using ActorBroker.Tests.Broker.Hosting;
 
 namespace ActorBroker.Tests.Broker.Appending;
 
+[Trait("Category", "Slow")]
 public sealed class ExchangeClusterTests
 {
     /// <summary>A message between brokers has at most 4 MiB.</summary>

@@ -7,6 +7,7 @@ using ActorBroker.Tests.Broker.Acceptance;
 namespace ActorBroker.Tests.Broker.Hosting;
 
 /// <summary>A cluster of three brokers, and its failovers.</summary>
+[Trait("Category", "Slow")]
 public sealed class BrokerClusterTests
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);

@@ -11,6 +11,7 @@ namespace ActorBroker.Tests.Broker.Hosting;
 
 /// <summary>An invalid request or a fault of a machine causes the correct error and a log line with the cause, and the cluster
 /// recovers.</summary>
+[Trait("Category", "Slow")]
 public sealed class ClusterFaultTests
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);

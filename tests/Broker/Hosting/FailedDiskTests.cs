@@ -8,6 +8,7 @@ using ActorBroker.Tests.Broker.Acceptance;
 namespace ActorBroker.Tests.Broker.Hosting;
 
 /// <summary>Three brokers with two data directories each, of which one fails.</summary>
+[Trait("Category", "Slow")]
 public sealed class FailedDiskTests
 {
     private const string Topic = "t";

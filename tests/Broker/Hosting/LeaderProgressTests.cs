@@ -7,6 +7,7 @@ using ActorBroker.Tests.Broker.Server.Support;
 namespace ActorBroker.Tests.Broker.Hosting;
 
 /// <summary>Leadership follows progress: broker 3 leads and sends heartbeats, but can't commit records.</summary>
+[Trait("Category", "Slow")]
 public sealed class LeaderProgressTests
 {
     private static readonly BrokerId Three = new(3);

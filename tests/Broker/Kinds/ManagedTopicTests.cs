@@ -9,6 +9,7 @@ namespace ActorBroker.Tests.Broker.Kinds;
 #pragma warning disable CS8524 // The switches have no default arm, so that a new kind or operation does not compile without its entry.
 
 /// <summary>Runs every admin operation against every kind of topic. Each is rejected, or the topic's real owner still works.</summary>
+[Trait("Category", "Slow")]
 public sealed class ManagedTopicTests
 {
     /// <summary>The operations that test each API which can change a topic or a group.</summary>

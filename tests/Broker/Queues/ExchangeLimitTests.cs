@@ -13,6 +13,7 @@ namespace ActorBroker.Tests.Broker.Queues;
 
 /// <summary>An exchange drops no record of its topic because of a limit of the broker. An in-memory queue holds about ten of the
 /// <see cref="Bodies"/>.</summary>
+[Trait("Category", "Slow")]
 public sealed class ExchangeLimitTests
 {
     private const string QueueMemoryBytes = "3000000";

@@ -9,6 +9,7 @@ using static ActorBroker.Tests.Broker.Queues.QueueUser;
 namespace ActorBroker.Tests.Broker.Queues;
 
 /// <summary>Any broker serves any queue.</summary>
+[Trait("Category", "Slow")]
 public sealed class QueueClusterTests
 {
     [Fact]

@@ -10,6 +10,7 @@ using ActorBroker.Tests.Broker.Server.Support;
 namespace ActorBroker.Tests.Broker.Repair;
 
 /// <summary>Whole brokers whose files change behind their backs. The simulation combines these faults with all others.</summary>
+[Trait("Category", "Slow")]
 public sealed class StorageFaultTests
 {
     private const string Topic = "t";

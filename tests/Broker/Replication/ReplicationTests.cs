@@ -355,6 +355,7 @@ public sealed class ReplicationTests
         await cluster.KillAsync(1);
         cluster.Fence(1);
         await cluster.StartAsync(2);
+        await UntilAsync(() => !cluster.Partition(Topic).Leader.IsNone); // The election waits for the replica to report its log end.
         await cluster.WhenMetadataIsAppliedAsync();
         Assert.Equal(new BrokerId(2), cluster.Partition(Topic).Leader);
         using (var client = await cluster.LeaderOfAsync(Topic)) await client.ProduceAsync(Topic, 0, "instead");

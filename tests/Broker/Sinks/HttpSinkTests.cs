@@ -16,6 +16,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActorBroker.Tests.Broker.Sinks;
 
+[Trait("Category", "Slow")]
 public sealed class HttpSinkTests : SinkTest
 {
     [Fact]

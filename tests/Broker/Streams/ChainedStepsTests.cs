@@ -6,6 +6,7 @@ using static ActorBroker.Tests.Broker.Streams.StreamFaultTests;
 namespace ActorBroker.Tests.Broker.Streams;
 
 /// <summary>Steps that read the results of other steps, which run at their own speed.</summary>
+[Trait("Category", "Slow")]
 public sealed class ChainedStepsTests : StreamsKit
 {
     private const int Keys = 200;

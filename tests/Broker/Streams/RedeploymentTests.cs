@@ -10,6 +10,7 @@ using Akka.Actor;
 namespace ActorBroker.Tests.Broker.Streams;
 
 /// <summary>Changed topologies, resets and lost input, with a real broker.</summary>
+[Trait("Category", "Slow")]
 public sealed class RedeploymentTests : StreamsKit
 {
     private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(2);

@@ -7,6 +7,7 @@ using ActorBroker.Streams.Running;
 namespace ActorBroker.Tests.Broker.Streams;
 
 /// <summary>Topologies under backlogs, outages and limits, and with other features of the broker.</summary>
+[Trait("Category", "Slow")]
 public sealed class StreamFaultTests : StreamsKit
 {
     private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(2);

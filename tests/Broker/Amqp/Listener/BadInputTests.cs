@@ -5,6 +5,7 @@ using static ActorBroker.Tests.Broker.Amqp.Listener.RawAmqp;
 
 namespace ActorBroker.Tests.Broker.Amqp.Listener;
 
+[Trait("Category", "Slow")]
 public sealed class BadInputTests
 {
     [Fact]

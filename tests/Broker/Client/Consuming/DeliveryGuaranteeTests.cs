@@ -4,6 +4,7 @@ using ActorBroker.Tests.Broker.Client.Support;
 namespace ActorBroker.Tests.Broker.Client.Consuming;
 
 /// <summary>Which records are lost or processed twice when a program crashes. It depends on the time of the commit.</summary>
+[Trait("Category", "Slow")]
 public sealed class DeliveryGuaranteeTests(ConsumerBroker broker) : IClassFixture<ConsumerBroker>
 {
     private readonly CancellationToken _limit = new CancellationTokenSource(TimeSpan.FromSeconds(60)).Token;

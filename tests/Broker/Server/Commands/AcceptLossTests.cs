@@ -13,6 +13,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace ActorBroker.Tests.Broker.Server.Commands;
 
 /// <summary>Data loss reaches the operator through DescribeHealth, and stays until <c>log accept-loss</c> acknowledges it.</summary>
+[Trait("Category", "Slow")]
 public sealed class AcceptLossTests
 {
     [Fact]

@@ -10,6 +10,7 @@ namespace ActorBroker.Tests.Broker.Server.Commands;
 
 /// <summary>A leader that is missing or hangs must not hide the results of other partitions, and must not look like an empty
 /// result.</summary>
+[Trait("Category", "Slow")]
 public sealed class UnavailableLeaderTests : IAsyncLifetime
 {
     private static readonly TopicPartition First = new("orders", 0);

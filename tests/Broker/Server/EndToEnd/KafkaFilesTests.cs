@@ -17,7 +17,7 @@ public sealed class KafkaFilesTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
-    [Trait("Category", "Process")] // It starts no process, but four brokers take long.
+    [Trait("Category", "Slow")]
     public async Task Three_voters_and_a_broker_without_a_controller_listener_are_one_cluster()
     {
         int[] ports = [Ports.Free(), Ports.Free(), Ports.Free()];

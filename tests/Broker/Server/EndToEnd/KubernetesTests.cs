@@ -3,6 +3,7 @@ using ActorBroker.Tests.Broker.Server.Support;
 namespace ActorBroker.Tests.Broker.Server.EndToEnd;
 
 /// <summary>Brokers with hocon/kubernetes.conf, each at its own address like a pod.</summary>
+[Trait("Category", "Slow")]
 public sealed class KubernetesTests : IAsyncLifetime
 {
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(120);

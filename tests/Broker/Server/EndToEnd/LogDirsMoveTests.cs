@@ -3,7 +3,7 @@ using ActorBroker.Tests.Broker.Server.Support;
 namespace ActorBroker.Tests.Broker.Server.EndToEnd;
 
 /// <summary>Moves of replicas on a broker with two data directories.</summary>
-[Trait("Category", "Process")] // It starts no process, but the flushes of real disks take long.
+[Trait("Category", "Slow")]
 public sealed class LogDirsMoveTests : IAsyncLifetime
 {
     private const string Rate = "replica.alter.log.dirs.io.max.bytes.per.second";

@@ -3,6 +3,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Tests.Broker.Server.EndToEnd;
 
+[Trait("Category", "Slow")]
 public sealed class StreamsCommandsTests(RunningBroker broker) : IClassFixture<RunningBroker>
 {
     [Fact]

@@ -7,6 +7,7 @@ using ActorBroker.Tests.Broker.Server.Support;
 namespace ActorBroker.Tests.Broker.Server.Web;
 
 /// <summary>Finding and reading records, by the command and by the dashboard's requests.</summary>
+[Trait("Category", "Slow")]
 public sealed class SearchTests(WebFixture web) : IClassFixture<WebFixture>
 {
     private const long FirstMs = 1_700_000_000_000;
