@@ -10,8 +10,11 @@ internal class Verb(string name, string description) : Command(name, description
 {
     /// <exception cref="InvalidOperationException">A flag was read before the verb runs.</exception>
     [field: MaybeNull]
-    public ParseResult Parsed { get => field ?? throw new InvalidOperationException(
-        $"Command '{Name}' is not running yet"); protected set; }
+    public ParseResult Parsed
+    {
+        get => field ?? throw new InvalidOperationException(
+        $"Command '{Name}' is not running yet"); protected set;
+    }
 
     /// <param name="names">The name and its aliases, as the help shows them: <c>--topic, -t</c>.</param>
     /// <param name="valueName">The word for the value in the help, such as <c>FILE</c>.</param>

@@ -237,8 +237,11 @@ internal static class BrokerConfigs
         Rule = Each(url => HttpTargets.UrlOf(url.Trim()) is not null, "as comma-separated http:// or https:// URLs without credentials"),
     });
     public static readonly BrokerKey<string?> AlarmsWebhookAuthorization =
-        new(Secret("alarms.webhook.authorization") with { Rule = Each(HttpTargets.IsAuthorization,
-            "as comma-separated ORIGIN=VALUE pairs") });
+        new(Secret("alarms.webhook.authorization") with
+        {
+            Rule = Each(HttpTargets.IsAuthorization,
+            "as comma-separated ORIGIN=VALUE pairs")
+        });
 
     // Groups.
     public static readonly GroupKey<string> GroupAssignment =
