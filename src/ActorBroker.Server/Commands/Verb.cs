@@ -12,8 +12,8 @@ internal class Verb(string name, string description) : Command(name, description
     [field: MaybeNull]
     public ParseResult Parsed
     {
-        get => field ?? throw new InvalidOperationException(
-        $"Command '{Name}' is not running yet"); protected set;
+        get => field ?? throw new InvalidOperationException($"Command '{Name}' is not running yet");
+        protected set;
     }
 
     /// <param name="names">The name and its aliases, as the help shows them: <c>--topic, -t</c>.</param>

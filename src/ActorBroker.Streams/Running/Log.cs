@@ -82,7 +82,7 @@ internal static partial class Log
 
     [LoggerMessage(
         18022, LogLevel.Warning,
-        "Table '{Topic}' has keys with records in several partitions, and uses the newest record for each key. Set and remove such keys "
-        + "through a table, which updates all of their partitions, or an old value may return when a tombstone expires")]
+        "Table '{Topic}' has keys with records in several partitions, and uses the newest record for each key. Use a table to set or "
+        + "remove these keys, so that all of those partitions are updated. Otherwise, an old value may reappear when a tombstone expires")]
     public static partial void ScatteredKeys(ILogger logger, string topic);
 }

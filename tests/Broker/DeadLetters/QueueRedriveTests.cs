@@ -126,6 +126,7 @@ public sealed class QueueRedriveTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_queue_with_more_letters_than_one_scan_holds_is_moved_completely()
     {
         const int count = 12_000;

@@ -130,6 +130,7 @@ public sealed class DelayedRecordsTests : IDisposable
     [Theory]
     [InlineData(1, 1)]
     [InlineData(6000, 50)] // The batches after them are only found by the index.
+    [Trait("Category", "Slow")]
     public async Task Damaged_records_are_not_delivered_but_later_ones_are(int damagedBytes, int maxLost)
     {
         const int Damaged = 50;

@@ -142,6 +142,7 @@ public sealed class ExchangeTests : IAsyncLifetime
     [InlineData("segment.bytes", "producer")]
     [InlineData("max.message.bytes", "gzip")]
     [InlineData("max.message.bytes", "uncompressed")]
+    [Trait("Category", "Slow")]
     public async Task A_topic_gets_the_records_that_fit_into_its_largest_batch(string limit, string compression)
     {
         using var producer = Producer(CompressionType.Lz4);

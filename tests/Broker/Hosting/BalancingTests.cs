@@ -11,6 +11,7 @@ public sealed class BalancingTests
     private static readonly BrokerId Fourth = new(4);
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_new_broker_gets_replicas_loses_them_when_it_is_dead_and_can_then_be_unregistered()
     {
         await using var cluster = new BrokerCluster(

@@ -185,6 +185,7 @@ public sealed class EmbeddedBrokerTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_thousand_partitions_are_created_and_survive_a_restart()
     {
         await using (var broker = await StartAsync())

@@ -35,6 +35,7 @@ public sealed class ReplicaShardingTests
 
     /// <summary>Akka stops the shard region of a downed node at once, with all replicas.</summary>
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_broker_that_is_downed_joins_again_by_itself_and_its_clients_go_on()
     {
         await using var cluster = await BrokerCluster.StartAsync(3, BrokerCluster.NoBrokerCrashes);

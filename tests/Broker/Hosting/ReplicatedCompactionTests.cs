@@ -10,6 +10,7 @@ public sealed class ReplicatedCompactionTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)] // The leader does not wait for a replica that was moved away, so the replica must copy its log again.
+    [Trait("Category", "Slow")]
     public async Task A_deleted_key_leaves_all_replicas(bool isMovedAwayAndBack)
     {
         await using var cluster = await BrokerCluster.StartAsync(3, ("log.cleaner.backoff.ms", "50"), ("replica.fetch.wait.max.ms", "50"));

@@ -96,6 +96,7 @@ public sealed class DurableQueueTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_backlog_beyond_the_queues_memory_overflows_in_order_and_is_purged()
     {
         await using var broker = await StartAsync();

@@ -84,6 +84,7 @@ public sealed class PolicyTests : IAsyncLifetime
     [InlineData(1, null)]
     [InlineData(1, 3_600_000)]
     [InlineData(3_600_000, 1)]
+    [Trait("Category", "Slow")]
     public async Task The_lower_consumer_timeout_closes_a_channel_that_does_not_acknowledge(int policyMs, int? argumentMs)
     {
         await using var slow = await ConnectAsync(_broker);

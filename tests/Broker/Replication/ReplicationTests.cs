@@ -94,6 +94,7 @@ public sealed class ReplicationTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Too_few_replicas_in_sync_have_one_error_before_the_append_and_another_after_it()
     {
         await using var cluster = await ReplicationCluster.StartAsync(3);

@@ -39,6 +39,7 @@ public sealed class TrustStoreTests
     [InlineData("kafka", "forged kafka", false)]
     [InlineData("kafka", "expired", false)]
     [InlineData("alice", "made-by-alice", false)]
+    [Trait("Category", "Slow")]
     public async Task A_peer_is_accepted_if_its_chain_has_a_trusted_certificate(string trusted, string sent, bool isAccepted)
     {
         var checking = Load(own: "self", trusted);

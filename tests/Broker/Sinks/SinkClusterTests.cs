@@ -7,6 +7,7 @@ namespace ActorBroker.Tests.Broker.Sinks;
 public sealed class SinkClusterTests
 {
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task After_a_crash_of_the_leader_the_server_has_each_record_and_the_files_have_it_once()
     {
         var root = Directory.CreateTempSubdirectory("actorbroker-");

@@ -61,6 +61,7 @@ public sealed class TopologyTests : StreamsKit
     [InlineData("*.sst", false)]
     [InlineData("MANIFEST*", true)]
     [InlineData("CURRENT", false)]
+    [Trait("Category", "Slow")]
     public async Task A_damaged_store_is_restored_from_the_changelog(string files, bool staysInPlace)
     {
         var counts = (await CreateAsync<string>("views", 1)).Count("counts");

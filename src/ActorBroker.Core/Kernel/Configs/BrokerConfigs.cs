@@ -239,8 +239,7 @@ internal static class BrokerConfigs
     public static readonly BrokerKey<string?> AlarmsWebhookAuthorization =
         new(Secret("alarms.webhook.authorization") with
         {
-            Rule = Each(HttpTargets.IsAuthorization,
-            "as comma-separated ORIGIN=VALUE pairs")
+            Rule = Each(HttpTargets.IsAuthorization, "as comma-separated ORIGIN=VALUE pairs"),
         });
 
     // Groups.

@@ -20,6 +20,6 @@ internal static partial class Log
 
     [LoggerMessage(19007, LogLevel.Warning,
         "Queue '{Queue}' has reached its limit of {Limit} unacknowledged messages, including {DeadLetters} waiting to be dead-lettered, "
-        + "and has paused delivery. The limit is max.message.bytes of __share_group_state divided by 32, up to 2,000,000")]
+        + "and has paused delivery. The limit is the __share_group_state topic's max.message.bytes divided by 32, capped at 2,000,000")]
     public static partial void TooManyUnfinished(ILogger log, string queue, long limit, long deadLetters);
 }

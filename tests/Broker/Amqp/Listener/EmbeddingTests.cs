@@ -31,6 +31,7 @@ public sealed class EmbeddingTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task The_clock_of_a_test_moves_delays_and_times_to_live_and_keeps_the_connection()
     {
         await using var broker = await TestBroker.StartAsync(options => options.WithAmqp());

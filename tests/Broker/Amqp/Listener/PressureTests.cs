@@ -56,6 +56,7 @@ public sealed class PressureTests
     [InlineData("producer_byte_rate", 100_000)]
     [InlineData("consumer_byte_rate", 100_000)]
     [InlineData("controller_mutation_rate", 10)]
+    [Trait("Category", "Slow")]
     public async Task A_quota_slows_a_channel(string key, int rate)
     {
         await using var broker = await StartAsync();

@@ -88,6 +88,7 @@ public sealed class GroupConsumerTests(ConsumerBroker broker) : IClassFixture<Co
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_slow_member_keeps_its_partitions_longer_than_its_session_lasts()
     {
         await broker.ProduceAsync("slow", [0, 1]);
@@ -132,6 +133,7 @@ public sealed class GroupConsumerTests(ConsumerBroker broker) : IClassFixture<Co
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task When_a_member_crashes_the_others_read_all_its_records()
     {
         await broker.CreateTopicAsync("crash", 4);

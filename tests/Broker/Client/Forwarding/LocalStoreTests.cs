@@ -297,6 +297,7 @@ public sealed class LocalStoreTests : IAsyncLifetime
     [Theory]
     [InlineData(ErrorCode.UnknownTopicOrPartition)]
     [InlineData(ErrorCode.TopicAuthorizationFailed)]
+    [Trait("Category", "Slow")]
     public async Task Records_wait_for_a_missing_or_forbidden_topic_without_a_time_limit(ErrorCode error)
     {
         var time = new JumpingTime();

@@ -15,6 +15,7 @@ public sealed class BrokenConnectionsTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Category", "Slow")]
     public async Task Each_record_is_stored_once_and_those_of_a_sender_are_in_order(bool isStrict)
     {
         await using var broker = await EmbeddedBroker.StartAsync(new() { Configs = { ["num.partitions"] = "3" } });

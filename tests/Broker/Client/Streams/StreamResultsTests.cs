@@ -109,6 +109,7 @@ public sealed class StreamResultsTests(ConsumerBroker broker) : IClassFixture<Co
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Category", "Slow")]
     public async Task A_dropped_record_does_not_stall_a_rebalance(bool sourceKnowsIt)
     {
         await broker.CreateTopicAsync($"{_name}-two", partitions: 2);

@@ -62,6 +62,7 @@ public sealed class StreamTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task The_next_member_of_a_group_continues_after_the_committed_records()
     {
         await SendAsync(10);

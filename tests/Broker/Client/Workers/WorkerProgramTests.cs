@@ -94,6 +94,7 @@ public sealed class WorkerProgramTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Programs_share_the_partitions_and_each_record_is_processed_by_one_of_them()
     {
         using var first = await StartAsync("first");

@@ -22,6 +22,7 @@ public sealed class OAuthTests : IDisposable
     [InlineData("other", 60, true)]
     [InlineData("broker", -60, true)]
     [InlineData("broker", 60, false)]
+    [Trait("Category", "Slow")]
     public async Task A_wrong_token_is_refused(string audience, int seconds, bool hasRightKey)
     {
         await using var broker = await StartAsync();

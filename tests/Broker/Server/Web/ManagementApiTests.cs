@@ -145,6 +145,7 @@ public sealed class ManagementApiTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task An_autoscaler_gets_an_error_instead_of_zero_for_a_queue_without_a_leader()
     {
         await using var cluster = await Queues.QueueIsolationTests.StartAsync();

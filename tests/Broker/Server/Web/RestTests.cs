@@ -55,6 +55,7 @@ public sealed class RestTests(WebFixture web) : IClassFixture<WebFixture>
     [Theory]
     [InlineData("half-emoji")]
     [InlineData("deep")]
+    [Trait("Category", "Slow")]
     public async Task JSON_that_can_not_be_part_of_an_answer_is_read_as_text(string topic)
     {
         var value = topic == "deep" ? new string('[', 63) + new string(']', 63) : """{"text":"hi \ud83d"}""";
@@ -243,6 +244,7 @@ public sealed class RestTests(WebFixture web) : IClassFixture<WebFixture>
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_member_of_a_share_group_gets_again_what_it_has_released_or_not_answered()
     {
         const string group = "/api/share-groups/queue", poll = $"{group}/poll?topic=queue&waitMs=30000";

@@ -98,6 +98,7 @@ public sealed class GroupConfigTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void The_number_of_groups_with_configs_and_their_ids_are_limited()
     {
         Assert.Equal(ErrorCode.InvalidRequest, Configure("").Error);

@@ -10,6 +10,7 @@ namespace ActorBroker.Tests.Unit.Core.Controller;
 public sealed class RouteProperties
 {
     [Fact]
+    [Trait("Category", "Slow")]
     public void After_any_commands_the_routes_agree_with_topics_kinds_and_snapshots_and_no_record_circulates() =>
         Prop.ForAll(AnyRoutes.One.ArrayOf(80).ToArbitrary(), commands =>
         {

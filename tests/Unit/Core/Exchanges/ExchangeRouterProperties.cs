@@ -78,6 +78,7 @@ public sealed class ExchangeRouterProperties
     [InlineData(ExchangeType.Direct)]
     [InlineData(ExchangeType.Topic)]
     [InlineData(ExchangeType.Headers)]
+    [Trait("Category", "Slow")]
     public void Ten_thousand_bindings_do_not_slow_down_the_search(ExchangeType type)
     {
         const int Count = 10_000;

@@ -100,6 +100,7 @@ public class BadMembersTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Ten_thousand_members_of_the_classic_protocol_can_join_at_once()
     {
         Ticket[] tickets = [.. Enumerable.Range(0, 10_000).Select(_ => _bench.Join(protocols: GroupBench.Subscribed("t")))];

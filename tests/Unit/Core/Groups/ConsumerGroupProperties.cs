@@ -9,6 +9,7 @@ namespace ActorBroker.Tests.Unit.Core.Groups;
 public class ConsumerGroupProperties
 {
     [Fact]
+    [Trait("Category", "Slow")]
     public void No_partition_has_two_consumers_and_all_have_one_in_the_end() =>
         RandomActs.Check(Chaos.Clients, assignments: 5000, commits: 100, acts =>
         {

@@ -14,6 +14,7 @@ public class GroupProperties
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Category", "Slow")]
     public void The_invariants_of_a_group_hold_for_all_requests_failures_and_restarts(bool brokerAssigns) =>
         RandomActs.Check(Chaos.Clients, assignments: 500, commits: 500, acts =>
         {

@@ -78,6 +78,7 @@ public sealed class PatternTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Random_expressions_are_found_as_in_dotnet_in_short_and_long_texts()
     {
         var random = new Random(3);

@@ -155,6 +155,7 @@ public sealed class PositionTableTests
     [InlineData(40)]
     [InlineData(4_000)]
     [InlineData(14_000)]
+    [Trait("Category", "Slow")]
     public void The_bytes_per_acknowledgement_do_not_depend_on_the_outstanding_messages(int outstanding)
     {
         const int Acknowledgements = 20_000;

@@ -16,6 +16,7 @@ public sealed class ReadAheadTests
     private readonly MemoryPool _pool = new(MemoryUse.ReadAhead, PoolBytes, null);
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_thousand_queues_with_255_priorities_stay_within_their_share_and_keep_their_order()
     {
         var log = LogOf(count: 512, bodyBytes: 500);

@@ -8,6 +8,7 @@ namespace ActorBroker.Tests.Unit.Core.Quorum;
 public sealed class QuorumProperties
 {
     [Fact]
+    [Trait("Category", "Slow")]
     public void Committed_entries_never_change_and_one_candidate_commits_in_each_epoch() => Check(disksFail: false);
 
     [Fact]
@@ -16,6 +17,7 @@ public sealed class QuorumProperties
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Category", "Slow")]
     public void Committed_entries_never_change_while_voters_are_added_and_removed(bool disksFail) => Check(disksFail, votersChange: true);
 
     private static void Check(bool disksFail, bool votersChange = false)

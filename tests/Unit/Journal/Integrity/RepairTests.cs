@@ -97,6 +97,7 @@ public sealed class RepairTests
     [InlineData(3, 4, 24)]
     [InlineData(3, 4, 29)]
     [InlineData(2, 4, 24)]
+    [Trait("Category", "Slow")]
     public void A_batch_whose_offset_is_lowered_after_a_corrupt_batch_is_repaired_with_it(int corruptBatch, int loweredBatch, long offset)
     {
         const int Records = 8;

@@ -19,6 +19,7 @@ public sealed class AssignorProperties
     [Theory]
     [InlineData("sticky")]
     [InlineData("cooperative-sticky")]
+    [Trait("Category", "Slow")]
     public void Revocations_end_and_cooperative_members_never_get_a_partition_that_another_member_still_owns(string name)
     {
         var assignor = AssignorList.Find(name)!;

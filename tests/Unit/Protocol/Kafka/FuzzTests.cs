@@ -26,6 +26,7 @@ public class FuzzTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Damaged_messages_are_read_or_refused()
     {
         var messages = new RandomMessages(seed: 2);

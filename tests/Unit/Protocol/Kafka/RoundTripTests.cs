@@ -28,6 +28,7 @@ public class RoundTripTests
 
     [Theory]
     [MemberData(nameof(Keys))]
+    [Trait("Category", "Slow")]
     internal void A_truncated_message_is_refused(ApiKey key) => ForEachMessage(key, (codec, version, bytes) =>
     {
         for (var length = 0; length < bytes.Length; length += 1 + (bytes.Length / 50))

@@ -75,6 +75,7 @@ public sealed class RecordBatchRoundTripTests
 
     [Theory]
     [MemberData(nameof(Codecs))]
+    [Trait("Category", "Slow")]
     internal void Large_texts_and_random_bytes_round_trip(CompressionCodec codec)
     {
         var noise = new byte[300_000];
