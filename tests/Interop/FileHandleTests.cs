@@ -60,7 +60,7 @@ public sealed class FileHandleTests
     {
         await using var broker = ChildProcess.Start("sh", ["-c", "ulimit -n 200; exec \"$0\" serve", Repository.Broker]);
         Assert.Equal(2, await broker.ExitAsync());
-        Assert.Contains("ulimit -n (currently 200)", broker.Errors, StringComparison.Ordinal);
+        Assert.Contains("ulimit -n is 200", broker.Errors, StringComparison.Ordinal);
     }
 
     /// <summary>Returns when the broker has closed its side of the connection too.</summary>
