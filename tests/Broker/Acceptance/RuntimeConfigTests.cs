@@ -53,7 +53,7 @@ public sealed class RuntimeConfigTests : AcceptanceTest
 
     private async Task<TestIo> RunAsync(string line, string input = "")
     {
-        var (exit, io) = await TestIo.RunAsync(input, [.. line.Split(' '), "--bootstrap-server", Broker.BootstrapServers]);
+        var (exit, io) = await TestIo.RunAsync(input, [.. TestIo.Split(line), "--bootstrap-server", Broker.BootstrapServers]);
         Assert.True(exit == 0, $"{line}: {io.Error}");
         return io;
     }

@@ -233,7 +233,7 @@ public sealed class QueueRedriveTests : IAsyncLifetime
 
     private async Task<TestIo> RunAsync(string line, int exit = 0, string input = "")
     {
-        var (actual, io) = await TestIo.RunAsync(input, [.. line.Split(' '), "-b", _broker.BootstrapServers]);
+        var (actual, io) = await TestIo.RunAsync(input, [.. TestIo.Split(line), "-b", _broker.BootstrapServers]);
         Assert.True(actual == exit, $"{line}: {io.Error}");
         return io;
     }

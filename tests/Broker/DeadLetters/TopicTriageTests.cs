@@ -124,7 +124,7 @@ public sealed class TopicTriageTests(RunningBroker broker) : IClassFixture<Runni
     [InlineData("redrive t --edit --offsets 0:1,0:2")]
     [InlineData("redrive t --edit --offsets 0:1")]
     public async Task A_missing_or_malformed_selection_is_a_usage_error(string line) =>
-        Assert.Equal(2, (await TestIo.RunAsync("", ["dlq", .. line.Split(' '), "-b", broker.Servers])).Exit);
+        Assert.Equal(2, (await TestIo.RunAsync("", ["dlq", .. TestIo.Split(line), "-b", broker.Servers])).Exit);
 
     private static string? Text(JsonElement json, string field) => json.GetProperty(field).GetString();
 

@@ -40,7 +40,7 @@ internal sealed class KindsBroker : IAsyncDisposable
     }
 
     public Task<(int Exit, TestIo Io)> RunAsync(string commandLine) =>
-        TestIo.RunAsync("", [.. commandLine.Split(' '), "--bootstrap-server", Broker.BootstrapServers]);
+        TestIo.RunAsync("", [.. TestIo.Split(commandLine), "--bootstrap-server", Broker.BootstrapServers]);
 
     /// <summary>Returns when a whole retention check has run, so that a harmful config has taken effect.</summary>
     public async Task UntilRetentionHasRunAsync()

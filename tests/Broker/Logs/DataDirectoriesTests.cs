@@ -176,8 +176,10 @@ public sealed class DataDirectoriesTests
     }
 
     /// <summary>Found by simulation: the broker did not start after the directory was repaired.</summary>
-    [Fact]
-    public void A_copy_in_a_repaired_directory_is_replaced_by_the_newer_one()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_copy_in_a_repaired_directory_is_replaced_by_the_newer_one(bool isInUseAtFirst)
     {
         var directories = Open("a", "b");
         var old = directories.Open(new("t", 0), new TopicId(1), LogConfig.Default);
@@ -187,6 +189,13 @@ public sealed class DataDirectoriesTests
         var made = directories.Open(new("t", 0), new TopicId(1), LogConfig.Default);
         Assert.StartsWith("b", made.Directory, StringComparison.Ordinal);
         directories.Close(clean: false, brokerEpoch: 1);
+        if (isInUseAtFirst)
+        {
+            var windows = new WindowsFileSystem(_files);
+            windows.Hold(Path.Combine(old.Directory, "partition.metadata"));
+            Open(windows, ["a", "b"]).Close(clean: true, brokerEpoch: 1);
+            Assert.True(_files.DirectoryExists(old.Directory));
+        }
 
         for (var i = 0; i < 2; i++)
         {
@@ -210,8 +219,10 @@ public sealed class DataDirectoriesTests
             : null,
     };
 
-    private DataDirectories Open(params string[] paths) => DataDirectories.Open(
-        Files, paths, Broker, "cluster", () => new TopicId(_nextId++), TimeProvider.System, NullLogger.Instance);
+    private DataDirectories Open(params string[] paths) => Open(Files, paths);
+
+    private DataDirectories Open(ILogFileSystem files, string[] paths) => DataDirectories.Open(
+        files, paths, Broker, "cluster", () => new TopicId(_nextId++), TimeProvider.System, NullLogger.Instance);
 
     private static ReplicaPlan Plan(params (string Name, int Id)[] topics) => Plan(1, topics);
 

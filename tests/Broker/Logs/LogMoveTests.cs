@@ -159,6 +159,57 @@ public sealed class LogMoveTests
         Assert.Null(directories.NextMove());
     }
 
+    [Theory]
+    [InlineData("a")]
+    [InlineData("b")]
+    public void A_file_in_use_during_the_switch_leaves_the_log_whole_and_in_one_directory(string heldIn)
+    {
+        var windows = new WindowsFileSystem(_files);
+        var directories = Open(windows);
+        var log = directories.Open(Orders, Topic, Config);
+        Append(log, 8, "v");
+        var content = ContentOf(log);
+        var move = Start(directories, log);
+        move.Continue();
+        HoldFileIn(windows, heldIn);
+        if (heldIn == "a") Assert.Throws<LogStorageException>(() => move.Switch());
+        else Assert.True(move.Switch());
+        move.End();
+
+        windows.ReleaseAll();
+        log = directories.Open(Orders, Topic, Config);
+        Assert.StartsWith(heldIn, log.Directory, StringComparison.Ordinal);
+        Assert.Equal(content, ContentOf(log));
+        Assert.Equal(["orders-0"], Folders().Where(name => !name.EndsWith("-delete", StringComparison.Ordinal)));
+        Assert.Equal(2, directories.Healthy.Count());
+    }
+
+    [Fact]
+    public void A_move_waits_until_the_copy_of_a_canceled_move_is_removed()
+    {
+        var windows = new WindowsFileSystem(_files);
+        var directories = Open(windows);
+        var log = directories.Open(Orders, Topic, Config);
+        Append(log, 8, "v");
+        var canceled = Start(directories, log);
+        canceled.Continue();
+        HoldFileIn(windows, "b");
+        canceled.End();
+        Append(log, 8, "later");
+        var content = ContentOf(log);
+        Assert.Null(directories.NextMove());
+
+        windows.ReleaseAll();
+        directories.RetryDeferred(canceled.Target);
+        Assert.Equal(["orders-0"], Folders());
+        Run(directories.NextMove()!);
+        Assert.Equal(content, ContentOf(directories.Open(Orders, Topic, Config)));
+    }
+
+    /// <summary>Prevents the only partition directory in a data directory from being renamed or deleted.</summary>
+    private static void HoldFileIn(WindowsFileSystem files, string directory) =>
+        files.Hold(Path.Combine(directory, files.List(directory).Single(entry => entry.IsDirectory).Name, "desktop.ini"));
+
     private static LogMove Start(DataDirectories directories, PartitionLog log)
     {
         Assert.Equal(ErrorCode.None, directories.RequestMove(Orders, log.Directory.StartsWith('a') ? "b" : "a"));
@@ -199,6 +250,6 @@ public sealed class LogMoveTests
     private IEnumerable<string> Folders() =>
         _files.List("a").Concat(_files.List("b")).Where(entry => entry.IsDirectory).Select(entry => entry.Name);
 
-    private DataDirectories Open() => DataDirectories.Open(
-        _files, ["a", "b"], new BrokerId(0), "cluster", () => new TopicId(_nextId++), TimeProvider.System, NullLogger.Instance);
+    private DataDirectories Open(ILogFileSystem? files = null) => DataDirectories.Open(
+        files ?? _files, ["a", "b"], new BrokerId(0), "cluster", () => new TopicId(_nextId++), TimeProvider.System, NullLogger.Instance);
 }

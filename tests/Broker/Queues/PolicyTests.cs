@@ -112,7 +112,7 @@ public sealed class PolicyTests : IAsyncLifetime
 
     private async Task<string> RunAsync(string command)
     {
-        var (code, io) = await TestIo.RunAsync("", ["policies", .. command.Split(' '), "--bootstrap-server", _broker.BootstrapServers]);
+        var (code, io) = await TestIo.RunAsync("", ["policies", .. TestIo.Split(command), "--bootstrap-server", _broker.BootstrapServers]);
         Assert.True(code == 0, $"{command}: {io.Out}{io.Error}");
         return io.Out;
     }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text.Json;
+using ActorBroker.Journal.Files;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Sinks;
 using ActorBroker.Tests.Broker.Acceptance;
@@ -100,6 +101,18 @@ public sealed class FileSinkTests : SinkTest
         await Client.ProduceAsync("t", 0, TestBatch.At(0, "a"));
         await UntilProblemAsync("is a symbolic link");
         Assert.Empty(outside.GetFileSystemInfos());
+    }
+
+    [Fact]
+    public async Task A_sink_does_not_write_to_a_directory_whose_name_differs_in_case()
+    {
+        var unrelated = Directory.CreateDirectory(Path.Combine(Root, "S"));
+        Disk = new(new WindowsFileSystem(PhysicalFileSystem.Instance));
+        await RestartAsync();
+        await RunAsync(Create);
+        await Client.ProduceAsync("t", 0, TestBatch.At(0, "a"));
+        await UntilProblemAsync("Create the sink under another name");
+        Assert.Empty(unrelated.GetFileSystemInfos());
     }
 
     [Fact]

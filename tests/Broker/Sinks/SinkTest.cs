@@ -21,7 +21,7 @@ public abstract class SinkTest : IAsyncLifetime
 
     internal LogLines Log { get; } = new(1);
 
-    internal FaultyFileSystem Disk { get; } = new(PhysicalFileSystem.Instance);
+    internal FaultyFileSystem Disk { get; set; } = new(PhysicalFileSystem.Instance);
 
     internal FaultyFileSystem LogDisk { get; } = new(new InMemoryFileSystem(TimeProvider.System));
 
@@ -69,7 +69,7 @@ public abstract class SinkTest : IAsyncLifetime
 
     internal async Task<TestIo> RunAsync(string commandLine, bool succeeds = true)
     {
-        var (exit, io) = await TestIo.RunAsync("", [.. commandLine.Split(' '), "--bootstrap-server", Broker.BootstrapServers]);
+        var (exit, io) = await TestIo.RunAsync("", [.. TestIo.Split(commandLine), "--bootstrap-server", Broker.BootstrapServers]);
         Assert.True(exit == 0 == succeeds, $"{commandLine}: {io.Out}{io.Error}");
         return io;
     }

@@ -66,7 +66,7 @@ internal sealed class FileTarget(Sink sink, TopicId topic, TopicPartition source
         }
     }
 
-    /// <summary>On a case-insensitive file system, sinks named "Audit" and "audit" would replace each other's files.</summary>
+    /// <summary>On a case-insensitive file system, the sink "audit" would write into an unrelated directory "Audit".</summary>
     private void CheckOwnsFolder(string root)
     {
         if (_files.List(root).Any(entry => entry.Name == sink.Name)) return;

@@ -82,7 +82,7 @@ public sealed class AcceptLossTests
         broker.Host.Metadata.Current.Topic("t")!.Partitions.Count(partition => !partition.Health.Losses.IsEmpty);
 
     private static Task<(int Exit, TestIo Io)> RunAsync(EmbeddedBroker broker, string command) =>
-        TestIo.RunAsync("", [.. command.Split(' '), "-b", broker.BootstrapServers]);
+        TestIo.RunAsync("", [.. TestIo.Split(command), "-b", broker.BootstrapServers]);
 
     private static async Task<EmbeddedBroker> StartWithLossesAsync(int partitions, params (string Key, string Value)[] configs)
     {

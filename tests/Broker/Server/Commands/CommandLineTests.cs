@@ -66,7 +66,7 @@ public sealed class CommandLineTests
     public async Task An_unknown_word_is_the_only_error_with_similar_words_and_the_help_of_the_command_before_it(
         string line, string error, string command)
     {
-        var (_, io) = await TestIo.RunAsync("", line.Split(' '));
+        var (_, io) = await TestIo.RunAsync("", TestIo.Split(line));
         Assert.Equal($"error: {error}\nTry: {command} --help\n", io.Error);
     }
 

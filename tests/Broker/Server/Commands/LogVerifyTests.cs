@@ -130,5 +130,5 @@ public sealed class LogVerifyTests
     }
 
     private static Task<(int Exit, TestIo Io)> RunAsync(EmbeddedBroker broker, string command, string input = "") =>
-        TestIo.RunAsync(input, [.. command.Split(' '), "-b", broker.BootstrapServers]);
+        TestIo.RunAsync(input, [.. TestIo.Split(command), "-b", broker.BootstrapServers]);
 }

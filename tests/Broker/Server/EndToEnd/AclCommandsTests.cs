@@ -55,7 +55,7 @@ public sealed class AclCommandsTests : IAsyncLifetime
     [InlineData("acls add --allow-principal User:a --topic t --operation Fly")]
     [InlineData("acls remove")]
     public async Task An_incomplete_command_line_is_refused(string line) =>
-        Assert.Equal(2, (await TestIo.RunAsync("", line.Split(' '))).Exit);
+        Assert.Equal(2, (await TestIo.RunAsync("", TestIo.Split(line))).Exit);
 
     [Theory]
     [InlineData("acls add --allow-principal user:alice --topic t", "Principals must start with 'User:'")]
@@ -69,7 +69,7 @@ public sealed class AclCommandsTests : IAsyncLifetime
 
     private async Task<TestIo> RunAsync(string line)
     {
-        var (exit, io) = await TestIo.RunAsync("", [.. line.Split(' '), "--bootstrap-server", _broker.BootstrapServers]);
+        var (exit, io) = await TestIo.RunAsync("", [.. TestIo.Split(line), "--bootstrap-server", _broker.BootstrapServers]);
         Assert.True(exit == 0, $"{line}: {io.Error}");
         return io;
     }

@@ -53,7 +53,7 @@ public sealed class DeclaredExchangesTests(WebFixture web) : IClassFixture<WebFi
 
     private async Task<string> RunAsync(string command, string input = "", int exit = 0)
     {
-        var (code, io) = await TestIo.RunAsync(input, [.. command.Split(' '), "--bootstrap-server", web.Broker.BootstrapServers]);
+        var (code, io) = await TestIo.RunAsync(input, [.. TestIo.Split(command), "--bootstrap-server", web.Broker.BootstrapServers]);
         Assert.True(code == exit, io.Error);
         return exit == 0 ? io.Out.Trim() : io.Error;
     }

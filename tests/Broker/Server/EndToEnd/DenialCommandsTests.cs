@@ -114,7 +114,8 @@ public sealed class DenialCommandsTests : IAsyncLifetime
     private async Task<TestIo> RunAsync(string user, string line, int exit = 0)
     {
         var (actual, io) = await TestIo.RunAsync(
-            "", [.. line.Split(' '), "--bootstrap-server", _broker.BootstrapServers, "--command-config", Path.Combine(_folder.Path, user)]);
+            "",
+            [.. TestIo.Split(line), "--bootstrap-server", _broker.BootstrapServers, "--command-config", Path.Combine(_folder.Path, user)]);
         Assert.True(actual == exit, $"{line}: {io.Error}");
         return io;
     }

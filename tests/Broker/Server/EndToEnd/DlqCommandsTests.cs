@@ -144,7 +144,7 @@ public sealed class DlqCommandsTests(RunningBroker broker) : IClassFixture<Runni
 
         async Task<TestIo> RunAsync(int expected, string line, string input = "")
         {
-            var (exit, io) = await TestIo.RunAsync(input, [.. line.Split(' '), "-b", guarded.BootstrapServers]);
+            var (exit, io) = await TestIo.RunAsync(input, [.. TestIo.Split(line), "-b", guarded.BootstrapServers]);
             Assert.True(exit == expected, $"{line}: {io.Error}");
             return io;
         }

@@ -163,7 +163,7 @@ public sealed class GroupCommandsTests(RunningBroker broker) : IClassFixture<Run
             flags = $"{before}{file} {lines[1]}";
         }
         var (exit, io) = await TestIo.RunAsync(
-            "", ["groups", "reset-offsets", "strict", .. flags.Split(' '), "--bootstrap-server", broker.Servers]);
+            "", ["groups", "reset-offsets", "strict", .. TestIo.Split(flags), "--bootstrap-server", broker.Servers]);
         File.Delete(file);
         Assert.Equal(ExitCode.Usage, exit);
         Assert.Contains(error, io.Error, StringComparison.Ordinal);

@@ -85,7 +85,7 @@ public sealed class LogDirsMoveTests : IAsyncLifetime
 
     private async Task<TestIo> RunAsync(string commandLine, string input = "")
     {
-        var (exit, io) = await TestIo.RunAsync(input, [.. commandLine.Split(' '), "-b", _broker.BootstrapServers]);
+        var (exit, io) = await TestIo.RunAsync(input, [.. TestIo.Split(commandLine), "-b", _broker.BootstrapServers]);
         Assert.True(exit == 0, $"{commandLine}: {io.Out}{io.Error}");
         return io;
     }

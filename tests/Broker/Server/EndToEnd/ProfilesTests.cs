@@ -90,7 +90,7 @@ public sealed class ProfilesTests(RunningBroker broker) : IClassFixture<RunningB
 
     private async Task<TestIo> RunAsync(string line, int exit = 0, params (string, string)[] variables)
     {
-        var (actual, io) = await TestIo.RunAsync([], variables.Append(("HOME", _home)).ToDictionary(), line.Split(' '));
+        var (actual, io) = await TestIo.RunAsync([], variables.Append(("HOME", _home)).ToDictionary(), TestIo.Split(line));
         Assert.True(actual == exit, $"{line}: {actual}, {io.Error}");
         return io;
     }

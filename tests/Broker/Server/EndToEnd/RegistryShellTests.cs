@@ -68,7 +68,7 @@ public sealed class RegistryShellTests(RunningBroker broker) : IClassFixture<Run
     [InlineData("--json", 2, "--json requires a command")]
     public async Task Writes_and_unknown_paths_are_errors(string command, int expectedExit, string expectedError)
     {
-        var (exit, io) = await TestIo.RunAsync("", ["cluster", "registry", "-b", broker.Servers, .. command.Split(' ')]);
+        var (exit, io) = await TestIo.RunAsync("", ["cluster", "registry", "-b", broker.Servers, .. TestIo.Split(command)]);
         Assert.Contains(expectedError, io.Error, StringComparison.Ordinal);
         Assert.Equal(expectedExit, exit);
         Assert.Empty(io.Out);

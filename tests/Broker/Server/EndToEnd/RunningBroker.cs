@@ -32,7 +32,7 @@ public sealed class RunningBroker : IAsyncLifetime
     /// <summary>Runs a command line with this broker; the command must succeed.</summary>
     internal async Task<TestIo> RunAsync(string commandLine, string input = "")
     {
-        var (exit, io) = await TestIo.RunAsync(input, [.. commandLine.Split(' '), "--bootstrap-server", Servers]);
+        var (exit, io) = await TestIo.RunAsync(input, [.. TestIo.Split(commandLine), "--bootstrap-server", Servers]);
         Assert.True(exit == 0, $"{commandLine}: {io.Error}");
         return io;
     }
@@ -41,7 +41,7 @@ public sealed class RunningBroker : IAsyncLifetime
     /// <returns>The text on standard error.</returns>
     internal async Task<string> FailAsync(string commandLine, string input = "")
     {
-        var (exit, io) = await TestIo.RunAsync(input, [.. commandLine.Split(' '), "--bootstrap-server", Servers]);
+        var (exit, io) = await TestIo.RunAsync(input, [.. TestIo.Split(commandLine), "--bootstrap-server", Servers]);
         Assert.Equal(1, exit);
         return io.Error;
     }

@@ -108,7 +108,7 @@ public sealed class SecureClusterTests : IAsyncLifetime
             sasl.password=secret
             """);
         var (exit, io) = await TestIo.RunAsync(
-            input, [.. line.Split(' '), "--bootstrap-server", _brokers[broker].BootstrapServers, "--command-config", file]);
+            input, [.. TestIo.Split(line), "--bootstrap-server", _brokers[broker].BootstrapServers, "--command-config", file]);
         Assert.True(exit == 0, $"{line}: {io.Error}");
         return io;
     }

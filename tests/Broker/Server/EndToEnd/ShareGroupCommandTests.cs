@@ -32,7 +32,7 @@ public sealed class ShareGroupCommandTests(RunningBroker broker) : IClassFixture
     [InlineData("--offset 3", "can't be combined")]
     public async Task A_share_group_decides_where_it_starts(string flags, string why)
     {
-        var (exit, io) = await TestIo.RunAsync("", ["consume", "tasks", "--share-group", "team", .. flags.Split(' ')]);
+        var (exit, io) = await TestIo.RunAsync("", ["consume", "tasks", "--share-group", "team", .. TestIo.Split(flags)]);
         Assert.Equal(2, exit);
         Assert.Contains(why, io.Error, StringComparison.Ordinal);
     }

@@ -239,7 +239,7 @@ public sealed class ThreeBrokersTests : IAsyncLifetime
 
     private static async Task<TestIo> RunAsync(string commandLine, string input = "")
     {
-        var (exit, io) = await TestIo.RunAsync(input, commandLine.Split(' '));
+        var (exit, io) = await TestIo.RunAsync(input, TestIo.Split(commandLine));
         Assert.True(exit == 0, $"{commandLine}: {io.Error}");
         return io;
     }

@@ -73,14 +73,14 @@ public sealed class TransactionCommandsTests : IDisposable
 
     private static async Task<TestIo> RunAsync(EmbeddedBroker broker, string commandLine)
     {
-        var (exit, io) = await TestIo.RunAsync("", [.. commandLine.Split(' '), "--bootstrap-server", broker.BootstrapServers]);
+        var (exit, io) = await TestIo.RunAsync("", [.. TestIo.Split(commandLine), "--bootstrap-server", broker.BootstrapServers]);
         Assert.True(exit == 0, $"{commandLine}: {io.Error}");
         return io;
     }
 
     private static async Task<string> FailAsync(EmbeddedBroker broker, string commandLine)
     {
-        var (exit, io) = await TestIo.RunAsync("", [.. commandLine.Split(' '), "--bootstrap-server", broker.BootstrapServers]);
+        var (exit, io) = await TestIo.RunAsync("", [.. TestIo.Split(commandLine), "--bootstrap-server", broker.BootstrapServers]);
         Assert.NotEqual(0, exit);
         return io.Error;
     }

@@ -107,6 +107,6 @@ public sealed class UserCommandsTests : IAsyncLifetime
             sasl.mechanism={mechanism}
             sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required username="{user}" password="{password}";
             """);
-        return TestIo.RunAsync(input, [.. line.Split(' '), "--bootstrap-server", _broker.BootstrapServers, "--command-config", file]);
+        return TestIo.RunAsync(input, [.. TestIo.Split(line), "--bootstrap-server", _broker.BootstrapServers, "--command-config", file]);
     }
 }

@@ -19,6 +19,16 @@ internal sealed class TestIo
 
     public string[] Lines => Out.Split('\n', StringSplitOptions.RemoveEmptyEntries);
 
+    /// <summary>Splits a command line at spaces, except those in the paths of the temporary directory and the repository.</summary>
+    public static string[] Split(string commandLine)
+    {
+        const char Placeholder = '\uE000';
+        string[] roots = [Path.GetTempPath(), Paths.WithSlashes(Path.GetTempPath()), Repository.PathOf()];
+        foreach (var root in roots.OrderByDescending(root => root.Length))
+            commandLine = commandLine.Replace(root, root.Replace(' ', Placeholder), StringComparison.Ordinal);
+        return [.. commandLine.Split(' ').Select(argument => argument.Replace(Placeholder, ' '))];
+    }
+
     public static Task<(int Exit, TestIo Io)> RunAsync(string input, params string[] args) =>
         RunAsync(Encoding.UTF8.GetBytes(input), variables: [], args);
 

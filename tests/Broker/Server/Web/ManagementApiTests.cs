@@ -304,7 +304,7 @@ public sealed class ManagementApiTests : IAsyncLifetime
 
     private async Task<string> RunAsync(string command, string input = "", int exit = 0)
     {
-        var (code, io) = await TestIo.RunAsync(input, [.. command.Split(' '), "--bootstrap-server", _broker.BootstrapServers]);
+        var (code, io) = await TestIo.RunAsync(input, [.. TestIo.Split(command), "--bootstrap-server", _broker.BootstrapServers]);
         Assert.True(code == exit, $"{command}: {io.Out}{io.Error}");
         return io.Out.Trim();
     }

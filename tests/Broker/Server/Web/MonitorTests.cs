@@ -164,7 +164,7 @@ public sealed class MonitorTests : IAsyncLifetime
 
     private static async Task<string> RunAsync(EmbeddedBroker broker, string line, string input = "")
     {
-        var (exit, io) = await TestIo.RunAsync(input, [.. line.Split(' '), "-b", broker.BootstrapServers]);
+        var (exit, io) = await TestIo.RunAsync(input, [.. TestIo.Split(line), "-b", broker.BootstrapServers]);
         Assert.True(exit == 0, $"{line}: {io.Error}");
         return io.Out;
     }

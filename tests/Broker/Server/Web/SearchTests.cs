@@ -239,7 +239,7 @@ public sealed class SearchTests(WebFixture web) : IClassFixture<WebFixture>
         io.Lines.Select(line => (int)JsonNode.Parse((string)JsonNode.Parse(line)!["value"]!)!["id"]!);
 
     private Task<(int Exit, TestIo Io)> SearchAsync(string arguments) =>
-        TestIo.RunAsync("", ["search", .. arguments.Split(' '), "--json", "-b", web.Broker.BootstrapServers]);
+        TestIo.RunAsync("", ["search", .. TestIo.Split(arguments), "--json", "-b", web.Broker.BootstrapServers]);
 
     /// <summary>Creates a topic with the orders 4700 to 4799, one each second, spread over three partitions.</summary>
     private async Task<string> OrdersAsync()

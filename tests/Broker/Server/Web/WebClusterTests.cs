@@ -80,7 +80,7 @@ public sealed class WebClusterTests : IAsyncLifetime
         var file = Path.Combine(_folder, "admin.properties");
         await File.WriteAllTextAsync(file, "security.protocol=SASL_PLAINTEXT\nsasl.username=admin\nsasl.password=secret");
         var (exit, io) = await TestIo.RunAsync(
-            "", [.. line.Split(' '), "--bootstrap-server", _brokers[0].BootstrapServers, "--command-config", file]);
+            "", [.. TestIo.Split(line), "--bootstrap-server", _brokers[0].BootstrapServers, "--command-config", file]);
         Assert.True(exit == 0, $"{line}: {io.Error}");
     }
 }

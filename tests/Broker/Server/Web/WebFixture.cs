@@ -47,7 +47,7 @@ public sealed class WebFixture : IAsyncLifetime
     /// <summary>Runs a command with <c>--json</c>, which must succeed.</summary>
     internal async Task<JsonNode> QueryAsync(string line)
     {
-        var (exit, io) = await TestIo.RunAsync("", [.. line.Split(' '), "--json", "--bootstrap-server", Broker.BootstrapServers]);
+        var (exit, io) = await TestIo.RunAsync("", [.. TestIo.Split(line), "--json", "--bootstrap-server", Broker.BootstrapServers]);
         Assert.True(exit == 0, io.Error);
         return JsonNode.Parse(io.Out)!;
     }

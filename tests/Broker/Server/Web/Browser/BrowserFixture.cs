@@ -95,7 +95,7 @@ public sealed class BrowserFixture : IAsyncLifetime
     /// <summary>Runs a command, which must succeed, and returns its output.</summary>
     public async Task<string> RunAsync(string line, string input = "", params string[] more)
     {
-        var (exit, io) = await TryRunAsync("admin", [.. line.Split(' '), .. more], input);
+        var (exit, io) = await TryRunAsync("admin", [.. TestIo.Split(line), .. more], input);
         Assert.True(exit == 0, $"{line}: {io.Error}");
         return io.Out;
     }
