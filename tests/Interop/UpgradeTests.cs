@@ -136,7 +136,7 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         await HistoryClient.CreateTopicAsync(cluster.Bootstrap, Topic, Partitions);
         await cluster.HealAsync(_healing);
         await using var observer = new Observer(Topic, cluster.Nodes.ToDictionary(node => node.Id, node => node.Address));
-        await using var load = Load.Start(cluster, Topic, Partitions, perSecond: 50);
+        await using var load = Load.Start(cluster, Topic, Partitions, perSecond: 50, usesGateway: true);
         var bank = await Bank.OpenAsync(cluster.Bootstrap);
         var workers = new Workers(cluster.Bootstrap, Topic);
         var reminders = await Reminders.StartAsync(cluster.Bootstrap);

@@ -26,7 +26,7 @@ internal sealed class GroupAdmin(KafkaClient client)
             return groups;
         }, cancellation);
 
-    /// <exception cref="KafkaException">There is no such group. Older brokers return a group in state Dead instead.</exception>
+    /// <exception cref="KafkaException">There is no such group. Older Kafka brokers return a Dead group instead.</exception>
     public async Task<GroupDescription> DescribeAsync(string group, CancellationToken cancellation)
     {
         var coordinator = new GroupCoordinator(client, group);
@@ -139,6 +139,6 @@ internal sealed record GroupDescription(
     /// <summary>The details of a group with the consumer protocol (KIP-848), or null for other groups.</summary>
     public DescribedGroup<ConsumerGroupDescribeResponse.Member>? Consumers { get; init; }
 
-    /// <summary>Older brokers return this state, and no error, for a group that does not exist.</summary>
+    /// <summary>Older Kafka brokers return this state, and no error, for a group that does not exist.</summary>
     public bool IsUnknown => Group.GroupState == "Dead";
 }

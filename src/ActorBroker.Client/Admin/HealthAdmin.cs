@@ -4,7 +4,7 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Client.Admin;
 
-/// <summary>Reads the faults of replicas and brokers, and accepts data loss. Kafka and earlier releases lack these APIs.</summary>
+/// <summary>Reads the faults of replicas and brokers, and accepts data loss. Kafka lacks these APIs.</summary>
 internal sealed class HealthAdmin(KafkaClient client)
 {
     /// <summary>Returns the unhealthy partitions, or null if the broker lacks DescribeHealth.</summary>

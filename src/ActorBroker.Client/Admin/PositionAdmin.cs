@@ -24,7 +24,7 @@ internal sealed class PositionAdmin(KafkaClient client)
             foreach (var broker in metadata.Response.Brokers)
             {
                 var connection = await client.BrokerAsync(broker.NodeId, Purpose.General, token);
-                if (!connection.Versions.Supports(ApiKey.DescribePositions)) continue; // An older broker has no such positions.
+                if (!connection.Versions.Supports(ApiKey.DescribePositions)) continue; // Kafka has no such positions.
                 var response = await connection.SendAsync(new DescribePositionsRequest(topic), token);
                 if (response.ErrorCode is ErrorCode.CoordinatorLoadInProgress && client.Options.Time.GetElapsedTime(started) >= maxLoadWait)
                     isComplete = false;

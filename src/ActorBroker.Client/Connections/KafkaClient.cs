@@ -92,7 +92,7 @@ internal sealed partial class KafkaClient(ClientOptions options) : IAsyncDisposa
             {
                 failed.Add(e);
             }
-            // This client may be able to use only some brokers. For example, brokers of an earlier release can't act for a user.
+            // This client may be able to use only some brokers. For example, a broker may not let it act for a user.
             catch (KafkaException e)
                 when (e.Code == ErrorCode.SecurityDisabled || (e.Code == ErrorCode.UnsupportedVersion && Options.ActsFor is not null))
             {

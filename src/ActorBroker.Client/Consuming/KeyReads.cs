@@ -27,7 +27,7 @@ internal static class KeyReads
         }, cancellation);
     }
 
-    /// <returns>The response, or null if the topic has no key index, or the broker is Kafka or an older release.</returns>
+    /// <returns>The response, or null if the topic has no key index, or the broker is Kafka.</returns>
     /// <inheritdoc cref="ReadAsync" path="/exception"/>
     public static async Task<ReadKeyResponse?> TryReadAsync(KafkaClient client, ReadKeyRequest request, CancellationToken cancellation)
     {

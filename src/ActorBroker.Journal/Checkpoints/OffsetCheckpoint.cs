@@ -8,8 +8,8 @@ using ActorBroker.Protocol.Records;
 namespace ActorBroker.Journal.Checkpoints;
 
 /// <summary>A file of a data directory with one offset for each partition: <c>topic partition offset</c>.</summary>
-/// <remarks>A wrong digit would make records look committed, flushed or compacted. So the last entry is a checksum of the others. Kafka and
-/// earlier releases take it for a partition that they do not have, and write none.</remarks>
+/// <remarks>A wrong digit would make records look committed, flushed or compacted. So the last entry is a checksum of the others. Kafka
+/// treats that entry as an unknown partition, and does not write one.</remarks>
 internal sealed class OffsetCheckpoint(ILogFileSystem files, string path)
 {
     /// <summary>This file has the recovery points. All records below such a point are flushed, and recovery reads the others.</summary>

@@ -8,8 +8,8 @@ using Microsoft.Extensions.Logging;
 namespace ActorBroker.Journal.Checkpoints;
 
 /// <summary>Reads and writes <c>partition.metadata</c>, which has the id of the topic that a partition's folder belongs to.</summary>
-/// <remarks>A wrong id would make the folder look like that of a deleted topic, so the file has a checksum. Earlier releases ignore that
-/// line, and write none.</remarks>
+/// <remarks>A wrong id would make the folder look like that of a deleted topic, so the file has a checksum. Files written by Kafka
+/// have none.</remarks>
 internal static class PartitionMetadata
 {
     public const string FileName = "partition.metadata";

@@ -10,8 +10,8 @@ namespace ActorBroker.Journal.Epochs;
 /// <summary>The checksum of a log's leader epochs, in the name of an empty file. Kafka's format for the epochs has no room for one, and a
 /// wrong digit there would make replicas truncate their logs. A name needs no flush of its own. It also has the first offset of the epochs,
 /// which is the log start, so that a log that loses both their file and its first segment notices the missing records.</summary>
-/// <param name="names">The names of the checksum files that the folder has. After a crash there may be two, and a log of an earlier
-/// release has none.</param>
+/// <param name="names">The names of the checksum files that the folder has. After a crash there may be two, and a log written by
+/// Kafka has none.</param>
 internal sealed class EpochChecksum(ILogFileSystem files, string directory, List<string> names)
 {
     public const string Prefix = LeaderEpochCache.FileName + ".crc-";

@@ -39,7 +39,7 @@ internal sealed class LeaderEpochCache(ILogFileSystem files, string directory)
     /// <summary>Where the saved epochs begin, even if their file is damaged or missing, or null if that is unknown.</summary>
     public Offset? SavedStart => _saved?.Entries is [var first, ..] ? first.StartOffset : _checksum?.Start;
 
-    /// <summary>Where the epochs of a file with a wrong checksum begin. An earlier release may have written that file.</summary>
+    /// <summary>Where the epochs of a file with a wrong checksum begin. The file may be intact, and its checksum out of date.</summary>
     public Offset? UnconfirmedStart { get; private set; }
 
     private string Folder => System.IO.Path.GetDirectoryName(Path)!;

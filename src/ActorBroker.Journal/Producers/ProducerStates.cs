@@ -106,7 +106,7 @@ internal sealed class ProducerStates
         var before = _producers.Count;
         foreach (var (id, producer) in _producers) // .NET allows removing during the enumeration.
         {
-            if (producer.SeenMs < 0) producer.SeenMs = nowMs; // Older versions stored the timestamp of a record, which may be missing.
+            if (producer.SeenMs < 0) producer.SeenMs = nowMs; // A producer without a timestamp counts as seen now.
             if (nowMs - producer.SeenMs > idleMs && producer.OpenTransaction.IsNone && id != RecordBatchHeader.DelayedProducerId)
                 _producers.Remove(id);
         }

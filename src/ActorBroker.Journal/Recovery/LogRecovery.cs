@@ -16,8 +16,7 @@ namespace ActorBroker.Journal.Recovery;
 /// </summary>
 /// <remarks>Invalid bytes after the last flush are a torn write, and the log is truncated there. Invalid bytes before it are corruption:
 /// the batches after them stay, and the offsets are reported in <see cref="LogCorruption"/>, as is a log that ends too early. By
-/// default only
-/// closed segments are flushed, so there are two more signs of corruption: <see cref="KeepsAllBatches"/> and
+/// default only closed segments are flushed, so there are two more signs of corruption: <see cref="KeepsAllBatches"/> and
 /// <see cref="IsCommittedCorruption"/>.</remarks>
 internal sealed class LogRecovery(LogPlace place, LogConfig config, CheckpointedOffsets checkpoint, long nowMs, ILogger logger)
 {

@@ -51,8 +51,7 @@ internal struct RecordLayout
     }
 
     /// <summary>Replaces this record by the next one of its batch.</summary>
-    /// <remarks>Earlier versions stored compressed batches unchecked. With a forged offset delta, a record could pass for another
-    /// one.</remarks>
+    /// <remarks>The offset delta is checked, because a damaged or forged one would let a record pass for another.</remarks>
     /// <param name="index">The index of the next record in the batch.</param>
     /// <exception cref="RecordFormatException">The bytes are not a whole record, or its offset is out of order or outside of the
     /// batch.</exception>

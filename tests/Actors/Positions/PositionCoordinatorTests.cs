@@ -34,10 +34,10 @@ public sealed class PositionCoordinatorTests() : TestKit(TestDispatchers.Config)
     public void A_leader_does_not_overwrite_the_start_that_an_administrator_sets()
     {
         var (coordinator, replica) = Lead();
-        Eventually(() => Write(coordinator, isNew: true) is ErrorCode.None);
+        Eventually(() => Create(coordinator) is ErrorCode.None);
         replica.Tell(new FakeReplica.Hold());
         coordinator.Tell(new ReplaceGroupPositions("g", [new(Key.Topic, 0, new(3))]), TestActor);
-        coordinator.Tell(new WriteGroupPosition("g", Key.Topic, 0, 1, StateOf(start: 7, leaderEpoch: 0), IsNew: false), TestActor);
+        coordinator.Tell(UpdateTo(start: 7), TestActor);
         replica.Tell(new FakeReplica.Release());
         Assert.Equal(ErrorCode.None, ExpectMsg<PositionWritten>(MaxWait).Error);
         Assert.Equal(ErrorCode.FencedStateEpoch, ExpectMsg<PositionWritten>(MaxWait).Error);
@@ -48,9 +48,9 @@ public sealed class PositionCoordinatorTests() : TestKit(TestDispatchers.Config)
     public void A_new_leader_gets_the_state_whose_write_is_not_answered_yet()
     {
         var (coordinator, replica) = Lead();
-        Eventually(() => Write(coordinator, isNew: true) is ErrorCode.None);
+        Eventually(() => Create(coordinator) is ErrorCode.None);
         replica.Tell(new FakeReplica.Hold());
-        coordinator.Tell(new WriteGroupPosition("g", Key.Topic, 0, 1, StateOf(start: 9, leaderEpoch: 0), IsNew: false), TestActor);
+        coordinator.Tell(UpdateTo(start: 9), TestActor);
         coordinator.Tell(new ReadPosition("g", Key.Topic, 0, new Epoch(1)), TestActor);
         replica.Tell(new FakeReplica.Release());
         Assert.Equal(ErrorCode.None, ExpectMsg<PositionWritten>(MaxWait).Error);
@@ -61,7 +61,7 @@ public sealed class PositionCoordinatorTests() : TestKit(TestDispatchers.Config)
     public void The_next_coordinator_also_refuses_a_leader_that_was_replaced()
     {
         var (coordinator, _) = Lead();
-        Eventually(() => Write(coordinator, isNew: true) is ErrorCode.None);
+        Eventually(() => Create(coordinator) is ErrorCode.None);
         Assert.Equal(ErrorCode.None, Read(coordinator, leaderEpoch: 1).Error);
         var (next, _) = Lead();
         Eventually(() => Write(next) is not ErrorCode.CoordinatorLoadInProgress);
@@ -72,15 +72,15 @@ public sealed class PositionCoordinatorTests() : TestKit(TestDispatchers.Config)
     public void Of_two_leaders_that_found_no_state_the_second_one_does_not_overwrite_what_the_first_one_has_stored()
     {
         var (coordinator, _) = Lead();
-        Eventually(() => Write(coordinator, isNew: true) is ErrorCode.None);
-        Assert.Equal(ErrorCode.FencedStateEpoch, Write(coordinator, isNew: true, leaderEpoch: 1));
+        Eventually(() => Create(coordinator) is ErrorCode.None);
+        Assert.Equal(ErrorCode.FencedStateEpoch, Create(coordinator, leaderEpoch: 1));
     }
 
     [Fact]
     public void A_deletion_that_the_log_refuses_can_be_repeated()
     {
         var (coordinator, replica) = Lead();
-        Eventually(() => Write(coordinator, isNew: true) is ErrorCode.None);
+        Eventually(() => Create(coordinator) is ErrorCode.None);
         replica.Tell(new FakeReplica.Refuse(ErrorCode.NotEnoughReplicas));
         coordinator.Tell(new ReplaceGroupPositions("g", [new(Key.Topic, 0, Offset.None)]), TestActor);
         Assert.Equal(ErrorCode.CoordinatorNotAvailable, ExpectMsg<PositionWritten>(MaxWait).Error);
@@ -96,7 +96,7 @@ public sealed class PositionCoordinatorTests() : TestKit(TestDispatchers.Config)
     public void A_write_is_checked_against_the_waiting_one_also_after_a_later_one_was_rejected()
     {
         var (coordinator, replica) = Lead();
-        Eventually(() => Write(coordinator, isNew: true) is ErrorCode.None);
+        Eventually(() => Create(coordinator) is ErrorCode.None);
         replica.Tell(new FakeReplica.Hold());
         coordinator.Tell(new ReplaceGroupPositions("g", [new(Key.Topic, 0, new(3))]), TestActor);
         Eventually(() => _log.LogEndOffset == new Offset(2));
@@ -114,7 +114,7 @@ public sealed class PositionCoordinatorTests() : TestKit(TestDispatchers.Config)
     public void A_write_with_an_unknown_outcome_is_refused_when_the_coordinator_stops()
     {
         var (coordinator, replica) = Lead();
-        Eventually(() => Write(coordinator, isNew: true) is ErrorCode.None);
+        Eventually(() => Create(coordinator) is ErrorCode.None);
         replica.Tell(new FakeReplica.Refuse(ErrorCode.RequestTimedOut));
         Assert.Equal(ErrorCode.NotCoordinator, Write(coordinator));
     }
@@ -123,7 +123,7 @@ public sealed class PositionCoordinatorTests() : TestKit(TestDispatchers.Config)
     public void The_states_of_a_deleted_topic_are_deleted()
     {
         var (coordinator, _) = Lead();
-        Eventually(() => Write(coordinator, isNew: true) is ErrorCode.None);
+        Eventually(() => Create(coordinator) is ErrorCode.None);
         var metadata = _environment.Metadata;
         metadata.Publish(metadata.Current.Apply(new MetadataDelta(1, [new MetadataEvent.TopicDeleted(Key.Topic)])));
         coordinator.Tell(new PositionCoordinator.OwnersRemoved([Key.Topic]));
@@ -136,7 +136,7 @@ public sealed class PositionCoordinatorTests() : TestKit(TestDispatchers.Config)
     public void A_coordinator_deletes_the_states_of_topics_that_were_deleted_before_it_began()
     {
         var (coordinator, _) = Lead();
-        Eventually(() => Write(coordinator, isNew: true) is ErrorCode.None);
+        Eventually(() => Create(coordinator) is ErrorCode.None);
         var (next, _) = Lead(_environment with { Metadata = new MetadataCache() });
         Eventually(() => Read(next, leaderEpoch: 0) is { Error: ErrorCode.None, Position: null });
     }
@@ -145,11 +145,9 @@ public sealed class PositionCoordinatorTests() : TestKit(TestDispatchers.Config)
     public void A_back_off_ends_in_time_also_if_no_leader_has_read_the_state_meanwhile()
     {
         var (coordinator, _) = Lead();
-        Eventually(() => Write(coordinator, isNew: true) is ErrorCode.None);
+        Eventually(() => Create(coordinator) is ErrorCode.None);
         var waiting = new StoredRange(new(7), new(7), DeliveryState.Available, 1, TimeSpan.FromHours(3), DeadLetterCause.None);
-        coordinator.Tell(
-            new WriteGroupPosition("g", Key.Topic, 0, 1, new(0, Epoch.Zero, new PositionState(new(7), [waiting])), IsNew: false),
-            TestActor);
+        coordinator.Tell(UpdateTo(start: 7, waiting), TestActor);
         Assert.Equal(ErrorCode.None, ExpectMsg<PositionWritten>(MaxWait).Error);
         Assert.InRange(RestOf(Read(coordinator, leaderEpoch: 0)), 2.9, 3);
         var (next, _) = Lead(_environment with { Time = new FakeTimeProvider(DateTimeOffset.UtcNow.AddHours(2)) });
@@ -164,7 +162,7 @@ public sealed class PositionCoordinatorTests() : TestKit(TestDispatchers.Config)
     public void The_deletion_of_an_orphan_is_retried_after_the_log_has_rejected_it()
     {
         var (coordinator, replica) = Lead();
-        Eventually(() => Write(coordinator, isNew: true) is ErrorCode.None);
+        Eventually(() => Create(coordinator) is ErrorCode.None);
         replica.Tell(new FakeReplica.Refuse(ErrorCode.NotEnoughReplicas));
         var metadata = _environment.Metadata;
         metadata.Publish(metadata.Current.Apply(new MetadataDelta(1, [new MetadataEvent.TopicDeleted(Key.Topic)])));
@@ -180,7 +178,7 @@ public sealed class PositionCoordinatorTests() : TestKit(TestDispatchers.Config)
     public void A_position_is_not_created_for_an_owner_that_the_metadata_does_not_have()
     {
         var (coordinator, _) = Lead();
-        Eventually(() => Write(coordinator, isNew: true) is ErrorCode.None);
+        Eventually(() => Create(coordinator) is ErrorCode.None);
 
         coordinator.Tell(new ReadPosition("", Key.Topic, 0, Epoch.Zero) { Kind = OwnerKind.Queue, InitialStart = Offset.Zero }, TestActor);
 
@@ -193,7 +191,7 @@ public sealed class PositionCoordinatorTests() : TestKit(TestDispatchers.Config)
     public void The_next_coordinator_keeps_a_transactional_update_pending_until_its_marker(bool commits, long start)
     {
         var (coordinator, _) = Lead();
-        Eventually(() => Write(coordinator, isNew: true) is ErrorCode.None);
+        Eventually(() => Create(coordinator) is ErrorCode.None);
         var update = new PositionUpdate(0, Epoch.Zero, 1, new(new(9), []));
         coordinator.Tell(new UpdatePosition(Key, update, new("id", new(3, 0), AddsPartition: true)), TestActor);
         Assert.Equal(ErrorCode.None, ExpectMsg<PositionWritten>(MaxWait).Error);
@@ -230,9 +228,18 @@ public sealed class PositionCoordinatorTests() : TestKit(TestDispatchers.Config)
         return ExpectMsg<GroupPositionsListed>(MaxWait);
     }
 
-    private ErrorCode Write(IActorRef coordinator, bool isNew = false, int leaderEpoch = 0)
+    private static UpdatePosition UpdateTo(long start, params StoredRange[] ranges) =>
+        new(Key, new PositionUpdate(0, Epoch.Zero, 1, new(new(start), [.. ranges])), null);
+
+    private ErrorCode Create(IActorRef coordinator, int leaderEpoch = 0)
     {
-        coordinator.Tell(new WriteGroupPosition("g", Key.Topic, 0, 1, StateOf(start: 7, leaderEpoch), isNew), TestActor);
+        coordinator.Tell(new CreateGroupPosition("g", Key.Topic, 0, StateOf(start: 7, leaderEpoch)), TestActor);
+        return ExpectMsg<PositionWritten>(MaxWait).Error;
+    }
+
+    private ErrorCode Write(IActorRef coordinator)
+    {
+        coordinator.Tell(UpdateTo(start: 7), TestActor);
         return ExpectMsg<PositionWritten>(MaxWait).Error;
     }
 

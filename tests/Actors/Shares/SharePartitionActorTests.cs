@@ -47,9 +47,9 @@ public sealed class SharePartitionActorTests() : TestKit(TestDispatchers.Config)
         partition.Tell(new PositionRead(ErrorCode.None, null));
         ExpectMsg<Replica.FindOffset>(MaxWait);
         partition.Tell(new Replica.OffsetFound(ErrorCode.None, new(5), 0, Epoch.Zero));
-        var written = ExpectMsg<WriteGroupPosition>(MaxWait);
-        Assert.Equal((new(5), true), (written.Position.State.Start, written.IsNew));
-        partition.Tell(new PositionWritten(ErrorCode.None, written.Sequence));
+        var written = ExpectMsg<CreateGroupPosition>(MaxWait);
+        Assert.Equal(new(5), written.Position.State.Start);
+        partition.Tell(new PositionWritten(ErrorCode.None));
         ExpectMsg<ReadPosition>(MaxWait);
         partition.Tell(new PositionRead(ErrorCode.None, written.Position));
         Assert.Equal(new(5), ExpectMsg<ReadRequest>(MaxWait).From);

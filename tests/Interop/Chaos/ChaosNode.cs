@@ -97,9 +97,9 @@ internal sealed class ChaosNode : IAsyncDisposable
             $"broker.id={Id}",
             $"listeners=PLAINTEXT://{Address},AKKA://{AkkaAddress},BROKERS://{host}:{replication},AMQP://{AmqpAddress}",
             $"advertised.listeners=PLAINTEXT://{Address},BROKERS://{host}:{advertisedReplication}",
-            $"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,AKKA:AKKA,BROKERS:PLAINTEXT,AMQP:AMQP",
+            "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,AKKA:AKKA,BROKERS:PLAINTEXT,AMQP:AMQP",
             "inter.broker.listener.name=BROKERS",
-            .. release is null ? ["amqp.loopback.users=none"] : Array.Empty<string>(), // Clients may be in another network namespace.
+            "amqp.loopback.users=none", // Clients may be in another network namespace.
             $"akka.remote.dot-netty.tcp.hostname=\"{host}\"",
             $"akka.remote.dot-netty.tcp.port={remote}",
             $"akka.remote.dot-netty.tcp.public-port={RemotePort}",

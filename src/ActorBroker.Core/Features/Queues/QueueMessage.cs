@@ -107,10 +107,6 @@ internal enum QueueOperation : sbyte
     DeleteIfUnused = 3,
     DeleteIfEmpty = 4,
     DeleteIfUnusedAndEmpty = 5,
-
-    /// <summary>Counts the messages, also those behind an open transaction. It is no use of the queue. Publishers send it instead of
-    /// <see cref="Admit"/> below metadata.version 7.</summary>
-    Inspect = 6,
     Consume = 7,
     ConsumeExclusively = 8,
 
@@ -126,7 +122,7 @@ internal enum QueueOperation : sbyte
     /// <summary>Counts the messages if the first is a dead letter, and otherwise answers 0. It is no use of the queue.</summary>
     CountDeadLetters = 12,
 
-    /// <summary>Reserves room in a durable queue for a publisher's batch (metadata.version 7). The answer is that of an
+    /// <summary>Reserves room in a durable queue for a publisher's batch. The answer is that of an
     /// <see cref="QueueMessage.Enqueue"/>.</summary>
     Admit = 13,
 

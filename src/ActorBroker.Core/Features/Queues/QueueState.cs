@@ -216,7 +216,6 @@ internal sealed class QueueState(QueueSettings settings, Backlog backlog, IQueue
                 Reply(client, request, QueueError.InUse);
                 break;
             case >= QueueOperation.Delete and <= QueueOperation.DeleteIfUnusedAndEmpty: Deletion = new(client, answer); break;
-            case QueueOperation.Inspect: send(client, answer with { Result = new(QueueError.None, Stored) }); break;
             default: send(client, answer); break;
         }
 

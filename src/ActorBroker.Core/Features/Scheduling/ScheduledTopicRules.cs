@@ -62,7 +62,7 @@ internal sealed class ScheduledTopicRules : IControllerRules
         MetadataEvent.PartitionsAdded added when image.Topic(added.Topic) is { } topic => [topic],
         MetadataEvent.ConfigChanged { Resource.Type: ConfigResourceType.Topic } config
             when image.Topic(config.Resource.Name) is { } topic => [topic],
-        // An earlier version has created internal topics that inherit fewer configs.
+        // A registration brings the partitions and inherited configs of all existing internal topics up to date.
         MetadataEvent.BrokerRegistered => [.. image.Topics.Values.Where(topic => image.Topic(ScheduledTopic.NameOf(topic.Id)) is not null)],
         _ => [],
     };

@@ -54,7 +54,7 @@ internal static class BrokerRules
                 IsDraining = before is { IsDraining: true } && image.HasReplicas(id),
             }));
         var isClean = before is not null && command.PreviousEpoch == before.Epoch && HasAllDirectories(before, command);
-        sweep.All(p => p.Replicas.Contains(id) ? Returned(image, p, id, isClean, command.IsFenced) : null);
+        sweep.All(p => p.Replicas.Contains(id) ? Returned(p, id, isClean, command.IsFenced) : null);
         return new Decision(sweep.Events, new ControllerCommand.RegisterBroker.Answer(clusterId, epoch));
     }
 
@@ -70,7 +70,7 @@ internal static class BrokerRules
     /// flushed, and readers must be able to distinguish these records from the new ones at the same offsets.</summary>
     /// <remarks>A broker that may have lost records is neither in sync nor eligible. It copies the records of the other replicas, or
     /// takes part in a log comparison. Its replicas count as online again; if the storage still fails, the broker reports that.</remarks>
-    private static PartitionEdit Returned(MetadataImage image, PartitionImage p, BrokerId id, bool isClean, bool isFenced)
+    private static PartitionEdit Returned(PartitionImage p, BrokerId id, bool isClean, bool isFenced)
     {
         var edit = PartitionEdit.Of(p) with
         {
@@ -84,9 +84,9 @@ internal static class BrokerRules
         return edit with { Isr = othersMayBeBetter ? edit.Isr.Remove(id) : edit.Isr, Incomplete = [id] };
     }
 
-    /// <summary>A clean stop vouches only for the directories that are still there. An earlier release reports none.</summary>
+    /// <summary>A clean stop vouches only for the directories that are still there.</summary>
     private static bool HasAllDirectories(BrokerImage before, ControllerCommand.RegisterBroker command) =>
-        command.Directories.IsEmpty || before.Directories.All(known => command.Directories.Any(found => found.Id == known.Id));
+        before.Directories.All(known => command.Directories.Any(found => found.Id == known.Id));
 
     public static Decision Change(MetadataImage image, ControllerCommand.ChangeBroker command, ControllerPolicy policy)
     {

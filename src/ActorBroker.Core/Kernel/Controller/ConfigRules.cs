@@ -93,7 +93,7 @@ internal static class ConfigRules
             // As in Kafka, any name can be deleted. MirrorMaker 2 deletes all keys that have their default in a cluster of any version.
             if (key is null && edit.Operation is ConfigOperation.Delete && change.Resource.Type is not ConfigResourceType.ClientQuota)
             {
-                if (current.ContainsKey(edit.Key)) changes = changes.SetItem(edit.Key, null); // An earlier release has set it.
+                if (current.ContainsKey(edit.Key)) changes = changes.SetItem(edit.Key, null); // Another release may have set it.
                 continue;
             }
             if (!result.IsOk) return result;

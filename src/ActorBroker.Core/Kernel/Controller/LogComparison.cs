@@ -33,10 +33,8 @@ internal sealed class LogComparison(PartitionImage partition)
     }
 
     /// <summary>Returns the replicas that a partition's election is waiting for. It is empty if no comparison is pending.</summary>
-    public static ImmutableArray<BrokerId> AwaitedBy(MetadataImage image, PartitionImage partition) =>
-        partition is { Leader.IsNone: true, NeedsLogComparison: true }
-            ? new LogComparison(partition).Missing
-            : [];
+    public static ImmutableArray<BrokerId> AwaitedBy(PartitionImage partition) =>
+        partition is { Leader.IsNone: true, NeedsLogComparison: true } ? new LogComparison(partition).Missing : [];
 
     public bool HasReported(BrokerId replica) => _health.PositionOf(replica) is not null;
 

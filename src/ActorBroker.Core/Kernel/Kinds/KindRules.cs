@@ -72,8 +72,8 @@ internal sealed class KindRules
     public bool Allows(TopicOperation operation, bool asOwner = false) =>
         this[operation].Allowed is var allowed && (allowed == Allowed.Anyone || (allowed == Allowed.Owner && asOwner));
 
-    /// <summary>True if a config of an existing topic may get this value. Null deletes the config. A topic of an earlier release may have
-    /// a wrong value, so the change to the right one is always allowed.</summary>
+    /// <summary>True if a config of an existing topic may get this value. Null deletes the config. Setting a fixed config to its
+    /// required value is allowed.</summary>
     public bool AllowsChange(string key, string? value) =>
         AdjustableConfigs.Contains(key)
         || (SafeValues.TryGetValue(key, out var safe) && value == safe)

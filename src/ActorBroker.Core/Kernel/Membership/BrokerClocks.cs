@@ -15,7 +15,7 @@ internal sealed record ClusterTime(long WitnessedMs, long MedianMs)
 /// retention continues meanwhile. Each <c>now</c> is the controller's monotonic time.</summary>
 internal sealed class BrokerClocks
 {
-    /// <summary>Each broker's wall clock minus the monotonic time, or null if its release does not report its clock.</summary>
+    /// <summary>Each broker's wall clock minus the monotonic time, or null if its heartbeat carried no clock.</summary>
     private readonly SortedDictionary<BrokerId, long?> _offsetsMs = [];
 
     /// <param name="clockMs">The broker's wall clock, or 0 if it was not reported.</param>
@@ -29,7 +29,7 @@ internal sealed class BrokerClocks
     }
 
     /// <param name="registeredBrokers">The number of brokers in the metadata, running or not.</param>
-    /// <returns>Null if no second clock can be expected, because there is only one broker or the others run an older release. Each broker
+    /// <returns>Null if no second clock can be expected, because there is only one broker or the others report no clock. Each broker
     /// then relies on its own clock.</returns>
     public ClusterTime? TimeAt(TimeSpan now, int registeredBrokers)
     {

@@ -29,7 +29,7 @@ internal sealed record BrokerImage(BrokerId Id, long Epoch, ImmutableArray<Broke
     /// <summary>The broker's settings that the controller applies, see <see cref="Controller.SharedSettings"/>.</summary>
     [Tag(1)] public ImmutableArray<KeyValuePair<string, string>> Settings { get; init; } = [];
 
-    /// <summary>The broker's data directories (KIP-858). The list is empty if the broker's release does not report them.</summary>
+    /// <summary>The broker's data directories (KIP-858).</summary>
     [Tag(2)]
     public ImmutableArray<DirectoryImage> Directories { get; init; } = [];
 

@@ -219,7 +219,7 @@ internal static class MetadataEvents
     /// <summary>The most events and partitions in one message. Each needs about <see cref="BytesPerWeight"/>.</summary>
     private const int MaxWeight = 5000;
 
-    /// <summary>A lighter event stays whole, because earlier releases refuse a snapshot with more events than its version counts.</summary>
+    /// <summary>Only events heavier than this are divided.</summary>
     private const int MaxEventWeight = 4 * MaxWeight;
 
     private const int BytesPerWeight = 100;

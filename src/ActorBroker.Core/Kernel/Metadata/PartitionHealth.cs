@@ -59,7 +59,7 @@ internal sealed record PartitionHealth(
             + $"positions [{string.Join(", ", Positions)}], losses [{string.Join(", ", Losses)}]";
 }
 
-/// <summary>The health of one partition in an event. Earlier releases can't skip new fields of <see cref="PartitionImage"/>, so events
+/// <summary>The health of one partition in an event. The stored form of <see cref="PartitionImage"/> has no tagged fields, so events
 /// carry the health in a tagged field beside their partitions.</summary>
 internal sealed record IndexedHealth(int Index, PartitionHealth Health)
 {

@@ -93,7 +93,7 @@ internal readonly record struct LaggingTarget(TopicId Id, Offset Next);
 /// <param name="Problem">Why the owner does not advance, or empty if it does.</param>
 internal sealed record PositionDelta(Offset Start, ImmutableArray<StoredRange> Ranges, string Problem = "")
 {
-    /// <summary>All lagging targets, or null if there are none. They need metadata.version 7. This structure has no room for tagged
+    /// <summary>All lagging targets, or null if there are none. This structure has no room for tagged
     /// fields, so its message and its record carry them.</summary>
     [NotSent] public LaggingTarget[]? Lagging { get; init; }
 

@@ -96,16 +96,15 @@ internal sealed class PositionTable
         return new(RecordOf(key, position, update, nowMs, asSnapshot: isTransactional));
     }
 
-    /// <summary>A share group's leader creates its position, or replaces it while some brokers can't read deltas.</summary>
-    /// <param name="isNew">True if the leader has found no position. Otherwise a missing position was deleted by an administrator.</param>
-    public PositionDecision Write(PositionKey key, StoredPosition next, bool isNew)
+    /// <summary>A share group's leader creates its position. It stores later changes with <see cref="Update"/>.</summary>
+    public PositionDecision Create(PositionKey key, StoredPosition next)
     {
         var position = _positions.GetValueOrDefault(key);
         var snapshot = new PositionRecord.Snapshot(key, next, LastUpdate.None);
-        if (position is null) return isNew ? new(snapshot) : new(ErrorCode.FencedStateEpoch);
+        if (position is null) return new(snapshot);
         if (next.LeaderEpoch < position.LeaderEpoch) return new(ErrorCode.FencedLeaderEpoch);
         // Another leader was new at the same time and has written first, or the write was overtaken by updates.
-        var isStale = (isNew && next.LeaderEpoch != position.LeaderEpoch) || position.Last.Sequence > 0;
+        var isStale = next.LeaderEpoch != position.LeaderEpoch || position.Last.Sequence > 0;
         return next.Epoch != position.Epoch || isStale ? new(ErrorCode.FencedStateEpoch) : new(snapshot);
     }
 

@@ -109,7 +109,7 @@ internal sealed class SharePartition : IPositionSource
         return partition;
     }
 
-    /// <summary>The complete state to store, for a coordinator that can't read deltas.</summary>
+    /// <summary>The complete state, which the stored deltas must add up to. Only tests use it.</summary>
     public PositionState Snapshot(TimeSpan now)
     {
         var stored = ImmutableArray.CreateBuilder<StoredRange>(_ranges.Count);

@@ -45,7 +45,7 @@ internal sealed class TimeToLive(SharePartition partition)
         }
         catch (RecordFormatException)
         {
-            // An earlier version has stored this batch without checking it. The consumer gets the batch, and reports the error.
+            // The batch is malformed. The consumer still receives it, and reports the error.
         }
     }
 

@@ -161,7 +161,7 @@ internal sealed partial record FetchResponse
 }
 
 /// <summary>The offsets with which a leader coordinates the removal of tombstones and transaction markers. Both are 0 in a log that was
-/// never compacted, and in the response of an older broker.</summary>
+/// never compacted.</summary>
 /// <param name="RemovableBelow">All replicas have compacted the records below this offset. It moves back when a replica is added.</param>
 /// <param name="RemovedBelow">The leader's log may lack tombstones and markers below this offset.</param>
 [KafkaStructure(Flexible = "0+")]

@@ -57,7 +57,7 @@ internal static class Lz4FrameReader
     }
 
     /// <summary>Checks that the bytes are one frame with independent blocks. Java's consumer reads nothing else, so Kafka refuses other
-    /// frames. <see cref="ReadFrame"/> accepts them, because earlier versions have stored them.</summary>
+    /// frames. <see cref="ReadFrame"/> accepts them, because they are valid LZ4.</summary>
     /// <exception cref="RecordFormatException">Not each consumer could read the bytes.</exception>
     public static void CheckPortable(ReadOnlySpan<byte> compressed)
     {

@@ -65,7 +65,7 @@ internal static class GroupsDescribe
         });
     }
 
-    /// <summary>Older brokers describe a group that does not exist, and also one that only has offsets, as dead.</summary>
+    /// <summary>Older Kafka brokers describe a group that does not exist, and also one that only has offsets, as dead.</summary>
     public static bool IsMissing(GroupLag group) => group.Group.IsUnknown && !group.Partitions.Any();
 
     public static KafkaException NotFound(GroupDescription group) =>

@@ -14,7 +14,7 @@ internal static class ManagedTopics
     /// <summary>Returns why the topic's kind rejects the operation, or null if it allows the operation.</summary>
     public static string? ProblemWith(MetadataResponse.Topic topic, TopicOperation operation, bool asOwner = false)
     {
-        // Kafka and earlier releases report no kinds.
+        // Kafka reports no kinds.
         var kind = topic is { Kind: TopicKind.Plain, IsInternal: true } ? TopicKind.Internal : topic.Kind;
         return Enum.IsDefined(kind)
             ? TopicKinds.ProblemWith(topic.Name!, new(kind, topic.Owner), operation, asOwner)

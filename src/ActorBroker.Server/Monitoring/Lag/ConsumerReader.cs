@@ -59,7 +59,7 @@ internal static class ConsumerReader
             foreach (var some in sameType.Chunk(GroupsPerRequest))
                 groups.AddRange(await GroupsAsync(connection, sameType.Key, some, cancellation));
 
-        // Kafka and earlier releases have no positions.
+        // Kafka has no positions.
         var owners = connection.Versions.Supports(ApiKey.DescribePositions)
             ? await connection.SendAsync(new DescribePositionsRequest(null), cancellation)
             : new(ErrorCode.None, []);

@@ -70,7 +70,7 @@ internal sealed partial class ControllerActor
                 Log.OtherVoters(_log, string.Join(",", voters), string.Join(", ", _parts.Policy.Voters));
         }
         _noVoterSince = _policy.Voters.Contains(_parts.Self) ? null : _noVoterSince ?? Now;
-        // Nothing is recorded before the cluster exists, or in a journal that is too old for this release.
+        // The voters are not recorded before the cluster exists, or in a journal that is too old for this release.
         if (!_state.Image.Allows(MetadataVersions.Supported.Min) || _ownCommands.Any(command => command is RecordVoters)) return;
         if (_state.Image.Voters.Next(voters, _parts.Policy.Voters, new LogTail(_quorum.Epoch, _quorum.End)) is { } next)
             Handle(new RecordVoters(next));

@@ -65,9 +65,9 @@ internal sealed partial class ControllerNode
         Receive<Tick>(_ => Check(search));
         Receive<ControllerElected>(elected =>
         {
-            if (!elected.Broker.IsNone && IsForeign(search, elected.ClusterId)) return;
-            if (!_controller.Equals(Sender)) _ordersFrom = elected.Broker.IsNone ? null : Sender.Path.Address;
-            Use(Sender, elected.Epoch, elected.Broker.IsNone ? BrokerAt(search, Sender.Path.Address) : elected.Broker);
+            if (IsForeign(search, elected.ClusterId)) return;
+            if (!_controller.Equals(Sender)) _ordersFrom = Sender.Path.Address;
+            Use(Sender, elected.Epoch, elected.Broker);
         });
         Receive<BrokerHeartbeatResponse>(
             response =>

@@ -37,7 +37,7 @@ internal static class HealthMetrics
             "Partitions with unacknowledged data loss");
         Add(
             "actorbroker_log_comparison_partitions",
-            image => [new(PartitionsOf(image).Count(p => !LogComparison.AwaitedBy(image, p).IsEmpty))],
+            image => [new(PartitionsOf(image).Count(p => !LogComparison.AwaitedBy(p).IsEmpty))],
             "Leaderless partitions waiting for a broker to report its log position");
 
         // The newest image does not wait for replicas, which may be on the stalled disk that these metrics are to report.

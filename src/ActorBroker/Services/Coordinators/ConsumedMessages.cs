@@ -19,7 +19,7 @@ internal static class ConsumedMessages
     [Message("find")]
     public sealed record FindConsumed(long Check, int Partition, ImmutableArray<TopicId> Topics) : IConsumedMessage
     {
-        /// <summary>The version of the asker's metadata, or 0 from an earlier release. A coordinator with older metadata may not know
+        /// <summary>The version of the asker's metadata. A coordinator with older metadata may not know
         /// that a queue has adopted one of the topics, and would let the asker delete its messages.</summary>
         [Tag(0)] public long ImageVersion { get; init; }
     }
@@ -28,7 +28,7 @@ internal static class ConsumedMessages
     [Message("consumed")]
     public sealed record ConsumedFound(long Check, ImmutableArray<ConsumedTopic> Topics) : IConsumedMessage
     {
-        /// <summary>The queues that have finished messages behind an unfinished one. It is empty below metadata.version 7.</summary>
+        /// <summary>The queues that have finished messages behind an unfinished one.</summary>
         [Tag(0)] public ImmutableArray<QueueProgress> Queues { get; init; } = [];
 
         /// <summary>The leader epochs in which queues, exchanges and sinks have stored their offsets.</summary>

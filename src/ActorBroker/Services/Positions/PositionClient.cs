@@ -68,7 +68,7 @@ internal sealed class PositionClient(PositionKey key, Leadership leadership, Pos
     {
         if (_writer.State is not PositionWriter.States.Loading) return;
         if (start.IsNone) RetryAfter(RetryDelay);
-        else Send(new WriteGroupPosition(key.Owner, key.Topic, key.Partition, 0, new(0, leadership.Epoch, new(start, [])), IsNew: true));
+        else Send(new CreateGroupPosition(key.Owner, key.Topic, key.Partition, new(0, leadership.Epoch, new(start, []))));
     }
 
     /// <summary>Sends the owner's changes to the store, unless a write is in flight.</summary>

@@ -198,7 +198,7 @@ internal sealed class PositionCoordinator(Leadership leadership, PositionsEnviro
             UpdatePosition update => (
                 _table.Update(key, update.Update, update.Transaction is not null, NowMs),
                 new PositionWritten(default, update.Update.Sequence)),
-            WriteGroupPosition write => (_table.Write(key, write.Position, write.IsNew), new PositionWritten(default, write.Sequence)),
+            CreateGroupPosition create => (_table.Create(key, create.Position), new PositionWritten(default)),
             ResetPosition reset => (_table.Reset(key, reset.Start, reset.LeaderEpoch), new PositionWritten(default)),
             _ => throw new InvalidOperationException($"Unexpected request type {request.GetType().Name}."),
         };

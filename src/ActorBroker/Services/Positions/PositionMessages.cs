@@ -24,7 +24,6 @@ internal static class PositionMessages
         {
             ReadPosition => new PositionRead(error, null),
             ListGroupPositions => new GroupPositionsListed(error, []),
-            WriteGroupPosition write => new PositionWritten(error, write.Sequence),
             UpdatePosition update => new PositionWritten(error, update.Update.Sequence),
             _ => new PositionWritten(error),
         });
@@ -63,7 +62,7 @@ internal static class PositionMessages
         /// <summary>Repeats <see cref="ReadPosition.Page"/>.</summary>
         [Tag(1)] public Offset Page { get; init; } = Offset.None;
 
-        /// <summary>True if a further page may follow. That happens only from metadata.version 7 on.</summary>
+        /// <summary>True if a further page may follow.</summary>
         [Tag(2)] public bool HasMore { get; init; }
 
         /// <inheritdoc cref="PositionDelta.Lagging"/>
@@ -91,11 +90,9 @@ internal static class PositionMessages
         public PositionKey KeyOf() => Key;
     }
 
-    /// <summary>A share group's leader stores a complete position. The response is <see cref="PositionWritten"/>.</summary>
-    /// <param name="IsNew">True if the leader has found no position.</param>
-    [Message("write")]
-    public sealed record WriteGroupPosition(string Group, TopicId Topic, int Partition, long Sequence, StoredPosition Position, bool IsNew)
-        : IKeyedRequest
+    /// <summary>A share group's leader creates its position. The response is <see cref="PositionWritten"/>.</summary>
+    [Message("create")]
+    public sealed record CreateGroupPosition(string Group, TopicId Topic, int Partition, StoredPosition Position) : IKeyedRequest
     {
         public PositionKey KeyOf() => new(OwnerKind.ShareGroup, Group, Topic, Partition);
     }
@@ -141,7 +138,7 @@ internal static class PositionMessages
     public readonly record struct NewStart(TopicId Topic, int Partition, Offset Start);
 
     /// <summary>Asks a leader for the high watermarks of its partitions, to compute the lag of positions. The response is
-    /// <see cref="LogEndsFound"/>. A broker of an older release does not respond.</summary>
+    /// <see cref="LogEndsFound"/>.</summary>
     [Message("find-ends")]
     public sealed record FindLogEnds(BrokerId Leader, ImmutableArray<TopicIdPartition> Logs) : IPositionMessage;
 

@@ -127,7 +127,7 @@ internal sealed class PositionStore(
         }
         catch (AskTimeoutException)
         {
-            return new([]); // The leader is down, or runs an older release.
+            return new([]); // The leader is down or unreachable.
         }
     }
 }

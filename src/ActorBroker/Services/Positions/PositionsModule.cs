@@ -9,7 +9,7 @@ namespace ActorBroker.Positions;
 /// <summary>The position store and the pull loop, which all consumers inside the broker use.</summary>
 internal sealed class PositionsModule(BrokerParts parts, InternalTopicCreation internalTopics) : IBrokerModule
 {
-    /// <summary>Older brokers store the positions of share groups under this name.</summary>
+    /// <summary>Other brokers address the actor by this name, so changing it would break rolling upgrades.</summary>
     public const string ActorName = "shares";
 
     public PositionStore Store { get; } = new(

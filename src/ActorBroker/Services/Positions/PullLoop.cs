@@ -120,7 +120,7 @@ internal sealed class PullLoop : IPulledRecords, IDisposable
                     next = record.Offset + 1;
                 }
             }
-            catch (RecordFormatException e) // An earlier release has stored this batch without validating it.
+            catch (RecordFormatException e) // A malformed batch must not block the records after it.
             {
                 _reporter.Unreadable(Offset.Max(batch.Header.BaseOffset, next), batch.Header.NextOffset, e.Message);
             }

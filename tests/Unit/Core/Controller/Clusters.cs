@@ -173,12 +173,6 @@ internal sealed record Clusters
     public ApiResult SetKind(string topic, TopicKind kind, string owner = "") =>
         Assert.IsType<ControllerCommand.ChangeTopicKind.Answer>(Do(new ControllerCommand.ChangeTopicKind(topic, kind, owner))).Result;
 
-    /// <summary>Commits events as an earlier release has decided them.</summary>
-    public void Replay(params MetadataEvent[] events)
-    {
-        foreach (var change in events) State = State.Apply(change);
-    }
-
     public TopicResult Grow(string name, int count, ImmutableArray<ImmutableArray<BrokerId>> assignment = default) =>
         Assert.Single(Assert.IsType<ControllerCommand.CreatePartitions.Answer>(
             Do(new ControllerCommand.CreatePartitions([new MorePartitions(name, count, assignment)]))).Topics);

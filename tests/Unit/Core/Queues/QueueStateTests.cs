@@ -185,7 +185,7 @@ public sealed class QueueStateTests
         queue.Ask(QueueOperation.Count);
         queue.Advance(99);
         Assert.Equal(1, queue.Publish());
-        queue.Ask(QueueOperation.Inspect);
+        queue.Ask(QueueOperation.CountDeadLetters);
         queue.Advance(1);
         Assert.NotNull(queue.State.Deletion);
     }

@@ -12,7 +12,7 @@ namespace ActorBroker.Core.Controller.Quorum;
 /// <param name="Address">The address, or null until the voters first change; until then the configuration has the address.</param>
 internal readonly record struct VoterDisk(UInt128 Disk, bool IsFounding, VoterAddress? Address = null)
 {
-    /// <summary>These are the bits of a byte that was a boolean before voters had addresses.</summary>
+    /// <summary>The bits of the stored flags byte.</summary>
     private const int Founding = 1, HasAddress = 2;
 
     internal static VoterDisk Read(ref WireReader wire)

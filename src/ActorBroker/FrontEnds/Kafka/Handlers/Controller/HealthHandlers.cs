@@ -33,10 +33,10 @@ internal sealed class DescribeHealthHandler(BrokerId self, MetadataCache metadat
     [
         .. (request.Topics?.Distinct(StringComparer.Ordinal).Select(image.Topic).OfType<TopicImage>() ?? image.Topics.Values)
             .Where(topic => string.CompareOrdinal(topic.Name, request.StartTopic) >= 0)
-            .Where(topic => topic.Partitions.Any(partition => IsUnhealthy(image, partition)))
+            .Where(topic => topic.Partitions.Any(IsUnhealthy))
             .OrderBy(topic => topic.Name, StringComparer.Ordinal)
             .SelectMany(topic => topic.Partitions.Skip(topic.Name == request.StartTopic ? request.StartPartition : 0)
-                .Where(partition => IsUnhealthy(image, partition))
+                .Where(IsUnhealthy)
                 .Select(partition => Describe(image, topic, partition)))
             .Take(PageSize + 1),
     ];
@@ -49,13 +49,13 @@ internal sealed class DescribeHealthHandler(BrokerId self, MetadataCache metadat
         return new(new DescribeHealthResponse(broker, [.. found.Take(PageSize)], HasMore: found.Length > PageSize));
     }
 
-    private static bool IsUnhealthy(MetadataImage image, PartitionImage partition) =>
-        !partition.Health.Faults.IsEmpty || !partition.Health.Losses.IsEmpty || !LogComparison.AwaitedBy(image, partition).IsEmpty;
+    private static bool IsUnhealthy(PartitionImage partition) =>
+        !partition.Health.Faults.IsEmpty || !partition.Health.Losses.IsEmpty || !LogComparison.AwaitedBy(partition).IsEmpty;
 
     private static DescribeHealthResponse.Partition Describe(MetadataImage image, TopicImage topic, PartitionImage partition) => new(
         topic.Name, partition.Index, partition.Leader, [.. partition.Replicas],
         Down: [.. partition.Replicas.Where(replica => !image.IsServing(replica) || partition.Offline.Contains(replica))],
-        Awaited: [.. LogComparison.AwaitedBy(image, partition)],
+        Awaited: [.. LogComparison.AwaitedBy(partition)],
         [.. partition.Health.Faults.Select(f => new DescribeHealthResponse.Fault(f.Replica, (short)f.Kind, f.From, f.To, f.IsAccepted))],
         [.. partition.Health.Losses.Select(loss => new DescribeHealthResponse.Loss((sbyte)loss.Cause, loss.From, loss.To))]);
 }
