@@ -26,7 +26,7 @@ internal sealed class PublishActor : UntypedActor
 
     protected override void PreStart()
     {
-        _deadline.RingWithin(AmqpManagement.Timeout);
+        _deadline.FireWithin(AmqpManagement.Timeout);
         if (_publish(_publisher)) _publisher.Flush();
         else Finish(ApiResult.Ok, isRouted: false);
     }

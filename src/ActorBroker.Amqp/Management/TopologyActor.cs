@@ -58,7 +58,7 @@ internal sealed class TopologyActor : UntypedActor, IQueueEvents
 
     protected override void PreStart()
     {
-        _deadline.RingWithin(AmqpManagement.Timeout);
+        _deadline.FireWithin(AmqpManagement.Timeout);
         for (var change = 0; change < _changes.Length; change++) Run(change, _changes[change]);
         StopIfDone();
     }

@@ -48,7 +48,7 @@ internal sealed class FailureHandler(
         var topic = policy.DeadLetterTopic ?? throw new InvalidOperationException("The failure policy has no dead-letter topic");
         try
         {
-            await send(DeadLetterHeaders.LetterOf(record, topic, group, failure.Attempts, failure.Cause)).ConfigureAwait(false);
+            await send(DeadLetterHeaders.DeadLetterOf(record, topic, group, failure.Attempts, failure.Cause)).ConfigureAwait(false);
         }
         catch (Exception e) // Besides the broker, the application's partitioner and interceptors can fail. The record is kept in any case.
         {

@@ -28,7 +28,7 @@ public static class DeadLetterHeaders
     public const string Timestamp = DeadLetterNames.Timestamp;
 
     /// <summary>Makes a consumer's dead letter: the same key, value and headers, and the reason.</summary>
-    internal static Record<byte[]> LetterOf(Record<byte[]> record, string topic, string? group, int attempts, Exception error)
+    internal static Record<byte[]> DeadLetterOf(Record<byte[]> record, string topic, string? group, int attempts, Exception error)
     {
         var cause = error is RecordRejectedException ? new(DeadLetterReason.Rejected, error.Message) : DeadLetterInfo.Of(error);
         var info = cause with

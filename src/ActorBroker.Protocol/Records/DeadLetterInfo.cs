@@ -91,7 +91,7 @@ internal sealed record DeadLetterInfo(DeadLetterReason Reason, string? Message)
     }
 
     /// <summary>True if <see cref="Read"/> would return a value for the record's headers.</summary>
-    public static bool IsLetter(in RecordView record) => Read(record.Headers.ToArray()) is not null;
+    public static bool IsDeadLetter(in RecordView record) => Read(record.Headers.ToArray()) is not null;
 
     /// <summary>Returns the dead-letter topics through which a record has passed, oldest first, with one entry for each pass.</summary>
     public static string[] PathOf(RecordHeader[] headers) =>

@@ -88,7 +88,7 @@ internal sealed class TaskResults(Step step, int partition, int maxRequestBytes)
         Late++;
         var reason = $"The record's event time is {RecordView.TimeOf(eventTimeMs):O}, but the step had already reached "
             + $"{RecordView.TimeOf(timeMs):O}.";
-        AddLetter(step.Topology.LateTopic, record, FromOrigin(new(DeadLetterReason.Late, reason), record));
+        AddDeadLetter(step.Topology.LateTopic, record, FromOrigin(new(DeadLetterReason.Late, reason), record));
     }
 
     /// <param name="record">The input, or without an offset the key and the state of a timer.</param>
@@ -99,7 +99,7 @@ internal sealed class TaskResults(Step step, int partition, int maxRequestBytes)
         var info = DeadLetterInfo.Of(error) with { DeliveryCount = attempts };
         // A timer has no input record. Its letter names no topic, so that no tool sends it into the changelog.
         info = record.Offset.IsNone ? info with { Reason = DeadLetterReason.TimerFailed } : FromOrigin(info, record);
-        AddLetter(topic, record, info);
+        AddDeadLetter(topic, record, info);
     }
 
     public void AddSkipped(Exception error)
@@ -123,7 +123,7 @@ internal sealed class TaskResults(Step step, int partition, int maxRequestBytes)
 
     /// <summary>A letter gets the producer's time, because the broker may refuse the original timestamp, or delete the record at once for
     /// its age. A letter that would be too large has only the headers that say where the record is.</summary>
-    private void AddLetter(string topic, ConsumedRecord record, DeadLetterInfo info)
+    private void AddDeadLetter(string topic, ConsumedRecord record, DeadLetterInfo info)
     {
         info = info with { Partition = record.Partition.Partition, Group = step.Group, TimestampMs = record.TimestampMs };
         var letter = record.To(topic) with { Headers = info.ToHeaders(record.Headers, topic), Codec = null };

@@ -26,7 +26,7 @@ public class ControllerJournalTests : TestKit
     private static readonly TimeSpan Soon = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
 
-    /// <summary>Between two checks of a condition; the TestKit's default is a tenth of the patience.</summary>
+    /// <summary>Between two checks of a condition; the TestKit's default is a tenth of the timeout.</summary>
     private static readonly TimeSpan Often = TimeSpan.FromMilliseconds(20);
 
     private readonly FaultyFileSystem _files = new(TimeProvider.System);

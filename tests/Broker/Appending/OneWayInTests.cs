@@ -13,7 +13,7 @@ namespace ActorBroker.Tests.Broker.Appending;
 public sealed class OneWayInTests : AcceptanceTest
 {
     private const int LongMs = 60_000;
-    private static readonly (string, string) AcceptsLetters = ("errors.deadletterqueue.group.enable", "true");
+    private static readonly (string, string) AcceptsDeadLetters = ("errors.deadletterqueue.group.enable", "true");
 
     public OneWayInTests()
     {
@@ -26,7 +26,7 @@ public sealed class OneWayInTests : AcceptanceTest
     [Fact]
     public async Task A_dead_letter_waits_for_the_delay_of_its_topic_whatever_its_own_headers_said()
     {
-        await Client.CreateAsync("dead", 1, AcceptsLetters, ("delivery.delay.ms", "3600000"));
+        await Client.CreateAsync("dead", 1, AcceptsDeadLetters, ("delivery.delay.ms", "3600000"));
         using var batch = new RecordBatchBuilder();
         batch.Append(TestBatch.TimestampMs, OptionalBytes.Null, "job"u8.ToArray(), [new("ab-deliver-after", "0"u8.ToArray())]);
         await RejectAsync(batch.Build());
@@ -47,7 +47,7 @@ public sealed class OneWayInTests : AcceptanceTest
     internal async Task A_dead_letter_has_the_codec_of_its_topic_or_of_its_producer(
         string setting, CompressionCodec sent, CompressionCodec stored)
     {
-        await Client.CreateAsync("dead", 1, AcceptsLetters, ("compression.type", setting));
+        await Client.CreateAsync("dead", 1, AcceptsDeadLetters, ("compression.type", setting));
         await RejectAsync(TestBatch.Of(new RecordBatchOptions { Codec = sent }, "job"));
         Assert.Equal(stored, Assert.Single(await HeadersAsync("dead")).Attributes.Codec);
     }
@@ -55,7 +55,7 @@ public sealed class OneWayInTests : AcceptanceTest
     [Fact]
     public async Task A_dead_letter_in_a_compacted_topic_has_a_key()
     {
-        await Client.CreateAsync("dead", 1, AcceptsLetters, ("cleanup.policy", "compact"));
+        await Client.CreateAsync("dead", 1, AcceptsDeadLetters, ("cleanup.policy", "compact"));
         await RejectAsync(TestBatch.Of("job"));
         Assert.Equal(("t-0@0", "job"), Assert.Single((await Client.ReadAsync("dead", 0)).Select(letter => (letter.Key, letter.Value))));
     }
@@ -63,7 +63,7 @@ public sealed class OneWayInTests : AcceptanceTest
     [Fact]
     public async Task A_dead_letter_is_never_in_the_future()
     {
-        await Client.CreateAsync("dead", 1, AcceptsLetters, ("message.timestamp.after.max.ms", "0"));
+        await Client.CreateAsync("dead", 1, AcceptsDeadLetters, ("message.timestamp.after.max.ms", "0"));
         await RejectAsync(TestBatch.Of("job"));
         Assert.Single(await Client.ReadAsync("dead", 0));
     }
@@ -71,7 +71,7 @@ public sealed class OneWayInTests : AcceptanceTest
     [Fact]
     public async Task A_dead_letter_without_a_copy_is_no_tombstone()
     {
-        await Client.CreateAsync("dead", 1, AcceptsLetters, ("cleanup.policy", "compact"));
+        await Client.CreateAsync("dead", 1, AcceptsDeadLetters, ("cleanup.policy", "compact"));
         await Client.AskAsync(new IncrementalAlterConfigsRequest(
             [new(ConfigResourceType.Group, "t", [new("errors.deadletterqueue.copy.record.enable", ConfigOperation.Set, "false")])]));
         await RejectAsync(TestBatch.Of("job"));
@@ -81,7 +81,7 @@ public sealed class OneWayInTests : AcceptanceTest
     [Fact]
     public async Task A_dead_letter_enters_a_topic_only_a_limited_number_of_times()
     {
-        await Client.CreateAsync("dead", 1, AcceptsLetters);
+        await Client.CreateAsync("dead", 1, AcceptsDeadLetters);
         await RejectAsync(TestBatch.Of("job"));
         var member = await ShareMember.JoinAsync(Client, "m", "dead", group: "dead");
         for (var offset = 0; offset < DeadLetter.MaxPasses; offset++)
@@ -95,7 +95,7 @@ public sealed class OneWayInTests : AcceptanceTest
         Assert.Equal(DeadLetter.MaxPasses, (await Client.ReadAsync("dead", 0)).Count);
 
         // The group has kept the record, so its letter is stored as soon as the loop is broken.
-        await Client.CreateAsync("last", 1, AcceptsLetters);
+        await Client.CreateAsync("last", 1, AcceptsDeadLetters);
         await Client.AskAsync(new IncrementalAlterConfigsRequest(
             [new(ConfigResourceType.Group, "dead", [new("errors.deadletterqueue.topic.name", ConfigOperation.Set, "last")])]));
         await UntilAsync(async () => (await Client.ReadValuesAsync("last", 0)).Contains("job"));

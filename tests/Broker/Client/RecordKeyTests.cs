@@ -31,7 +31,7 @@ public sealed class RecordKeyTests(ConsumerBroker broker) : IClassFixture<Consum
         foreach (var (offset, key) in Keys.Index()) queues.Receive(new("t", key, []) { Partition = 0, Offset = offset });
         List<RecordKey?> begun = [];
         while (queues.TryTake(out var step))
-            begun.Add(DeadLetterHeaders.LetterOf(step.Queue!.Records.Peek(), "dead", "g", 1, new IOException()).Key);
+            begun.Add(DeadLetterHeaders.DeadLetterOf(step.Queue!.Records.Peek(), "dead", "g", 1, new IOException()).Key);
         Assert.Equal(Keys, begun);
     }
 

@@ -11,7 +11,7 @@ namespace ActorBroker.Tests.Broker.DeadLetters;
 public sealed class ShareDeadLetterTests : AcceptanceTest
 {
     private const int LongMs = 60_000;
-    private static readonly (string, string) AcceptsLetters = ("errors.deadletterqueue.group.enable", "true");
+    private static readonly (string, string) AcceptsDeadLetters = ("errors.deadletterqueue.group.enable", "true");
 
     public ShareDeadLetterTests() : base(onDisk: true)
     {
@@ -30,7 +30,7 @@ public sealed class ShareDeadLetterTests : AcceptanceTest
         Assert.Equal(0, await StartAsync());
 
         await member.LeaveAsync();
-        await Client.CreateAsync("dead", 1, AcceptsLetters);
+        await Client.CreateAsync("dead", 1, AcceptsDeadLetters);
         await UntilAsync(async () => await StartAsync() == values.Length);
         Assert.Equal(values, await Client.ReadValuesAsync("dead", 0));
         Assert.Equal((0, 0), (Metric("letters_waiting"), Metric("lost_total")));
@@ -41,7 +41,7 @@ public sealed class ShareDeadLetterTests : AcceptanceTest
     {
         await RejectAsync("job");
         await RestartAsync();
-        await Client.CreateAsync("dead", 1, AcceptsLetters);
+        await Client.CreateAsync("dead", 1, AcceptsDeadLetters);
         var member = await ShareMember.JoinAsync(Client, "b", "t");
         await UntilAsync(async () =>
         {
@@ -54,7 +54,7 @@ public sealed class ShareDeadLetterTests : AcceptanceTest
     [Fact]
     public async Task A_record_that_is_too_large_is_kept_until_the_topic_accepts_it()
     {
-        await Client.CreateAsync("dead", 1, AcceptsLetters, ("max.message.bytes", "800"));
+        await Client.CreateAsync("dead", 1, AcceptsDeadLetters, ("max.message.bytes", "800"));
         var large = Convert.ToHexString(RandomNumberGenerator.GetBytes(1000));
         await RejectAsync(large, "small");
         await UntilAsync(async () => (await Client.ReadValuesAsync("dead", 0)).Count == 1 && Metric("letters_waiting") == 1);
@@ -71,7 +71,7 @@ public sealed class ShareDeadLetterTests : AcceptanceTest
         await RejectAsync("1", "2", "3");
         await Client.DeleteRecordsAsync("t", 0, before: 2);
         await UntilAsync(() => Task.FromResult(Metric("lost_total") == 2));
-        await Client.CreateAsync("dead", 1, AcceptsLetters);
+        await Client.CreateAsync("dead", 1, AcceptsDeadLetters);
         await UntilAsync(async () => await StartAsync() == 3);
         Assert.Equal(["3"], await Client.ReadValuesAsync("dead", 0));
     }

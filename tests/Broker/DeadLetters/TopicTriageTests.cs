@@ -13,12 +13,12 @@ public sealed class TopicTriageTests(RunningBroker broker) : IClassFixture<Runni
     {
         await CreateAsync(
             "causes",
-            Letter("jobs", "a", ("group", "g"), ("exception.type", "Timeout"), ("message", "order 1")),
-            Letter("jobs", "b", ("group", "g"), ("exception.type", "Timeout"), ("message", "order 2")),
-            Letter("jobs", "c", ("exception.type", "Timeout")),
-            Letter("jobs", "d", ("message", "expired")),
-            Letter("jobs", "e", ("message", "expired twice")),
-            Letter("--all\0 $(x)", "f"),
+            DeadLetterOf("jobs", "a", ("group", "g"), ("exception.type", "Timeout"), ("message", "order 1")),
+            DeadLetterOf("jobs", "b", ("group", "g"), ("exception.type", "Timeout"), ("message", "order 2")),
+            DeadLetterOf("jobs", "c", ("exception.type", "Timeout")),
+            DeadLetterOf("jobs", "d", ("message", "expired")),
+            DeadLetterOf("jobs", "e", ("message", "expired twice")),
+            DeadLetterOf("--all\0 $(x)", "f"),
             """{"value":"g"}""");
 
         var causes = (await JsonAsync("dlq summary")).Where(cause => Text(cause, "source") == "causes").ToList();
@@ -43,8 +43,8 @@ public sealed class TopicTriageTests(RunningBroker broker) : IClassFixture<Runni
     [Fact]
     public async Task A_summary_says_when_it_is_partial_and_does_not_count_handled_letters_against_its_limit()
     {
-        var bulk = Enumerable.Repeat(Letter("bulk", "x"), 1500);
-        await CreateAsync("many", [Letter("jobs", "first"), .. bulk, Letter("mails", "last")]);
+        var bulk = Enumerable.Repeat(DeadLetterOf("bulk", "x"), 1500);
+        await CreateAsync("many", [DeadLetterOf("jobs", "first"), .. bulk, DeadLetterOf("mails", "last")]);
         foreach (var limit in (string[])["--max-examined 1501", "--max-causes 2"])
         {
             var partial = await JsonAsync($"dlq summary many {limit}");
@@ -62,7 +62,7 @@ public sealed class TopicTriageTests(RunningBroker broker) : IClassFixture<Runni
     public async Task Discarded_letters_are_not_redriven_and_a_dry_run_discards_nothing()
     {
         await broker.RunAsync("topics create kept --partitions 1");
-        await CreateAsync("dropped", Letter("kept", "a"), Letter("kept", "b"), Letter("kept", "c"));
+        await CreateAsync("dropped", DeadLetterOf("kept", "a"), DeadLetterOf("kept", "b"), DeadLetterOf("kept", "c"));
         Assert.Equal("Would discard 3 dead letters from 'dropped'.\n", (await broker.RunAsync("dlq discard dropped --all --dry-run")).Out);
         await broker.RunAsync("dlq discard dropped --offsets 0:1");
         Assert.Equal(["a", "c"], await PendingAsync("dropped"));
@@ -78,7 +78,7 @@ public sealed class TopicTriageTests(RunningBroker broker) : IClassFixture<Runni
     [Fact]
     public async Task A_slow_command_does_not_bring_back_the_letters_that_another_one_has_discarded()
     {
-        await CreateAsync("shared", Letter("t", "a"), Letter("t", "b"), Letter("t", "c"), Letter("t", "d"));
+        await CreateAsync("shared", DeadLetterOf("t", "a"), DeadLetterOf("t", "b"), DeadLetterOf("t", "c"), DeadLetterOf("t", "d"));
         await using var client = broker.Connect();
         var slow = await TopicDeadLetters.OpenAsync(client, "shared", default);
         var planned = await slow.PlanAsync((record, _) => Task.FromResult(record.Offset.Value != 2), default);
@@ -92,7 +92,7 @@ public sealed class TopicTriageTests(RunningBroker broker) : IClassFixture<Runni
     public async Task An_edited_letter_reaches_its_origin_once_with_the_new_value()
     {
         await broker.RunAsync("topics create fixed --partitions 1");
-        await CreateAsync("edited", Letter("fixed", "a"), Letter("fixed", "broken"), Letter("missing", "c"));
+        await CreateAsync("edited", DeadLetterOf("fixed", "a"), DeadLetterOf("fixed", "broken"), DeadLetterOf("missing", "c"));
         await broker.FailAsync("dlq redrive edited --offsets 0:1 --edit --to other", "forged");
         Assert.Contains("was not sent", await broker.FailAsync("dlq redrive edited --offsets 0:2 --edit", "lost"));
 
@@ -106,7 +106,7 @@ public sealed class TopicTriageTests(RunningBroker broker) : IClassFixture<Runni
     [Fact]
     public async Task Values_are_truncated_at_a_character_and_binary_ones_become_base64()
     {
-        await CreateAsync("values", Letter("jobs", "aäb"), """{"valueBase64":"AP8A"}""", """{"key":"tombstone"}""");
+        await CreateAsync("values", DeadLetterOf("jobs", "aäb"), """{"valueBase64":"AP8A"}""", """{"key":"tombstone"}""");
         var rows = await JsonAsync("dlq show values --values --max-value-bytes 2");
         Assert.Equal(["a", "4", "True"], ((string[])["value", "size", "isTruncated"]).Select(name => $"{rows[0].GetProperty(name)}"));
         Assert.Equal("AP8=", Text(rows[1], "valueBase64"));
@@ -128,7 +128,8 @@ public sealed class TopicTriageTests(RunningBroker broker) : IClassFixture<Runni
 
     private static string? Text(JsonElement json, string field) => json.GetProperty(field).GetString();
 
-    private static string Letter(string origin, string value, params (string Name, string Value)[] more) => JsonSerializer.Serialize(new
+    private static string DeadLetterOf(
+        string origin, string value, params (string Name, string Value)[] more) => JsonSerializer.Serialize(new
     {
         value,
         headers = more.Append((Name: "topic", Value: origin)).Append((Name: "reason", Value: "failed"))

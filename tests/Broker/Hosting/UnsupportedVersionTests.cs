@@ -1,9 +1,8 @@
-using ActorBroker.Configuration;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Hosting;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Journal.Files;
-using ActorBroker.Protocol.Wire;
+using ActorBroker.Protocol.Kafka;
 using ActorBroker.Tests.Broker.Acceptance;
 
 namespace ActorBroker.Tests.Broker.Hosting;

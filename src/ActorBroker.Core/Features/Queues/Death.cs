@@ -45,7 +45,7 @@ internal sealed record Death(
     }
 
     /// <summary>Describes a message that has left its queue. A message in memory gets its place in the queue as its offset.</summary>
-    public static DeadLetter LetterOf(in QueueEntry entry, RecordCopy record, QueueImage queue, DeadLetterReason reason)
+    public static DeadLetter DeadLetterOf(in QueueEntry entry, RecordCopy record, QueueImage queue, DeadLetterReason reason)
     {
         var deliveries = entry.Returns + (reason is DeadLetterReason.Rejected ? 1 : 0);
         var letter = DeadLetter.Of(record.At(entry.Offset), new(queue.Name, 0), group: null, deliveries, reason);

@@ -19,7 +19,7 @@ internal sealed class QueueRedrive(RedriveQueueRequest request, Func<string, str
 
     private readonly HashSet<string> _targets = new(request.Targets, StringComparer.Ordinal);
     private readonly Dictionary<(string? Origin, string? Obstacle, bool IsMoved), long> _outcomes = [];
-    private readonly List<DeadLetterEntry> _letters = [];
+    private readonly List<DeadLetterEntry> _deadLetters = [];
 
     /// <summary>The origins that have rejected a message, with the reason. Later messages don't overtake that one.</summary>
     private readonly Dictionary<string, string> _failed = new(StringComparer.Ordinal);
@@ -38,7 +38,7 @@ internal sealed class QueueRedrive(RedriveQueueRequest request, Func<string, str
 
     public bool WantsMore => _examined < Math.Min(request.MaxExamined, _messages ?? long.MaxValue) && _examined - _moved < MaxHeld
         && _selected < (request.Filter.Offsets?.Length ?? long.MaxValue)
-        && (request.MaxReturned <= 0 || (_letters.Count < request.MaxReturned && _returnedBytes < MaxReturnedBytes));
+        && (request.MaxReturned <= 0 || (_deadLetters.Count < request.MaxReturned && _returnedBytes < MaxReturnedBytes));
 
     /// <summary>Returns why the fields of a request contradict each other or exceed a limit, or null if the request is valid.</summary>
     public static string? ProblemWith(RedriveQueueRequest request) => request switch
@@ -108,7 +108,7 @@ internal sealed class QueueRedrive(RedriveQueueRequest request, Func<string, str
 
     public RedriveQueueResponse ToResponse() => new(
         ErrorCode.None, null, _messages ?? 0, _examined,
-        [.. _outcomes.Select(each => new Outcome(each.Key.Origin, each.Key.Obstacle, each.Key.IsMoved, each.Value))], [.. _letters]);
+        [.. _outcomes.Select(each => new Outcome(each.Key.Origin, each.Key.Obstacle, each.Key.IsMoved, each.Value))], [.. _deadLetters]);
 
     private static OptionalBytes Optional(byte[]? bytes) => bytes is null ? OptionalBytes.Null : OptionalBytes.FromSpan(bytes);
 
@@ -120,7 +120,7 @@ internal sealed class QueueRedrive(RedriveQueueRequest request, Func<string, str
         var headers = info is null ? [] : (info with { History = null }).ToHeaders([], topic: null);
         var described = Array.ConvertAll(headers, header => new Header(header.Key, header.Value));
         var start = request.MaxValueBytes > 0 ? value?[..Math.Min(value.Length, request.MaxValueBytes)] : null;
-        _letters.Add(new(offset, timestampMs, key, described, start, value?.Length ?? 0));
+        _deadLetters.Add(new(offset, timestampMs, key, described, start, value?.Length ?? 0));
         _returnedBytes += (key?.Length ?? 0) + (start?.Length ?? 0) + headers.Sum(header => header.Key.Length + header.Value!.Length);
     }
 }

@@ -226,7 +226,7 @@ internal sealed class QueueState(QueueSettings settings, Backlog backlog, IQueue
     {
         RecordCopy? record = null;
         if (backlog.TryPeek(out var first) ? !backlog.TryLoad(first, out record) : storage.HasMore) return false;
-        var isDeadLetter = record is not null && DeadLetterInfo.IsLetter(record.View);
+        var isDeadLetter = record is not null && DeadLetterInfo.IsDeadLetter(record.View);
         send(client, new Answer(request.Id, new(QueueError.None, isDeadLetter ? Messages : 0)));
         return true;
     }

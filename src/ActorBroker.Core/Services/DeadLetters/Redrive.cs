@@ -7,14 +7,14 @@ namespace ActorBroker.Core.DeadLetters;
 internal static class Redrive
 {
     /// <summary>The obstacle of an ordinary message.</summary>
-    public const string NotALetter = "is not a dead letter";
+    public const string NotADeadLetter = "is not a dead letter";
 
     /// <summary>Checks the letter alone. The caller must also check that the origin exists and allows a redrive.</summary>
     /// <param name="info">Null if the record is not a dead letter.</param>
     /// <returns>Why the letter can't be sent, as the predicate of a sentence, or null if it can.</returns>
     public static string? ObstacleOf(DeadLetterInfo? info, byte[]? key, byte[]? value) => info switch
     {
-        null => NotALetter,
+        null => NotADeadLetter,
         { Reason: DeadLetterReason.TimerFailed } => "came from a failed timer rather than an input record",
         { Topic: null } => "does not specify an origin",
         _ when !HasCopy(info, key, value) => "does not include a copy of the record",

@@ -18,7 +18,7 @@ internal sealed class ShareLeader(SharePartition partition)
     private long _storedVersion;
 
     /// <summary>The next dead letters, and the version of the state that must be stored before them.</summary>
-    private (DeadLetterRange Letters, long Version)? _deadLetters;
+    private (DeadLetterRange DeadLetters, long Version)? _deadLetters;
     private bool _isWritingDeadLetters;
 
     /// <summary>The caller removes and carries out all effects after each call.</summary>
@@ -73,5 +73,5 @@ internal abstract record ShareEffect
     public sealed record Answer(object Ticket, ErrorCode Error) : ShareEffect;
 
     /// <summary>Try to write the dead letters of some or all of these records, and then call DeadLettersWritten.</summary>
-    public sealed record WriteDeadLetters(DeadLetterRange Letters) : ShareEffect;
+    public sealed record WriteDeadLetters(DeadLetterRange DeadLetters) : ShareEffect;
 }

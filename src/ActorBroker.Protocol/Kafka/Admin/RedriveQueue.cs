@@ -26,7 +26,7 @@ internal sealed partial record RedriveQueueRequest(
 /// <param name="Examined">The messages that the scan has reached.</param>
 internal sealed partial record RedriveQueueResponse(
     ErrorCode ErrorCode, string? ErrorMessage, long Messages, long Examined, RedriveQueueResponse.Outcome[] Outcomes,
-    RedriveQueueResponse.DeadLetterEntry[] Letters, [First] int ThrottleTimeMs = 0)
+    RedriveQueueResponse.DeadLetterEntry[] DeadLetters, [First] int ThrottleTimeMs = 0)
 {
     public static RedriveQueueResponse Failed(ErrorCode error, string? message) => new(error, message, 0, 0, [], []);
 

@@ -3,7 +3,7 @@ using ActorBroker.Protocol.Records;
 namespace ActorBroker.Server.Commands;
 
 /// <summary>Counts the letters of one topic or queue by their <see cref="FailureCause"/>.</summary>
-/// <param name="maxCauses">Letters of further causes are not counted, because each letter can have a message of its own.</param>
+/// <param name="maxCauses">Dead letters of further causes are not counted, because each letter can have a message of its own.</param>
 internal sealed class CauseTally(int maxCauses)
 {
     private readonly Dictionary<string, Cause> _causes = new(StringComparer.Ordinal);

@@ -37,7 +37,7 @@ internal sealed record DeadLetterSource(string Name, DeadLetterQueue? Queue, lon
                 if (count > 0 || accepting.Contains(name)) found.Add(new(name, letters, count));
             }
             else if (accepting.Contains(name)
-                || (candidates.Contains(name) && await DeadLetterTopics.HasLettersAsync(client, name, warn, token)))
+                || (candidates.Contains(name) && await DeadLetterTopics.HasDeadLettersAsync(client, name, warn, token)))
                 found.Add(new(name, Queue: null));
         });
         return [.. found.OrderBy(source => source.Name, StringComparer.Ordinal)];

@@ -23,7 +23,7 @@ internal static class DeadLetterTopics
 
     /// <summary>No config marks the dead-letter topics of programs. So this method reads the first and the last batch of one partition with
     /// records, which keeps its cost independent of a topic's size.</summary>
-    public static async Task<bool> HasLettersAsync(
+    public static async Task<bool> HasDeadLettersAsync(
         KafkaClient client, string topic, Action<string> warn, CancellationToken cancellation)
     {
         try
@@ -35,7 +35,7 @@ internal static class DeadLetterTopics
                 foreach (var offset in new[] { range.Starts[partition], range.Ends[partition] + -1 }.Distinct())
                 {
                     using var batch = await RecordTimes.FetchAsync(client, partition, offset, maxBytes: 1, cancellation);
-                    if (batch?.MoveNext() == true && DeadLetterInfo.IsLetter(batch.Current)) return true;
+                    if (batch?.MoveNext() == true && DeadLetterInfo.IsDeadLetter(batch.Current)) return true;
                 }
             if (range.Size == 0 && led.Count < partitions.Count) warn(
                 $"Could not check '{topic}' for dead letters: a partition has no leader");

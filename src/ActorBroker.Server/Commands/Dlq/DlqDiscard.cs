@@ -72,7 +72,7 @@ internal static class DlqDiscard
         if (!isDryRun) return await RemoveAsync(queue, filter, cancellation);
         if (ready is { } count) return new(count, Shortfall: null);
         var scan = await queue.ScanAsync(queue.Request(filter), cancellation);
-        var letters = scan.Outcomes.Where(outcome => outcome.Obstacle != Redrive.NotALetter || filter.Offsets is not null);
+        var letters = scan.Outcomes.Where(outcome => outcome.Obstacle != Redrive.NotADeadLetter || filter.Offsets is not null);
         var rest = $". Without --dry-run, the command may discard up to {scan.Messages - scan.Examined} more";
         return new(letters.Sum(outcome => outcome.Count), queue.Shortfall(filter, scan) is { } shortfall ? shortfall + rest : null);
     }
@@ -83,7 +83,7 @@ internal static class DlqDiscard
     private static async Task<long> CountAllAsync(DeadLetterQueue queue, CancellationToken cancellation)
     {
         var scan = await queue.ScanAsync(queue.Request(new()) with { MaxReturned = 1 }, cancellation);
-        return scan.Letters is [var first] && StoredDeadLetter.Of(first).Info is null
+        return scan.DeadLetters is [var first] && StoredDeadLetter.Of(first).Info is null
             ? throw new InvalidDataException(
                 $"The first message in queue '{queue.DisplayName}' is not a dead letter. To remove all messages anyway, use: actorbroker "
                 + "queues purge")
@@ -94,7 +94,7 @@ internal static class DlqDiscard
     private static async Task<Result> RemoveAsync(DeadLetterQueue queue, DeadLetterFilter filter, CancellationToken cancellation)
     {
         var total = 0L;
-        // The messages that were ready at the start and are not removed yet. Letters that arrive meanwhile are behind them.
+        // The messages that were ready at the start and are not removed yet. Dead letters that arrive meanwhile are behind them.
         var left = long.MaxValue;
         while (true)
         {

@@ -81,7 +81,7 @@ internal static class DlqRedrive
             run.NotPermitted(outcome.Origin!, outcome.Count);
         run.CheckForged();
 
-        // The messages that were ready at the start and are not moved yet. Letters that arrive meanwhile are behind them.
+        // The messages that were ready at the start and are not moved yet. Dead letters that arrive meanwhile are behind them.
         var left = scan.Messages;
         while (!run.IsDryRun && OriginsOf(scan) is [_, ..] origins)
         {

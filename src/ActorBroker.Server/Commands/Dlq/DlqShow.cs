@@ -41,7 +41,7 @@ internal static class DlqShow
             var letters = queue is null
                 ? await ReadAsync(client, source.Required, query, pending.Value, cancellation)
                 : await ReadAsync(io, queue, query, cancellation);
-            if (letters.Count < query.MaxLetters)
+            if (letters.Count < query.MaxDeadLetters)
                 DlqFilterFlags.CheckOffsets(io, query.Filter, letters.Count, queue?.DisplayName ?? source.Required);
             if (output.IsJson) output.Json(letters.Select(letter => JsonOf(letter, names, values.Value)));
             else if (!values.Value) output.Table(Columns, letters.Select(letter => RowOf(letter, names)));
@@ -52,10 +52,10 @@ internal static class DlqShow
     private static async Task<List<StoredDeadLetter>> ReadAsync(
         CommandIo io, DeadLetterQueue queue, Query query, CancellationToken cancellation)
     {
-        var request = queue.Request(query.Filter) with { MaxReturned = query.MaxLetters, MaxValueBytes = query.MaxValueBytes };
+        var request = queue.Request(query.Filter) with { MaxReturned = query.MaxDeadLetters, MaxValueBytes = query.MaxValueBytes };
         var scan = await queue.ScanAsync(request, cancellation);
-        if (scan.Letters.Length < query.MaxLetters && queue.Shortfall(query.Filter, scan) is { } warning) io.Warn(warning);
-        return [.. scan.Letters.Select(StoredDeadLetter.Of)];
+        if (scan.DeadLetters.Length < query.MaxDeadLetters && queue.Shortfall(query.Filter, scan) is { } warning) io.Warn(warning);
+        return [.. scan.DeadLetters.Select(StoredDeadLetter.Of)];
     }
 
     private static async Task<List<StoredDeadLetter>> ReadAsync(
@@ -70,7 +70,7 @@ internal static class DlqShow
         {
             var letter = StoredDeadLetter.Of(record, query.MaxValueBytes);
             if (query.Filter.Matches(letter.Position, letter.Info, letter.Key, letter.TimestampMs)) letters.Add(letter);
-            if (letters.Count >= query.MaxLetters) break;
+            if (letters.Count >= query.MaxDeadLetters) break;
         }
 
         return letters;
@@ -142,5 +142,5 @@ internal static class DlqShow
     }
 
     /// <param name="MaxValueBytes">0 if the values are not wanted.</param>
-    private sealed record Query(DeadLetterFilter Filter, int MaxLetters, int MaxValueBytes);
+    private sealed record Query(DeadLetterFilter Filter, int MaxDeadLetters, int MaxValueBytes);
 }

@@ -101,7 +101,7 @@ internal static class DlqSummary
         private async Task<bool> CountAsync(DeadLetterQueue queue, CauseTally tally, CancellationToken cancellation)
         {
             var scan = await queue.ScanAsync(queue.Request(new()) with { MaxReturned = maxExamined }, cancellation);
-            foreach (var letter in scan.Letters) tally.Add(StoredDeadLetter.Of(letter));
+            foreach (var letter in scan.DeadLetters) tally.Add(StoredDeadLetter.Of(letter));
             return scan.Examined < scan.Messages;
         }
 

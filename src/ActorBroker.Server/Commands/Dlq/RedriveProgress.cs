@@ -30,7 +30,7 @@ internal sealed class RedriveProgress
         (await GroupOffsets.FetchWithMetadataAsync(new(client, DlqRedrive.Group), partitions, cancellation))
             .ToDictionary(each => each.Key, each => Parse(each.Value.Offset, each.Value.Metadata));
 
-    /// <summary>Metadata that another tool has written is ignored. Letters may then be sent twice, but none is skipped.</summary>
+    /// <summary>Metadata that another tool has written is ignored. Dead letters may then be sent twice, but none is skipped.</summary>
     public static RedriveProgress Parse(Offset position, string? metadata)
     {
         List<long> bounds = [position.Value];

@@ -7,7 +7,7 @@ namespace ActorBroker.Server.Commands;
 /// <summary>Sends the letters of a <see cref="TopicRedrive"/> in rounds of limited size, and records the result of each.</summary>
 internal sealed class RedriveSender(RecordProducer producer, RedriveRun run)
 {
-    private const int MaxRoundLetters = 10_000;
+    private const int MaxRoundDeadLetters = 10_000;
     private const int MaxRoundBytes = 4 << 20;
 
     private readonly List<PendingRecord> _round = [];
@@ -28,7 +28,7 @@ internal sealed class RedriveSender(RecordProducer producer, RedriveRun run)
     {
         _round.Add(letter);
         _roundBytes += letter.Original?.MaxBytes ?? 0;
-        if (_round.Count >= MaxRoundLetters || _roundBytes >= MaxRoundBytes) await FlushAsync(cancellation);
+        if (_round.Count >= MaxRoundDeadLetters || _roundBytes >= MaxRoundBytes) await FlushAsync(cancellation);
     }
 
     public async Task FlushAsync(CancellationToken cancellation)

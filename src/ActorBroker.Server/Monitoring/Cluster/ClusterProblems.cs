@@ -37,7 +37,7 @@ internal sealed class ClusterProblems(ClusterHistory history, ProblemRules rules
         .. history.Consumers.Values.Where(each => each.Consumer.Failure is not null).OrderBy(each => each.Key, StringComparer.Ordinal)
             .Select(each => new Problem(FailureKind, each.Key, $"{NameOf(each)} is failing: {each.Consumer.Failure}", PageOf(each))),
         .. history.Consumers.Values.OrderByDescending(each => each.Latest.Total.AtLeastSeconds).Select(OfLag).OfType<Problem>(),
-        .. history.Topics.Values.Where(HasUnhandledLetters).OrderByDescending(topic => topic.DeadLetters).Select(OfDeadLetters),
+        .. history.Topics.Values.Where(HasUnhandledDeadLetters).OrderByDescending(topic => topic.DeadLetters).Select(OfDeadLetters),
     ];
 
     /// <summary>True if this reading can't tell whether an earlier problem has ended, because its figures are unknown.</summary>
@@ -98,7 +98,7 @@ internal sealed class ClusterProblems(ClusterHistory history, ProblemRules rules
         && arguments.ContainsKey("x-message-ttl") && arguments.ContainsKey("x-dead-letter-exchange");
 
     /// <summary>A group or a sink that reads the dead letters handles them, so only its lag is a problem.</summary>
-    private static bool HasUnhandledLetters(TopicHistory topic) =>
+    private static bool HasUnhandledDeadLetters(TopicHistory topic) =>
         topic.DeadLetters > 0 && topic.Readers.TrueForAll(reader => reader.Consumer.Members == 0);
 
     private static Problem OfDeadLetters(TopicHistory topic) => new(

@@ -10,14 +10,15 @@ namespace ActorBroker.Server.Monitoring;
 /// <param name="warn">Gets the reason why a topic can't be examined.</param>
 internal sealed class DeadLetterFinder(KafkaClient client, Action<string> warn)
 {
-    private readonly Dictionary<TopicId, bool> _hasLetters = [];
+    private readonly Dictionary<TopicId, bool> _hasDeadLetters = [];
 
     /// <param name="maxTime">After this time, the remaining topics are left for the next reading.</param>
     /// <returns>The dead-letter topics, and the topics that are not examined yet.</returns>
     public async Task<(HashSet<string> Found, HashSet<string> Unknown)> FindAsync(
         LogRanges logs, TimeSpan maxTime, CancellationToken cancellation)
     {
-        foreach (var gone in _hasLetters.Keys.Except(logs.Topics.Values.Select(topic => topic.TopicId)).ToList()) _hasLetters.Remove(gone);
+        foreach (var gone in _hasDeadLetters.Keys.Except(logs.Topics.Values.Select(topic => topic.TopicId)).ToList())
+            _hasDeadLetters.Remove(gone);
 
         // AMQP applications also use dead letters for delays and retries, so those in a queue count as its backlog instead.
         var candidates = logs.Topics.Values.Where(topic => !topic.IsInternal && topic.Kind != TopicKind.Queue)
@@ -26,24 +27,25 @@ internal sealed class DeadLetterFinder(KafkaClient client, Action<string> warn)
 
         // A request to a leader that does not respond would be retried until the whole reading times out.
         var unexamined = candidates
-            .Where(topic => !_hasLetters.ContainsKey(topic.TopicId) && logs.RangesOf(topic).All(log => log is not null));
+            .Where(topic => !_hasDeadLetters.ContainsKey(topic.TopicId) && logs.RangesOf(topic).All(log => log is not null));
         var started = client.Options.Time.GetTimestamp();
         foreach (var topic in unexamined.ToList())
         {
             var isKnown = true;
-            var hasLetters = await DeadLetterTopics.HasLettersAsync(client, topic.Name!, reason =>
+            var hasDeadLetters = await DeadLetterTopics.HasDeadLettersAsync(client, topic.Name!, reason =>
             {
                 isKnown = false;
                 warn(reason);
             }, cancellation);
-            if (isKnown) _hasLetters[topic.TopicId] = hasLetters;
+            if (isKnown) _hasDeadLetters[topic.TopicId] = hasDeadLetters;
             if (client.Options.Time.GetElapsedTime(started) >= maxTime) break;
         }
         HashSet<string> found =
         [
             .. await DeadLetterTopics.AcceptingAsync(client, [.. candidates.Select(topic => topic.Name!)], cancellation),
-            .. candidates.Where(topic => _hasLetters.GetValueOrDefault(topic.TopicId)).Select(topic => topic.Name!),
+            .. candidates.Where(topic => _hasDeadLetters.GetValueOrDefault(topic.TopicId)).Select(topic => topic.Name!),
         ];
-        return (found, [.. candidates.Where(topic => !_hasLetters.ContainsKey(topic.TopicId)).Select(topic => topic.Name!).Except(found)]);
+        var unknown = candidates.Where(topic => !_hasDeadLetters.ContainsKey(topic.TopicId)).Select(topic => topic.Name!);
+        return (found, [.. unknown.Except(found)]);
     }
 }

@@ -77,7 +77,7 @@ internal sealed class QueueCatchUp : IRecordVisitor, IDisposable
             _pull.Pull(lag.Next, _turn.BytesLeft, waits: false);
         }
 
-        if (_turn is null && _forwarding.Lagging.NextDue is { } due) _nextTurn.RingWithin(due - now);
+        if (_turn is null && _forwarding.Lagging.NextDue is { } due) _nextTurn.FireWithin(due - now);
     }
 
     public void Dispose()

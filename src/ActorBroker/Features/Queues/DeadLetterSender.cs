@@ -46,7 +46,7 @@ internal sealed class DeadLetterSender : IDisposable
                 _backlog.DeadLettered(dead.Entry.Offset);
                 _writer.Lost(1, $"the log no longer contains offset {dead.Entry.Offset}");
             }
-            else _writer.Write(Death.LetterOf(dead.Entry, record, _queue, dead.Reason));
+            else _writer.Write(Death.DeadLetterOf(dead.Entry, record, _queue, dead.Reason));
         }
 
         _writer.Waiting = _backlog.DeadLetters;
@@ -76,7 +76,7 @@ internal sealed class DeadLetterSender : IDisposable
 
     private void Answered(DeadLetterResult result)
     {
-        if (result.Outcome is DeadLetterOutcome.Dropped) _gauges.DroppedLetters++;
+        if (result.Outcome is DeadLetterOutcome.Dropped) _gauges.DroppedDeadLetters++;
         if (result.Outcome is DeadLetterOutcome.Kept) _backlog.KeepDead(result.Offset);
         else _backlog.DeadLettered(result.Offset);
     }

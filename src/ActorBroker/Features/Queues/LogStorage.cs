@@ -144,12 +144,12 @@ internal sealed class LogStorage : IQueueStorage, IPositionOwner
         UpdateLimit(_reads.Cursor);
         _reads.Cursor.UpdatePosition();
         _reads.Continue(hasConsumers);
-        if (_reads.Cursor.WaitsForMemory) _memoryCheck.RingWithin(MemoryCheckInterval);
+        if (_reads.Cursor.WaitsForMemory) _memoryCheck.FireWithin(MemoryCheckInterval);
         if (!_reads.Cursor.HasRoom) ReportLimit(_reads.Cursor);
         while (_awaiting.TryPeek(out var next) && next.Version <= _position.StoredVersion) _awaiting.Dequeue().Stored();
         if (!_position.CanStore || _progress!.Version == _position.StoredVersion) return;
         if (_isWriteDue || _awaiting.Count > 0) _position.Store(TimeSpan.Zero);
-        else _storeDelay.RingWithin(StoreDelay);
+        else _storeDelay.FireWithin(StoreDelay);
         _isWriteDue = false;
     }
 

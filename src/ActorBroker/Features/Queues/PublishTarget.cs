@@ -60,7 +60,7 @@ internal abstract class PublishTarget(QueuePublisher publisher, (TopicId, int) k
     /// <summary>Sends the batch. <see cref="End(int, bool)"/> must follow, at once or later.</summary>
     public abstract void Send();
 
-    /// <summary>The first messages of the batch have their verdicts. The others are sent again.</summary>
+    /// <summary>The first messages of the batch have their results. The others are sent again.</summary>
     protected void End(int count, bool pauses = false)
     {
         foreach (var publication in Batch[..count]) publisher.Complete(publication);

@@ -14,7 +14,7 @@ internal sealed class QueueActor : UntypedActor, IDisposable
     private static readonly TimeSpan DeleteTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>A client's deletion waits this long for the dead letters of messages that were rejected just before.</summary>
-    private static readonly TimeSpan LettersTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan DeadLettersTimeout = TimeSpan.FromSeconds(2);
 
     private readonly LocalQueues _queues;
     private readonly QueueAddress _address;
@@ -98,7 +98,7 @@ internal sealed class QueueActor : UntypedActor, IDisposable
                 break;
             case QueueEnvelope envelope when envelope.To == _address:
                 _state.Receive(envelope.From, envelope.Message, now);
-                if (envelope.From.Broker != _queues.Self) _heartbeat.RingWithin(QueueSessions.HeartbeatInterval);
+                if (envelope.From.Broker != _queues.Self) _heartbeat.FireWithin(QueueSessions.HeartbeatInterval);
                 break;
             case NotDeleted:
                 _state.Deletion = null;
@@ -106,7 +106,7 @@ internal sealed class QueueActor : UntypedActor, IDisposable
                 _state.Lifetime.Keep(now.Elapsed);
                 break;
             case ActorTimer when _heartbeat.Fires(message):
-                if (_state.Beat(_queues.Self, _queues.Image.IsServing, now)) _heartbeat.RingWithin(QueueSessions.HeartbeatInterval);
+                if (_state.Beat(_queues.Self, _queues.Image.IsServing, now)) _heartbeat.FireWithin(QueueSessions.HeartbeatInterval);
                 break;
             case PolicyChanged:
             case ActorTimer when _wake.Fires(message): break;
@@ -143,16 +143,16 @@ internal sealed class QueueActor : UntypedActor, IDisposable
 
     private void Continue(QueueTime now)
     {
-        if (_state.Continue(now) is { } delay) _wake.RingWithin(now.Elapsed + delay - Time.MonotonicNow());
-        var hadLetters = _backlog.HasDeadLetters;
+        if (_state.Continue(now) is { } delay) _wake.FireWithin(now.Elapsed + delay - Time.MonotonicNow());
+        var hadDeadLetters = _backlog.HasDeadLetters;
         _deadLetters?.Continue();
-        if (hadLetters && !_backlog.HasDeadLetters) _wake.RingWithin(TimeSpan.Zero); // The queue may end now.
+        if (hadDeadLetters && !_backlog.HasDeadLetters) _wake.FireWithin(TimeSpan.Zero); // The queue may end now.
         _storage.Continue(_state.Consumers > 0);
         _gauges.Update(_backlog, _state.Consumers, _storage.IsOpen);
         if (_isDeleting || _state.Deletion is not { } deletion) return;
-        if (_backlog.HasDeadLetters && (_deleteBy ??= now.Elapsed + LettersTimeout) > now.Elapsed)
+        if (_backlog.HasDeadLetters && (_deleteBy ??= now.Elapsed + DeadLettersTimeout) > now.Elapsed)
         {
-            _wake.RingWithin(_deleteBy.Value - now.Elapsed);
+            _wake.FireWithin(_deleteBy.Value - now.Elapsed);
             return;
         }
 

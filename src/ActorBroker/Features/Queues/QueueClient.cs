@@ -40,7 +40,7 @@ internal sealed class QueueClient : IQueueTransport, IDisposable
     {
         _closed = done;
         Consumers.Close();
-        _heartbeat.RingWithin(TimeSpan.Zero);
+        _heartbeat.FireWithin(TimeSpan.Zero);
     }
 
     public void Receive(ISignal signal)
@@ -71,5 +71,5 @@ internal sealed class QueueClient : IQueueTransport, IDisposable
         Func<QueuePlace?> locate, Func<long, QueueMessage> attempt, TimeSpan timeout, Action<QueueResponse, QueuePlace?> answered,
         bool deletes) => _requests.Ask(locate, attempt, timeout, answered, deletes);
 
-    void IQueueTransport.ScheduleBeat() => _heartbeat.RingWithin(QueueSessions.HeartbeatInterval);
+    void IQueueTransport.ScheduleBeat() => _heartbeat.FireWithin(QueueSessions.HeartbeatInterval);
 }

@@ -71,7 +71,7 @@ internal sealed class QueueGauges(BrokerParts parts)
             "actorbroker_queue_messages_acked_total", Each<long>(queue => queue.Acknowledged.Total),
             description: "Messages acknowledged by the queue's consumers");
         meter.CreateObservableCounter(
-            "actorbroker_queue_dropped_letters_total", () => _queues.Select(each => each.Value.Measure(each.Value.DroppedLetters)),
+            "actorbroker_queue_dropped_letters_total", () => _queues.Select(each => each.Value.Measure(each.Value.DroppedDeadLetters)),
             description: "Dead letters dropped under the at-most-once strategy");
         meter.CreateObservableGauge("actorbroker_queue_memory_bytes", () => memory.UsedBytes, description: "Memory used by temporary "
             + "queues");
@@ -139,7 +139,7 @@ internal sealed class QueueGauges(BrokerParts parts)
         /// <summary>The messages that a temporary queue has accepted.</summary>
         public long Added { get; private set; }
 
-        public long DroppedLetters { get; set; }
+        public long DroppedDeadLetters { get; set; }
 
         public QueueRate PublishRate { get; } = new();
 

@@ -166,7 +166,7 @@ internal sealed class QueuePublisher(LocalQueues queues, IActorRef owner, Action
             target.Send();
         }
 
-        if (_done.Count > 0) _timer.RingWithin(TimeSpan.Zero);
+        if (_done.Count > 0) _timer.FireWithin(TimeSpan.Zero);
     }
 
     public void Dispose()
@@ -188,14 +188,14 @@ internal sealed class QueuePublisher(LocalQueues queues, IActorRef owner, Action
         if (FailsForDeletedTargets) publication.Result = new(ErrorCode.UnknownTopicOrPartition, "The target no longer exists.");
     }
 
-    /// <summary>The outlet has no batch in flight any more.</summary>
+    /// <summary>The target has no batch in flight any more.</summary>
     internal void Release(PublishTarget target, long bytes, bool pauses)
     {
         _sendingBytes -= bytes;
         Memory?.Release(bytes);
         if (target.IsEmpty) _publishTargets.Remove(target.Key);
         else (pauses ? _paused : _ready).Enqueue(target);
-        if (pauses) _timer.RingWithin(RetryDelay);
+        if (pauses) _timer.FireWithin(RetryDelay);
     }
 
     private Publication Begin(RecordCopy record, long ticket, int targets)

@@ -65,7 +65,7 @@ internal sealed class QueueRequests(LocalQueues queues, IActorRef owner) : IDisp
         pending.Place = place;
         pending.RepeatAt = Now + (place.Address.Broker == queues.Self ? LocalSilence : RemoteSilence);
         Send(place.Address, pending.Message(_lastId));
-        _timer.RingWithin(LongestPause);
+        _timer.FireWithin(LongestPause);
     }
 
     /// <summary>The pause grows with the request's age, because a new queue serves within milliseconds, and a failover takes
@@ -74,7 +74,7 @@ internal sealed class QueueRequests(LocalQueues queues, IActorRef owner) : IDisp
     {
         pending.Place = null;
         pending.RepeatAt = Now;
-        _timer.RingWithin(TimeSpan.FromTicks(Math.Clamp((Now - pending.Began).Ticks / 4, ShortestPause.Ticks, LongestPause.Ticks)));
+        _timer.FireWithin(TimeSpan.FromTicks(Math.Clamp((Now - pending.Began).Ticks / 4, ShortestPause.Ticks, LongestPause.Ticks)));
     }
 
     private void Check()
@@ -89,7 +89,7 @@ internal sealed class QueueRequests(LocalQueues queues, IActorRef owner) : IDisp
             else Attempt(pending);
         }
 
-        if (_pending.Count > 0) _timer.RingWithin(LongestPause);
+        if (_pending.Count > 0) _timer.FireWithin(LongestPause);
     }
 
     private sealed record Pending(

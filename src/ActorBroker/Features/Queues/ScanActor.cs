@@ -90,7 +90,7 @@ internal sealed class ScanActor : UntypedActor, IQueueEvents, IDisposable
 
     protected override void PreStart()
     {
-        _scanDeadline.RingWithin(_timeout);
+        _scanDeadline.FireWithin(_timeout);
         if (!_scan.WantsMore)
         {
             _isAsking = true;
@@ -175,7 +175,7 @@ internal sealed class ScanActor : UntypedActor, IQueueEvents, IDisposable
     {
         if (_phase is not Phase.Scanning) return;
         _phase = Phase.Publishing;
-        _publishDeadline.RingWithin(_timeout);
+        _publishDeadline.FireWithin(_timeout);
     }
 
     private void TimedOut()

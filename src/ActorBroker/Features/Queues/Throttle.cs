@@ -24,7 +24,7 @@ internal sealed class Throttle(TimeProvider time, IActorRef owner, ConnectionSta
     public void Delay(TimeSpan length)
     {
         IsPaused = true;
-        _end.RingWithin(length);
+        _end.FireWithin(length);
     }
 
     public void Receive(ISignal signal) => IsPaused &= !_end.Fires(signal);

@@ -14,21 +14,21 @@ internal sealed class ActorTimer(TimeProvider time, IActorRef owner) : ISignal, 
     private ITimer? _timer;
     private TimeSpan? _due;
 
-    /// <summary>Rings after the delay at the latest. An earlier time stays in effect.</summary>
-    public void RingWithin(TimeSpan delay)
+    /// <summary>Fires after the delay at the latest. An earlier time stays in effect.</summary>
+    public void FireWithin(TimeSpan delay)
     {
-        // Timers count whole milliseconds, and would otherwise ring again and again during the last one.
+        // Timers count whole milliseconds, and would otherwise fire repeatedly during the last one.
         delay = TimeSpan.FromMilliseconds(Math.Ceiling(Math.Clamp(delay.TotalMilliseconds, 0, Longest.TotalMilliseconds)));
         var due = time.MonotonicNow() + delay;
         if (_due <= due) return;
         Dispose();
         _due = due;
         if (delay > TimeSpan.Zero)
-            _timer = time.CreateTimer(static timer => ((ActorTimer)timer!).Ring(), this, delay, Timeout.InfiniteTimeSpan);
-        if (time.MonotonicNow() >= due) Ring(); // A test may have advanced the clock while the timer was being started.
+            _timer = time.CreateTimer(static timer => ((ActorTimer)timer!).Fire(), this, delay, Timeout.InfiniteTimeSpan);
+        if (time.MonotonicNow() >= due) Fire(); // A test may have advanced the clock while the timer was being started.
     }
 
-    /// <summary>True if the signal is this alarm, and the alarm was set. It is then no longer set.</summary>
+    /// <summary>True if the signal is this timer, and the timer was set. It is then no longer set.</summary>
     public bool Fires(object signal)
     {
         if (signal != this || _due is null) return false;
@@ -36,7 +36,7 @@ internal sealed class ActorTimer(TimeProvider time, IActorRef owner) : ISignal, 
         return true;
     }
 
-    /// <summary>Cancels the alarm. It can be set again.</summary>
+    /// <summary>Cancels the timer. It can be set again.</summary>
     public void Dispose()
     {
         _timer?.Dispose();
@@ -44,5 +44,5 @@ internal sealed class ActorTimer(TimeProvider time, IActorRef owner) : ISignal, 
         _due = null;
     }
 
-    private void Ring() => owner.Tell(this, ActorRefs.NoSender);
+    private void Fire() => owner.Tell(this, ActorRefs.NoSender);
 }

@@ -25,10 +25,10 @@ internal sealed class DeadLetterWriter(
     private readonly DeadLetterFlow _flow = new(isAtMostOnce);
     private readonly DeadLetterMetrics.Gauge _waiting = environment.Metrics.Add(source);
 
-    /// <summary>Rings when the target has answered at once, and when a retry is due.</summary>
+    /// <summary>Fires when the target has answered at once, and when a retry is due.</summary>
     private readonly ActorTimer _wake = new(environment.ClientTime, owner);
 
-    /// <summary>Rings while letters are unanswered, to find those that take too long.</summary>
+    /// <summary>Fires while letters are unanswered, to find those that take too long.</summary>
     private readonly ActorTimer _check = new(environment.ClientTime, owner);
 
     /// <summary>The time before which no further wait is logged.</summary>
@@ -148,9 +148,9 @@ internal sealed class DeadLetterWriter(
 
     private void SetTimers()
     {
-        if (target.Answers.Count > 0) _wake.RingWithin(TimeSpan.Zero);
-        else if (_flow.RetryAt is { } due) _wake.RingWithin(due - Now);
-        if (_flow.Unanswered > 0) _check.RingWithin(DeadLetterFlow.SlowAnswer);
+        if (target.Answers.Count > 0) _wake.FireWithin(TimeSpan.Zero);
+        else if (_flow.RetryAt is { } due) _wake.FireWithin(due - Now);
+        if (_flow.Unanswered > 0) _check.FireWithin(DeadLetterFlow.SlowAnswer);
     }
 }
 

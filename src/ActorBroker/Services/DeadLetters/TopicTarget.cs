@@ -77,7 +77,7 @@ internal sealed class TopicTarget(
         _writer.Begin();
         foreach (var letter in _next)
         {
-            if (letter.ClosesLoop(target.Topic) && AcceptsLetters(letter.Info.Topic!))
+            if (letter.ClosesLoop(target.Topic) && AcceptsDeadLetters(letter.Info.Topic!))
             {
                 Answer(letter.Offset, new("dead-letter loop detected: the record has passed through that topic too many times"));
                 continue;
@@ -95,7 +95,7 @@ internal sealed class TopicTarget(
     }
 
     /// <summary>Any producer can write a path. The broker can't have put a letter into a topic that accepts none.</summary>
-    private bool AcceptsLetters(string topic) => DeadLetterTopic.ProblemWith(topic, environment.Metadata.Current) is null;
+    private bool AcceptsDeadLetters(string topic) => DeadLetterTopic.ProblemWith(topic, environment.Metadata.Current) is null;
 
     private void Answer(Offset offset, DeadLetterFailure failure)
     {

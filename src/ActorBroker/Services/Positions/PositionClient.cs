@@ -166,7 +166,7 @@ internal sealed class PositionClient(PositionKey key, Leadership leadership, Pos
         var now = store.Time.MonotonicNow();
         if (_inFlight is var (deadline, coordinator) && now < deadline && coordinator == store.CoordinatorEpochOf(_coordinatorKey))
         {
-            _retry.RingWithin(WatchInterval);
+            _retry.FireWithin(WatchInterval);
             return;
         }
         if (isLoading) (owner as IGroupPositionOwner)?.LoadRetried();
@@ -177,7 +177,7 @@ internal sealed class PositionClient(PositionKey key, Leadership leadership, Pos
     {
         _inFlight = null;
         _retry.Dispose();
-        _retry.RingWithin(delay);
+        _retry.FireWithin(delay);
     }
 
     private string OwnerText() => PositionOwners.Describe(store.Image, key);

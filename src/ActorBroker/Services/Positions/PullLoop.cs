@@ -100,7 +100,7 @@ internal sealed class PullLoop : IPulledRecords, IDisposable
         if (!_reader.IsReady(request)) return PullResult.None;
         if (request.Range is not null || _reader.IsAtEnd) return PullResult.Ready;
         // The leader changes, corrupt records wait for their repair, or the broker is short of file handles.
-        _retry.RingWithin(RetryDelay);
+        _retry.FireWithin(RetryDelay);
         return PullResult.Failed;
     }
 

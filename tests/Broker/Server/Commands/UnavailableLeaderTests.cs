@@ -69,7 +69,7 @@ public sealed class UnavailableLeaderTests : IAsyncLifetime
 
         var topic = Assert.Single(await LogRanges.WithoutEmptyAsync(client, topics, default));
 
-        Assert.False(await DeadLetterTopics.HasLettersAsync(client, topic, _warnings.Add, default));
+        Assert.False(await DeadLetterTopics.HasDeadLettersAsync(client, topic, _warnings.Add, default));
         Assert.Equal(["Could not check 'orders' for dead letters: a partition has no leader"], _warnings);
     }
 

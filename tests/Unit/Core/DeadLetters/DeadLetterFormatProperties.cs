@@ -58,14 +58,14 @@ public sealed class DeadLetterFormatProperties
         var source = "jobs";
         for (var hop = 0; hop < letters; hop++)
         {
-            var letter = LetterOf(record, source);
+            var letter = DeadLetterOf(record, source);
             source = $"dead-{hop % topics}";
             Assert.False(letter.ClosesLoop(source));
             record = letter.ToRecord(source, copies: hop % 2 == 0, needsKey: false, nowMs: 0);
         }
 
-        Assert.True(LetterOf(record, source).ClosesLoop($"dead-{letters % topics}"));
-        Assert.False(LetterOf(record, source).ClosesLoop("another"));
+        Assert.True(DeadLetterOf(record, source).ClosesLoop($"dead-{letters % topics}"));
+        Assert.False(DeadLetterOf(record, source).ClosesLoop("another"));
     }
 
     [Fact]
@@ -75,7 +75,7 @@ public sealed class DeadLetterFormatProperties
         var record = RecordCopy.Of(default, 0, OptionalBytes.Null, "job"u8.ToArray(), forged);
         for (var pass = 1; pass <= 100; pass++)
         {
-            var letter = LetterOf(record, "jobs");
+            var letter = DeadLetterOf(record, "jobs");
             Assert.False(letter.ClosesLoop("dead"));
             record = letter.ToRecord("dead", copies: true, needsKey: false, nowMs: 0);
             Assert.InRange(record.MaxBytes, 1, 1000);
@@ -87,7 +87,7 @@ public sealed class DeadLetterFormatProperties
         DeadLetterInfo.MaxMessageLength,
         DeadLetterInfo.Read(DeadLetterInfo.Of(new IOException(new string('x', 1 << 20))).ToHeaders([], null))?.Message?.Length);
 
-    private static DeadLetter LetterOf(RecordCopy record, string source) =>
+    private static DeadLetter DeadLetterOf(RecordCopy record, string source) =>
         DeadLetter.Of(record, new(source, 0), "g", 1, DeadLetterReason.Rejected);
 
     private static RecordHeader[] AnyHeaders(Random random) =>

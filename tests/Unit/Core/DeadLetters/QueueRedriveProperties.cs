@@ -25,7 +25,7 @@ public sealed class QueueRedriveProperties
             List<string> published = [];
             for (var i = 0; redrive.WantsMore; i++)
             {
-                if (redrive.Examine(new(i), LetterOf(OriginOf(messages[i]), ReasonOf(messages[i])), 0) is not var (origin, _)) continue;
+                if (redrive.Examine(new(i), DeadLetterOf(OriginOf(messages[i]), ReasonOf(messages[i])), 0) is not var (origin, _)) continue;
                 published.Add(origin);
                 redrive.Published(origin, origin == "full" ? "full" : null);
             }
@@ -51,7 +51,7 @@ public sealed class QueueRedriveProperties
         List<long> removed = [];
         for (var i = 0; discard.WantsMore; i++)
         {
-            Assert.Null(discard.Examine(new(i), LetterOf("open", DeadLetterReason.Rejected), 0));
+            Assert.Null(discard.Examine(new(i), DeadLetterOf("open", DeadLetterReason.Rejected), 0));
             if (discard.Settlement is Settlement.Accept) removed.Add(i);
         }
 
@@ -82,7 +82,7 @@ public sealed class QueueRedriveProperties
     public void A_scan_holds_a_limited_number_of_messages()
     {
         var redrive = new QueueRedrive(new RedriveQueueRequest("parked", new(), [], long.MaxValue, 0, 0), _ => null);
-        var letter = LetterOf("open", DeadLetterReason.Rejected);
+        var letter = DeadLetterOf("open", DeadLetterReason.Rejected);
         redrive.Counted(1_000_000);
         while (redrive.WantsMore) Assert.Null(redrive.Examine(default, letter, 0));
         Assert.Equal((1_000_000, QueueRedrive.MaxHeld), (redrive.ToResponse().Messages, redrive.ToResponse().Examined));
@@ -101,14 +101,14 @@ public sealed class QueueRedriveProperties
         var original = RecordCopy.Of(default, 0, "key"u8.ToArray(), "body"u8.ToArray(), [.. headers]);
         var settings = new QueueSettings(DeadLetterExchange: "dlx", DeadLetterKey: deadLetterKey);
         var queue = new QueueImage("q", default, "/", "q", BrokerId.None, "alice", "", settings, "");
-        var letter = Death.RecordOf(Death.LetterOf(default, original, queue, DeadLetterReason.Expired), queue, 0, out _)
+        var letter = Death.RecordOf(Death.DeadLetterOf(default, original, queue, DeadLetterReason.Expired), queue, 0, out _)
             .View.Headers.ToArray();
         Assert.Equal(headers.Select(TextOf), QueueRedrive.HeadersOf(letter, DeadLetterInfo.Read(letter)!, [.. "key"u8]).Select(TextOf));
 
         static string TextOf(RecordHeader header) => $"{header.Key}={Convert.ToHexString(header.Value!)}";
     }
 
-    private static RecordCopy LetterOf(string origin, DeadLetterReason reason) =>
+    private static RecordCopy DeadLetterOf(string origin, DeadLetterReason reason) =>
         DeadLetter.Of(RecordCopy.Of(default, 0, OptionalBytes.Null, "job"u8.ToArray(), []), new(origin, 0), null, 1, reason)
             .ToRecord("parked", copies: true, needsKey: false, nowMs: 0)!;
 }

@@ -37,7 +37,7 @@ public sealed class ShareLeaderTests
         var version = Acknowledge(0, AcknowledgeType.Reject);
         Assert.Empty(Stored(0));
 
-        Assert.Equal(Offset.Zero, Stored(version).OfType<WriteDeadLetters>().Single().Letters.First);
+        Assert.Equal(Offset.Zero, Stored(version).OfType<WriteDeadLetters>().Single().DeadLetters.First);
     }
 
     /// <returns>The version of the partition that has the acknowledgement.</returns>

@@ -68,6 +68,6 @@ internal sealed class VoterChange(BrokerId voter, bool adds, long firstRequest, 
 }
 
 /// <summary>The result of one attempt to change the voters.</summary>
-/// <param name="IsPending">True if the change waits, and the verdict says for what. The sender must repeat the change soon, or the change
+/// <param name="IsPending">True if the change waits, and the result says for what. The sender must repeat the change soon, or the change
 /// ends.</param>
 internal readonly record struct VoterOutcome(ApiResult Result, bool IsPending);

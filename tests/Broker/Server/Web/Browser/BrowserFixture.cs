@@ -142,7 +142,7 @@ public sealed class BrowserFixture : IAsyncLifetime
         [.. headers.Select(header => new JsonObject { ["key"] = header.Key, ["value"] = header.Value })];
 
     /// <summary>Returns a dead letter as a .NET worker writes it.</summary>
-    public static JsonObject Letter(string origin, int offset, string value, string exception, string message) => new()
+    public static JsonObject DeadLetterOf(string origin, int offset, string value, string exception, string message) => new()
     {
         ["key"] = $"order-{offset}",
         ["value"] = value,
@@ -205,8 +205,8 @@ public sealed class BrowserFixture : IAsyncLifetime
         await RunAsync("topics create orders-dlq --partitions 1");
         await ProduceAsync("orders-dlq",
         [
-            Letter("orders", 7, """{"id":4671,"total":"ten"}""", "System.FormatException", "'ten' is not a number"),
-            Letter("orders", 9, Script, "System.TimeoutException", Script),
+            DeadLetterOf("orders", 7, """{"id":4671,"total":"ten"}""", "System.FormatException", "'ten' is not a number"),
+            DeadLetterOf("orders", 9, Script, "System.TimeoutException", Script),
         ]);
         await RunAsync($"sinks create archive --topic orders --url {WebFixture.DeadServer}");
         await RunAsync("topics create reminders --partitions 1 --config delivery.delay.ms=3600000");

@@ -210,8 +210,8 @@ public sealed class RecordTaskTests(BrowserFixture browser)
         await browser.RunAsync("topics create payments-dlq --partitions 1");
         await browser.ProduceAsync("payments-dlq",
         [
-            .. Enumerable.Range(0, 2).Select(i => Letter("payments", i, $"late-{i}", "BankUnavailable", "no response")),
-            .. ((string[])["typo", "spam", "fine"]).Select(value => Letter("payments", 9, value, "InvalidPayment", "bad amount")),
+            .. Enumerable.Range(0, 2).Select(i => DeadLetterOf("payments", i, $"late-{i}", "BankUnavailable", "no response")),
+            .. ((string[])["typo", "spam", "fine"]).Select(value => DeadLetterOf("payments", 9, value, "InvalidPayment", "bad amount")),
         ]);
         await using var visit = await browser.OpenAsync("#/dead-letters");
         await visit.ClickAsync("Redrive…", visit.Row("BankUnavailable"));
