@@ -41,6 +41,7 @@ var replacements = seam.MainModule.GetType(ambient).Methods.Where(m => m.IsStati
     .ToDictionary(m => $"{m.Name}({string.Join(',', m.Parameters.Select(p => p.ParameterType.FullName))})");
 var resolver = new DefaultAssemblyResolver();
 resolver.AddSearchDirectory(folder);
+Dictionary<string, byte[]> woven = [];
 foreach (var path in Directory.GetFiles(folder, "Akka*.dll").Order())
 {
     using var assembly = AssemblyDefinition.ReadAssembly(new MemoryStream(File.ReadAllBytes(path)), new() { AssemblyResolver = resolver });
@@ -68,5 +69,10 @@ foreach (var path in Directory.GetFiles(folder, "Akka*.dll").Order())
             }
         }
     }
-    assembly.Write(path);
+    using var output = new MemoryStream();
+    assembly.Write(output);
+    woven[path] = output.ToArray();
 }
+// The resolver keeps the assemblies open, so on Windows they can't be overwritten until it is disposed.
+resolver.Dispose();
+foreach (var (path, content) in woven) File.WriteAllBytes(path, content);
