@@ -15,7 +15,12 @@ storage: 20Gi
 storageClass: ""
 
 # Broker configs (docs/reference/broker-configs.md). They are visible in the pod spec, so don't put secrets here.
+# Write lists as comma-separated strings. With --set, escape the dots in a key: --set 'settings.log\.retention\.ms=-1'.
 settings:
   amqp.loopback.users: none
   default.replication.factor: 3
   min.insync.replicas: 2
+
+# The chart rejects an upgrade that removes brokers or settings, or that starts while a pod isn't ready. To proceed anyway, set this to the
+# revision number in the error message. The confirmation applies only to that upgrade.
+confirmRevision: 0
