@@ -229,7 +229,7 @@ tests:
       - { series: 'actorbroker_queue_consumers{vhost="shop", queue="busy"}', values: "1x30" }
       - { series: 'actorbroker_queue_messages_unacked{vhost="shop", queue="busy"}', values: "9x30" }
       - { series: 'actorbroker_queue_messages_acked_total{vhost="shop", queue="busy"}', values: "0+60x30" }
-      - { series: 'actorbroker_queue_dropped_letters_total{vhost="shop", queue="busy"}', values: "0+1x30" }
+      - { series: 'actorbroker_queue_dropped_dead_letters_total{vhost="shop", queue="busy"}', values: "0+1x30" }
     alert_rule_test:
       - eval_time: 25m
         alertname: QueueWithoutConsumers

@@ -214,7 +214,7 @@ groups:
             Consumers of queue {{ $labels.queue }} in virtual host {{ $labels.vhost }} are holding messages without acknowledging any.
 
       - alert: QueueDeadLettersDropped
-        expr: increase(actorbroker_queue_dropped_letters_total[1h]) > 0
+        expr: increase(actorbroker_queue_dropped_dead_letters_total[1h]) > 0
         labels: { severity: warning }
         annotations:
           summary: Queue {{ $labels.queue }} in virtual host {{ $labels.vhost }} has dropped dead letters. Check its dead-letter exchange.

@@ -82,7 +82,7 @@ public sealed class QueueDeadLetterTests : IAsyncLifetime
         await _user.DeclareAsync("dead", HoldsTwo);
         await _user.DeclareAsync("q", [.. ToDead, ("x-message-ttl", 0)]);
         await _user.PublishAsync("q", Numbers(5));
-        await UntilMetricAsync("actorbroker_queue_dropped_letters_total", 3);
+        await UntilMetricAsync("actorbroker_queue_dropped_dead_letters_total", 3);
         Assert.Equal(Numbers(2), await _user.DrainAsync("dead"));
         Assert.Equal(0, Metric("actorbroker_dead_letters_waiting"));
     }

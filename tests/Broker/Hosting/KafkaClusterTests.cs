@@ -1,6 +1,7 @@
 using ActorBroker.Configuration;
 using ActorBroker.Core.Configs;
 using ActorBroker.Hosting.Options;
+using ActorBroker.Tests.Broker.Server.Support;
 
 namespace ActorBroker.Tests.Broker.Hosting;
 
@@ -153,5 +154,6 @@ public sealed class KafkaClusterTests
         OptionsLoader.Load(null, Pairs(lines).Select(p => KeyValuePair.Create(p.Key, (string?)p.Value)));
 
     private static Dictionary<string, string> Pairs(string lines) =>
-        lines.Split(' ').Select(line => line.Split('=', 2)).GroupBy(pair => pair[0]).ToDictionary(same => same.Key, same => same.Last()[1]);
+        TestIo.Split(lines).Select(line => line.Split('=', 2)).GroupBy(pair => pair[0])
+            .ToDictionary(same => same.Key, same => same.Last()[1]);
 }

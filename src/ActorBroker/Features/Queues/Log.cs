@@ -13,7 +13,7 @@ internal static partial class Log
     public static partial void NotDeleted(ILogger log, string queue, string? why);
 
     [LoggerMessage(19005, LogLevel.Warning, "Failed to deserialize a queue message from broker {Broker}: {Why}")]
-    public static partial void UnreadableDeadLetter(ILogger log, BrokerId broker, string why);
+    public static partial void UnreadableMessage(ILogger log, BrokerId broker, string why);
 
     [LoggerMessage(19006, LogLevel.Warning, "Publishing is stalled because {Problem}")]
     public static partial void PublishWaits(ILogger log, string problem);

@@ -71,7 +71,7 @@ internal sealed class QueueGauges(BrokerParts parts)
             "actorbroker_queue_messages_acked_total", Each<long>(queue => queue.Acknowledged.Total),
             description: "Messages acknowledged by the queue's consumers");
         meter.CreateObservableCounter(
-            "actorbroker_queue_dropped_letters_total", () => _queues.Select(each => each.Value.Measure(each.Value.DroppedDeadLetters)),
+            "actorbroker_queue_dropped_dead_letters_total", () => _queues.Select(each => each.Value.Measure(each.Value.DroppedDeadLetters)),
             description: "Dead letters dropped under the at-most-once strategy");
         meter.CreateObservableGauge("actorbroker_queue_memory_bytes", () => memory.UsedBytes, description: "Memory used by temporary "
             + "queues");

@@ -150,7 +150,7 @@ internal sealed class RemoteQueues : ReceiveActor, IWithTimers
         }
         catch (Exception e) when (e is WireException or RecordFormatException)
         {
-            Log.UnreadableDeadLetter(_queues.Log, piece.From, e.Message);
+            Log.UnreadableMessage(_queues.Log, piece.From, e.Message);
         }
     }
 }

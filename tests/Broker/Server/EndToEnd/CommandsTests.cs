@@ -342,8 +342,8 @@ public sealed class CommandsTests(RunningBroker broker) : IClassFixture<RunningB
     {
         var folder = AppContext.BaseDirectory;
         var line =
-            $"dotnet exec --depsfile {folder}ActorBroker.Tests.Broker.deps.json "
-            + $"{folder}actorbroker.dll {command} -b {broker.Servers} {rest}";
+            $"dotnet exec --depsfile '{folder}ActorBroker.Tests.Broker.deps.json' "
+            + $"'{folder}actorbroker.dll' {command} -b {broker.Servers} {rest}";
         using var shell = Process.Start(
             new ProcessStartInfo("sh", ["-c", line]) { RedirectStandardOutput = true, RedirectStandardError = true })!;
         try

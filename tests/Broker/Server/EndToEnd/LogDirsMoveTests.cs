@@ -74,9 +74,9 @@ public sealed class LogDirsMoveTests : IAsyncLifetime
         await RunAsync("topics create t");
         await File.WriteAllTextAsync(
             $"{_folder}/plan.json",
-            $$"""{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[0],"log_dirs":["{{_folder}}/b"]}]}""");
+            $$"""{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[0],"log_dirs":["{{Paths.WithSlashes(_folder)}}/b"]}]}""");
         var reassign = $"kafka-reassign-partitions.sh --reassignment-json-file {_folder}/plan.json";
-        var (exit, io) = await TestIo.RunAsync("", [.. reassign.Split(' '), "--verify", "-b", _broker.BootstrapServers]);
+        var (exit, io) = await TestIo.RunAsync("", [.. TestIo.Split(reassign), "--verify", "-b", _broker.BootstrapServers]);
         Assert.Equal((1, true), (exit, io.Out.Contains(" is not in ", StringComparison.Ordinal)));
         await RunAsync($"{reassign} --execute --wait");
         await RunAsync($"{reassign} --verify");

@@ -139,7 +139,7 @@ public sealed class ThreeBrokersTests : IAsyncLifetime
         var file = Path.Combine(_folder, "plan.json");
         await File.WriteAllLinesAsync(file, (await RunAsync($"cluster balance --json {at}")).Lines);
         var verify = $"kafka-reassign-partitions.sh --reassignment-json-file {file} --verify {at}";
-        Assert.Equal(1, (await TestIo.RunAsync("", verify.Split(' '))).Exit);
+        Assert.Equal(1, (await TestIo.RunAsync("", TestIo.Split(verify))).Exit);
 
         await RunAsync($"cluster balance --execute {at}");
         await RunAsync(verify);
