@@ -159,7 +159,7 @@ internal sealed class QueueConsumers(IQueueTransport transport, IQueueEvents eve
     public void Stop()
     {
         Flush();
-        foreach (var link in _links.Values.ToList()) Detach(link);
+        DetachTogether([.. _links.Values]);
     }
 
     /// <returns>False if the message is for no session of this client, so that the caller must reject it.</returns>
@@ -190,8 +190,9 @@ internal sealed class QueueConsumers(IQueueTransport transport, IQueueEvents eve
             link.IsChanged = false;
             if (link.Place is { } place) transport.Send(place.Address, link.NextFlow(WindowBytes, SharedCredit));
         }
+        if (State is States.Closing) DetachTogether(_changed.FindAll(static link => link is { State: LinkState.Draining, Requests: 0 }));
         foreach (var link in _changed)
-            if (link is { State: LinkState.Draining, Requests: 0 } && (link.Unsettled == 0 || State is States.Closing)) Detach(link);
+            if (link is { State: LinkState.Draining, Requests: 0, Unsettled: 0 } && Remove(link)) RequestDetach(link);
         _changed.Clear();
     }
 
@@ -279,13 +280,31 @@ internal sealed class QueueConsumers(IQueueTransport transport, IQueueEvents eve
         Resume(link);
     }
 
-    private void Detach(QueueLink link)
+    /// <summary>Sends one request to each queue. With one per link, the queue would redeliver the first link's messages before the others
+    /// had returned their older ones.</summary>
+    private void DetachTogether(List<QueueLink> links)
+    {
+        var removed = links.FindAll(Remove);
+        foreach (var ofQueue in removed.GroupBy(link => link.Queue.Id))
+            RequestDetach(ofQueue.First(), [.. ofQueue.Skip(1).Select(link => link.Session)]);
+    }
+
+    /// <returns>False if the link had no session.</returns>
+    private bool Remove(QueueLink link)
     {
         link.Detach();
-        if (!_links.Remove(link.Session) || transport.Locate(link.Queue) is null) return;
+        return _links.Remove(link.Session);
+    }
+
+    private void RequestDetach(QueueLink link, long[]? otherSessions = null)
+    {
+        if (transport.Locate(link.Queue) is null) return;
         transport.Ask(
-            () => transport.Locate(link.Queue), id => new Request(id, QueueOperation.Detach, link.Session), LeaveTimeout,
-            static (_, _) => { }, deletes: link.Queue.Settings.AutoDelete);
+            () => transport.Locate(link.Queue),
+            id => new Request(id, QueueOperation.Detach, link.Session) { OtherSessions = otherSessions },
+            LeaveTimeout,
+            static (_, _) => { },
+            deletes: link.Queue.Settings.AutoDelete);
     }
 
     private void Deliver(QueueLink link, Deliveries deliveries)

@@ -20,6 +20,9 @@ internal abstract partial record QueueMessage
     {
         /// <summary>The size of each body for <see cref="QueueOperation.Admit"/>.</summary>
         [Tag(0)] public int[]? BodyBytes { get; init; }
+
+        /// <summary>Further sessions that <see cref="QueueOperation.Detach"/> ends in the same step, or null.</summary>
+        [Tag(1)] public long[]? OtherSessions { get; init; }
     }
 
     /// <summary>Adds records to a temporary queue. The <see cref="Answer"/> says how many of the first records it has accepted.</summary>

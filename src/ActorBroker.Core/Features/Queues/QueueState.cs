@@ -174,8 +174,8 @@ internal sealed class QueueState(QueueSettings settings, Backlog backlog, IQueue
                 else Reply(client, request);
                 break;
             case QueueOperation.Detach:
-                if (session is { IsConsumer: true }) Lifetime.ConsumerLeft(now.Elapsed);
-                if (session is not null) _sessions.End(session);
+                Detach(session, now);
+                foreach (var other in request.OtherSessions ?? []) Detach(_sessions.Find(client, other), now);
                 if (IsOver(now)) Deletion = new(client, new(request.Id, default));
                 else storage.WhenStored(() => Reply(client, request));
                 break;
@@ -315,6 +315,13 @@ internal sealed class QueueState(QueueSettings settings, Backlog backlog, IQueue
         if (record is null) backlog.Finished.Add(backlog.RemoveFirst());
         else _sessions.Deliver(session, record);
         return true;
+    }
+
+    private void Detach(QueueSessions.Session? session, QueueTime now)
+    {
+        if (session is null) return;
+        if (session.IsConsumer) Lifetime.ConsumerLeft(now.Elapsed);
+        _sessions.End(session);
     }
 
     private void Lose(QueueSessions.Session session, QueueTime now)

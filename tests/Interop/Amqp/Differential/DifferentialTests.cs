@@ -4,7 +4,7 @@ namespace ActorBroker.Tests.Interop.Amqp.Differential;
 /// <c>docs/reference/amqp-differences.md</c> lists. Each runs once, so any mismatch fails the test.</summary>
 public sealed class DifferentialTests(AmqpBroker broker, Oracle rabbit) : IClassFixture<AmqpBroker>, IClassFixture<Oracle>
 {
-    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(Setting("PATIENCE", 30));
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(Setting("TIMEOUT", 30));
     private static readonly Step[] _mistakes = Mistakes.All(new(0, 1));
 
     public static TheoryData<int> Seeds { get; } = [.. Enumerable.Range(Setting("FROM", 0), Setting("SEEDS", 30))];
@@ -13,6 +13,7 @@ public sealed class DifferentialTests(AmqpBroker broker, Oracle rabbit) : IClass
 
     [SkippableTheory]
     [MemberData(nameof(Seeds))]
+    [InlineData(635923196)] // A channel closes while it holds messages from both basic.get and a consumer.
     public void A_random_sequence_gets_the_same_answers(int seed) => Compare(seed, (choose, known) => new Sequence(choose, known));
 
     [SkippableTheory]

@@ -45,6 +45,24 @@ public sealed class QueueConsumersTests : IQueueTransport, IQueueEvents
         Assert.Equal((LinkState.Detached, QueueOperation.Detach), (_link.State, _requests.Single().Request.Operation));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_client_that_leaves_ends_all_its_sessions_with_a_queue_in_one_request(bool isGraceful)
+    {
+        var second = _consumers.Consume(Queue, prefetch: 2, isExclusive: false, priority: 0, static _ => { });
+        Respond(QueueOperation.Consume);
+        Deliver(number: 0);
+
+        if (isGraceful) _consumers.Close();
+        else _consumers.Stop();
+        _consumers.Flush();
+
+        var request = Assert.Single(_requests).Request;
+        Assert.Equal((QueueOperation.Detach, _link.Session), (request.Operation, request.Session));
+        Assert.Equal(second.Session, Assert.Single(request.OtherSessions!));
+    }
+
     [Fact]
     public void A_delivery_that_crosses_a_cancellation_returns_unseen()
     {

@@ -74,6 +74,18 @@ public sealed class QueueStateTests
     }
 
     [Fact]
+    public void The_messages_of_sessions_that_end_together_are_redelivered_in_their_original_order()
+    {
+        var queue = new TestQueue(new());
+        var first = queue.Consume(2);
+        var second = queue.Consume(2);
+        queue.Publish(4);
+        var next = queue.Consume();
+        queue.Send(new QueueMessage.Request(1, QueueOperation.Detach, first.Session) { OtherSessions = [second.Session] });
+        Assert.Equal([0, 1, 2, 3], queue.HeldBy(next));
+    }
+
+    [Fact]
     public void A_message_expires_without_a_consumer()
     {
         var queue = new TestQueue(new(MessageTtlMs: 100, DeadLetterExchange: "x"));
