@@ -6,7 +6,7 @@ import time
 
 from celery import Celery
 
-PATIENCE = 120
+TIMEOUT = 120
 app = Celery("shop", broker=sys.argv[1], backend="rpc://")
 
 
@@ -29,15 +29,15 @@ def now():
 
 def results():
     pending = [divide.delay(2 * number, 2) for number in range(50)]
-    assert [result.get(PATIENCE) for result in pending] == list(range(50))
+    assert [result.get(TIMEOUT) for result in pending] == list(range(50))
 
 
 def failure():
-    assert isinstance(divide.delay(1, 0).get(PATIENCE, propagate=False), ZeroDivisionError)
+    assert isinstance(divide.delay(1, 0).get(TIMEOUT, propagate=False), ZeroDivisionError)
 
 
 def retry():
-    assert succeed_at_third_attempt.delay().get(PATIENCE) == 2
+    assert succeed_at_third_attempt.delay().get(TIMEOUT) == 2
 
 
 def countdown():
@@ -45,16 +45,16 @@ def countdown():
     for _ in range(20):
         now.apply_async(countdown=3600)
     started = time.time()
-    assert now.apply_async(countdown=1).get(PATIENCE) - started > 0.95
+    assert now.apply_async(countdown=1).get(TIMEOUT) - started > 0.95
 
 
 def ping():
-    assert app.control.ping(timeout=PATIENCE, limit=1) == [{"worker@test": {"ok": "pong"}}]
+    assert app.control.ping(timeout=TIMEOUT, limit=1) == [{"worker@test": {"ok": "pong"}}]
 
 
 def shutdown():
     app.control.shutdown()
-    assert worker.wait(PATIENCE) == 0
+    assert worker.wait(TIMEOUT) == 0
 
 
 if sys.argv[2:] == ["worker"]:
