@@ -305,6 +305,7 @@ public sealed class ReplicationTests
         cluster.Do(new ControllerCommand.ChangeConfigs([new(
             ConfigResource.Topic(Topic),
             [new ConfigEdit("unclean.leader.election.enable", ConfigOperation.Set, "true")], Replace: false)]));
+        await UntilAsync(() => !cluster.Partition(Topic).Leader.IsNone); // The election waits for the replica to report its log end.
         await cluster.WhenMetadataIsAppliedAsync();
         Assert.Equal(new BrokerId(2), cluster.Partition(Topic).Leader);
         using (var client = await cluster.LeaderOfAsync(Topic)) Assert.Equal(["both"], await client.ReadValuesAsync(Topic, 0));

@@ -72,9 +72,10 @@ public sealed class LogDirsMoveTests : IAsyncLifetime
     public async Task The_file_of_a_reassignment_names_directories()
     {
         await RunAsync("topics create t");
+        var target = Paths.WithSlashes($"{_folder}/b");
         await File.WriteAllTextAsync(
             $"{_folder}/plan.json",
-            $$"""{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[0],"log_dirs":["{{Paths.WithSlashes(_folder)}}/b"]}]}""");
+            $$"""{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[0],"log_dirs":["{{target}}"]}]}""");
         var reassign = $"kafka-reassign-partitions.sh --reassignment-json-file {_folder}/plan.json";
         var (exit, io) = await TestIo.RunAsync("", [.. TestIo.Split(reassign), "--verify", "-b", _broker.BootstrapServers]);
         Assert.Equal((1, true), (exit, io.Out.Contains(" is not in ", StringComparison.Ordinal)));
