@@ -26,7 +26,7 @@ internal sealed class GroupAdmin(KafkaClient client)
             return groups;
         }, cancellation);
 
-    /// <exception cref="KafkaException">There is no such group. Older Kafka brokers return a Dead group instead.</exception>
+    /// <exception cref="KafkaException">The group does not exist. Older Kafka brokers report its state as Dead instead.</exception>
     public async Task<GroupDescription> DescribeAsync(string group, CancellationToken cancellation)
     {
         var coordinator = new GroupCoordinator(client, group);
