@@ -33,6 +33,32 @@ public sealed class QueueClusterTests
     }
 
     [Fact]
+    public async Task A_channel_that_closes_on_another_broker_returns_its_messages_in_order()
+    {
+        await using var cluster = await StartAsync();
+        await using var next = await ConnectAsync(cluster[1]);
+        await next.DeclareAsync("q");
+        var leader = cluster[1].Host.Metadata.Current.Partition(new("q", 0))!.Leader.Value;
+        await using var user = await ConnectAsync(cluster[(leader % 3) + 1]);
+        await user.Channel.BasicQosAsync(0, 2, global: true);
+        await user.ConsumeAsync("q");
+        await user.ConsumeAsync("q");
+        Assert.Equal(2u, await user.Channel.ConsumerCountAsync("q"));
+        // Each consumer is offered the whole prefetch limit, so the channel receives the entire batch and has to hold back half of it.
+        using (var kafka = await TestKafkaClient.ConnectAsync(cluster[leader])) await kafka.ProduceAsync("q", 0, Numbers(4));
+        var seen = await user.ReceiveAsync(2);
+        Assert.Equal(0u, await user.Channel.MessageCountAsync("q"));
+        await next.ConsumeAsync("q");
+        Assert.Equal(3u, await next.Channel.ConsumerCountAsync("q"));
+
+        await user.Channel.CloseAsync();
+
+        var returned = await next.ReceiveAsync(4);
+        Assert.Equal(Numbers(4), returned.Select(each => each.Body));
+        Assert.Equal(seen.Select(each => each.Body).Order(), returned.Where(each => each.IsRedelivered).Select(each => each.Body));
+    }
+
+    [Fact]
     public async Task Deliveries_that_a_consumer_holds_when_the_leader_dies_count_for_the_delivery_limit()
     {
         await using var cluster = await StartAsync();

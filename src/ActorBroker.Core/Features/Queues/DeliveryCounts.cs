@@ -20,10 +20,10 @@ internal sealed class DeliveryCounts
         Unacknowledged++;
     }
 
-    public void AddSettled(Settlement settlement, int count = 1)
+    public void AddSettled(Settlement settlement)
     {
-        Unacknowledged -= count;
-        if (settlement is Settlement.Accept) Acknowledged += count;
+        Unacknowledged--;
+        if (settlement is Settlement.Accept) Acknowledged++;
         Invariant.Holds(Unacknowledged >= 0);
     }
 }

@@ -146,20 +146,18 @@ internal sealed class QueueConsumers(IQueueTransport transport, IQueueEvents eve
     public void Close()
     {
         State = States.Closing;
-        var links = _links.Values.ToList();
         // A session ends in one step, so that the next consumer gets the returned messages before newer ones. Without a session, only a
         // cancellation shows an auto-delete queue that it had a consumer.
-        var consumers = links.FindAll(link => link is { State: LinkState.Attaching, Operation: not QueueOperation.Get });
-        foreach (var link in links) link.Drain();
-        foreach (var link in consumers) Cancel(link, static () => { });
-        foreach (var link in links) Changed(link);
+        var attaching = _links.Values.Where(link => link is { State: LinkState.Attaching, Operation: not QueueOperation.Get }).ToList();
+        foreach (var link in _links.Values.Except(attaching)) Changed(link).Drain();
+        foreach (var link in attaching) Cancel(link, static () => { });
     }
 
     /// <summary>Detaches all links at once, because the owner stops.</summary>
     public void Stop()
     {
         Flush();
-        DetachTogether([.. _links.Values]);
+        foreach (var links in LinksByQueue()) Detach(links);
     }
 
     /// <returns>False if the message is for no session of this client, so that the caller must reject it.</returns>
@@ -188,11 +186,12 @@ internal sealed class QueueConsumers(IQueueTransport transport, IQueueEvents eve
         foreach (var link in _changed)
         {
             link.IsChanged = false;
+            if (State is States.Closing) link.DeferUnsent();
             if (link.Place is { } place) transport.Send(place.Address, link.NextFlow(WindowBytes, SharedCredit));
         }
-        if (State is States.Closing) DetachTogether(_changed.FindAll(static link => link is { State: LinkState.Draining, Requests: 0 }));
-        foreach (var link in _changed)
-            if (link is { State: LinkState.Draining, Requests: 0, Unsettled: 0 } && Remove(link)) RequestDetach(link);
+
+        if (State is States.Closing) DetachFromIdleQueues();
+        else DetachDrained();
         _changed.Clear();
     }
 
@@ -280,31 +279,43 @@ internal sealed class QueueConsumers(IQueueTransport transport, IQueueEvents eve
         Resume(link);
     }
 
-    /// <summary>Sends one request to each queue. With one per link, the queue would redeliver the first link's messages before the others
-    /// had returned their older ones.</summary>
-    private void DetachTogether(List<QueueLink> links)
+    private List<QueueLink[]> LinksByQueue() => [.. _links.Values.GroupBy(link => link.Queue.Id, (_, links) => links.ToArray())];
+
+    private void DetachDrained()
     {
-        var removed = links.FindAll(Remove);
-        foreach (var ofQueue in removed.GroupBy(link => link.Queue.Id))
-            RequestDetach(ofQueue.First(), [.. ofQueue.Skip(1).Select(link => link.Session)]);
+        foreach (var link in _changed)
+            if (link is { State: LinkState.Draining, Requests: 0, Unsettled: 0 }) Detach([link]);
     }
 
-    /// <returns>False if the link had no session.</returns>
-    private bool Remove(QueueLink link)
+    /// <summary>A link can't detach during a request, and the other links to its queue wait for it.</summary>
+    private void DetachFromIdleQueues()
     {
-        link.Detach();
-        return _links.Remove(link.Session);
+        foreach (var links in LinksByQueue())
+            if (Array.TrueForAll(links, link => link is { State: LinkState.Draining, Requests: 0 })) Detach(links);
     }
 
-    private void RequestDetach(QueueLink link, long[]? otherSessions = null)
+    /// <summary>Detaches links to the same queue with a single request. With one request per link, the queue would redeliver the first
+    /// link's messages before the others had returned their older ones.</summary>
+    private void Detach(QueueLink[] links)
     {
-        if (transport.Locate(link.Queue) is null) return;
+        List<Offset> unsent = [];
+        foreach (var link in links)
+        {
+            link.Detach();
+            _links.Remove(link.Session);
+            unsent.AddRange(link.DeferredUnsent);
+        }
+
+        var queue = links[0].Queue;
+        if (transport.Locate(queue) is null) return;
+        var request = new Request(0, QueueOperation.Detach, links[0].Session)
+        {
+            OtherSessions = links.Length > 1 ? Array.ConvertAll(links[1..], link => link.Session) : null,
+            Unsent = unsent.Count > 0 ? [.. unsent] : null,
+        };
         transport.Ask(
-            () => transport.Locate(link.Queue),
-            id => new Request(id, QueueOperation.Detach, link.Session) { OtherSessions = otherSessions },
-            LeaveTimeout,
-            static (_, _) => { },
-            deletes: link.Queue.Settings.AutoDelete);
+            () => transport.Locate(queue), id => request with { Id = id }, LeaveTimeout, static (_, _) => { },
+            deletes: queue.Settings.AutoDelete);
     }
 
     private void Deliver(QueueLink link, Deliveries deliveries)

@@ -39,6 +39,7 @@ internal enum LinkState
 internal sealed class QueueLink(QueueImage queue, QueueOperation operation, int priority = 0)
 {
     private readonly List<Settled> _settled = [];
+    private readonly List<Offset> _deferredUnsent = [];
     private long _flows;
     private long _messages;
     private long _count;
@@ -82,6 +83,9 @@ internal sealed class QueueLink(QueueImage queue, QueueOperation operation, int 
 
     public int Unsettled { get; private set; }
 
+    /// <summary>The deliveries that <see cref="DeferUnsent"/> has set aside in this session.</summary>
+    public IReadOnlyList<Offset> DeferredUnsent => _deferredUnsent;
+
     /// <summary>The delivery of a get whose answer has not arrived yet.</summary>
     public (QueueDelivery Delivery, RecordCopy Record)? Got { get; set; }
 
@@ -100,6 +104,7 @@ internal sealed class QueueLink(QueueImage queue, QueueOperation operation, int 
         _count = 0;
         _bytes = 0;
         _settled.Clear();
+        _deferredUnsent.Clear();
         if (Got is not null)
         {
             Got = null;
@@ -156,6 +161,16 @@ internal sealed class QueueLink(QueueImage queue, QueueOperation operation, int 
     {
         Unsettled--;
         if (delivery.Session == Session) _settled.Add(new(delivery.Offset, settlement));
+    }
+
+    /// <summary>Keeps <see cref="Settlement.Unsent"/> settlements out of the next flow. Their messages would overtake the older ones that
+    /// return when the session ends.</summary>
+    public void DeferUnsent()
+    {
+        _deferredUnsent.AddRange(_settled.Where(IsUnsent).Select(settled => settled.Offset));
+        _settled.RemoveAll(IsUnsent);
+
+        static bool IsUnsent(Settled settled) => settled.Settlement is Settlement.Unsent;
     }
 
     public QueueMessage.Flow NextFlow(int windowBytes, int sharedCredit = int.MaxValue)

@@ -23,6 +23,9 @@ internal abstract partial record QueueMessage
 
         /// <summary>Further sessions that <see cref="QueueOperation.Detach"/> ends in the same step, or null.</summary>
         [Tag(1)] public long[]? OtherSessions { get; init; }
+
+        /// <summary>The deliveries that <see cref="QueueOperation.Detach"/> settles as <see cref="Settlement.Unsent"/>, or null.</summary>
+        [Tag(2)] public Offset[]? Unsent { get; init; }
     }
 
     /// <summary>Adds records to a temporary queue. The <see cref="Answer"/> says how many of the first records it has accepted.</summary>

@@ -75,12 +75,17 @@ internal sealed class QueueSessions(Backlog backlog, bool hasOneActive, Action<Q
     }
 
     /// <summary>Returns the session's messages to the queue.</summary>
-    public void End(Session session)
+    /// <param name="unsent">The messages that no consumer has seen. All others count as redelivered.</param>
+    public void End(Session session, IReadOnlySet<Offset>? unsent = null)
     {
         Cancel(session);
         _sessions.Remove((session.Client, session.Id));
-        Counts.AddSettled(Settlement.Requeue, session.Held.Count);
-        foreach (var entry in session.Held.Values.OrderBy(static entry => entry.Offset.Value)) backlog.Settle(entry, Settlement.Requeue);
+        foreach (var entry in session.Held.Values.OrderBy(static entry => entry.Offset.Value))
+        {
+            var settlement = unsent?.Contains(entry.Offset) is true ? Settlement.Unsent : Settlement.Requeue;
+            Counts.AddSettled(settlement);
+            backlog.Settle(entry, settlement);
+        }
     }
 
     /// <summary>Returns the consumer for the next message, or null if no consumer has credit.</summary>

@@ -174,8 +174,7 @@ internal sealed class QueueState(QueueSettings settings, Backlog backlog, IQueue
                 else Reply(client, request);
                 break;
             case QueueOperation.Detach:
-                Detach(session, now);
-                foreach (var other in request.OtherSessions ?? []) Detach(_sessions.Find(client, other), now);
+                Detach(client, request, now);
                 if (IsOver(now)) Deletion = new(client, new(request.Id, default));
                 else storage.WhenStored(() => Reply(client, request));
                 break;
@@ -317,11 +316,16 @@ internal sealed class QueueState(QueueSettings settings, Backlog backlog, IQueue
         return true;
     }
 
-    private void Detach(QueueSessions.Session? session, QueueTime now)
+    private void Detach(QueueAddress client, Request request, QueueTime now)
     {
-        if (session is null) return;
-        if (session.IsConsumer) Lifetime.ConsumerLeft(now.Elapsed);
-        _sessions.End(session);
+        var unsent = request.Unsent?.ToHashSet();
+        long[] ids = [request.Session, .. request.OtherSessions ?? []];
+        foreach (var id in ids)
+        {
+            if (_sessions.Find(client, id) is not { } session) continue;
+            if (session.IsConsumer) Lifetime.ConsumerLeft(now.Elapsed);
+            _sessions.End(session, unsent);
+        }
     }
 
     private void Lose(QueueSessions.Session session, QueueTime now)

@@ -55,7 +55,7 @@ internal sealed class RemoteQueues : ReceiveActor, IWithTimers
 
         public Queue<QueueEnvelope> Unsent { get; } = new();
 
-        /// <summary>The unsent bytes of the letter that is being sent.</summary>
+        /// <summary>The unsent bytes of the envelope that is being sent.</summary>
         public ReadOnlyMemory<byte> Rest { get; set; }
 
         public long Sent { get; set; }

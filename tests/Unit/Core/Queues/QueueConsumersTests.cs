@@ -64,6 +64,55 @@ public sealed class QueueConsumersTests : IQueueTransport, IQueueEvents
     }
 
     [Fact]
+    public void A_client_that_closes_during_a_request_still_ends_its_sessions_together()
+    {
+        var second = _consumers.Consume(Queue, prefetch: 2, isExclusive: false, priority: 0, static _ => { });
+        Respond(QueueOperation.Consume);
+        Deliver(number: 0);
+        _consumers.Cancel(_link, static () => { });
+
+        _consumers.Close();
+        _consumers.Flush();
+        Respond(QueueOperation.Cancel);
+
+        var request = Assert.Single(_requests).Request;
+        Assert.Equal((QueueOperation.Detach, _link.Session), (request.Operation, request.Session));
+        Assert.Equal(second.Session, Assert.Single(request.OtherSessions!));
+    }
+
+    [Fact]
+    public void A_request_to_one_queue_neither_delays_nor_splits_the_return_of_messages_to_another()
+    {
+        var second = _consumers.Consume(Queue, prefetch: 2, isExclusive: false, priority: 0, static _ => { });
+        Respond(QueueOperation.Consume);
+        Deliver(number: 0);
+        Deliver(number: 0, second);
+        _consumers.Consume(Queue with { Id = new(8) }, prefetch: 2, isExclusive: false, priority: 0, static _ => { });
+        _consumers.Sent(_delivered[1]);
+
+        _consumers.Close();
+        _consumers.Flush();
+
+        var request = Assert.Single(_requests, each => each.Request.Operation is QueueOperation.Detach).Request;
+        Assert.Equal((_link.Session, second.Session), (request.Session, Assert.Single(request.OtherSessions!)));
+    }
+
+    [Fact]
+    public void A_closing_client_sends_acknowledgments_at_once_and_returns_unseen_messages_when_it_detaches()
+    {
+        Deliver(number: 0);
+        Deliver(number: 1);
+        _consumers.Settle(_delivered[0], Settlement.Accept);
+        _consumers.Settle(_delivered[1], Settlement.Unsent);
+
+        _consumers.Close();
+        _consumers.Flush();
+
+        Assert.Equal([new(Offset.Zero, Settlement.Accept)], _sent.OfType<Flow>().SelectMany(flow => flow.Settled));
+        Assert.Equal(new(1), Assert.Single(Assert.Single(_requests).Request.Unsent!));
+    }
+
+    [Fact]
     public void A_delivery_that_crosses_a_cancellation_returns_unseen()
     {
         _consumers.Cancel(_link, static () => { });
@@ -130,10 +179,11 @@ public sealed class QueueConsumersTests : IQueueTransport, IQueueEvents
         _consumers.Flush();
     }
 
-    private void Deliver(long number)
+    private void Deliver(long number, QueueLink? link = null)
     {
+        var session = (link ?? _link).Session;
         var record = RecordCopy.Of(new(number), 0, OptionalBytes.Null, new byte[1], []);
-        _consumers.Receive(_place!.Value.Address, new Deliveries(_link.Session, number, [new(new(number), false, 0)], [record]));
+        _consumers.Receive(_place!.Value.Address, new Deliveries(session, number, [new(new(number), false, 0)], [record]));
         _consumers.Flush();
     }
 }

@@ -86,6 +86,18 @@ public sealed class QueueStateTests
     }
 
     [Fact]
+    public void Unseen_messages_return_in_order_without_counting_as_redelivered()
+    {
+        var queue = new TestQueue(new());
+        var first = queue.Consume();
+        queue.Publish(2);
+        var next = queue.Consume();
+        queue.Send(new QueueMessage.Request(1, QueueOperation.Detach, first.Session) { Unsent = [new(1)] });
+        Assert.Equal([0, 1], queue.HeldBy(next));
+        Assert.Equal([true, false], queue.Held.Where(each => each.Link == next).Select(each => each.IsRedelivered));
+    }
+
+    [Fact]
     public void A_message_expires_without_a_consumer()
     {
         var queue = new TestQueue(new(MessageTtlMs: 100, DeadLetterExchange: "x"));
