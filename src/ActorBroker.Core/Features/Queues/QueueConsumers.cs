@@ -157,7 +157,7 @@ internal sealed class QueueConsumers(IQueueTransport transport, IQueueEvents eve
     public void Stop()
     {
         Flush();
-        foreach (var links in LinksByQueue()) Detach(links);
+        foreach (var links in ByQueue(_links.Values)) Detach(links);
     }
 
     /// <returns>False if the message is for no session of this client, so that the caller must reject it.</returns>
@@ -239,7 +239,8 @@ internal sealed class QueueConsumers(IQueueTransport transport, IQueueEvents eve
         {
             if (answer.Error is QueueError.None && session == link.Session) Changed(link).Confirm(place!.Value);
             if (place?.Address.Broker != transport.Self) transport.ScheduleBeat();
-            Flush();
+            // While closing, a flush would detach the link before the owner could settle the result of a get.
+            if (State is States.Open) Flush();
             answered(answer);
             Resume(link);
         });
@@ -279,7 +280,8 @@ internal sealed class QueueConsumers(IQueueTransport transport, IQueueEvents eve
         Resume(link);
     }
 
-    private List<QueueLink[]> LinksByQueue() => [.. _links.Values.GroupBy(link => link.Queue.Id, (_, links) => links.ToArray())];
+    private static List<QueueLink[]> ByQueue(IEnumerable<QueueLink> links) =>
+        [.. links.GroupBy(link => link.Queue.Id, (_, group) => group.ToArray())];
 
     private void DetachDrained()
     {
@@ -290,7 +292,9 @@ internal sealed class QueueConsumers(IQueueTransport transport, IQueueEvents eve
     /// <summary>A link can't detach during a request, and the other links to its queue wait for it.</summary>
     private void DetachFromIdleQueues()
     {
-        foreach (var links in LinksByQueue())
+        if (_changed.Count == 0) return;
+        var queues = _changed.Select(link => link.Queue.Id).ToHashSet();
+        foreach (var links in ByQueue(_links.Values.Where(link => queues.Contains(link.Queue.Id))))
             if (Array.TrueForAll(links, link => link is { State: LinkState.Draining, Requests: 0 })) Detach(links);
     }
 

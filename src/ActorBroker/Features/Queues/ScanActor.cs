@@ -191,6 +191,8 @@ internal sealed class ScanActor : UntypedActor, IQueueEvents, IDisposable
     {
         _phase = Phase.Closing;
         foreach (var (delivery, settlement) in _held) _client.Consumers.Settle(delivery, settlement);
+        // Closing would hold these settlements back until a pending get ends. If they were lost, the scan would count as a delivery.
+        _client.Consumers.Flush();
         _client.Close(() =>
         {
             Respond(_isAvailable ? ApiResult.Ok : new(ErrorCode.LeaderNotAvailable, $"Queue '{_queue.Label}' is not available."));

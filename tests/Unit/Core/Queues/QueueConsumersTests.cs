@@ -86,7 +86,7 @@ public sealed class QueueConsumersTests : IQueueTransport, IQueueEvents
         var second = _consumers.Consume(Queue, prefetch: 2, isExclusive: false, priority: 0, static _ => { });
         Respond(QueueOperation.Consume);
         Deliver(number: 0);
-        Deliver(number: 0, second);
+        Deliver(number: 0, second.Session);
         _consumers.Consume(Queue with { Id = new(8) }, prefetch: 2, isExclusive: false, priority: 0, static _ => { });
         _consumers.Sent(_delivered[1]);
 
@@ -110,6 +110,21 @@ public sealed class QueueConsumersTests : IQueueTransport, IQueueEvents
 
         Assert.Equal([new(Offset.Zero, Settlement.Accept)], _sent.OfType<Flow>().SelectMany(flow => flow.Settled));
         Assert.Equal(new(1), Assert.Single(Assert.Single(_requests).Request.Unsent!));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_get_that_ends_while_the_client_closes_can_still_be_settled(bool isAnswered)
+    {
+        _consumers.Get(Queue, (_, delivery, _) => _consumers.Settle(delivery!.Value, Settlement.Unsent));
+        Deliver(number: 0, _requests.Peek().Request.Session);
+
+        _consumers.Close();
+        _consumers.Flush();
+        Respond(QueueOperation.Get, isAnswered ? QueueError.None : QueueError.NotFound);
+
+        Assert.Equal(Offset.Zero, Assert.Single(Assert.Single(_requests).Request.Unsent!));
     }
 
     [Fact]
@@ -179,11 +194,11 @@ public sealed class QueueConsumersTests : IQueueTransport, IQueueEvents
         _consumers.Flush();
     }
 
-    private void Deliver(long number, QueueLink? link = null)
+    private void Deliver(long number, long? session = null)
     {
-        var session = (link ?? _link).Session;
         var record = RecordCopy.Of(new(number), 0, OptionalBytes.Null, new byte[1], []);
-        _consumers.Receive(_place!.Value.Address, new Deliveries(session, number, [new(new(number), false, 0)], [record]));
+        var deliveries = new Deliveries(session ?? _link.Session, number, [new(new(number), false, 0)], [record]);
+        _consumers.Receive(_place!.Value.Address, deliveries);
         _consumers.Flush();
     }
 }
