@@ -59,6 +59,25 @@ public sealed class QueueClusterTests
     }
 
     [Fact]
+    public async Task Messages_that_are_rejected_together_are_dead_lettered_in_delivery_order_regardless_of_priority()
+    {
+        await using var cluster = await StartAsync();
+        await using var user = await ConnectAsync(cluster[1]);
+        await user.DeclareAsync("dead");
+        await user.DeclareAsync("q", ("x-max-priority", 1), ("x-dead-letter-exchange", ""), ("x-dead-letter-routing-key", "dead"));
+        await user.ConsumeAsync("q");
+        await user.PublishAsync("q", "low");
+        await user.ReceiveAsync(1);
+        await user.PublishAsync("q", "high", priority: 1);
+        var last = Assert.Single(await user.ReceiveAsync(1));
+
+        await user.Channel.BasicNackAsync(last.Tag, multiple: true, requeue: false);
+
+        await user.ConsumeAsync("dead");
+        Assert.Equal(["low", "high"], (await user.ReceiveAsync(2)).Select(each => each.Body));
+    }
+
+    [Fact]
     public async Task Deliveries_that_a_consumer_holds_when_the_leader_dies_count_for_the_delivery_limit()
     {
         await using var cluster = await StartAsync();

@@ -6,6 +6,9 @@ internal sealed class ChannelView
     /// <summary>The consumer tag of each delivery, or null for a <c>basic.get</c>.</summary>
     private readonly Dictionary<long, string?> _consumers = [];
 
+    /// <summary>The priority property of each delivery as text, or null if it has none.</summary>
+    private readonly Dictionary<long, string?> _priorities = [];
+
     /// <summary>The deliveries that the open transaction has settled.</summary>
     private readonly List<long> _uncommitted = [];
     private long _published;
@@ -40,6 +43,8 @@ internal sealed class ChannelView
     /// <summary>True if the channel holds messages of several consumers, or of gets and a consumer. RabbitMQ recovers and rejects
     /// them one consumer at a time, and therefore out of order.</summary>
     public bool HoldsMixedDeliveries => Unsettled.DistinctBy(tag => _consumers[tag]).Count() > 1;
+
+    public bool HoldsMixedPriorities => Unsettled.DistinctBy(tag => _priorities[tag]).Count() > 1;
 
     public void Sent(Step step)
     {
@@ -86,7 +91,9 @@ internal sealed class ChannelView
             var tag = fields.Number(8);
             if (acknowledges) Unsettled.Add(tag);
             _consumers[tag] = consumer;
-            return $"consumer={consumer} tag={tag} redelivered={fields.Flag()} {Message()}";
+            var text = $"consumer={consumer} tag={tag} redelivered={fields.Flag()} {Message()}";
+            _priorities[tag] = Array.Find(text.Split(' '), part => part.StartsWith("Priority=", StringComparison.Ordinal));
+            return text;
         }
     }
 

@@ -25,6 +25,9 @@ internal sealed class Choices(int seed, string prefix)
     /// <summary>A sequence has either dead letters or the headers CC and BCC, which only RabbitMQ applies to dead letters.</summary>
     private bool HasCopies => seed % 4 == 3;
 
+    /// <summary>True if a queue may have priorities.</summary>
+    public bool HasPriorities { get; private set; }
+
     /// <summary>True if a queue may have both priorities and a length limit.</summary>
     public bool HasLimitedPriorities { get; private set; }
 
@@ -77,6 +80,7 @@ internal sealed class Choices(int seed, string prefix)
         if (Percent(10)) arguments["x-queue-type"] = "classic";
         if (Percent(10)) arguments["unknown"] = 1;
         var hasLimit = arguments.ContainsKey("x-max-length") || arguments.ContainsKey("x-max-length-bytes");
+        HasPriorities |= arguments.ContainsKey("x-max-priority");
         HasLimitedPriorities |= hasLimit && arguments.ContainsKey("x-max-priority");
         HasRejectingQueue |= hasLimit && arguments.GetValueOrDefault("x-overflow") is "reject-publish" or "reject-publish-dlx";
         return shape;

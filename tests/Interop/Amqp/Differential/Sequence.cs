@@ -137,11 +137,13 @@ internal sealed class Sequence(Choices choose, Session known) : ISequence
         };
     }
 
-    /// <summary>If several dead letters overflow a priority queue together, the brokers drop them in different orders.</summary>
+    /// <summary>If several dead letters overflow a priority queue together, the brokers drop them in different orders. RabbitMQ also
+    /// dead-letters the messages of a single nack by priority instead of in delivery order.</summary>
     private Step Nack(Place at, long tag, bool mayRequeue)
     {
         var multiple = choose.Percent(30) && !known[at].HoldsMixedDeliveries;
         var requeue = choose.Percent(50) && mayRequeue;
-        return Steps.Nack(at, tag, multiple && (requeue || !choose.HasLimitedPriorities), requeue);
+        var mayDiffer = choose.HasLimitedPriorities || (choose.HasPriorities && known[at].HoldsMixedPriorities);
+        return Steps.Nack(at, tag, multiple && (requeue || !mayDiffer), requeue);
     }
 }
