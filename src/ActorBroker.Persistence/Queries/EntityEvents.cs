@@ -19,7 +19,7 @@ internal sealed class EntityEvents(EventLog log, SharedReads reads, string persi
     private ReadCursor? _cursor;
 
     /// <summary>No reader had the position at the last attempt. The first miss only costs a read of the index, which usually ends where a
-    /// reader is. After a second one the query opens a reader.</summary>
+    /// reader is. After a second one the query may open a reader.</summary>
     private bool _hasMissed;
 
     public async Task<IReadOnlyList<StoredEvent>?> ReadAsync(CancellationToken cancellation)

@@ -70,6 +70,9 @@ internal sealed class RecordWindow(long[] starts)
         return lead <= MaxLead;
     }
 
+    /// <summary>Whether the window includes the partition, but only from a later offset.</summary>
+    public bool StartsAfter(int partition, long offset) => _starts[partition] != ReadCursor.NotRead && _starts[partition] > offset;
+
     public void Add(RecordChunk chunk)
     {
         _chunks.Add(EndChunk, chunk);

@@ -21,7 +21,8 @@ internal sealed class SharedReads(KeyedTopic topic)
     public KeyedTopic Topic => topic;
 
     /// <summary>Waits for the records after a cursor, and advances it. After an exception, the caller must release the cursor.</summary>
-    /// <returns>The records, which may be none. Null means that no feed has the position and the caller wants no new one.</returns>
+    /// <returns>The records, which may be none. Null means that no feed has the position and the caller should read the key index,
+    /// either because it may not open a reader or because it follows one persistence ID and can catch up with an existing feed.</returns>
     public async Task<List<JournalRecord>?> ReadAsync(ReadCursor cursor, bool mayOpenReader, CancellationToken cancellation)
     {
         for (long[]? ends = null; ;)
@@ -29,7 +30,12 @@ internal sealed class SharedReads(KeyedTopic topic)
             Task? arrival = null;
             lock (_gate)
             {
-                var feed = _feeds.Find(each => each.Window.Covers(cursor.Next)) ?? (ends is null ? null : Open(cursor, ends));
+                var feed = _feeds.Find(each => each.Window.Covers(cursor.Next));
+                if (feed is null && ends is not null)
+                {
+                    if (CanCatchUpByIndex(cursor, ends)) return null;
+                    feed = Open(cursor, ends);
+                }
                 Attach(cursor, feed);
                 if (feed?.Window.Read(cursor) is { } records) return records;
                 if (feed is not null) arrival = WaitAsync(feed, cursor);
@@ -61,6 +67,18 @@ internal sealed class SharedReads(KeyedTopic topic)
             // The feed's reader reports any failure that concerns the query's own partitions.
             return [.. Enumerable.Repeat(ReadCursor.NotRead, topic.Options.Partitions)];
         }
+    }
+
+    /// <summary>Queries that start during a burst of writes all fall just behind the first feed. Without this check, each would open
+    /// its own connections for a single fetch.</summary>
+    private bool CanCatchUpByIndex(ReadCursor cursor, long[] ends)
+    {
+        if (cursor.PersistenceId is null) return false;
+        var partition = Array.FindIndex(cursor.Next, static next => next != ReadCursor.NotRead);
+        var next = cursor.Next[partition];
+        // Unless the index is known to have newer records, returning to it could turn into polling.
+        if (ends[partition] == ReadCursor.NotRead || ends[partition] <= next) return false;
+        return _feeds.Exists(feed => feed.Window.StartsAfter(partition, next));
     }
 
     /// <summary>A feed also reads the partitions that its first query does not need, so that other queries can join it.</summary>

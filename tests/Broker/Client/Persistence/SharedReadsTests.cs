@@ -1,5 +1,6 @@
 using ActorBroker.Persistence;
 using ActorBroker.Persistence.Queries;
+using ActorBroker.Persistence.Topics;
 using Akka.Persistence.Query;
 using Akka.Streams;
 using Akka.Streams.Dsl;
@@ -46,6 +47,29 @@ public sealed class SharedReadsTests(PersistenceBroker broker, ITestOutputHelper
         stop.Shutdown();
         await UntilAsync(() => relay.OpenConnections < open);
         await node.System.Terminate();
+    }
+
+    [Fact]
+    public async Task A_query_for_one_id_that_is_behind_a_shared_reader_does_not_open_its_own()
+    {
+        var node = Start();
+        var entity = await node.EntityAsync("a");
+        await entity.PersistAsync("first");
+        await entity.PersistAsync("second");
+        var journal = PluginTopic.OfJournal(node.System.Settings.Config.GetConfig(ActorBrokerPersistence.JournalId));
+        var reads = new SharedReads(ActorBrokerPersistence.TopicOf(node.System, journal.ForQueries()));
+        Task<List<JournalRecord>?> ReadAsync(ReadCursor cursor) =>
+            reads.ReadAsync(cursor, mayOpenReader: true, CancellationToken.None).WaitAsync(Node.MaxWait);
+
+        var ahead = new ReadCursor([1], "a");
+        Assert.Equal(1, (await ReadAsync(ahead))![0].Offset);
+        Assert.Null(await ReadAsync(new([0], "a")));
+
+        // A query for all IDs can't catch up through the key index.
+        var scan = new ReadCursor([0], persistenceId: null);
+        Assert.Equal(0, (await ReadAsync(scan))![0].Offset);
+        reads.Release(ahead);
+        reads.Release(scan);
     }
 
     [Fact]
