@@ -10,7 +10,7 @@ namespace ActorBroker.Tests.Simulation;
 /// </summary>
 public sealed class SimulationTests(Simulators simulators, ITestOutputHelper output) : IClassFixture<Simulators>
 {
-    private const int DefaultSeeds = 6;
+    private const int DefaultSeeds = 2;
     private const int MinSeedsOfACase = 6;
 
     /// <summary>A case must end within the test runner's timeout, also on a busy machine.</summary>

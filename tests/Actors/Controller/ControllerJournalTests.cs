@@ -17,6 +17,7 @@ namespace ActorBroker.Tests.Actors.Controller;
 
 /// <summary>Controllers whose journal is on three voters, each with a disk of its own. Each allocated producer id is a change, so
 /// the next id is the number of changes that a controller has.</summary>
+[Trait("Category", "Slow")]
 public class ControllerJournalTests : TestKit
 {
     private const string VotesAgain = "The controller journal in 3 is writable again";

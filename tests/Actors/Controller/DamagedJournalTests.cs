@@ -13,6 +13,7 @@ namespace ActorBroker.Tests.Actors.Controller;
 
 /// <summary>Damages each file of one voter's journal in many ways. The voter must always vote again: either with everything that it has
 /// acknowledged, or as a new disk, whose vote does not count until the other voters have repaired it.</summary>
+[Trait("Category", "Slow")]
 public sealed class DamagedJournalTests() : TestKit(
     ConfigurationFactory.ParseString("akka.test.single-expect-default = 30s").WithFallback(Reference.Document.Akka))
 {

@@ -6,6 +6,7 @@ public sealed class MemoryCollection;
 
 /// <summary>The memory that a broker needs for stored records.</summary>
 [Collection(nameof(MemoryTests))]
+[Trait("Category", "Slow")]
 public sealed class MemoryTests() : AcceptanceTest(onDisk: true)
 {
     /// <summary>The disk limits the size of logs; the memory does not.</summary>

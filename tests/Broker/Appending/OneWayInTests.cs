@@ -10,6 +10,7 @@ using ActorBroker.Tests.Broker.Shares;
 namespace ActorBroker.Tests.Broker.Appending;
 
 /// <summary>Dead letters, delayed records and the records of exchanges obey the rules of the topic that gets them.</summary>
+[Trait("Category", "Slow")]
 public sealed class OneWayInTests : AcceptanceTest
 {
     private const int LongMs = 60_000;

@@ -7,6 +7,7 @@ using Microsoft.Extensions.Time.Testing;
 namespace ActorBroker.Tests.Broker.Client;
 
 /// <summary>Programs that log in by a token of an identity provider.</summary>
+[Trait("Category", "Slow")]
 public sealed class TokenLoginTests : IDisposable
 {
     private readonly IdentityProvider _provider = new();

@@ -15,6 +15,7 @@ using Microsoft.Extensions.Hosting;
 namespace ActorBroker.Tests.Broker.Embedding;
 
 /// <summary>Exchanges of AMQP, used by Confluent's client.</summary>
+[Trait("Category", "Slow")]
 public sealed class ExchangeTests : IAsyncLifetime
 {
     // xUnit calls InitializeAsync, which sets these fields, before each test.
@@ -142,7 +143,6 @@ public sealed class ExchangeTests : IAsyncLifetime
     [InlineData("segment.bytes", "producer")]
     [InlineData("max.message.bytes", "gzip")]
     [InlineData("max.message.bytes", "uncompressed")]
-    [Trait("Category", "Slow")]
     public async Task A_topic_gets_the_records_that_fit_into_its_largest_batch(string limit, string compression)
     {
         using var producer = Producer(CompressionType.Lz4);

@@ -8,6 +8,7 @@ using static ActorBroker.Tests.Broker.Queues.QueueUser;
 namespace ActorBroker.Tests.Broker.Queues;
 
 /// <summary>An unfinished message does not keep the later ones on disk.</summary>
+[Trait("Category", "Slow")]
 public sealed class QueueCompactionTests
 {
     private const int BodyBytes = 100_000;

@@ -6,6 +6,7 @@ using static ActorBroker.Tests.Broker.Queues.QueueUser;
 namespace ActorBroker.Tests.Broker.Queues;
 
 /// <summary>Priorities, limits and delivery counts, with RabbitMQ's client and across restarts.</summary>
+[Trait("Category", "Slow")]
 public sealed class QueueLimitTests : IDisposable
 {
     private static readonly (string, object?)[] ToDead = [("x-dead-letter-exchange", ""), ("x-dead-letter-routing-key", "dead")];

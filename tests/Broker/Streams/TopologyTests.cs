@@ -7,6 +7,7 @@ using ActorBroker.Streams;
 namespace ActorBroker.Tests.Broker.Streams;
 
 /// <summary>Instances of topologies with a real broker and real stores.</summary>
+[Trait("Category", "Slow")]
 public sealed class TopologyTests : StreamsKit
 {
     private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(2), Second = TimeSpan.FromSeconds(1);
@@ -61,7 +62,6 @@ public sealed class TopologyTests : StreamsKit
     [InlineData("*.sst", false)]
     [InlineData("MANIFEST*", true)]
     [InlineData("CURRENT", false)]
-    [Trait("Category", "Slow")]
     public async Task A_damaged_store_is_restored_from_the_changelog(string files, bool staysInPlace)
     {
         var counts = (await CreateAsync<string>("views", 1)).Count("counts");

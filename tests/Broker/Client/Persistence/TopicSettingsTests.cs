@@ -8,6 +8,7 @@ using Akka.Configuration;
 namespace ActorBroker.Tests.Broker.Client.Persistence;
 
 /// <summary>The second deployment of an application: its settings apply to the existing topics, or it does not start.</summary>
+[Trait("Category", "Slow")]
 public sealed class TopicSettingsTests(PersistenceBroker broker) : PersistenceTest(broker)
 {
     private const string Lag = "max.compaction.lag.ms";

@@ -12,6 +12,7 @@ using ActorBroker.Tests.Broker.Server.Support;
 
 namespace ActorBroker.Tests.Broker.Server.Commands;
 
+[Trait("Category", "Slow")]
 public sealed class LogVerifyTests
 {
     private const string Segment = "data/t-0/00000000000000000000.log";

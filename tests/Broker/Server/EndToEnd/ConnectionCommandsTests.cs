@@ -14,6 +14,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace ActorBroker.Tests.Broker.Server.EndToEnd;
 
 /// <summary><c>connections</c>. <c>ListedPeerTests</c> covers Akka.Remote.</summary>
+[Trait("Category", "Slow")]
 public sealed class ConnectionCommandsTests
 {
     [Fact]

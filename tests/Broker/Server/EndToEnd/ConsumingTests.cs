@@ -6,6 +6,7 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Tests.Broker.Server.EndToEnd;
 
 /// <summary>The client's consumer with a broker in memory. <see cref="GroupTests"/> has groups of several members.</summary>
+[Trait("Category", "Slow")]
 public sealed class ConsumingTests : ClientTest
 {
     private static readonly TopicPartition T0 = new("t", 0);

@@ -4,6 +4,7 @@ using ActorBroker.Tests.Broker.Server.Support;
 namespace ActorBroker.Tests.Broker.Server.EndToEnd;
 
 /// <summary>A cluster of three brokers, each with its own server.properties, and the command lines of Kafka's scripts.</summary>
+[Trait("Category", "Slow")]
 public sealed class ThreeBrokersTests : IAsyncLifetime
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("three").FullName;

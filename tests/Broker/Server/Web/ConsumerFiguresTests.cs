@@ -11,6 +11,7 @@ namespace ActorBroker.Tests.Broker.Server.Web;
 
 /// <summary>For each kind of consumer and a known workload, the dashboard, the commands, the metrics and the problems report the same
 /// figures. All waiting records are ten minutes old.</summary>
+[Trait("Category", "Slow")]
 public sealed class ConsumerFiguresTests(WebFixture web) : IClassFixture<WebFixture>
 {
     private const int AgeSeconds = 600;

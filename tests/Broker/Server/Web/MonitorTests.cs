@@ -15,6 +15,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace ActorBroker.Tests.Broker.Server.Web;
 
 /// <summary>The history and the alarms, which need no open dashboard.</summary>
+[Trait("Category", "Slow")]
 public sealed class MonitorTests : IAsyncLifetime
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("monitor");

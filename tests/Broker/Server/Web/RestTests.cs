@@ -10,6 +10,7 @@ using ActorBroker.Tests.Broker.Acceptance;
 namespace ActorBroker.Tests.Broker.Server.Web;
 
 /// <summary>Each test has topics and groups of its own.</summary>
+[Trait("Category", "Slow")]
 public sealed class RestTests(WebFixture web) : IClassFixture<WebFixture>
 {
     [Fact]
@@ -55,7 +56,6 @@ public sealed class RestTests(WebFixture web) : IClassFixture<WebFixture>
     [Theory]
     [InlineData("half-emoji")]
     [InlineData("deep")]
-    [Trait("Category", "Slow")]
     public async Task JSON_that_can_not_be_part_of_an_answer_is_read_as_text(string topic)
     {
         var value = topic == "deep" ? new string('[', 63) + new string(']', 63) : """{"text":"hi \ud83d"}""";
@@ -244,7 +244,6 @@ public sealed class RestTests(WebFixture web) : IClassFixture<WebFixture>
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
     public async Task A_member_of_a_share_group_gets_again_what_it_has_released_or_not_answered()
     {
         const string group = "/api/share-groups/queue", poll = $"{group}/poll?topic=queue&waitMs=30000";

@@ -16,6 +16,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace ActorBroker.Tests.Broker.Server.Web;
 
 /// <summary>HTTP with TLS, a login, and ACLs.</summary>
+[Trait("Category", "Slow")]
 public sealed class WebLoginTests : IDisposable
 {
     private readonly Certificates _certificates = new();
