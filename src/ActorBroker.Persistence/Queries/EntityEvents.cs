@@ -22,16 +22,22 @@ internal sealed class EntityEvents(EventLog log, SharedReads reads, string persi
     /// reader is. After a second one the query may open a reader.</summary>
     private bool _hasMissed;
 
+    /// <summary>The offset from which the query last tried to catch up with a shared reader. If the index doesn't advance past it, the
+    /// query opens its own reader instead of polling the index.</summary>
+    private Offset _catchUpFrom = Offset.None;
+
     public async Task<IReadOnlyList<StoredEvent>?> ReadAsync(CancellationToken cancellation)
     {
         if (_next > _to) return null;
         if (_cursor is not null)
         {
-            var records = await reads.ReadAsync(_cursor, mayOpenReader: _hasMissed, cancellation);
+            var open = !_hasMissed ? OpenReader.Never : _offset == _catchUpFrom ? OpenReader.Always : OpenReader.UnlessBehind;
+            var records = await reads.ReadAsync(_cursor, open, cancellation);
             _hasMissed = records is null;
             if (records is not null) return Take([.. records.Select(static record => record.Event).OfType<StoredEvent>()]);
             _offset = new(_cursor.Next[_partition]);
             _cursor = null;
+            if (open is OpenReader.UnlessBehind) _catchUpFrom = _offset;
         }
         return await ReadIndexAsync(cancellation);
     }

@@ -70,8 +70,13 @@ internal sealed class RecordWindow(long[] starts)
         return lead <= MaxLead;
     }
 
-    /// <summary>Whether the window includes the partition, but only from a later offset.</summary>
-    public bool StartsAfter(int partition, long offset) => _starts[partition] != ReadCursor.NotRead && _starts[partition] > offset;
+    /// <summary>Whether the window starts after these offsets in any partition that it includes.</summary>
+    public bool IsAheadOf(long[] next)
+    {
+        for (var partition = 0; partition < next.Length; partition++)
+            if (_starts[partition] != ReadCursor.NotRead && _starts[partition] > next[partition]) return true;
+        return false;
+    }
 
     public void Add(RecordChunk chunk)
     {

@@ -21,9 +21,8 @@ internal sealed class SharedReads(KeyedTopic topic)
     public KeyedTopic Topic => topic;
 
     /// <summary>Waits for the records after a cursor, and advances it. After an exception, the caller must release the cursor.</summary>
-    /// <returns>The records, which may be none. Null means that no feed has the position and the caller should read the key index,
-    /// either because it may not open a reader or because it follows one persistence ID and can catch up with an existing feed.</returns>
-    public async Task<List<JournalRecord>?> ReadAsync(ReadCursor cursor, bool mayOpenReader, CancellationToken cancellation)
+    /// <returns>The records, which may be none. Null means that no feed has the position and the caller wants no new one.</returns>
+    public async Task<List<JournalRecord>?> ReadAsync(ReadCursor cursor, OpenReader open, CancellationToken cancellation)
     {
         for (long[]? ends = null; ;)
         {
@@ -31,19 +30,16 @@ internal sealed class SharedReads(KeyedTopic topic)
             lock (_gate)
             {
                 var feed = _feeds.Find(each => each.Window.Covers(cursor.Next));
-                if (feed is null && ends is not null)
-                {
-                    if (CanCatchUpByIndex(cursor, ends)) return null;
-                    feed = Open(cursor, ends);
-                }
+                var mayWait = feed is not null || MayOpen(cursor, open);
+                if (mayWait && ends is not null) feed ??= Open(cursor, ends);
                 Attach(cursor, feed);
+                if (!mayWait) return null;
                 if (feed?.Window.Read(cursor) is { } records) return records;
                 if (feed is not null) arrival = WaitAsync(feed, cursor);
             }
             ends = null;
             if (arrival is not null) await arrival.WaitAsync(cancellation);
-            else if (mayOpenReader) ends = await EndsAsync(cancellation);
-            else return null;
+            else ends = await EndsAsync(cancellation);
         }
     }
 
@@ -69,17 +65,8 @@ internal sealed class SharedReads(KeyedTopic topic)
         }
     }
 
-    /// <summary>Queries that start during a burst of writes all fall just behind the first feed. Without this check, each would open
-    /// its own connections for a single fetch.</summary>
-    private bool CanCatchUpByIndex(ReadCursor cursor, long[] ends)
-    {
-        if (cursor.PersistenceId is null) return false;
-        var partition = Array.FindIndex(cursor.Next, static next => next != ReadCursor.NotRead);
-        var next = cursor.Next[partition];
-        // Unless the index is known to have newer records, returning to it could turn into polling.
-        if (ends[partition] == ReadCursor.NotRead || ends[partition] <= next) return false;
-        return _feeds.Exists(feed => feed.Window.StartsAfter(partition, next));
-    }
+    private bool MayOpen(ReadCursor cursor, OpenReader open) =>
+        open is OpenReader.Always || (open is OpenReader.UnlessBehind && !_feeds.Exists(feed => feed.Window.IsAheadOf(cursor.Next)));
 
     /// <summary>A feed also reads the partitions that its first query does not need, so that other queries can join it.</summary>
     private Feed Open(ReadCursor cursor, long[] ends)

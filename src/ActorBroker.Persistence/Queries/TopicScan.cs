@@ -20,7 +20,7 @@ internal sealed class TopicScan(SharedReads reads, IReadOnlyList<long> from, boo
     {
         if (_ends.Length == 0) _ends = await FindEndsAsync(cancellation);
         if (!isLive && !DropFinishedPartitions()) return null;
-        var records = await reads.ReadAsync(_cursor, mayOpenReader: true, cancellation);
+        var records = await reads.ReadAsync(_cursor, OpenReader.Always, cancellation);
         return isLive ? records : records?.FindAll(IsOld);
     }
 

@@ -29,6 +29,7 @@ public sealed class SharedReadsTests(PersistenceBroker broker, ITestOutputHelper
         var entities = await Task.WhenAll(ids.Select(id => node.EntityAsync(id)));
         await Task.WhenAll(entities.Select((entity, i) => entity.PersistAsync($"{ids[i]}:old")));
         var connections = relay.Connections;
+        var openBefore = relay.OpenConnections;
         var bytes = relay.ResponseBytes;
 
         var stop = KillSwitches.Shared("queries");
@@ -40,6 +41,8 @@ public sealed class SharedReadsTests(PersistenceBroker broker, ITestOutputHelper
         await Task.WhenAll(entities.Select((entity, i) => entity.PersistAsync($"{ids[i]}:{text}")));
         for (var i = 0; i < Queries; i++) Assert.Equal($"{ids[i]}:{text}", (await queries[i]()).Event);
 
+        // The queries have one connection for the key index, and their shared reader has two.
+        await UntilAsync(() => relay.OpenConnections >= openBefore + 3);
         output.WriteLine($"{Queries} queries: {relay.Connections - connections} connections, {relay.ResponseBytes - bytes} bytes");
         Assert.InRange(relay.Connections - connections, 1, 12);
         Assert.InRange(relay.ResponseBytes - bytes, Queries * text.Length, 6 * Queries * text.Length);
@@ -50,26 +53,30 @@ public sealed class SharedReadsTests(PersistenceBroker broker, ITestOutputHelper
     }
 
     [Fact]
-    public async Task A_query_for_one_id_that_is_behind_a_shared_reader_does_not_open_its_own()
+    public async Task A_live_query_that_falls_just_behind_a_shared_reader_opens_no_connections()
     {
-        var node = Start();
+        using var relay = new LossyRelay();
+        await using var behind = await relay.StartBrokerAsync();
+        var node = Start($"actorbroker.client.bootstrap.servers = \"{relay.Address}\"");
         var entity = await node.EntityAsync("a");
-        await entity.PersistAsync("first");
-        await entity.PersistAsync("second");
         var journal = PluginTopic.OfJournal(node.System.Settings.Config.GetConfig(ActorBrokerPersistence.JournalId));
         var reads = new SharedReads(ActorBrokerPersistence.TopicOf(node.System, journal.ForQueries()));
-        Task<List<JournalRecord>?> ReadAsync(ReadCursor cursor) =>
-            reads.ReadAsync(cursor, mayOpenReader: true, CancellationToken.None).WaitAsync(Node.MaxWait);
+        using var query = new EntityEvents(new(reads.Topic), reads, "a", 0, long.MaxValue, isLive: true);
+        async Task<IEnumerable<long>> NextAsync() =>
+            (await query.ReadAsync(CancellationToken.None).WaitAsync(Node.MaxWait))!.Select(stored => stored.SequenceNr);
+        await entity.PersistAsync("first");
+        Assert.Equal([1], await NextAsync());
+        Assert.Empty(await NextAsync()); // There is no shared reader yet, so the next read would open one.
 
-        var ahead = new ReadCursor([1], "a");
-        Assert.Equal(1, (await ReadAsync(ahead))![0].Offset);
-        Assert.Null(await ReadAsync(new([0], "a")));
+        await entity.PersistAsync("second");
+        await entity.PersistAsync("third");
+        using var ahead = new TopicScan(reads, [2], isLive: true);
+        Assert.Single((await ahead.ReadAsync(CancellationToken.None).WaitAsync(Node.MaxWait))!);
+        var connections = relay.Connections;
 
-        // A query for all IDs can't catch up through the key index.
-        var scan = new ReadCursor([0], persistenceId: null);
-        Assert.Equal(0, (await ReadAsync(scan))![0].Offset);
-        reads.Release(ahead);
-        reads.Release(scan);
+        Assert.Equal([2, 3], await NextAsync());
+        Assert.Equal(connections, relay.Connections);
+        await node.System.Terminate();
     }
 
     [Fact]
