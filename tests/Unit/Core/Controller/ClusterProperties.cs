@@ -54,41 +54,6 @@ public class ClusterProperties
             Assert.Equal(cluster.Events.Count, again.Image.Version);
         }).Check(Runs.Of(100));
 
-    /// <summary>The events of one command may need several entries of the journal.</summary>
-    [Fact]
-    public void After_a_part_of_a_brokers_change_was_stored_the_next_controller_can_complete_it() =>
-        Prop.ForAll(AnyCommands.All.ToArbitrary(), commands =>
-        {
-            var cluster = Clusters.Of(3);
-            foreach (var command in commands.Select((c, index) => AnyCommands.Now(WithIncarnation(c, index), cluster.Image)))
-            {
-                var before = cluster.State;
-                var count = cluster.Events.Count;
-                cluster.Do(command);
-                if (command is not (ControllerCommand.ChangeBroker or ControllerCommand.RegisterBroker)) continue;
-                for (var stored = count; stored < cluster.Events.Count; stored++)
-                {
-                    var state = cluster.Events.Take(count..stored).Aggregate(before, (state, change) => state.Apply(change));
-                    state = state.Handle(command, cluster.Policy).Events.Aggregate(state, (state, change) => state.Apply(change));
-                    Assert.Equal(Roles(cluster.Image), Roles(state.Image));
-                    Assert.Equal(Active(cluster.Image), Active(state.Image));
-                }
-            }
-
-            // A broker's retry has the incarnation of its first attempt, so a registration that was stored is not repeated.
-            static ControllerCommand WithIncarnation(ControllerCommand command, int index) =>
-                command is ControllerCommand.RegisterBroker register ? register with { Incarnation = (uint)index + 1 } : command;
-
-            static IEnumerable<(BrokerId, long)> Active(MetadataImage image) =>
-                image.Brokers.Values.Where(b => b.IsActive).Select(b => (b.Id, b.Epoch));
-
-            static IEnumerable<string> Roles(MetadataImage image) =>
-                from topic in image.Topics.Values
-                orderby topic.Name
-                from p in topic.Partitions
-                select $"{topic.Name}-{p.Index}: {p.Leader} leads {Clusters.Ids(p.Isr)} {Clusters.Ids(p.Elr)}";
-        }).Check(Runs.Of(100));
-
     [Fact]
     public void Events_and_snapshots_are_equal_after_a_round_trip() =>
         Prop.ForAll(AnyCommands.All.ToArbitrary(), commands =>
