@@ -16,6 +16,7 @@ public sealed class ReplicaFollowerTests : ReplicaTest
     private readonly Channel<object> _messages = Channel.CreateUnbounded<object>();
     private readonly Channel<object> _reports = Channel.CreateUnbounded<object>();
     private IActorRef? _fetcher;
+    private Epoch _lastEpoch = Epoch.None;
 
     private protected override IActorRef Fetchers => _fetcher ??= System.ActorOf(Props.Create(() => new Recorder(_messages.Writer)));
 
@@ -123,6 +124,22 @@ public sealed class ReplicaFollowerTests : ReplicaTest
         Assert.True((await Fetch(9, 2, Batch(2, 9, records: 1))).Succeeded);
         // The log has no records to truncate, so the fetcher must not repeat the request at once.
         Assert.False((await Fetch(9, 3, [], outcome: FetchOutcome.Truncate, diverging: new(new(9), new(5)))).Succeeded);
+    }
+
+    [Theory]
+    [InlineData(FetchOutcome.Truncate)]
+    [InlineData(FetchOutcome.OutOfRange)]
+    internal async Task A_late_response_does_not_truncate_a_log_that_has_grown_back_to_the_same_offset(FetchOutcome outcome)
+    {
+        await FollowAsync(new(9));
+        await Fetch(9, 0, Batch(0, 1, records: 2));
+        Assert.Equal(Offset.Zero, (await TruncateAsync()).LogEnd);
+        await Fetch(9, 0, Batch(0, 9, records: 2));
+
+        var processed = await TruncateAsync();
+        Assert.Equal((false, new Offset(2), new Epoch(9)), (processed.Succeeded, processed.LogEnd, processed.LastEpoch));
+
+        Task<FetchProcessed> TruncateAsync() => Fetch(9, 2, [], outcome: outcome, diverging: new(new(1), new(0)), lastEpoch: new(1));
     }
 
     [Theory]
@@ -254,9 +271,9 @@ public sealed class ReplicaFollowerTests : ReplicaTest
 
     private async Task<FetchProcessed> Fetch(
         int epoch, long from, byte[] records, long highWatermark = 0, FetchOutcome outcome = FetchOutcome.Append,
-        Journal.Epochs.EpochEnd? diverging = null, long logStart = 0)
+        Journal.Epochs.EpochEnd? diverging = null, long logStart = 0, Epoch? lastEpoch = null)
     {
-        var partition = new FollowedPartition(Orders, 0, new(epoch), new(from), Epoch.None);
+        var partition = new FollowedPartition(Orders, 0, new(epoch), new(from), lastEpoch ?? _lastEpoch);
         Replica0.Tell(
             new FetchedPartition(partition, outcome, Fetchers)
             {
@@ -267,7 +284,9 @@ public sealed class ReplicaFollowerTests : ReplicaTest
                 Diverging = diverging ?? Journal.Epochs.EpochEnd.Unknown,
             },
             ActorRefs.NoSender);
-        return await Received<FetchProcessed>();
+        var processed = await Received<FetchProcessed>();
+        _lastEpoch = processed.LastEpoch;
+        return processed;
     }
 
     private Task<T> Received<T>() => Received<T>(_messages);

@@ -27,6 +27,13 @@ internal sealed class FollowerState : ReplicaState
     /// where it did then.</summary>
     public bool Expects(Epoch leaderEpoch, Offset from) => leaderEpoch == LeaderEpoch && from == LogEnd;
 
+    /// <summary>Returns whether a response would truncate records other than those that the leader compared. <see cref="Expects"/> can't
+    /// detect this, because a log that was truncated since the request may have grown back to the same offset.</summary>
+    /// <param name="lastFetchedEpoch">The epoch of this log's last record at the time of the request.</param>
+    /// <param name="lastEpoch">The epoch of this log's last record now.</param>
+    public static bool IsStaleTruncation(FetchOutcome outcome, Epoch lastFetchedEpoch, Epoch lastEpoch) =>
+        outcome is FetchOutcome.Truncate or FetchOutcome.OutOfRange && lastFetchedEpoch != lastEpoch;
+
     /// <summary>Notes that the log has grown by records of the leader.</summary>
     public void Appended(Offset end, Offset leaderHighWatermark, int bytes)
     {

@@ -73,7 +73,8 @@ internal sealed class FollowerAppends(
 
     public void Apply(FetchedPartition fetched)
     {
-        if (!follower.Expects(fetched.Position.LeaderEpoch, fetched.FetchOffset))
+        if (!follower.Expects(fetched.Position.LeaderEpoch, fetched.FetchOffset)
+            || FollowerState.IsStaleTruncation(fetched.Outcome, fetched.Position.LastFetchedEpoch, PartitionLog.LastEpoch))
         {
             Processed(fetched, succeeded: false);
             return;

@@ -120,6 +120,7 @@ internal sealed class SimulatedBroker(BrokerId id)
         var request = fetched.Request;
         if (!IsRunning || request.BrokerEpoch != Epoch) return;
         if (State is not FollowerState follower || !follower.Expects(request.LeaderEpoch, request.From)) return;
+        if (FollowerState.IsStaleTruncation(fetched.Outcome, request.LastEpoch, Log.LastEpoch)) return;
         if (fetched.Diverging is var (epoch, end))
         {
             var (ownEpoch, ownEnd) = Log.EndOf(epoch, ActorBroker.Protocol.Epoch.None);
@@ -156,4 +157,12 @@ internal sealed record Fetch(
 
 internal sealed record Fetched(
     Fetch Request, ErrorCode Error, (Epoch Epoch, Offset End)? Diverging, List<(Epoch Epoch, int Record)> Records,
-    Offset HighWatermark, Offset LeaderEnd);
+    Offset HighWatermark, Offset LeaderEnd)
+{
+    public FetchOutcome Outcome => Error switch
+    {
+        ErrorCode.None => Diverging is null ? FetchOutcome.Append : FetchOutcome.Truncate,
+        ErrorCode.OffsetOutOfRange => FetchOutcome.OutOfRange,
+        _ => FetchOutcome.Retry,
+    };
+}
