@@ -54,9 +54,39 @@ public sealed class DirectoryLossesTests : IDisposable
         Assert.Equal(ReplicaFaultKind.None, Start(_directory).Of(Orders, 0));
     }
 
-    private DirectoryLosses Start(LogDirectory? home)
+    [Fact]
+    public void A_generation_file_that_is_in_use_does_not_hide_a_rollback()
     {
-        var losses = new DirectoryLosses(_files, [_directory], NullLogger.Instance);
+        Start(_directory);
+        Start(_directory);
+        DirectoryGeneration.Write(_files, "data", 1);
+        var unreadable = new FaultyFileSystem(_files);
+        unreadable.WatchReads(path => throw SharingViolations.InUse(path));
+        Assert.Throws<LogStorageException>(() => Start(_directory, unreadable));
+        Assert.Equal(ReplicaFaultKind.RolledBack, Start(_directory).Of(Orders, 0));
+    }
+
+    [Fact]
+    public void A_loss_file_that_is_in_use_fails_the_start_but_not_a_running_broker()
+    {
+        var path = Path.Combine("data", "lost-replicas-checkpoint");
+        var windows = new WindowsFileSystem(_files);
+        _recorded = [new(new(4), 3)];
+        windows.Hold(path);
+        Assert.Throws<LogStorageException>(() => Start(home: null, windows));
+
+        windows.ReleaseAll();
+        var losses = Start(home: null, windows);
+        Assert.Equal(ReplicaFaultKind.DiskReplaced, losses.Of(Orders, 0));
+
+        windows.Hold(path);
+        losses.Remove(Orders, 0);
+        Assert.Equal(ReplicaFaultKind.None, losses.Of(Orders, 0));
+    }
+
+    private DirectoryLosses Start(LogDirectory? home, ILogFileSystem? files = null)
+    {
+        var losses = new DirectoryLosses(files ?? _files, [_directory], NullLogger.Instance);
         _recorded = losses.Identify(_recorded, [(Orders, 0, home)], hasFailedDirectory: false);
         return losses;
     }

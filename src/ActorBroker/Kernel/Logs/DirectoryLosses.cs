@@ -26,6 +26,8 @@ internal sealed class DirectoryLosses(ILogFileSystem files, ImmutableArray<LogDi
     /// <param name="replicas">The broker's replicas, each with its directory if it has a folder.</param>
     /// <param name="hasFailedDirectory">True if a directory could not be opened. It may be any of those that are missing.</param>
     /// <returns>The directories for the next registration.</returns>
+    /// <exception cref="IOException">A file is in use. The broker must not register yet, because that would erase the evidence of a
+    /// loss.</exception>
     public ImmutableArray<DirectoryImage> Identify(
         ImmutableArray<DirectoryImage> recorded, IEnumerable<(TopicId Topic, int Index, LogDirectory? Home)> replicas,
         bool hasFailedDirectory)
@@ -37,7 +39,7 @@ internal sealed class DirectoryLosses(ILogFileSystem files, ImmutableArray<LogDi
             {
                 generations[directory] = DirectoryGeneration.Read(files, directory.Path);
                 foreach (var (partition, kind) in FileIn(directory).Read(out _)) saved[partition] = kind;
-            });
+            }, throwIfInUse: true);
         var rolledBack = directories.RemoveAll(directory => !(generations.GetValueOrDefault(directory) < RecordedOf(directory)));
         var missing = recorded.RemoveAll(known => directories.Any(directory => directory.Identity.DirectoryId == known.Id));
         var isReplaced = !missing.IsEmpty && !hasFailedDirectory;
@@ -53,7 +55,9 @@ internal sealed class DirectoryLosses(ILogFileSystem files, ImmutableArray<LogDi
                 : (ReplicaFaultKind)saved.GetValueOrDefault(partition).Value;
             if (kind is ReplicaFaultKind.DiskReplaced or ReplicaFaultKind.RolledBack) losses[partition] = new((long)kind);
         }
-        if (losses.Count > 0 || saved.Count > 0) Save(losses);
+        if (losses.Count > 0 || saved.Count > 0)
+            foreach (var directory in directories)
+                Try(directory, () => Save(directory, losses), throwIfInUse: true);
         lock (_gate)
             foreach (var (partition, kind) in losses)
                 _losses[partition] = kind;
@@ -95,31 +99,27 @@ internal sealed class DirectoryLosses(ILogFileSystem files, ImmutableArray<LogDi
         lock (_gate)
             if (!_losses.Remove(key) || _losses.Count > 0)
                 return;
-        Save([]);
+        foreach (var directory in directories) Try(directory, () => Save(directory, []));
     }
 
-    private void Save(Dictionary<TopicPartition, Offset> losses)
+    private void Save(LogDirectory directory, Dictionary<TopicPartition, Offset> losses)
     {
-        foreach (var directory in directories)
-            Try(directory, () =>
-            {
-                if (losses.Count > 0) FileIn(directory).Write(losses);
-                else files.DeleteFile(FileIn(directory).Path);
-                files.FlushDirectory(directory.Path);
-            });
+        if (losses.Count > 0) FileIn(directory).Write(losses);
+        else files.DeleteFile(FileIn(directory).Path);
+        files.FlushDirectory(directory.Path);
     }
 
     private OffsetCheckpoint FileIn(LogDirectory directory) => new(files, Path.Combine(directory.Path, FileName));
 
     /// <summary>A broker must be able to start on a full disk, and a disk that has failed is found by its next write.</summary>
-    private bool Try(LogDirectory directory, Action work)
+    private bool Try(LogDirectory directory, Action work, bool throwIfInUse = false)
     {
         try
         {
             work();
             return true;
         }
-        catch (Exception e) when (LogStorageException.IsStorageError(e))
+        catch (Exception e) when (LogStorageException.IsStorageError(e) && !(throwIfInUse && LogStorageException.IsInUse(e)))
         {
             Log.IdentityNotUpdated(log, e, directory.Path);
             return false;
