@@ -114,7 +114,8 @@ public sealed class EmbeddedBroker : IAsyncDisposable
         }
     }
 
-    /// <summary>Retries the start, because a port may be in use for a moment, for instance as the source port of a connection.</summary>
+    /// <summary>Retries the start while a port or file is temporarily in use, for example by an outgoing connection or a virus
+    /// scanner.</summary>
     private async Task<BrokerHost> StartAgainAsync(BrokerOptions options, BrokerEnvironment environment)
     {
         while (true)
@@ -123,7 +124,7 @@ public sealed class EmbeddedBroker : IAsyncDisposable
             {
                 return await BrokerHost.StartAsync(options, environment, _stop.Token).ConfigureAwait(false);
             }
-            catch (IOException e) when (e is not LogStorageException)
+            catch (IOException e) when (e is not LogStorageException || LogStorageException.IsInUse(e))
             {
                 Log.RejoinWaits(environment.Logging.CreateLogger<BrokerHost>(), options.Id, e.Message);
                 await Task.Delay(RetryDelay, environment.Time, _stop.Token).ConfigureAwait(false);

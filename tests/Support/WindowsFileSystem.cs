@@ -98,7 +98,15 @@ internal sealed class WindowsFileSystem(ILogFileSystem disk) : ILogFileSystem
 
     public DiskSpace SpaceOf(string directory) => disk.SpaceOf(Resolve(directory));
 
-    public IDisposable? TryLock(string path) => disk.TryLock(Resolve(path));
+    public IDisposable? TryLock(string path)
+    {
+        lock (_gate)
+        {
+            path = Resolve(path);
+            RejectIf(_held.Contains(path), path);
+            return disk.TryLock(path);
+        }
+    }
 
     private static bool IsIn(string directory, string path) =>
         path.StartsWith(directory + Path.DirectorySeparatorChar, StringComparison.Ordinal);

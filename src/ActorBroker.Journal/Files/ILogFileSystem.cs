@@ -54,6 +54,7 @@ internal interface ILogFileSystem
 
     /// <summary>Locks a file until the result is disposed or the process ends.</summary>
     /// <returns>Null if another process has the lock.</returns>
+    /// <exception cref="LogStorageException">On Windows, another process has the file open without owning the lock.</exception>
     IDisposable? TryLock(string path);
 }
 

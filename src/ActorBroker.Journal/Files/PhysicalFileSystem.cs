@@ -171,7 +171,9 @@ internal sealed class PhysicalFileSystem : ILogFileSystem
         return new DiskSpace(drive.TotalSize, drive.AvailableFreeSpace);
     }
 
-    public IDisposable? TryLock(string path)
+    public IDisposable? TryLock(string path) => SharingViolations.RetryOpen(path, () => TryLockOnce(path));
+
+    private FileStream? TryLockOnce(string path)
     {
         try
         {
@@ -180,13 +182,27 @@ internal sealed class PhysicalFileSystem : ILogFileSystem
             return new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None, bufferSize: 0);
         }
         catch (IOException e) when (e is not (FileNotFoundException or DirectoryNotFoundException or PathTooLongException)
-            && IsLockConflict(e))
+            && IsLockConflict(path, e))
         {
             return null;
         }
     }
 
-    private static bool IsLockConflict(IOException failure) => OperatingSystem.IsWindows()
-        ? LogStorageException.IsInUse(failure)
+    private static bool IsLockConflict(string path, IOException failure) => OperatingSystem.IsWindows()
+        ? LogStorageException.IsInUse(failure) && IsOpenExclusively(path)
         : failure.HResult is not (InputOutputError or NoSuchDevice or ReadOnlyDisk);
+
+    /// <summary>Distinguishes the owner of a lock from a virus scanner or backup tool, which lets other processes read the file.</summary>
+    private static bool IsOpenExclusively(string path)
+    {
+        try
+        {
+            using var probe = File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+            return false;
+        }
+        catch (IOException e)
+        {
+            return LogStorageException.IsInUse(e);
+        }
+    }
 }

@@ -117,7 +117,7 @@ internal sealed class BrokerJoining(
         var cause = await failed.ConfigureAwait(false);
         if (cause is BrokerConfigException) throw cause;
         var folder = ControllerStorage.FolderIn(parts.Environment.Files, parts.Directories);
-        throw new LogStorageException(
-            LogStorageFailure.InputOutput, folder, $"Failed to read the controller journal in {folder}: {cause.Message}", cause);
+        var failure = LogStorageException.IsInUse(cause) ? LogStorageFailure.InUse : LogStorageFailure.InputOutput;
+        throw new LogStorageException(failure, folder, $"Failed to read the controller journal in {folder}: {cause.Message}", cause);
     }
 }

@@ -164,11 +164,11 @@ internal static partial class Regressions
     /// <summary>Brokers that are all voters, without clients.</summary>
     private sealed class Voters : IDisposable
     {
-        public Voters(int count, int seed = 1)
+        public Voters(int count, int seed = 1, Features? features = null)
         {
             World = new(seed, Environment.GetEnvironmentVariable("SIMULATION_TRACE") is null ? null : Console.WriteLine);
             var leaders = new LeaderLog();
-            All = [.. Enumerable.Range(1, count).Select(id => new SimulatedBroker(World, id, count, Features.None, leaders))];
+            All = [.. Enumerable.Range(1, count).Select(id => new SimulatedBroker(World, id, count, features ?? Features.None, leaders))];
             foreach (var broker in All) broker.Start();
             Serve(withinSeconds: 5, [.. Enumerable.Range(1, count)]);
             AreOneAkkaCluster(withinSeconds: 1);

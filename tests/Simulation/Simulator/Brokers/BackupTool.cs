@@ -21,13 +21,15 @@ internal sealed class BackupTool(IReadOnlyList<SimulatedBroker> brokers, Random 
         if (!_isRunning) return;
         foreach (var broker in brokers)
         {
-            if (broker is not { IsRunning: true, Broker: not null, WindowsFiles: { } files }) continue;
+            if (broker is not { IsRunning: true, HasStarted: true, WindowsFiles: { } files }) continue;
             if (random.Next(6) == 0) files.ReleaseAll();
             if (random.Next(8) != 0) continue;
-            foreach (var path in broker.Folders.SelectMany(folder => FilesIn(broker.Disk, folder)))
+            foreach (var path in FilesOf(broker))
                 if (random.Next(8) == 0) files.Hold(path);
         }
     }
+
+    public static IEnumerable<string> FilesOf(SimulatedBroker broker) => broker.Folders.SelectMany(folder => FilesIn(broker.Disk, folder));
 
     private static IEnumerable<string> FilesIn(ILogFileSystem disk, string directory) =>
         from entry in disk.List(directory).OrderBy(entry => entry.Name, StringComparer.Ordinal)

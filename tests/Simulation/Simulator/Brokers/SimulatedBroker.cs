@@ -77,6 +77,9 @@ internal sealed class SimulatedBroker : IDisposable
     /// <summary>Null during the start, and while the broker joins again.</summary>
     public BrokerHost? Broker => _broker?.Host is { Rejoins: false } host ? host : null;
 
+    /// <summary>Whether the current process has completed its startup. This stays true while the broker rejoins.</summary>
+    public bool HasStarted => _broker is not null;
+
     /// <summary>Processes that have ended although nothing stopped them and their disks worked.</summary>
     public int EndedByItself { get; private set; }
 

@@ -113,6 +113,22 @@ public sealed class FileSystemTests : IDisposable
     }
 
     [Fact]
+    public void A_lock_is_unavailable_while_its_file_is_being_read()
+    {
+        var files = Make("physical");
+        File.WriteAllBytes(In(".lock"), []);
+        using (File.OpenRead(In(".lock")))
+        {
+            // On Unix, .NET readers take a shared lock of their own. On Windows, any reader conflicts, so the error must be retriable.
+            if (OperatingSystem.IsWindows())
+                Assert.Equal(LogStorageFailure.InUse, Assert.Throws<LogStorageException>(() => files.TryLock(In(".lock"))).Failure);
+            else Assert.Null(files.TryLock(In(".lock")));
+        }
+        using var held = files.TryLock(In(".lock"));
+        Assert.NotNull(held);
+    }
+
+    [Fact]
     public void A_power_cut_loses_unflushed_bytes_and_unflushed_names()
     {
         var files = (FaultyFileSystem)Make("faulty");
