@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using ActorBroker.Configuration;
 using ActorBroker.Hosting.Options;
+using ActorBroker.Journal.Files;
 using ActorBroker.Protocol.Tls;
 using Akka.Actor.Setup;
 using Akka.IO;
@@ -17,6 +18,7 @@ internal static class ClusterTls
 
     /// <summary>Adds the certificates if the connections between brokers are encrypted, and Akka's own configuration has none.</summary>
     /// <exception cref="BrokerConfigException">Certificates are missing, or they can't be read.</exception>
+    /// <exception cref="IOException">A certificate file is in use, so a later attempt may succeed.</exception>
     public static ActorSystemSetup WithClusterTls(this ActorSystemSetup setup, BrokerOptions options, ILogger log)
     {
         if (!options.Config.GetBoolean($"{Akka}.enable-ssl")) return setup;
@@ -35,7 +37,8 @@ internal static class ClusterTls
                 validateCertificateHostname: false,
                 (certificate, chain, _, _, _) => certificate is not null && certificates.Trusts(certificate, chain)));
         }
-        catch (Exception e) when (e is FormatException or CryptographicException or IOException or UnauthorizedAccessException)
+        catch (Exception e) when (e is FormatException or CryptographicException or IOException or UnauthorizedAccessException
+            && !LogStorageException.IsInUse(e))
         {
             throw new BrokerConfigException([$"{Akka}.enable-ssl requires certificates: {e.Message}"]);
         }

@@ -38,18 +38,27 @@ internal static partial class Regressions
         paths.Add(Path.Combine(SimulatedBroker.DataFolder, ".kafka_cleanshutdown"));
         paths.Add(Path.Combine(SimulatedBroker.DataFolder, ".lock"));
         paths.Add(Path.Combine(SimulatedBroker.DataFolder, "__cluster_metadata", "quorum", ".lock"));
-        foreach (var path in paths) RejoinWhileInUse(cluster, broker, path);
+        foreach (var path in paths)
+        {
+            RejoinWhileInUse(cluster, broker, path);
+            RejoinWhileInUse(cluster, broker, path, isExclusive: true);
+        }
     }
 
-    private static void RejoinWhileInUse(Voters cluster, SimulatedBroker broker, string path)
+    private static void RejoinWhileInUse(Voters cluster, SimulatedBroker broker, string path, bool isExclusive = false)
     {
         var system = broker.Node!.System;
         var membership = Cluster.Get(system);
         broker.WindowsFiles!.Hold(path);
+        broker.Disk.WatchReads(read =>
+        {
+            if (isExclusive && read == path) throw SharingViolations.InUse(path);
+        });
         membership.Down(membership.SelfAddress);
         Assert.True(cluster.World.RunUntil(() => system.WhenTerminated.IsCompleted, Limit));
         cluster.Pass(7);
         Assert.True(broker.IsRunning, $"The broker exited while {path} was in use.");
+        broker.Disk.Watch = null;
         broker.WindowsFiles.ReleaseAll();
         cluster.Serve(withinSeconds: 15, [.. cluster.All.Select(each => each.Id.Value)]);
         cluster.AreOneAkkaCluster(withinSeconds: 15);

@@ -67,6 +67,15 @@ public sealed class DirectoryLossesTests : IDisposable
     }
 
     [Fact]
+    public void A_broker_does_not_register_with_the_generation_that_a_backup_is_copying()
+    {
+        Start(_directory);
+        var windows = new WindowsFileSystem(_files);
+        windows.Hold(Path.Combine("data", DirectoryGeneration.FileName));
+        Assert.Throws<LogStorageException>(() => Start(_directory, windows));
+    }
+
+    [Fact]
     public void A_loss_file_that_is_in_use_fails_the_start_but_not_a_running_broker()
     {
         var path = Path.Combine("data", "lost-replicas-checkpoint");

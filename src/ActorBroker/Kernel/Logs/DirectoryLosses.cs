@@ -39,7 +39,7 @@ internal sealed class DirectoryLosses(ILogFileSystem files, ImmutableArray<LogDi
             {
                 generations[directory] = DirectoryGeneration.Read(files, directory.Path);
                 foreach (var (partition, kind) in FileIn(directory).Read(out _)) saved[partition] = kind;
-            }, throwIfInUse: true);
+            });
         var rolledBack = directories.RemoveAll(directory => !(generations.GetValueOrDefault(directory) < RecordedOf(directory)));
         var missing = recorded.RemoveAll(known => directories.Any(directory => directory.Identity.DirectoryId == known.Id));
         var isReplaced = !missing.IsEmpty && !hasFailedDirectory;
@@ -57,7 +57,7 @@ internal sealed class DirectoryLosses(ILogFileSystem files, ImmutableArray<LogDi
         }
         if (losses.Count > 0 || saved.Count > 0)
             foreach (var directory in directories)
-                Try(directory, () => Save(directory, losses), throwIfInUse: true);
+                Try(directory, () => Save(directory, losses));
         lock (_gate)
             foreach (var (partition, kind) in losses)
                 _losses[partition] = kind;
@@ -99,7 +99,7 @@ internal sealed class DirectoryLosses(ILogFileSystem files, ImmutableArray<LogDi
         lock (_gate)
             if (!_losses.Remove(key) || _losses.Count > 0)
                 return;
-        foreach (var directory in directories) Try(directory, () => Save(directory, []));
+        foreach (var directory in directories) Try(directory, () => Save(directory, []), throwIfInUse: false);
     }
 
     private void Save(LogDirectory directory, Dictionary<TopicPartition, Offset> losses)
@@ -112,7 +112,7 @@ internal sealed class DirectoryLosses(ILogFileSystem files, ImmutableArray<LogDi
     private OffsetCheckpoint FileIn(LogDirectory directory) => new(files, Path.Combine(directory.Path, FileName));
 
     /// <summary>A broker must be able to start on a full disk, and a disk that has failed is found by its next write.</summary>
-    private bool Try(LogDirectory directory, Action work, bool throwIfInUse = false)
+    private bool Try(LogDirectory directory, Action work, bool throwIfInUse = true)
     {
         try
         {

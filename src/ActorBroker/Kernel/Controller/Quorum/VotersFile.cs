@@ -7,34 +7,51 @@ using Microsoft.Extensions.Logging;
 namespace ActorBroker.Controller.Quorum;
 
 /// <summary>Stores the voters of each image, so that a broker without the journal finds its cluster after a restart, even if all voters of
-/// its configuration were removed. The configuration is the fallback, so the broker continues if the file can't be read or
-/// written.</summary>
-internal sealed class VotersFile : ReceiveActor
+/// its configuration were removed. The configuration is the fallback, so the broker continues if the file is corrupt or its disk
+/// fails.</summary>
+internal sealed class VotersFile : ReceiveActor, IWithTimers
 {
     public const string FileName = "voters";
+
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(2);
+
+    private sealed record Retry : INoSerializationVerificationNeeded;
 
     /// <param name="folder">The folder of the file, or null if the voters are not stored.</param>
     public static Props Props(KnownVoters known, ILogFileSystem files, string? folder, ILogger log) =>
         Akka.Actor.Props.Create(() => new VotersFile(known, files, folder, log)).WithDispatcher(QuorumVoterActor.Dispatcher);
 
-    public VotersFile(KnownVoters known, ILogFileSystem files, string? folder, ILogger log) => Receive<MetadataImage>(image =>
+    public VotersFile(KnownVoters known, ILogFileSystem files, string? folder, ILogger log)
     {
-        if (image.Voters.Voters.IsEmpty || image.Voters.At == known.Recorded.At) return;
-        known.Recorded = image.Voters;
-        if (folder is null) return;
-        try
+        Receive<MetadataImage>(image =>
         {
-            files.CreateDirectory(folder);
-            var batch = VoterStore.Batch(image.Voters.Write, timestampMs: 0);
-            WholeFile.Write(files, Path.Combine(folder, FileName), batch, durable: true);
-        }
-        catch (Exception e) when (LogStorageException.IsStorageError(e))
+            if (image.Voters.Voters.IsEmpty || image.Voters.At == known.Recorded.At) return;
+            known.Recorded = image.Voters;
+            Store();
+        });
+        Receive<Retry>(_ => Store());
+
+        void Store()
         {
-            Log.VotersFileFailed(log, folder, e.Message);
+            if (folder is null) return;
+            try
+            {
+                files.CreateDirectory(folder);
+                var batch = VoterStore.Batch(known.Recorded.Write, timestampMs: 0);
+                WholeFile.Write(files, Path.Combine(folder, FileName), batch, durable: true);
+            }
+            catch (Exception e) when (LogStorageException.IsStorageError(e))
+            {
+                Log.VotersFileFailed(log, folder, e.Message);
+                if (LogStorageException.IsInUse(e)) Timers.StartSingleTimer(nameof(Retry), new Retry(), RetryDelay);
+            }
         }
-    });
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!; // Akka sets it after the constructor.
 
     /// <summary>The voters that an earlier process has stored.</summary>
+    /// <exception cref="IOException">The file is in use, so a later attempt may succeed.</exception>
     public static RecordedVoters Read(ILogFileSystem files, string folder, ILogger log)
     {
         var path = Path.Combine(folder, FileName);
@@ -45,7 +62,7 @@ internal sealed class VotersFile : ReceiveActor
             var wire = new WireReader(bytes.AsSpan());
             return RecordedVoters.Read(ref wire);
         }
-        catch (Exception e) when (e is WireException || LogStorageException.IsStorageError(e))
+        catch (Exception e) when (e is WireException || (LogStorageException.IsStorageError(e) && !LogStorageException.IsInUse(e)))
         {
             Log.VotersFileFailed(log, folder, e.Message);
             return RecordedVoters.None;
