@@ -103,23 +103,23 @@ internal sealed class KafkaListeners : IKafkaListeners
         IClientListener Bind(ListenerOptions listener)
         {
             var address = new IPEndPoint(AddressOf(listener), listener.Port);
-            if (listener.IsAmqp)
-                return environment.AmqpListener!(new(listener.Name, address, frontEnd, Connections(listener), TlsOf(listener)));
+            // A listener's constructor binds its port, so anything that can fail must come first or the port would stay bound.
+            var tls = TlsOf(listener);
+            if (listener.IsAmqp) return environment.AmqpListener!(new(listener.Name, address, frontEnd, Connections(listener), tls));
+            var logins = LoginsOf(listener);
             return listener.IsAkka
                 ? new AkkaListener(
                     address,
-                    new(
-                        listener, options, environment, LoginsOf(listener), peerClients, outcomes, readers, parts.Memory,
-                        handlers.Connections),
-                    Connections(listener), TlsOf(listener))
+                    new(listener, options, environment, logins, peerClients, outcomes, readers, parts.Memory, handlers.Connections),
+                    Connections(listener), tls)
                 {
                     Failed = () => parts.System.StopAsync(BrokerFailedReason.Instance),
                 }
                 : new KafkaListener(listener.Name, address, options.Sockets, handlers, environment.ClientTime, log)
                 {
                     Limits = Limits,
-                    Logins = LoginsOf(listener),
-                    Tls = TlsOf(listener),
+                    Logins = logins,
+                    Tls = tls,
                 };
         }
 

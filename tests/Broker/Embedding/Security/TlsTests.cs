@@ -72,6 +72,18 @@ public sealed class TlsTests : IDisposable
     }
 
     [Fact]
+    public async Task A_start_that_fails_to_load_the_keystore_releases_its_port()
+    {
+        var address = $"127.0.0.1:{Ports.Free()}";
+        var listeners = ("listeners", $"SSL://{address}");
+        await Assert.ThrowsAsync<IOException>(() => StartAsync("SSL", listeners, ("ssl.keystore.location", _certificates.Issuer)));
+
+        await using var broker = await StartAsync("SSL", listeners, ("ssl.keystore.location", _certificates.Issue("broker.pem")));
+        Assert.Equal(address, broker.BootstrapServers);
+        Assert.Equal("CN=localhost", await SubjectAsync(broker));
+    }
+
+    [Fact]
     public async Task New_connections_use_a_changed_certificate()
     {
         var file = _certificates.Issue("broker.pem", "CN=first");
@@ -129,14 +141,12 @@ public sealed class TlsTests : IDisposable
         }
     }
 
-    private static Task<EmbeddedBroker> StartAsync(string protocol, params (string Key, string? Value)[] configs) =>
-        EmbeddedBroker.StartAsync(new()
-        {
-            Configs = new Dictionary<string, string?>(configs.Select(c => KeyValuePair.Create(c.Key, c.Value)))
-            {
-                ["listeners"] = $"{protocol}://127.0.0.1:0",
-            },
-        });
+    private static Task<EmbeddedBroker> StartAsync(string protocol, params (string Key, string? Value)[] configs)
+    {
+        var all = configs.ToDictionary();
+        all.TryAdd("listeners", $"{protocol}://127.0.0.1:0");
+        return EmbeddedBroker.StartAsync(new() { Configs = all });
+    }
 
     private ClientConfig ConfigOf(EmbeddedBroker broker) => new()
     {
