@@ -93,6 +93,29 @@ public sealed class DirectoryLossesTests : IDisposable
         Assert.Equal(ReplicaFaultKind.None, losses.Of(Orders, 0));
     }
 
+    [Fact]
+    public void A_reported_loss_is_not_reported_again_because_its_file_was_in_use()
+    {
+        var windows = new WindowsFileSystem(_files);
+        _recorded = [new(new(4), 3)];
+        var losses = Start(home: null, windows);
+        windows.Hold(Path.Combine("data", "lost-replicas-checkpoint"));
+        losses.Remove(Orders, 0);
+        losses.RetryDeletion(_directory);
+
+        windows.ReleaseAll();
+        losses.RetryDeletion(_directory);
+        Assert.Equal(ReplicaFaultKind.None, Start(_directory).Of(Orders, 0));
+    }
+
+    [Fact]
+    public void A_retry_keeps_the_file_while_a_loss_is_unreported()
+    {
+        _recorded = [new(new(4), 3)];
+        Start(home: null).RetryDeletion(_directory);
+        Assert.Equal(ReplicaFaultKind.DiskReplaced, Start(_directory).Of(Orders, 0));
+    }
+
     private DirectoryLosses Start(LogDirectory? home, ILogFileSystem? files = null)
     {
         var losses = new DirectoryLosses(files ?? _files, [_directory], NullLogger.Instance);

@@ -313,6 +313,7 @@ internal sealed partial class DataDirectories : IDataDirectories
     /// <summary>Retries the deletions and moves that had to wait for a file in use, and logs a failure.</summary>
     public void RetryDeferred(LogDirectory directory)
     {
+        _losses.RetryDeletion(directory);
         if (!directory.HasDeferred()) return;
         try
         {
@@ -348,6 +349,7 @@ internal sealed partial class DataDirectories : IDataDirectories
     public void Close(bool clean, long brokerEpoch)
     {
         if (FailedCount > 0) brokerEpoch = -1;
+        foreach (var directory in Healthy) _losses.RetryDeletion(directory);
         foreach (var directory in _directories)
         {
             try

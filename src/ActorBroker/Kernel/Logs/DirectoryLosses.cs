@@ -21,6 +21,9 @@ internal sealed class DirectoryLosses(ILogFileSystem files, ImmutableArray<LogDi
     private readonly Lock _gate = new();
     private readonly Dictionary<TopicPartition, Offset> _losses = [];
 
+    /// <summary>The directories whose file could not be deleted yet. The next start would report its replicas as lost again.</summary>
+    private readonly HashSet<LogDirectory> _withStaleFile = [];
+
     /// <summary>Compares the directories, and raises their generations.</summary>
     /// <param name="recorded">The directories of the broker's last registration.</param>
     /// <param name="replicas">The broker's replicas, each with its directory if it has a folder.</param>
@@ -91,6 +94,15 @@ internal sealed class DirectoryLosses(ILogFileSystem files, ImmutableArray<LogDi
         foreach (var gone in known.Except(replicas.Select(replica => KeyOf(replica.Topic, replica.Index)))) Remove(gone);
     }
 
+    /// <summary>Deletes the directory's file if an earlier attempt failed, for example because a backup tool had it open.</summary>
+    public void RetryDeletion(LogDirectory directory)
+    {
+        lock (_gate)
+            if (!_withStaleFile.Contains(directory))
+                return;
+        DeleteFile(directory);
+    }
+
     /// <summary>A new topic that reuses a name has lost nothing, so the key has the topic's id instead of its name.</summary>
     private static TopicPartition KeyOf(TopicId topic, int index) => new(topic.ToString(), index);
 
@@ -99,7 +111,22 @@ internal sealed class DirectoryLosses(ILogFileSystem files, ImmutableArray<LogDi
         lock (_gate)
             if (!_losses.Remove(key) || _losses.Count > 0)
                 return;
-        foreach (var directory in directories) Try(directory, () => Save(directory, []), throwIfInUse: false);
+        foreach (var directory in directories) DeleteFile(directory);
+    }
+
+    private void DeleteFile(LogDirectory directory)
+    {
+        try
+        {
+            Save(directory, []);
+            lock (_gate) _withStaleFile.Remove(directory);
+        }
+        catch (Exception e) when (LogStorageException.IsStorageError(e))
+        {
+            bool isFirstFailure;
+            lock (_gate) isFirstFailure = _withStaleFile.Add(directory);
+            if (isFirstFailure) Log.IdentityNotUpdated(log, e, directory.Path);
+        }
     }
 
     private void Save(LogDirectory directory, Dictionary<TopicPartition, Offset> losses)
@@ -112,14 +139,14 @@ internal sealed class DirectoryLosses(ILogFileSystem files, ImmutableArray<LogDi
     private OffsetCheckpoint FileIn(LogDirectory directory) => new(files, Path.Combine(directory.Path, FileName));
 
     /// <summary>A broker must be able to start on a full disk, and a disk that has failed is found by its next write.</summary>
-    private bool Try(LogDirectory directory, Action work, bool throwIfInUse = true)
+    private bool Try(LogDirectory directory, Action work)
     {
         try
         {
             work();
             return true;
         }
-        catch (Exception e) when (LogStorageException.IsStorageError(e) && !(throwIfInUse && LogStorageException.IsInUse(e)))
+        catch (Exception e) when (LogStorageException.IsStorageError(e) && !LogStorageException.IsInUse(e))
         {
             Log.IdentityNotUpdated(log, e, directory.Path);
             return false;
