@@ -33,6 +33,18 @@ public sealed class VotersFileTests() : TestKit(
     }
 
     [Fact]
+    public async Task The_voters_are_stored_once_the_disk_is_no_longer_full()
+    {
+        var files = new FaultyFileSystem(_disk) { FreeBytes = 0 };
+        var actor = Sys.ActorOf(VotersFile.Props(new KnownVoters(new(1), []), files, Folder, _log));
+        actor.Tell(MetadataImage.Empty.Apply(new MetadataEvent.VotersRecorded(Voters)));
+        await AwaitAssertAsync(() => Assert.True(_log.Has("No space left")));
+
+        files.FreeBytes = long.MaxValue;
+        await AwaitAssertAsync(() => Assert.Equal(Voters.At, VotersFile.Read(_disk, Folder, _log).At));
+    }
+
+    [Fact]
     public void A_file_that_is_in_use_is_not_mistaken_for_an_empty_list()
     {
         _disk.CreateDirectory(Folder);

@@ -47,7 +47,7 @@ internal static partial class Log
     public static partial void ControllerHasEnded(ILogger log, BrokerId broker);
 
     [LoggerMessage(4090, LogLevel.Warning,
-        "{Node} belongs to cluster '{Other}', not to {Own}, and is ignored. "
+        "Ignoring {Node} because it belongs to cluster '{Other}', not '{Own}'. "
         + "One of the two clusters has an outdated address in its configuration")]
     public static partial void ForeignBroker(ILogger log, Address node, string other, string own);
 
@@ -135,6 +135,9 @@ internal static partial class Log
     [LoggerMessage(4184, LogLevel.Warning,
         "The voter list in {Folder} is unusable; on startup, the broker will fall back to the configured voters ({Cause})")]
     public static partial void VotersFileFailed(ILogger log, string folder, string cause);
+
+    [LoggerMessage(4185, LogLevel.Warning, "Failed to store the voter list in {Folder}; retrying ({Cause})")]
+    public static partial void VotersNotStored(ILogger log, string folder, string cause);
 
     [LoggerMessage(4113, LogLevel.Information, "The controller journal in {Folder} is writable again")]
     public static partial void DiskWorksAgain(ILogger log, string folder);

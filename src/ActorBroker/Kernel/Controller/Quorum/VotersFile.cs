@@ -27,11 +27,11 @@ internal sealed class VotersFile : ReceiveActor, IWithTimers
         {
             if (image.Voters.Voters.IsEmpty || image.Voters.At == known.Recorded.At) return;
             known.Recorded = image.Voters;
-            Store();
+            Store(isRetry: false);
         });
-        Receive<Retry>(_ => Store());
+        Receive<Retry>(_ => Store(isRetry: true));
 
-        void Store()
+        void Store(bool isRetry)
         {
             if (folder is null) return;
             try
@@ -42,8 +42,8 @@ internal sealed class VotersFile : ReceiveActor, IWithTimers
             }
             catch (Exception e) when (LogStorageException.IsStorageError(e))
             {
-                Log.VotersFileFailed(log, folder, e.Message);
-                if (LogStorageException.IsInUse(e)) Timers.StartSingleTimer(nameof(Retry), new Retry(), RetryDelay);
+                if (!isRetry) Log.VotersNotStored(log, folder, e.Message);
+                Timers.StartSingleTimer(nameof(Retry), new Retry(), RetryDelay);
             }
         }
     }
