@@ -22,6 +22,8 @@ internal sealed class ClusterMonitor : IAsyncDisposable
     /// <summary>Without the stored alarms, their ends would never be announced.</summary>
     private static readonly TimeSpan FirstDiskWait = TimeSpan.FromMinutes(1);
 
+    private static readonly TimeSpan ReadRetryDelay = TimeSpan.FromSeconds(1);
+
     private readonly EmbeddedBroker _broker;
     private readonly ILogger _log;
     private readonly TimeProvider _time = TimeProvider.System;
@@ -85,15 +87,39 @@ internal sealed class ClusterMonitor : IAsyncDisposable
             await using var client = WebClients.ConnectMonitor(_broker);
             var history = new ClusterHistory();
             var reader = new ClusterReader(client, update => update(history), reason => Log.FiguresUnknown(_log, reason));
-            List<Alarm> stored = [];
-            await StoreAsync(() => stored = _alarmFile.Read(), FirstDiskWait);
-            var alarms = new AlarmTable(stored);
+            var alarms = new AlarmTable(await ReadAlarmsAsync());
             do await StepAsync(reader, history, alarms);
             while (await timer.WaitForNextTickAsync(_stopping.Token));
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
         {
             // The broker is stopping.
+        }
+    }
+
+    /// <summary>Retries for up to <see cref="FirstDiskWait"/>, because a backup tool or virus scanner may have the file open.</summary>
+    private async Task<List<Alarm>> ReadAlarmsAsync()
+    {
+        var started = _time.GetTimestamp();
+        List<Alarm>? stored = null;
+        while (true)
+        {
+            await StoreAsync(Read, FirstDiskWait);
+            if (stored is not null || _time.GetElapsedTime(started) >= FirstDiskWait) return stored ?? [];
+            await Task.Delay(ReadRetryDelay, _time, _stopping.Token);
+        }
+
+        void Read()
+        {
+            try
+            {
+                stored = _alarmFile.Read();
+            }
+            catch (Exception e) when (e is not IOException)
+            {
+                stored = []; // A corrupt or inaccessible file won't recover by itself.
+                throw;
+            }
         }
     }
 

@@ -10,6 +10,7 @@ using ActorBroker.Tests.Broker.Hosting;
 using ActorBroker.Tests.Broker.Server.Support;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActorBroker.Tests.Broker.Server.Web;
@@ -137,6 +138,26 @@ public sealed class MonitorTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_end_of_an_alarm_is_announced_even_if_its_file_is_in_use_at_startup()
+    {
+        await using var broker = await StartAsync();
+        await RunAsync(broker, "produce orders", "a\n");
+        await RunAsync(broker, "groups reset-offsets billing --topic orders --to-earliest --execute");
+        var path = Path.Combine(_folder.FullName, $"{broker.Id}", "monitor-alarms.json");
+        await using (var first = Monitor(broker)) await UntilAsync(() => first.Current.Alarms is [{ IsAnnounced: true }]);
+        await RunAsync(broker, "groups reset-offsets billing --topic orders --to-latest --execute");
+
+        var log = new LogLines(broker.Id);
+        await using var backup = File.Open(path, FileMode.Open, FileAccess.ReadWrite, FileShare.None);
+        await using var monitor = Monitor(broker, log);
+        await log.UntilAsync("Failed to read or write");
+        backup.Close();
+
+        await UntilAsync(() => _received.Count >= 2);
+        Assert.Equal(["firing", "resolved"], _received.Select(alarm => alarm.Status));
+    }
+
+    [Fact]
     public async Task No_client_can_set_or_read_the_webhook()
     {
         await using var broker = await StartAsync();
@@ -173,6 +194,6 @@ public sealed class MonitorTests : IAsyncLifetime
     private Task<EmbeddedBroker> StartAsync() =>
         EmbeddedBroker.StartAsync(new() { Configs = Configs.ToDictionary(config => config.Key, string? (config) => config.Value) });
 
-    private ClusterMonitor Monitor(EmbeddedBroker broker) =>
-        ClusterMonitor.Start(broker, _folder.CreateSubdirectory($"{broker.Id}").FullName, NullLoggerFactory.Instance)!;
+    private ClusterMonitor Monitor(EmbeddedBroker broker, ILoggerFactory? logging = null) =>
+        ClusterMonitor.Start(broker, _folder.CreateSubdirectory($"{broker.Id}").FullName, logging ?? NullLoggerFactory.Instance)!;
 }
