@@ -171,7 +171,7 @@ tests:
             exp_annotations:
               summary: >-
                 Records were lost in 2 partition(s). Run "actorbroker cluster status" to see the offsets and "actorbroker log accept-loss"
-                to acknowledge the loss.
+                to accept the loss.
 
   - name: A disk that fills by 1 GB an hour, with 50 GB left
     interval: 10m

@@ -164,7 +164,7 @@ groups:
         annotations:
           summary: >-
             Records were lost in {{ $value }} partition(s). Run "actorbroker cluster status" to see the offsets and "actorbroker log
-            accept-loss" to acknowledge the loss.
+            accept-loss" to accept the loss.
 
       - alert: KafkaRecordsLost
         expr: increase(actorbroker_lost_records_total[1h]) > 0

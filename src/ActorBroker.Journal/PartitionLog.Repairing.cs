@@ -52,7 +52,7 @@ internal sealed partial class PartitionLog
     /// <summary>Closes and flushes the segments with these offsets, so that they no longer change and recovery trusts their
     /// replacement.</summary>
     /// <exception cref="LogStorageException">The disk has failed or is full.</exception>
-    public void PrepareRepair(OffsetRange range, long nowMs) => Guarded("Preparing the repair of", () =>
+    public void PrepareRepair(OffsetRange range, long nowMs) => Guarded("Preparing to repair", () =>
     {
         if (range.To > Active.BaseOffset && LogEndOffset > Active.BaseOffset)
         {

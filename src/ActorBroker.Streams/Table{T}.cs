@@ -80,7 +80,8 @@ public sealed class Table<T> : IReadOnlyDictionary<RecordKey, T>, IAsyncDisposab
     /// <exception cref="ArgumentException">The record belongs to a different topic, or has no offset because of <c>acks=0</c>.</exception>
     public Task WaitForAsync(Stored write, CancellationToken cancellation = default) => write.Topic == Topic && write.Offset >= 0
         ? _reader.WaitAsync(new() { [new(Topic, write.Partition)] = new(write.Offset + 1) }, cancellation)
-        : throw new ArgumentException($"The write must have an offset in {Topic}.", nameof(write));
+        : throw new ArgumentException(
+            $"The record must have been written to topic '{Topic}' and have an offset, which acks=0 does not return.", nameof(write));
 
     /// <summary>
     /// Waits until this table has read everything written before the call, including waiting for open transactions to complete.

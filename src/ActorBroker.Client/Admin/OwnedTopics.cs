@@ -84,7 +84,7 @@ internal sealed partial class OwnedTopics(KafkaClient client)
         throw new KafkaException(
             ErrorCode.PolicyViolation,
             $"Topic '{name}' was auto-created, and "
-            + $"{(hasLayout ? "the user lacks AlterConfigs on it" : "has a different partition count or replication factor")}. Replacing "
+            + $"{(hasLayout ? "the user lacks AlterConfigs on it" : "its partition count or replication factor differs")}. Replacing "
             + $"it would drop {string.Join(", ", losses)}. Delete the topic, start the application, and then add them again.");
     }
 

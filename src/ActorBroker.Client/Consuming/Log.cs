@@ -82,8 +82,9 @@ internal static partial class Log
     public static partial void Unblocked(ILogger logger, TopicPartition partition, string? group);
 
     [LoggerMessage(12037, LogLevel.Warning,
-        "The workers for topic '{Topic}' in share group '{Group}' are blocked: {Failing} failing records occupy all workers and "
-        + "MaxWaitingRecords. Fix the cause, or set a FailurePolicy that dead-letters or skips such records")]
+        "The workers for topic '{Topic}' in share group '{Group}' are blocked: {Failing} failing records have filled the retry "
+        + "buffer (MaxWaitingRecords) and are holding every worker. Fix the cause, or set a FailurePolicy that dead-letters or skips "
+        + "such records")]
     public static partial void ShareBlocked(ILogger logger, string topic, string group, int failing);
 
     [LoggerMessage(12038, LogLevel.Information, "The workers for topic '{Topic}' in share group '{Group}' are no longer blocked")]

@@ -29,7 +29,7 @@ internal static partial class Log
     public static partial void NotAborted(ILogger log, string transactionalId, string why);
 
     [LoggerMessage(11006, LogLevel.Warning,
-        "{Partition}: only the leader is in sync, out of {Replicas} replicas. If it fails now, records will be lost even with acks=all. "
+        "{Partition}: only 1 of {Replicas} replicas is in sync. If the leader fails now, records will be lost even with acks=all. "
         + "Affected partitions in this topic: {Count}")]
     public static partial void OnlyLeaderInSync(ILogger log, TopicPartition partition, int replicas, int count);
 }

@@ -22,7 +22,7 @@ internal sealed class ProducerMetrics : IDisposable
         Gauge("batch-size-avg", "By", "Moving average of the batch size before compression", m => m._batchBytes);
         Gauge("record-queue-time-avg", "ms", "Moving average of the time batches spend queued before being sent", m => m._queueMs);
         Gauge("requests-in-flight", "{request}", "Produce requests awaiting a response", m => m.RequestsInFlight);
-        Gauge("buffer-available-bytes", "By", "Unused bytes of buffer.memory", m => Math.Max(0, m._bufferBytes - m.BufferedBytes));
+        Gauge("buffer-available-bytes", "By", "Available buffer memory, in bytes", m => Math.Max(0, m._bufferBytes - m.BufferedBytes));
     }
 
     public ProducerMetrics(string clientId, long bufferBytes)

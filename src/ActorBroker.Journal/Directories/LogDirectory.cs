@@ -148,7 +148,7 @@ internal sealed partial class LogDirectory : IDisposable
         }
         catch (Exception e) when (LogStorageException.IsStorageError(e))
         {
-            throw LogStorageException.From(e, Path, "Writing the identity of");
+            throw LogStorageException.From(e, Path, "Writing meta.properties in");
         }
     }
 
@@ -220,11 +220,11 @@ internal sealed partial class LogDirectory : IDisposable
     /// <summary>Records that a partition is created here while another directory, which may have an older copy, has
     /// failed.</summary>
     /// <exception cref="LogStorageException">The file can't be written.</exception>
-    public void AddNewerCopy(TopicPartition partition) => Guarded("Recording newer copies in", () => _newer.Add(partition));
+    public void AddNewerCopy(TopicPartition partition) => Guarded("Writing newer-copies-checkpoint in", () => _newer.Add(partition));
 
     /// <summary>Clears the record when no directory has older copies any more.</summary>
     /// <exception cref="LogStorageException">The file can't be written.</exception>
-    public void ClearNewerCopies() => Guarded("Recording newer copies in", _newer.Clear);
+    public void ClearNewerCopies() => Guarded("Clearing newer-copies-checkpoint in", _newer.Clear);
 
     /// <summary>Removes the files of deleted partitions, also those that an earlier process deleted. May take long.</summary>
     public void RemoveDeleted()

@@ -42,7 +42,7 @@ internal sealed class TopicScan(SharedReads reads, IReadOnlyList<long> from, boo
                 throw new KafkaException(
                     ErrorCode.OffsetOutOfRange,
                     $"Partition {partition} of '{reads.Topic.Options.Name}' ends at {ends[partition]}, "
-                    + $"so the offset {from[partition]} belongs to another journal.");
+                    + $"so offset {from[partition]} must belong to another journal.");
         return ends;
     }
 }

@@ -30,13 +30,14 @@ internal static class RecordBatchValidator
         if (header.BaseOffset != Offset.Zero)
             return Invalid($"Invalid base offset {header.BaseOffset}: a producer batch must start at 0");
         if (header.RecordCount <= 0 || header.LastOffsetDelta != header.RecordCount - 1)
-            return Invalid($"{header.RecordCount} records cannot end at offset delta {header.LastOffsetDelta}");
+            return Invalid($"Record count {header.RecordCount} is inconsistent with last offset delta {header.LastOffsetDelta}");
         if (header.Attributes.IsControl)
             return Invalid("Clients are not allowed to write control batches");
         if (header.Attributes.HasDeleteHorizon)
             return Invalid("Only compaction can set a delete horizon");
         if (header.HasProducerId && (header.ProducerEpoch < 0 || header.BaseSequence < 0))
-            return Invalid($"Producer {header.ProducerId} sent epoch {header.ProducerEpoch} and sequence {header.BaseSequence}");
+            return Invalid(
+                $"Producer {header.ProducerId} sent an invalid epoch ({header.ProducerEpoch}) or sequence ({header.BaseSequence})");
         if (header.ProducerId == RecordBatchHeader.DelayedProducerId)
             return Invalid($"Producer ID {header.ProducerId} is reserved for brokers");
         if (header.Attributes.IsTransactional && !header.HasProducerId)
@@ -83,7 +84,8 @@ internal static class RecordBatchValidator
             return Corrupt("The record batch failed its CRC-32C check");
         if (header.BaseOffset.IsNone || header.LastOffsetDelta < 0 || header.RecordCount < 0)
             return Corrupt(
-                $"Offset {header.BaseOffset}, last offset delta {header.LastOffsetDelta} and {header.RecordCount} records are not valid");
+                $"Invalid batch header: base offset {header.BaseOffset}, last offset delta {header.LastOffsetDelta}, "
+                + $"record count {header.RecordCount}");
         return Ok;
     }
 
@@ -99,7 +101,7 @@ internal static class RecordBatchValidator
             if (!RecordLayout.TryRead(records, ref position, out var record)
                 || (record.HeaderCount > 0 && !record.HasWholeHeaders(records)))
                 return Invalid($"Record {i} of {header.RecordCount} is malformed");
-            if (record.OffsetDelta != i) return Invalid($"Record {i} has offset delta {record.OffsetDelta}");
+            if (record.OffsetDelta != i) return Invalid($"Record {i} has invalid offset delta {record.OffsetDelta}");
         }
         return position == records.Length ? Ok : Invalid($"Found {records.Length - position} unexpected bytes after the last record");
     }

@@ -61,7 +61,7 @@ internal struct RecordLayout
         if (!TryRead(records, ref at, out var next))
             throw new RecordFormatException(ErrorCode.InvalidRecord, $"Record {index} of {batch.RecordCount} is malformed");
         if (next.OffsetDelta <= (index == 0 ? -1 : OffsetDelta) || next.OffsetDelta > batch.LastOffsetDelta)
-            throw new RecordFormatException(ErrorCode.InvalidRecord, $"Record {index} has offset delta {next.OffsetDelta}");
+            throw new RecordFormatException(ErrorCode.InvalidRecord, $"Record {index} has invalid offset delta {next.OffsetDelta}");
         this = next;
         position = at;
     }

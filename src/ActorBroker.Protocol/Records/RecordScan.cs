@@ -146,7 +146,7 @@ internal sealed class RecordScan(RecordBatchHeader header, TopicRecordRules rule
                 break;
             case Field.TimestampDelta: _timestampMs = unchecked(header.BaseTimestampMs + number); break;
             case Field.OffsetDelta when number != _index:
-                throw new RecordFormatException(ErrorCode.InvalidRecord, $"Record {_index} has offset delta {number}");
+                throw new RecordFormatException(ErrorCode.InvalidRecord, $"Record {_index} has invalid offset delta {number}");
             case Field.OffsetDelta: break;
             case Field.HeaderCount or Field.HeaderKeyLength when number < 0: throw Malformed();
             case Field.HeaderCount when number > MaxHeaders || (_headersAllowed -= number) < 0:

@@ -140,9 +140,9 @@ internal sealed class Redeployment
         if (DoubtfulMigration(step, record, shape) is { } doubtful)
         {
             Reject(
-                step, $"its state was stored as {stored.Type}, which both {shape.Type} and {doubtful.From.Type} can read, so it can't tell "
+                step, $"its state was stored as {stored.Type}, which both {shape.Type} and {doubtful.From.Type} can read, so it is unclear "
                 + "whether the migration applies",
-                $"To run it, give {doubtful.From.Type} exactly the stored properties. Otherwise, remove the MigrateState call.");
+                $"To migrate, make {doubtful.From.Type} match the stored properties exactly. Otherwise, remove the MigrateState call.");
             return false;
         }
         var removed = stored.Members.UnionBy(record.RemovedMembers, member => member.Key)

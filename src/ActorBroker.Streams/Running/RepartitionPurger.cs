@@ -73,6 +73,7 @@ internal sealed class RepartitionPurger(Topology topology, ClientOptions options
         var response = await connection.SendAsync(request, cancellation).ConfigureAwait(false);
         foreach (var topic in response.Topics)
             foreach (var partition in topic.Partitions)
-                KafkaException.ThrowIfError(partition.ErrorCode, $"Delete on {topic.Name}: {ErrorTexts.SentenceOf(partition.ErrorCode)}");
+                KafkaException.ThrowIfError(
+                    partition.ErrorCode, $"Failed to delete records from '{topic.Name}': {ErrorTexts.SentenceOf(partition.ErrorCode)}");
     }
 }

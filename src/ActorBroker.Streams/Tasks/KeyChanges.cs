@@ -114,7 +114,8 @@ internal sealed class KeyChanges(Step step, StateCache cache, TaskResults result
 
     public void MarkUnmatched() => IsUnmatched = true;
 
-    public void MarkLate() => IsLate = Record is not null ? true : throw new InvalidOperationException("Only a record can be late.");
+    public void MarkLate() => IsLate = Record is not null ? true
+        : throw new InvalidOperationException("MarkLate can't be called from a timer handler, because there is no current record.");
 
     private static RecordHeader[] Marked(RecordHeader[]? headers) => [new(TaskResults.MigratedHeader, null), .. headers ?? []];
 

@@ -94,7 +94,7 @@ internal sealed class TaskInput(StepInput input, int partition, int firstOrigin,
 
 /// <summary>The source of a repartition has gained partitions. The step restarts, so that its event time waits for them too.</summary>
 internal sealed class NewOriginException(StepInput input, int origin)
-    : Exception($"The source of topic '{input.Topic}' has gained partition {origin}.")
+    : Exception($"Partition {origin} was added to the source of repartition topic '{input.Topic}'.")
 {
     public StepInput Input => input;
 

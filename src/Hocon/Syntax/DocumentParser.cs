@@ -55,7 +55,7 @@ internal sealed class DocumentParser
         }
 
         SkipBlank();
-        return _token.Kind == TokenKind.End ? root : throw Unexpected("expected nothing after the root's closing bracket");
+        return _token.Kind == TokenKind.End ? root : throw Unexpected("expected the end of the text after the root's closing bracket");
     }
 
     /// <summary>Parses the fields and the token after them.</summary>

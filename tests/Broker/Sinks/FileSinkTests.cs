@@ -26,7 +26,7 @@ public sealed class FileSinkTests : SinkTest
         await UntilAtAsync(6);
         Assert.Equal(
             ["date=1970-01-01 4: none", "date=2024-02-29 0: a late", "date=2024-03-01 1: b c", "date=2100-01-01 5: far"], Files(Root));
-        Assert.True(Log.Has("Warning Offset 4 of t-0 has timestamp -1"));
+        Assert.True(Log.Has("Warning The record at offset 4 of t-0 has an out-of-range timestamp (-1)"));
     }
 
     [Fact]

@@ -66,7 +66,7 @@ public sealed class StreamRightsTests : StreamsKit
         await using var instance = await Topology.StartAsync(system, OptionsIn("state") with { PurgeInterval = TimeSpan.FromSeconds(0.1) });
         await UntilAsync(async () => await instance.AskAsync(counts, "/") == 1);
         // Only the purge needs the right to delete, so the steps run without it.
-        await LoggedAsync("Delete on shop-by-page-repartition: The user is not authorized");
+        await LoggedAsync("Failed to delete records from 'shop-by-page-repartition': The user is not authorized");
     }
 
     [Fact]

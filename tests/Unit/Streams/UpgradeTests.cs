@@ -109,7 +109,7 @@ public sealed class UpgradeTests
     [Fact]
     public void A_migration_that_may_or_may_not_be_meant_for_the_stored_state_is_rejected()
     {
-        Assert.Contains("can't tell whether", Rejection(Keeping<WithNullable>(), Migrating<WithUnit>(amount => new(amount, null, 1))));
+        Assert.Contains("is unclear whether", Rejection(Keeping<WithNullable>(), Migrating<WithUnit>(amount => new(amount, null, 1))));
 
         // A migration that has run may stay in the code while the new type grows.
         var test = new TestTopology(Keeping<Total>());

@@ -38,7 +38,7 @@ internal sealed class RouteRules(MetadataImage image, ControllerPolicy policy, E
     {
         if (TopicNames.Problem(exchange.Name) is { } problem) return new(ErrorCode.InvalidTopicException, problem);
         if (exchange.Alternate is { Kind: not TargetKind.Exchange })
-            return new(ErrorCode.InvalidRequest, "The alternate of a declared exchange must be an exchange.");
+            return new(ErrorCode.InvalidRequest, "An exchange declared over AMQP can use only another exchange as its alternate.");
         var count = image.Routes.UsageOf(exchange.User).Exchanges + 1;
         var limits = RouteLimits.Check("exchanges", count, BrokerConfigs.MaxExchangesPerUser, exchange.Declaration.Length, policy.Settings);
         if (!limits.IsOk) return limits;

@@ -69,7 +69,7 @@ internal abstract record ConfigRule
 
     private sealed record ResetStrategy : ConfigRule
     {
-        public override string Describe => "earliest, latest, or by_duration: with a duration such as PT1H30M";
+        public override string Describe => "earliest, latest or by_duration:DURATION, such as by_duration:PT1H30M";
 
         public override bool Allows(string value) => value is "earliest" or "latest" || ShareConfigValues.AgeOf(value) is not null;
     }

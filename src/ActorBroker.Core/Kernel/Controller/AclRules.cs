@@ -81,7 +81,7 @@ internal static class AclRules
         { PatternType: AclPatternType.Prefixed, ResourceName: AclMatching.Any } =>
             $"{AclMatching.Any} is a wildcard only in a LITERAL pattern",
         { ResourceType: AclResourceType.Topic } when !acl.IsForAll() && !IsOfTopics(acl) =>
-            "this is not a valid topic name. Use PREFIXED to match topics by prefix",
+            "the resource name is not a valid topic name. Use PREFIXED to match topics by prefix",
         _ when !Applies(acl.Operation, acl.ResourceType) => $"operation {acl.Operation} does not apply to {acl.ResourceType} resources",
         _ => null,
     };

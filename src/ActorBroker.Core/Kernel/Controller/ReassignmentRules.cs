@@ -78,7 +78,7 @@ internal static class ReassignmentRules
         if (complete.IsEmpty && !dropped.IsEmpty)
             return new ApiResult(
                 ErrorCode.InvalidReplicaAssignment,
-                "The only replicas that have all the records are the ones being removed. Wait until the other replicas are in sync.");
+                "The reassignment would remove every replica that has a complete log. Wait until the other replicas are in sync.");
         edit = new PartitionEdit(replicas, isr, adding, removing) { Offline = now.Offline };
         return ApiResult.Ok;
     }

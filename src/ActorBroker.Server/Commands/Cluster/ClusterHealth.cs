@@ -163,11 +163,11 @@ internal sealed record ClusterHealth(
             yield return $"Voters: {string.Join(',', Voters)}"
                 + (VotersNotCounting.Length > 0 ? $", not in quorum: {string.Join(',', VotersNotCounting)}" : ", all in quorum");
         yield return $"Topics: {Topics}  Partitions: {Partitions}";
-        yield return $"Without a leader: {UnavailablePartitions}  Under-replicated: {UnderReplicatedPartitions}  "
-            + $"Being reassigned: {MovingPartitions}";
+        yield return $"Offline: {UnavailablePartitions}  Under-replicated: {UnderReplicatedPartitions}  "
+            + $"Reassigning: {MovingPartitions}";
         yield return $"Below min.insync.replicas: {UnderMinIsrPartitions}  At min.insync.replicas: {AtMinIsrPartitions}";
         if (FaultyPartitions + DataLossPartitions > 0)
-            yield return $"With faulty replicas: {FaultyPartitions}  With unacknowledged data loss: {DataLossPartitions}";
+            yield return $"Partitions with faulty replicas: {FaultyPartitions}  With unresolved data loss: {DataLossPartitions}";
         if (MetadataVersion is { } version) yield return ClusterFeatures.StatusOf(version);
     }
 

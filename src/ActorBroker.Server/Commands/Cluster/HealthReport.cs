@@ -43,7 +43,7 @@ internal sealed record HealthReport(DescribeHealthResponse.Partition[] Partition
             var command = "actorbroker topics elect-leaders --election-type unclean";
             if (partitions.TrueForAll(p => p.Topic == partitions[0].Topic)) command += $" --topic {partitions[0].Topic}";
             if (partitions is [var only]) command += $" --partition {only.Index}";
-            return $"{text} If that is impossible, elect the best available log, which may lose records: {command}";
+            return $"{text} If that is not possible, force an unclean election, which may lose records: {command}";
         });
 
     /// <summary>A broker knows that its disk has stalled even if the controller, whose disk may be the same, can't record that.</summary>
@@ -116,8 +116,8 @@ internal sealed record HealthReport(DescribeHealthResponse.Partition[] Partition
                 $"Logs on broker {broker} were truncated and are missing flushed records for {which}. {recovery} Check its disk.",
             ReplicaFaultKind.UnflushedLost => $"Broker {broker} lost unflushed records for {which} in a crash or power failure. {recovery}",
             ReplicaFaultKind.Unrepairable => $"Data loss in {which} was accepted, but broker {broker} has not applied the change yet. "
-                + "Start the broker if it is down. It must first hear from every running replica; check its log for any that are not "
-                + "responding.",
+                + "Start the broker if it is down. It is waiting for a response from every running replica; check its log for any "
+                + "that are not responding.",
             ReplicaFaultKind.Diverged =>
                 $"Data loss in {which} was accepted, but broker {broker} has not applied the change yet. Start the broker if it is down.",
             _ => $"Broker {broker} reports a fault ({kind}) for {which}. See its log for details.",

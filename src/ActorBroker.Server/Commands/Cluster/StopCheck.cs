@@ -47,7 +47,7 @@ internal sealed record StopCheck(int NeededBy, bool EndsCluster, int Behind)
 
     /// <summary>The harm that ends when the other brokers are running and in sync, or null. Rolling updates wait only for this.</summary>
     public string? TemporaryHarm =>
-        EndsCluster ? "Stopping this broker would leave the voters without a majority, and the cluster would reject clients."
+        EndsCluster ? "Stopping this broker would leave the quorum without a majority, and the cluster would reject clients."
         : LastInSync.Length > 0 ? "Partitions that would go offline because this broker hosts their last in-sync replica: "
             + $"{Describe(LastInSync)}"
         : NeededBy > 0 ? $"Partitions that would fall below min.insync.replicas without this broker: {NeededBy}"

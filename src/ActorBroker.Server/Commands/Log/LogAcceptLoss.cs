@@ -14,7 +14,7 @@ internal static class LogAcceptLoss
     public static Command Create(CommandIo io)
     {
         var command = new ClusterVerb(
-            io, "accept-loss", "Acknowledge data loss, skip unrepairable offsets, and quarantine diverged records");
+            io, "accept-loss", "Accept data loss, skip unrepairable offsets, and quarantine diverged records");
         var partition = command.Flag<int?>("--partition", "Limit to this partition; default: all");
         var all = command.Switch("--all", "All topics");
         var execute = command.Switch("--execute", "Accept the losses; by default, only list them");

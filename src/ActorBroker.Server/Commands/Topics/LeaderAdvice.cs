@@ -29,7 +29,7 @@ internal static class LeaderAdvice
         if (partitions.Any(p => WithAllRecords(p.Value).Except(p.Value.OfflineReplicas.Select(b => b.Value)).Any()))
             return $"{which}, although broker {brokers} is eligible: either an election is in progress or there is no controller (see "
                 + "actorbroker cluster status)";
-        var advice = $"{which}: bring back broker {brokers}, which has all committed records.";
+        var advice = $"{which}: restart broker {brokers}, which has all committed records.";
         // An unclean election needs a replica whose broker runs.
         if (partitions.All(p => p.Value.ReplicaNodes.Length == p.Value.OfflineReplicas.Length)) return advice;
         var command = "actorbroker topics elect-leaders --election-type unclean";

@@ -47,7 +47,7 @@ internal static class LagAdvisor
         if (uncommitted is [var first, ..])
             advice.Add(new(
                 $"The group has not committed an offset for {first.Id}"
-                + (uncommitted.Count > 1 ? $" and {uncommitted.Count - 1} more, " : ", ")
+                + (uncommitted.Count > 1 ? $" and {uncommitted.Count - 1} other partition(s), " : ", ")
                 + "so its lag is shown as a range. This is harmless if the application starts at the end of the log. Otherwise, it has not "
                 + "finished processing its first record there.",
                 Partition: first.Id, Record: first.State.LogEnd - first.State.Lag.AtMost));
@@ -119,8 +119,8 @@ internal static class LagAdvisor
 
         var slow = members[0].Member;
         var share = behind.Count(p => p.Member?.MemberId == slow.MemberId);
-        return new($"Member {slow.ClientId} at {slow.ClientHost.TrimStart('/')} is slower than the others: its {share} partitions account "
-            + "for most of the lag. Check this instance and its host.");
+        return new($"Member {slow.ClientId} at {slow.ClientHost.TrimStart('/')} is slower than the others: its {share} partition(s) "
+            + "account for most of the lag. Check this instance and its host.");
     }
 
     private static Advice? FrequentKey(List<PartitionPace> behind, IReadOnlyList<PartitionPace> all)

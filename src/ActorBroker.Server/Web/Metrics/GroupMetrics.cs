@@ -55,7 +55,7 @@ internal sealed class GroupMetrics : IAsyncDisposable
             description: "Failures to collect group metrics, usually from other brokers. The affected values are omitted; see the log for "
                 + "the cause");
         OfPartition("kafka_consumergroup_current_offset", "Committed offset", each => each.Position);
-        OfPartition("kafka_consumergroup_lag", "Records after the committed offset", each => each.Lag.Records);
+        OfPartition("kafka_consumergroup_lag", "Number of records at or after the committed offset", each => each.Lag.Records);
         OfTopic(
             "kafka_consumergroup_current_offset_sum", "Sum of committed offsets across all partitions",
             partitions => partitions.Any(IsCommitted) ? partitions.Sum(each => each.Position) : null);
@@ -68,7 +68,7 @@ internal sealed class GroupMetrics : IAsyncDisposable
             + "amount",
             partitions => Lag.Sum(partitions.Where(each => !IsCommitted(each)).Select(each => each.Lag)).AtMost);
         OfPartition(
-            "actorbroker_consumergroup_lag_seconds", "Age of the first record after the committed offset", each => each.Lag.Seconds);
+            "actorbroker_consumergroup_lag_seconds", "Age of the oldest record the group has yet to commit", each => each.Lag.Seconds);
         OfPosition("actorbroker_position_lag", "Offset lag of a queue, exchange or sink", each => each.Lag.Records);
         OfPosition("actorbroker_position_lag_seconds",
             "Age of the first record that a queue, exchange or sink has not yet consumed", each => each.Lag.Seconds);

@@ -19,6 +19,7 @@ internal static partial class Log
     public static partial void DeadLetter(ILogger log, string sink, Offset offset, TopicPartition partition, string topic, string reason);
 
     [LoggerMessage(13108, LogLevel.Warning,
-        "Offset {Offset} of {Partition} has timestamp {TimestampMs}; sink '{Sink}' will write this record and others like it to {Folder}")]
+        "The record at offset {Offset} of {Partition} has an out-of-range timestamp ({TimestampMs}); sink '{Sink}' will write such "
+        + "records to {Folder}")]
     public static partial void NoDate(ILogger log, Offset offset, TopicPartition partition, long timestampMs, string sink, string folder);
 }

@@ -31,10 +31,10 @@ internal static class HealthMetrics
         Add(
             "actorbroker_repair_remaining_offsets",
             image => [new(PartitionsOf(image).SelectMany(p => p.Health.Faults).Sum(OffsetsToRepair))],
-            "Corrupt offsets waiting to be repaired from other replicas");
+            "Number of offsets in corrupt log ranges that have yet to be restored from other replicas");
         Add(
             "actorbroker_data_loss_partitions", image => [new(PartitionsOf(image).Count(p => !p.Health.Losses.IsEmpty))],
-            "Partitions with unacknowledged data loss");
+            "Partitions with unresolved data loss (see 'actorbroker log accept-loss')");
         Add(
             "actorbroker_log_comparison_partitions",
             image => [new(PartitionsOf(image).Count(p => !LogComparison.AwaitedBy(p).IsEmpty))],

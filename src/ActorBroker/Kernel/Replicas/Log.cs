@@ -8,11 +8,11 @@ namespace ActorBroker.Replicas;
 internal static partial class Log
 {
     [LoggerMessage(2001, LogLevel.Debug,
-        "{Partition}: leader since leader epoch {Epoch}, log start {LogStart}, log end {LogEnd}, high watermark {HighWatermark}")]
+        "{Partition}: became leader in epoch {Epoch}, log start {LogStart}, log end {LogEnd}, high watermark {HighWatermark}")]
     public static partial void Leads(
         ILogger log, TopicPartition partition, Epoch epoch, Offset logStart, Offset logEnd, Offset highWatermark);
 
-    [LoggerMessage(2002, LogLevel.Debug, "{Partition}: follower of broker {Leader} since leader epoch {Epoch}")]
+    [LoggerMessage(2002, LogLevel.Debug, "{Partition}: following broker {Leader} in leader epoch {Epoch}")]
     public static partial void Follows(ILogger log, TopicPartition partition, BrokerId leader, Epoch epoch);
 
     [LoggerMessage(2003, LogLevel.Error,
@@ -55,7 +55,8 @@ internal static partial class Log
         ILogger log, TopicPartition partition, Offset logEnd, Offset end, Offset highWatermark, BrokerId leader, Epoch epoch);
 
     [LoggerMessage(2012, LogLevel.Information,
-        "{Partition}: the log ends at {LogEnd}, which is before the log start offset on broker {Leader}. Restarting the log at {LogStart}")]
+        "{Partition}: the log ends at {LogEnd}, which is at or before the log start offset on broker {Leader}. "
+        + "Restarting the log at {LogStart}")]
     public static partial void RestartsLog(
         ILogger log, TopicPartition partition, Offset logEnd, Offset logStart, BrokerId leader);
 

@@ -116,7 +116,7 @@ internal sealed partial class ReplicaActor
         _health.ReportPosition(_state.HighWatermark);
     }
 
-    private void AcknowledgeLoss() => _disk!.Run("acknowledging lost records", () =>
+    private void AcknowledgeLoss() => _disk!.Run("recording the loss of records", () =>
     {
         _disk.PartitionLog!.AcknowledgeLostTail();
         _environment.Logs.AcknowledgeLoss(_replica!.Partition, _replica.Topic);

@@ -31,7 +31,7 @@ public sealed class VoterChangeTests
         cluster.Reach(leader, 0, 1);
         var refused = cluster.Remove(leader, 1);
         Assert.Equal((ErrorCode.InvalidRequest, false), (refused.Result.Error, refused.IsPending));
-        Assert.Contains("broker 2 is not responding", refused.Result.Message, StringComparison.Ordinal);
+        Assert.Contains("not responding or not yet eligible to vote: 2.", refused.Result.Message, StringComparison.Ordinal);
         Assert.Equal(default, cluster.Remove(leader, 2));
         Assert.True(cluster.Append(leader, "b"));
     }

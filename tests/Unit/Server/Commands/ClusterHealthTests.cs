@@ -26,7 +26,7 @@ public sealed class ClusterHealthTests
     public void If_the_only_eligible_leader_is_down_its_broker_and_the_unclean_election_are_named()
     {
         var health = Health(controller: One, silent: [Three], leader: BrokerId.None, isr: [], elr: [Three]);
-        Assert.Contains(health.Problems, p => p.Contains("orders-0 has no leader: bring back broker 3", StringComparison.Ordinal)
+        Assert.Contains(health.Problems, p => p.Contains("orders-0 has no leader: restart broker 3", StringComparison.Ordinal)
             && p.EndsWith("elect-leaders --election-type unclean --topic orders --partition 0", StringComparison.Ordinal));
     }
 

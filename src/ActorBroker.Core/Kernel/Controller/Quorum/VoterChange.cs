@@ -47,8 +47,8 @@ internal sealed class VoterChange(BrokerId voter, bool adds, long firstRequest, 
             return new(
                 new(
                     ErrorCode.InvalidRequest,
-                    $"This change would leave the {count} voters without a majority: broker {string.Join(", ", missing)} is not responding "
-                    + "or is not yet eligible to vote. Start that broker or remove it from the quorum first."),
+                    $"This change would leave the {count}-voter quorum without a majority. Voters that are not responding or not yet "
+                    + $"eligible to vote: {string.Join(", ", missing)}. Start them or remove them from the quorum first."),
                 mayWait);
         if (!Adds) return default;
         var added = progress[Voter];

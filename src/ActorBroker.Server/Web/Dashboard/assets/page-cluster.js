@@ -22,7 +22,7 @@ export const brokerTable = (brokers, withActions) => table('Brokers', [
   { title: 'Replicas', right: true, minor: true, cell: b => number(b.replicas) },
   withActions
     ? { right: true, cell: b => actions(anchor(link('cluster', b.id), 'Configs'),
-      brokers.length > 1 && change('decommission', { id: b.id, cancels: b.state === 'decommissioned' }, b.state === 'decommissioned' ? 'Keep…' : 'Decommission…')) }
+      brokers.length > 1 && change('decommission', { id: b.id, cancels: b.state === 'decommissioned' }, b.state === 'decommissioned' ? 'Stop decommissioning…' : 'Decommission…')) }
     : { title: 'Disks', style: 'nowrap', cell: b => b.disks.length && b.state !== 'unreachable' ? b.disks.map(disk => el('div', { title: disk.directory }, space(disk))) : unknown() },
 ], brokers);
 
@@ -87,7 +87,7 @@ export const changes = {
     preview: () => command('log accept-loss', [], { all: true }),
   }),
   decommission: ({ id, cancels }) => ({
-    title: `${cancels ? 'Keep' : 'Decommission'} broker ${id}`, run: cancels ? 'Keep the broker' : 'Decommission',
+    title: `${cancels ? 'Stop decommissioning' : 'Decommission'} broker ${id}`, run: cancels ? 'Stop decommissioning' : 'Decommission',
     note: cancels ? 'Replicas that have already moved will not be moved back.' : 'All replicas will be moved to other brokers in the background, and no new ones will be placed on this broker.',
     commands: () => [command('cluster decommission', [id], { cancel: cancels })],
   }),

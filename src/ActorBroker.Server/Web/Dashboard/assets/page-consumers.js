@@ -19,7 +19,7 @@ function trend(consumer) {
   if (!isKnown(change)) return unknown();
   if (change > 0) return el('span.bad', null, `growing by ${short(change)}/s`);
   if (change === 0) return 'not catching up';
-  return isKnown(lag) ? `done in ${span(lag / -change)}` : `shrinking by ${short(-change)}/s`;
+  return isKnown(lag) ? `catching up in ${span(lag / -change)}` : `shrinking by ${short(-change)}/s`;
 }
 
 function state({ state, members, bounds }) {

@@ -133,7 +133,7 @@ internal sealed class PeerProducer(KafkaClient client, ProduceOutcomes outcomes,
         if (last.Sequence == sequence && last.Partition == partition && last.Hash != hash)
             throw Failures.Of(
                 GatewayError.OutOfOrderSequenceNumber,
-                "Different records were already stored with this Sequence. Advance First past those records.");
+                "Different records were already stored with this Sequence. Advance Sequence.First past those records.");
         var produce = new ProduceRequest
         {
             Acks = -1,

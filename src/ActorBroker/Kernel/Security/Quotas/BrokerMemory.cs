@@ -24,7 +24,7 @@ internal static class BrokerMemory
     public static void AddMetrics(Meter meter, MemoryBudget budget)
     {
         meter.CreateObservableGauge(
-            "actorbroker_memory_used_bytes", Each(pool => pool.UsedBytes), description: "Reserved bytes of the memory budget, by pool");
+            "actorbroker_memory_used_bytes", Each(pool => pool.UsedBytes), description: "Memory reserved from each pool, in bytes");
         meter.CreateObservableGauge(
             "actorbroker_memory_limit_bytes", Each(pool => pool.MaxBytes),
             description: "Size of each pool in the memory budget. A single user can use at most half");

@@ -58,7 +58,7 @@ internal sealed class FindCoordinatorHandler(MetadataCache metadata, InternalTop
                 lease.LeaderOf(partitions[JavaStringHash.PartitionOf(key, partitions.Length)], image), out var broker))
         {
             return FindCoordinatorResponse.Coordinator.None(key, ErrorCode.CoordinatorNotAvailable,
-                $"The partition of {topic} that '{key}' belongs to has no leader yet; try again.");
+                $"The {topic} partition for '{key}' has no leader yet; try again.");
         }
         var (host, port) = BrokerAddresses.Of(broker, client);
         return new(key, broker.Id, host, port, ErrorCode.None, null);

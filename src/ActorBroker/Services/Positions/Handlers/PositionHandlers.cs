@@ -47,7 +47,8 @@ internal sealed class ResetPositionHandler(BrokerId self, PositionStore store, L
         var name = new TopicPartition(request.Topic, request.Partition);
         if (request.Kind is not (OwnerKind.Exchange or OwnerKind.Sink))
             return new(
-                ErrorCode.InvalidRequest, "Only an exchange or a sink can be reset. Purge a queue, or alter a share group's offsets.");
+                ErrorCode.InvalidRequest,
+                "Only an exchange or a sink can be reset. For a queue, purge it; for a share group, alter its offsets.");
         if (image.Topic(request.Topic) is not { } topic || image.Partition(name) is not { } partition)
             return new(ErrorCode.UnknownTopicOrPartition, $"Partition '{name}' does not exist.");
         var wanted = request.Kind is OwnerKind.Exchange ? image.Exchange(request.Owner)?.DisplayName() : request.Owner;
@@ -60,7 +61,7 @@ internal sealed class ResetPositionHandler(BrokerId self, PositionStore store, L
             return new(ErrorCode.OffsetOutOfRange, $"The offset must be between {log.LogStart} and {log.HighWatermark} for {name}.");
         var key = owner.Key with { Partition = request.Partition };
         var error = await store.ResetAsync(key, request.Offset, partition.LeaderEpoch).ConfigureAwait(false);
-        AuditLog.Changed(context, $"position of {PositionOwners.Describe(image, key)} in {name} to {request.Offset}", error);
+        AuditLog.Changed(context, $"offset reset of {PositionOwners.Describe(image, key)} in {name} to {request.Offset}", error);
         return new(error, null);
     }
 }

@@ -25,7 +25,7 @@ internal sealed class CloseConnectionHandler(ConnectionRegistry connections) : A
     protected override ValueTask<CloseConnectionResponse> HandleAsync(CloseConnectionRequest request, RequestContext context)
     {
         var isClosed = connections.Close(request.Protocol, request.Name, request.Reason);
-        if (isClosed) AuditLog.Changed(context, $"closing of connection '{request.Name}'", ErrorCode.None);
+        if (isClosed) AuditLog.Changed(context, $"termination of connection '{request.Name}'", ErrorCode.None);
         return new(new CloseConnectionResponse(isClosed ? ErrorCode.None : ErrorCode.ResourceNotFound));
     }
 }

@@ -17,7 +17,7 @@ internal sealed class ReadKeyHandler(LocalReplicas replicas) : ApiHandler<ReadKe
     protected override async ValueTask<ReadKeyResponse> HandleAsync(ReadKeyRequest request, RequestContext context)
     {
         if (request.FromSequence < ReadKeyRequest.LastRecord || !Enum.IsDefined(request.IsolationLevel))
-            return new(ErrorCode.InvalidRequest, "The sequence number is below -1, or the isolation level is unknown.");
+            return new(ErrorCode.InvalidRequest, "Invalid sequence number (must be at least -1) or unknown isolation level.");
         var limited = request with { MaxBytes = Math.Min(request.MaxBytes, MaxBytes) };
         var response = await replicas.AskAsync(request.Topic, request.Partition, limited, static error => new ReadKeyResponse(error))
             .ConfigureAwait(false);
