@@ -14,18 +14,18 @@ internal static class LeaderAdvice
             .GroupBy(p => string.Join(" or ", WithAllRecords(p.Value).Order()))
             .Select(group => Advice(group.Key, [.. group]));
 
-    private static IEnumerable<int> WithAllRecords(DescribeTopicPartitionsResponse.Partition partition)
-    {
-        BrokerId[] known = [.. partition.IsrNodes, .. partition.EligibleLeaderReplicas ?? []];
-        if (known.Length == 0) known = partition.LastKnownElr ?? [];
-        return (known.Length > 0 ? known : partition.ReplicaNodes).Select(b => b.Value).Distinct();
-    }
+    /// <summary>The replicas that are known to have all committed records (KIP-966).</summary>
+    private static IEnumerable<int> WithAllRecords(DescribeTopicPartitionsResponse.Partition partition) =>
+        partition.IsrNodes.Union(partition.EligibleLeaderReplicas ?? []).Select(b => b.Value);
 
     private static string Advice(
         string brokers, KeyValuePair<TopicPartition, DescribeTopicPartitionsResponse.Partition>[] partitions)
     {
         var first = partitions[0].Key;
         var which = partitions.Length == 1 ? $"{first} has no leader" : $"{first} and {partitions.Length - 1} more have no leader";
+        if (brokers.Length == 0)
+            return $"{which}, and no replica is known to have all committed records. Restart any replicas that are down, so that the "
+                + "controller can compare their logs (see actorbroker cluster status)";
         if (partitions.Any(p => WithAllRecords(p.Value).Except(p.Value.OfflineReplicas.Select(b => b.Value)).Any()))
             return $"{which}, although broker {brokers} is eligible: either an election is in progress or there is no controller (see "
                 + "actorbroker cluster status)";

@@ -31,6 +31,14 @@ public sealed class ClusterHealthTests
     }
 
     [Fact]
+    public void No_replica_is_called_complete_if_none_is_in_sync_or_eligible()
+    {
+        var health = Health(controller: One, silent: [One, Two, Three], leader: BrokerId.None, isr: []);
+        var advice = Assert.Single(health.Problems, problem => problem.Contains("orders-0", StringComparison.Ordinal));
+        Assert.Contains("no replica is known to have all committed records", advice, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_partition_with_fewer_replicas_than_the_minimum_is_healthy_when_all_are_in_sync() =>
         Assert.Empty(Health(controller: One, silent: [], leader: One, isr: [One, Two, Three], minimum: 4).Problems);
 
