@@ -308,7 +308,8 @@ public sealed class LocalStore : IAsyncDisposable
     /// <summary>Adds a refused record to the dead letters, even if the store is full.</summary>
     private Task StoreRefusedAsync(string topic, RecordBatchBuilder record, ErrorCode code, string? reason)
     {
-        var name = _options.DeadLetterTopic is { } letters && letters != topic ? LocalQueue.NameOf(letters, null) : new(Refused, 0);
+        var name = _options.DeadLetterTopic is { } deadLetterTopic && deadLetterTopic != topic
+            ? LocalQueue.NameOf(deadLetterTopic, null) : new(Refused, 0);
         Log.Refused(_logger, topic, code, reason, name.Topic == Refused ? Path.Combine(_options.Directory, name.ToString()) : name.Topic);
         record.Options = RecordBatchOptions.Default;
         using var reader = RecordBatchReader.Open(record.BuildInPlace().Span, int.MaxValue);
@@ -317,10 +318,10 @@ public sealed class LocalStore : IAsyncDisposable
             var info = DeadLetterInfo.Of(new KafkaException(code, reason)) with { Topic = topic, TimestampMs = refused.TimestampMs };
             var headers = info.ToHeaders(ConsumedRecord.HeadersOf(refused), name.Topic == Refused ? null : name.Topic);
             ReadOnlyMemory<byte>? none = null; // The literal null would become empty bytes.
-            var letter = new ProducerRecord(
+            var deadLetter = new ProducerRecord(
                 name.Topic, refused.HasKey ? refused.Key.ToArray() : none, refused.HasValue ? refused.Value.ToArray() : none, null, headers,
                 refused.TimestampMs);
-            lock (_lock) return Add(name, letter);
+            lock (_lock) return Add(name, deadLetter);
         }
         return Task.CompletedTask;
     }

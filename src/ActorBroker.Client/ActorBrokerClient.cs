@@ -108,7 +108,7 @@ public sealed class ActorBrokerClient : IAsyncDisposable
         return new(new KafkaClient(_client.Options), options, topic, workers);
     }
 
-    internal Task<Stored> SendDeadLetterAsync(Record<byte[]> letter) => CreateProducer<byte[]>().SendAsync(letter);
+    internal Task<Stored> SendDeadLetterAsync(Record<byte[]> deadLetter) => CreateProducer<byte[]>().SendAsync(deadLetter);
 
     /// <summary>Sends the buffered records, then disconnects. Records that are not delivered within <c>delivery.timeout.ms</c>
     /// fail.</summary>

@@ -88,9 +88,9 @@ public sealed class ShareGroupTests : IAsyncLifetime
         });
         Produce(4);
         using var consumer = new ShareConsumer(_broker.Bootstrap, "workers", Topic, ("share.acknowledgement.mode", "explicit"));
-        using var letters = new ConsumerBuilder<string, string>(
+        using var deadLetters = new ConsumerBuilder<string, string>(
             new ConsumerConfig { BootstrapServers = _broker.Bootstrap, GroupId = "dlq" }).Build();
-        letters.Assign(new TopicPartitionOffset("dlq.jobs", 0, Offset.Beginning));
+        deadLetters.Assign(new TopicPartitionOffset("dlq.jobs", 0, Offset.Beginning));
         var found = new Dictionary<string, Message<string, string>>();
         using var timeout = new CancellationTokenSource(MaxWait);
         while (found.Count < 2)
@@ -104,7 +104,8 @@ public sealed class ShareGroupTests : IAsyncLifetime
                     _ => Acknowledgement.Accept,
                 });
             consumer.Commit();
-            if (letters.Consume(TimeSpan.FromMilliseconds(50)) is { } letter) found.Add(letter.Message.Value, letter.Message);
+            if (deadLetters.Consume(TimeSpan.FromMilliseconds(50)) is { } deadLetter)
+                found.Add(deadLetter.Message.Value, deadLetter.Message);
         }
         Assert.Equal(["0", "1"], found.Keys.Order());
         Assert.Equal(("workers", "1"), (HeaderOf(found["0"], "group"), HeaderOf(found["0"], "delivery.count")));

@@ -75,7 +75,7 @@ public class ArchitectureTests
                 && (text.Contains("DeadLetterNames.", StringComparison.Ordinal) || text.Contains("\"__dlq.", StringComparison.Ordinal)))
             .Select(Path.GetFileName).Order(StringComparer.Ordinal));
 
-    /// <summary>Only the gateway has clients, which work for its peers and with their rights.</summary>
+    /// <summary>Only the gateway has clients, which work for its peers and with their permissions.</summary>
     [Fact]
     public void The_broker_does_not_use_its_own_client_to_append_or_read() =>
         Assert.Equal(["PeerClients"], CallersOf("ActorBroker.Client.Connections.KafkaClient", ".ctor"));

@@ -19,7 +19,7 @@ internal sealed class ChannelState
         Out = new(number, session.Agreed.FrameMax);
         Client = Server.ContextOf(session.Client, session.User.Principal);
         Memory = Server.Parts.Memory.Open(MemoryUse.Connections, Client.Tenant);
-        Host = new(session.Agreed.Host, session.Owner, session.User.Name, Client.Rights, () => Server.Parts.Metadata.Current);
+        Host = new(session.Agreed.Host, session.Owner, session.User.Name, Client.Permissions, () => Server.Parts.Metadata.Current);
     }
 
     public Session Session { get; }

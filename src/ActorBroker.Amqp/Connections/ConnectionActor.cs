@@ -98,7 +98,7 @@ internal sealed class ConnectionActor : UntypedActor, IConnectionEffects
 
     public void CheckAccess(string host)
     {
-        if (_server.ContextOf(_client, _user!.Principal).Rights is { } rights && !HostAccess.Allows(rights, host))
+        if (_server.ContextOf(_client, _user!.Principal).Permissions is { } permissions && !HostAccess.Allows(permissions, host))
             throw ReplyCode.NotAllowed.Because(
                 $"access to vhost '{host}' refused for user '{_user.Name}': no ACL allows it to use a queue or exchange there");
     }

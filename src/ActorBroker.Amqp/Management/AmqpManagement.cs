@@ -79,7 +79,7 @@ internal sealed class AmqpManagement(AmqpServer server) : IQueueFrontEnd
         JsonFields.CheckShort(name, "the virtual host name");
         if (name.Length == 0 || (server.Limits.Hosts.Length > 0 && !server.Limits.Hosts.Contains(name)))
             throw ReplyCode.NotFound.Because($"vhost '{name}' not found");
-        return new(name, owner: "", context.Principal.Name, context.Rights, () => Queues.Image);
+        return new(name, owner: "", context.Principal.Name, context.Permissions, () => Queues.Image);
     }
 
     private Func<QueuePublisher, bool> Prepare(PublishMessageRequest request, RequestContext context)
@@ -111,7 +111,7 @@ internal sealed class AmqpManagement(AmqpServer server) : IQueueFrontEnd
         TakeMessagesRequest request, VirtualHost host, QueueImage queue, RequestContext context)
     {
         var resource = Resource.Queue(CheckName(request.Target));
-        host.Check(Right.WriteTopic, resource);
+        host.Check(Permission.WriteTopic, resource);
         var target = host.FindQueue(resource.Label) ?? throw host.NotFound(resource);
         if (target.Id == queue.Id) throw ReplyCode.PreconditionFailed.Because("the source and the target are the same queue");
         var move = new QueueMove(target.Name, request.MaxMessages);

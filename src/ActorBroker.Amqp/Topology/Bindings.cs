@@ -32,10 +32,10 @@ internal sealed class Bindings(VirtualHost host, string user)
     {
         var from = NotDefault(sourceLabel);
         var done = new Step.Answer(answer);
-        host.Check(Right.WriteTopic, target);
-        host.Check(Right.ReadTopic, from);
+        host.Check(Permission.WriteTopic, target);
+        host.Check(Permission.ReadTopic, from);
         if (host.FindExchange(sourceLabel) is not { } source) return binds ? throw host.NotFound(from) : done;
-        if (source.HasOwnTopic) host.Check(Right.AlterTopicConfigs, from);
+        if (source.HasOwnTopic) host.Check(Permission.AlterTopicConfigs, from);
         var binding = BindingOf(source.Type, new(target.Kind, host.NameOf(target.Label)), key, arguments);
         if (fingerprint is not null)
             binding = source.Bindings.FirstOrDefault(b => (b.Target, b.Key, b.Declaration) == (binding.Target, key, fingerprint))

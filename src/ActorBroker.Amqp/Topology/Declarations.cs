@@ -83,15 +83,15 @@ internal sealed class Declarations(VirtualHost host, BrokerId self, string user,
 
     private QueueImage NewQueue(QueueDeclare declare, Resource queue)
     {
-        host.Check(Right.CreateTopic, queue);
+        host.Check(Permission.CreateTopic, queue);
         CheckNotReserved("queue", declare.Queue);
         var arguments = new Arguments(declare.Arguments, host.Describe(queue));
         var settings = QueueArguments.SettingsOf(declare, arguments);
         if (settings.DeadLetterExchange is { } exchange)
         {
-            host.Check(Right.ReadTopic, queue);
+            host.Check(Permission.ReadTopic, queue);
             host.Check(
-                Right.WriteTopic,
+                Permission.WriteTopic,
                 exchange.Length > 0 ? Resource.Exchange(exchange)
                 : settings.DeadLetterKey is { } key ? Resource.Queue(key) : Resource.Exchange("amq.default"));
         }
@@ -104,7 +104,7 @@ internal sealed class Declarations(VirtualHost host, BrokerId self, string user,
     private Step Delete(QueueDelete delete)
     {
         var resource = Resource.Queue(host.OrLastQueue(delete.Queue));
-        host.Check(Right.DeleteTopic, resource);
+        host.Check(Permission.DeleteTopic, resource);
         if (host.FindQueue(resource.Label) is not { } queue) return new Step.Answer(new QueueDeleteOk(0));
         var operation = (delete.IfUnused, delete.IfEmpty) switch
         {
@@ -141,8 +141,8 @@ internal sealed class Declarations(VirtualHost host, BrokerId self, string user,
         CheckNotReserved("exchange", declare.Exchange);
         if (Arguments.Find(wanted.Declaration, Alternate) is { } alternate)
         {
-            host.Check(Right.ReadTopic, resource);
-            host.Check(Right.WriteTopic, Bindings.NotDefault(alternate));
+            host.Check(Permission.ReadTopic, resource);
+            host.Check(Permission.WriteTopic, Bindings.NotDefault(alternate));
         }
 
         return new Step.Change(
@@ -180,7 +180,7 @@ internal sealed class Declarations(VirtualHost host, BrokerId self, string user,
         var resource = Bindings.NotDefault(delete.Exchange);
         var done = new Step.Answer(new ExchangeDeleteOk());
         if (IsReserved(delete.Exchange)) throw ReplyCode.AccessRefused.Because($"deletion of system {host.Describe(resource)} not allowed");
-        host.Check(Right.DeleteTopic, resource);
+        host.Check(Permission.DeleteTopic, resource);
         if (host.FindExchange(delete.Exchange) is not { } exchange) return done;
         if (delete.IfUnused && !exchange.Bindings.IsEmpty) throw ReplyCode.PreconditionFailed.Because($"{host.Describe(resource)} in use");
         return new Step.Change(

@@ -6,11 +6,13 @@ namespace ActorBroker.Amqp.Topology;
 /// <summary>Decides who may open a virtual host. As in RabbitMQ, the user needs some permission in it.</summary>
 internal static class HostAccess
 {
-    private static readonly Right[] Rights = [Right.DescribeTopic, Right.CreateTopic, Right.ReadTopic, Right.WriteTopic, Right.DeleteTopic];
+    private static readonly Permission[] Sufficient =
+        [Permission.DescribeTopic, Permission.CreateTopic, Permission.ReadTopic, Permission.WriteTopic, Permission.DeleteTopic];
 
-    public static bool Allows(ClientPermissions rights, string host)
+    public static bool Allows(ClientPermissions permissions, string host)
     {
         var prefix = QueueNames.PrefixOf(host);
-        return Array.Exists(Rights, right => rights.HasWithin(right, prefix, name => QueueNames.IsWithin(prefix, name)));
+        return Array.Exists(
+            Sufficient, permission => permissions.HasWithin(permission, prefix, name => QueueNames.IsWithin(prefix, name)));
     }
 }

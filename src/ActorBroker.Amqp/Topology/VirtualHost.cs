@@ -15,10 +15,10 @@ internal readonly record struct Resource(TargetKind Kind, string Label)
     public static Resource Exchange(string label) => new(TargetKind.Exchange, label);
 }
 
-/// <summary>The queues and exchanges as one channel sees them: by their labels, and within the rights of its client.</summary>
+/// <summary>The queues and exchanges as one channel sees them: by their labels, and within the permissions of its client.</summary>
 /// <param name="owner">Identifies the channel's connection.</param>
-/// <param name="rights">The client's rights, or null if clients may do everything.</param>
-internal sealed class VirtualHost(string name, string owner, string user, ClientPermissions? rights, Func<MetadataImage> image)
+/// <param name="permissions">The client's permissions, or null if clients may do everything.</param>
+internal sealed class VirtualHost(string name, string owner, string user, ClientPermissions? permissions, Func<MetadataImage> image)
 {
     /// <summary>The exchanges that every virtual host has, apart from the default exchange.</summary>
     public static readonly IReadOnlyDictionary<string, ExchangeType> StandardExchanges = new Dictionary<string, ExchangeType>
@@ -75,35 +75,35 @@ internal sealed class VirtualHost(string name, string owner, string user, Client
     public ExchangeImage ExchangeToPublish(string label, string exchangeName)
     {
         var resource = Resource.Exchange(label);
-        if (Refusal(Right.WriteTopic, resource, exchangeName) is { } refusal) throw refusal;
+        if (Refusal(Permission.WriteTopic, resource, exchangeName) is { } refusal) throw refusal;
         var exchange = Image.Exchange(exchangeName) ?? FindExchange(label) ?? throw NotFound(resource);
         return exchange.IsInternal ? throw ReplyCode.AccessRefused.Because($"cannot publish to internal {Describe(resource)}") : exchange;
     }
 
-    /// <summary>Checks a publish to the default exchange. A reply address is a secret of its channel, and needs no right.</summary>
+    /// <summary>Checks a publish to the default exchange. A reply address is a secret of its channel, and needs no permission.</summary>
     public void CheckWrites(ReadOnlySpan<string> queues)
     {
         foreach (var label in queues)
-            if (rights is not null && !IsReplyAddress(label)) Check(Right.WriteTopic, Resource.Queue(label));
+            if (permissions is not null && !IsReplyAddress(label)) Check(Permission.WriteTopic, Resource.Queue(label));
     }
 
-    public void Check(Right right, Resource resource)
+    public void Check(Permission permission, Resource resource)
     {
-        if (Refusal(right, resource, NameOf(resource.Label)) is { } refusal) throw refusal;
+        if (Refusal(permission, resource, NameOf(resource.Label)) is { } refusal) throw refusal;
     }
 
-    /// <summary>Checks a declaration. The right to create also allows to repeat it, or a program could start only once.</summary>
+    /// <summary>Checks a declaration. The permission to create also allows to repeat it, or a program could start only once.</summary>
     public void CheckDeclare(Resource resource, bool isNew)
     {
-        if (rights?.Has(Right.CreateTopic, NameOf(resource.Label)) is false)
-            Check(isNew ? Right.CreateTopic : Right.DescribeTopic, resource);
+        if (permissions?.Has(Permission.CreateTopic, NameOf(resource.Label)) is false)
+            Check(isNew ? Permission.CreateTopic : Permission.DescribeTopic, resource);
     }
 
     /// <inheritdoc cref="ClientPermissions.MayAdopt"/>
-    public bool MayAdopt(Resource resource) => rights?.MayAdopt(NameOf(resource.Label)) ?? true;
+    public bool MayAdopt(Resource resource) => permissions?.MayAdopt(NameOf(resource.Label)) ?? true;
 
-    public AmqpException? ReadRefusal(string label) => Refusal(Right.ReadTopic, Resource.Queue(label), NameOf(label))
-        ?? Refusal(Right.ReadGroup, Resource.Queue(label), QueueImage.GroupPrefix + NameOf(label));
+    public AmqpException? ReadRefusal(string label) => Refusal(Permission.ReadTopic, Resource.Queue(label), NameOf(label))
+        ?? Refusal(Permission.ReadGroup, Resource.Queue(label), QueueImage.GroupPrefix + NameOf(label));
 
     public AmqpException? ErrorOf(QueueImage queue, QueueResponse answer) => (answer.Error, Resource.Queue(queue.Label)) switch
     {
@@ -115,8 +115,9 @@ internal sealed class VirtualHost(string name, string owner, string user, Client
         var (_, resource) => ReplyCode.InternalError.Because($"{Describe(resource)} is not available"),
     };
 
-    private AmqpException? Refusal(Right right, Resource resource, string aclName) => rights?.Check(right, aclName) is false
+    private AmqpException? Refusal(Permission permission, Resource resource, string aclName) =>
+        permissions?.Check(permission, aclName) is false
         ? ReplyCode.AccessRefused.Because(
-            $"access to {Describe(resource)} refused for user '{user}': requires {right.Operation} on {right.Type} {aclName}")
+            $"access to {Describe(resource)} refused for user '{user}': requires {permission.Operation} on {permission.Type} {aclName}")
         : null;
 }

@@ -5,7 +5,7 @@ using Akka.Actor;
 namespace ActorBroker.Client.Connections;
 
 /// <summary>Connects to the broker in this process by its gateway, and to the other brokers of its cluster over TCP.</summary>
-/// <param name="user">The user whose rights the broker gives the client, or null for an anonymous client.</param>
+/// <param name="user">The user whose permissions the broker gives the client, or null for an anonymous client.</param>
 /// <param name="address">The address of the user, if it is not this process.</param>
 internal sealed class InProcessConnector(IActorRef firstGateway, Connect toOthers, string? user = null, string? address = null)
 {

@@ -20,7 +20,7 @@ internal interface ILogFileSystem
 
     bool DirectoryExists(string path);
 
-    /// <summary>Takes the rights for a folder with secrets, and for all that it contains, away from the other users of the
+    /// <summary>Takes the permissions for a folder with secrets, and for all that it contains, away from the other users of the
     /// machine.</summary>
     /// <returns>The file system by which new files and folders are as private.</returns>
     ILogFileSystem MakePrivate(string folder) => this;

@@ -34,7 +34,7 @@ internal sealed class PhysicalFileSystem : ILogFileSystem
         }
     }
 
-    /// <summary>Only the owner may use new files and folders. On Windows they inherit the rights of the data directory.</summary>
+    /// <summary>Only the owner may use new files and folders. On Windows they inherit the permissions of the data directory.</summary>
     private bool IsPrivate { get; init; }
 
     public ILogFileSystem MakePrivate(string folder)

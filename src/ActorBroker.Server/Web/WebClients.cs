@@ -10,12 +10,12 @@ namespace ActorBroker.Server.Web;
 /// <summary>Clients of the server, in the broker's process.</summary>
 internal static class WebClients
 {
-    /// <summary>Creates a client with all rights, whose reads are not counted as the traffic of consumers.</summary>
+    /// <summary>Creates a client with all permissions, whose reads are not counted as the traffic of consumers.</summary>
     public static KafkaClient ConnectMonitor(EmbeddedBroker broker) =>
         new(LocalClients.OptionsOf(broker.Host.Options, broker.Gateway) with { ClientId = MonitorClientId.Of(broker.Host.Id) });
 
-    /// <param name="user">The user whose rights the client has. With null it has all rights, so <see cref="WebAccess"/> must check each
-    /// request.</param>
+    /// <param name="user">The user whose permissions the client has. With null it has all permissions, so <see cref="WebAccess"/> must
+    /// check each request.</param>
     public static KafkaClient Connect(EmbeddedBroker broker, WebUser? user)
     {
         var options = broker.Host.Options;
@@ -38,7 +38,7 @@ internal static class WebClients
         return mechanism is null ? null : new(mechanism, user.Name, user.Password);
     }
 
-    /// <summary>Refuses a connection without a login, on which another broker would give the user the rights of any client, or of this
+    /// <summary>Refuses a connection without a login, on which another broker would give the user the permissions of any client, or of this
     /// broker.</summary>
     private static Task<Protocol.Connections.DuplexStream> Refuse(HostAndPort address, CancellationToken cancellation) =>
         throw new KafkaException(

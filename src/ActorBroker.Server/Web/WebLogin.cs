@@ -38,7 +38,7 @@ internal sealed class WebLogin(SaslOptions options, UserDirectory users, AclPoli
             : null;
     }
 
-    /// <summary>Returns null if the password is right. If ACLs limit the user's rights, the request then has a
+    /// <summary>Returns null if the password is correct. If ACLs limit the user's permissions, the request then has a
     /// <see cref="WebUser"/>.</summary>
     public async Task<ProblemHttpResult?> RefuseAsync(HttpContext context)
     {

@@ -3,7 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace ActorBroker.Server.Web;
 
-/// <summary>The login of an HTTP request whose rights are limited by ACLs.</summary>
+/// <summary>The login of an HTTP request whose permissions are limited by ACLs.</summary>
 /// <param name="Address">The address from which the requests come, without the port.</param>
 internal sealed record WebUser(string Name, string Password, string Address)
 {
@@ -119,7 +119,7 @@ internal sealed class WebUsers : IAsyncDisposable
     /// <summary>The user of a scope.</summary>
     public sealed class Identity
     {
-        /// <summary>The user, or null if the scope has all rights.</summary>
+        /// <summary>The user, or null if the scope has all permissions.</summary>
         public WebUser? User { get; set; }
     }
 

@@ -5,10 +5,10 @@ using ActorBroker.Streams.Tasks;
 
 namespace ActorBroker.Streams.Running;
 
-/// <summary>Lists the rights of a step, because the broker's refusal often names neither the resource nor the right.</summary>
+/// <summary>Lists the permissions of a step, because the broker's refusal often names neither the resource nor the permission.</summary>
 internal static class StepPermissions
 {
-    /// <returns>An exception that lists the rights, or null if the error is not caused by a missing right.</returns>
+    /// <returns>An exception that lists the permissions, or null if the error is not caused by a missing permission.</returns>
     public static KafkaException? Explain(Step step, Exception? error) => error switch
     {
         null => null,

@@ -126,8 +126,8 @@ internal sealed class TaskResults(Step step, int partition, int maxRequestBytes)
     private void AddDeadLetter(string topic, ConsumedRecord record, DeadLetterInfo info)
     {
         info = info with { Partition = record.Partition.Partition, Group = step.Group, TimestampMs = record.TimestampMs };
-        var letter = record.To(topic) with { Headers = info.ToHeaders(record.Headers, topic), Codec = null };
-        Add(letter.MaxBytes <= maxRequestBytes - MarginBytes ? letter : new(topic, null, null, Headers: info.ToHeaders([], topic)));
+        var deadLetter = record.To(topic) with { Headers = info.ToHeaders(record.Headers, topic), Codec = null };
+        Add(deadLetter.MaxBytes <= maxRequestBytes - MarginBytes ? deadLetter : new(topic, null, null, Headers: info.ToHeaders([], topic)));
         SizeBytes += DeadLetterInfo.MaxMessageLength;
     }
 

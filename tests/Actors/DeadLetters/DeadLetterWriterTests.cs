@@ -37,7 +37,7 @@ public sealed class DeadLetterWriterTests : TestKit
     }
 
     [Fact]
-    public void A_letter_is_reported_as_stored_only_after_its_topic_has_it()
+    public void A_dead_letter_is_reported_as_stored_only_after_its_topic_has_it()
     {
         CreateTopic();
         using var writer = NewWriter();
@@ -84,7 +84,7 @@ public sealed class DeadLetterWriterTests : TestKit
     }
 
     [Fact]
-    public void A_rejected_letter_does_not_keep_the_others_of_its_batch_out()
+    public void A_rejected_dead_letter_does_not_keep_the_others_of_its_batch_out()
     {
         CreateTopic();
         using var writer = NewWriter();
@@ -112,7 +112,7 @@ public sealed class DeadLetterWriterTests : TestKit
     }
 
     [Fact]
-    public void Only_the_at_most_once_strategy_drops_a_letter()
+    public void Only_the_at_most_once_strategy_drops_a_dead_letter()
     {
         using var writer = NewWriter(isAtMostOnce: true);
         Write(writer, 7);

@@ -31,7 +31,7 @@ public sealed class GatewayClusterTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Any_broker_takes_any_request_with_the_rights_of_the_peer_and_never_with_its_own()
+    public async Task Any_broker_takes_any_request_with_the_permissions_of_the_peer_and_never_with_its_own()
     {
         await using (var admin = ClientOf("broker", _brokers[0].BootstrapServers))
         {
@@ -80,13 +80,13 @@ public sealed class GatewayClusterTests : IAsyncLifetime, IDisposable
                 GatewayError.GroupAuthorizationFailed, Assert.IsType<GatewayException>(bob.ExpectMsg<Status.Failure>().Cause).Error);
         }
 
-        // Subscriptions that wait for records end when their user loses a right.
+        // Subscriptions that wait for records end when their user loses a permission.
         await using (var admin = ClientOf("broker", _brokers[0].BootstrapServers))
             await AskAsync(admin, new CreateAclsRequest(
                 [Allow("alice", AclResourceType.Topic, "t", AclOperation.Read) with { PermissionType = AclPermission.Deny }]));
         Assert.All(subscribers, each => Assert.Equal(GatewayError.TopicAuthorizationFailed, each.ExpectMsg<SubscriptionEnded>().Error));
 
-        // Only a user that could give itself any right acts for another one, and only at the listener between brokers.
+        // Only a user that could give itself any permission acts for another one, and only at the listener between brokers.
         foreach (var (user, address) in new[] { ("carol", _brokers[1].BootstrapServers), ("broker", $"127.0.0.1:{_others[1]}") })
         {
             await using var client = ClientOf(user, address);

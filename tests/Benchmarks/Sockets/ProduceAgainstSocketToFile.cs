@@ -19,7 +19,7 @@ internal static class ProduceAgainstSocketToFile
         await PartitionsAsync(pairs);
     }
 
-    /// <summary>The rights are checked for each request, so they would be seen with small batches.</summary>
+    /// <summary>The permissions are checked for each request, so they would be seen with small batches.</summary>
     public static async Task AclsAsync(Pairs pairs)
     {
         using var guarded = ServerProcess.Broker("authorizer.class.name=acls", "allow.everyone.if.no.acl.found=true");

@@ -58,7 +58,8 @@ public sealed class OneWayInTests : AcceptanceTest
     {
         await Client.CreateAsync("dead", 1, AcceptsDeadLetters, ("cleanup.policy", "compact"));
         await RejectAsync(TestBatch.Of("job"));
-        Assert.Equal(("t-0@0", "job"), Assert.Single((await Client.ReadAsync("dead", 0)).Select(letter => (letter.Key, letter.Value))));
+        Assert.Equal(
+            ("t-0@0", "job"), Assert.Single((await Client.ReadAsync("dead", 0)).Select(deadLetter => (deadLetter.Key, deadLetter.Value))));
     }
 
     [Fact]

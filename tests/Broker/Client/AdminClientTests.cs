@@ -105,7 +105,7 @@ public sealed class AdminClientTests(ConsumerBroker broker) : IClassFixture<Cons
         Assert.Equal([acl], await client.Admin.ListAclsAsync());
         await RefusedAsync(ErrorCode.TopicAuthorizationFailed, client.Admin.DeleteTopicAsync("jobs"));
         await RefusedAsync(ErrorCode.TopicAuthorizationFailed, client.Admin.DescribeExchangeAsync("jobs"));
-        // The right to write is enough for a delay, although the client can't check the topic's config.
+        // The permission to write is enough for a delay, although the client can't check the topic's config.
         await client.CreateProducer<string>().SendAsync(new("jobs", null, "later") { Delay = TimeSpan.FromHours(1) }, _limit);
         Assert.Equal([acl], await client.Admin.DeleteAclsAsync(AclFilter.All with { ResourceNameFilter = "jobs" }));
         await client.Admin.DeleteTopicAsync("jobs");

@@ -13,7 +13,7 @@ public sealed class TlsTests : IDisposable
     public void Dispose() => _certificates.Dispose();
 
     [Fact]
-    public async Task The_rights_of_a_program_are_those_of_its_certificate()
+    public async Task The_permissions_of_a_program_are_those_of_its_certificate()
     {
         await using var broker = await StartAsync(
             "SSL", ("ssl.keystore.location", _certificates.Issue("broker.pem")),

@@ -49,7 +49,7 @@ public sealed class QueueDeadLetterTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task At_least_once_serves_other_messages_and_keeps_an_unroutable_letter_through_a_restart()
+    public async Task At_least_once_serves_other_messages_and_keeps_an_unroutable_dead_letter_through_a_restart()
     {
         await _user.DeclareAsync("q", [.. ToDead, AtLeastOnce, ("x-message-ttl", 600_000)]);
         await _user.Channel.BasicPublishAsync("", "q", true, new BasicProperties { Expiration = "0" }, "expires"u8.ToArray());

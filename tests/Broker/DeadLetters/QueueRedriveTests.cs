@@ -31,7 +31,7 @@ public sealed class QueueRedriveTests : IAsyncLifetime
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Letters_are_listed_shown_and_moved_back_with_their_route(bool isDurable)
+    public async Task Dead_letters_are_listed_shown_and_moved_back_with_their_route(bool isDurable)
     {
         await _user.Channel.QueueDeclareAsync("parked", isDurable, exclusive: false, autoDelete: false);
         await _user.Channel.QueueDeclareAsync("mails", isDurable, exclusive: false, autoDelete: false, ToParked.ToDictionary());
@@ -104,7 +104,7 @@ public sealed class QueueRedriveTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_letter_that_names_a_managed_topic_is_not_moved_there()
+    public async Task A_dead_letter_that_names_a_managed_topic_is_not_moved_there()
     {
         await RunAsync("topics create events --config cleanup.policy=compact --config compaction.strategy=sequence");
         await _user.DeclareAsync("parked");
@@ -127,7 +127,7 @@ public sealed class QueueRedriveTests : IAsyncLifetime
 
     [Fact]
     [Trait("Category", "Slow")]
-    public async Task A_queue_with_more_letters_than_one_scan_holds_is_moved_completely()
+    public async Task A_queue_with_more_dead_letters_than_one_scan_holds_is_moved_completely()
     {
         const int count = 12_000;
         using var kafka = await Acceptance.TestKafkaClient.ConnectAsync(_broker);
@@ -164,7 +164,7 @@ public sealed class QueueRedriveTests : IAsyncLifetime
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Letters_are_grouped_inspected_edited_and_discarded(bool isDurable)
+    public async Task Dead_letters_are_grouped_inspected_edited_and_discarded(bool isDurable)
     {
         await _user.Channel.QueueDeclareAsync("parked", isDurable, exclusive: false, autoDelete: false);
         await _user.DeclareAsync("Shop:Mails", ToParked);
@@ -207,12 +207,12 @@ public sealed class QueueRedriveTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_queue_with_more_letters_than_one_scan_holds_is_discarded_completely()
+    public async Task A_queue_with_more_dead_letters_than_one_scan_holds_is_discarded_completely()
     {
         const int count = 10_500;
         await _user.DeclareAsync("parked");
-        var letters = string.Concat(Enumerable.Repeat("__dlq.errors.topic:jobs\tx\n", count));
-        await RunAsync("produce parked --property parse.headers=true", input: letters);
+        var deadLetters = string.Concat(Enumerable.Repeat("__dlq.errors.topic:jobs\tx\n", count));
+        await RunAsync("produce parked --property parse.headers=true", input: deadLetters);
         await UntilParkedAsync(count);
 
         foreach (var line in (string[])["dlq discard parked --all --dry-run --json", "dlq discard parked --origin jobs --json"])

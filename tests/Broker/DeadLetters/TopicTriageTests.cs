@@ -9,7 +9,7 @@ namespace ActorBroker.Tests.Broker.DeadLetters;
 public sealed class TopicTriageTests(RunningBroker broker) : IClassFixture<RunningBroker>
 {
     [Fact]
-    public async Task The_filter_of_each_cause_selects_exactly_its_letters()
+    public async Task The_filter_of_each_cause_selects_exactly_its_dead_letters()
     {
         await CreateAsync(
             "causes",
@@ -41,7 +41,7 @@ public sealed class TopicTriageTests(RunningBroker broker) : IClassFixture<Runni
     }
 
     [Fact]
-    public async Task A_summary_says_when_it_is_partial_and_does_not_count_handled_letters_against_its_limit()
+    public async Task A_summary_says_when_it_is_partial_and_does_not_count_handled_dead_letters_against_its_limit()
     {
         var bulk = Enumerable.Repeat(DeadLetterOf("bulk", "x"), 1500);
         await CreateAsync("many", [DeadLetterOf("jobs", "first"), .. bulk, DeadLetterOf("mails", "last")]);
@@ -59,7 +59,7 @@ public sealed class TopicTriageTests(RunningBroker broker) : IClassFixture<Runni
     }
 
     [Fact]
-    public async Task Discarded_letters_are_not_redriven_and_a_dry_run_discards_nothing()
+    public async Task Discarded_dead_letters_are_not_redriven_and_a_dry_run_discards_nothing()
     {
         await broker.RunAsync("topics create kept --partitions 1");
         await CreateAsync("dropped", DeadLetterOf("kept", "a"), DeadLetterOf("kept", "b"), DeadLetterOf("kept", "c"));
@@ -76,7 +76,7 @@ public sealed class TopicTriageTests(RunningBroker broker) : IClassFixture<Runni
     }
 
     [Fact]
-    public async Task A_slow_command_does_not_bring_back_the_letters_that_another_one_has_discarded()
+    public async Task A_slow_command_does_not_bring_back_the_dead_letters_that_another_one_has_discarded()
     {
         await CreateAsync("shared", DeadLetterOf("t", "a"), DeadLetterOf("t", "b"), DeadLetterOf("t", "c"), DeadLetterOf("t", "d"));
         await using var client = broker.Connect();
@@ -89,7 +89,7 @@ public sealed class TopicTriageTests(RunningBroker broker) : IClassFixture<Runni
     }
 
     [Fact]
-    public async Task An_edited_letter_reaches_its_origin_once_with_the_new_value()
+    public async Task An_edited_dead_letter_reaches_its_origin_once_with_the_new_value()
     {
         await broker.RunAsync("topics create fixed --partitions 1");
         await CreateAsync("edited", DeadLetterOf("fixed", "a"), DeadLetterOf("fixed", "broken"), DeadLetterOf("missing", "c"));
@@ -136,10 +136,10 @@ public sealed class TopicTriageTests(RunningBroker broker) : IClassFixture<Runni
             .Select(header => new { key = $"__dlq.errors.{header.Name}", value = header.Value }),
     });
 
-    private async Task CreateAsync(string topic, params string[] letters)
+    private async Task CreateAsync(string topic, params string[] deadLetters)
     {
         await broker.RunAsync($"topics create {topic} --partitions 1");
-        await broker.RunAsync($"produce {topic} --input-format json", string.Join('\n', letters));
+        await broker.RunAsync($"produce {topic} --input-format json", string.Join('\n', deadLetters));
     }
 
     private async Task<List<JsonElement>> JsonAsync(string line) => [.. (await broker.RunAsync($"{line} --json")).Json.EnumerateArray()];

@@ -26,7 +26,7 @@ internal sealed class FakeProduceHandler : IProduceHandler
 
     public ImmutableArray<Need> Needs => [];
 
-    public void Start(PendingProduce request, WireReader body, ClientPermissions? rights)
+    public void Start(PendingProduce request, WireReader body, ClientPermissions? permissions)
     {
         if (Fails) throw new InvalidOperationException("The test lets the request fail.");
         var produce = new ProduceRequestReader(body, request.Version);
@@ -56,7 +56,7 @@ internal sealed class FakeHandler : ApiHandler<ApiVersionsRequest, ApiVersionsRe
 
     public int AnswerEntries { get; set; } = 1;
 
-    protected override Rule Rights => Rule.Anyone;
+    protected override Rule Permissions => Rule.Anyone;
 
     protected override async ValueTask<ApiVersionsResponse> HandleAsync(ApiVersionsRequest request, RequestContext context)
     {

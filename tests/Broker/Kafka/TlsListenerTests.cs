@@ -143,7 +143,7 @@ public sealed class TlsListenerTests : IDisposable
     {
         public TaskCompletionSource<KafkaPrincipal> Principal { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        protected override Rule Rights => Rule.Anyone;
+        protected override Rule Permissions => Rule.Anyone;
 
         protected override ValueTask<ApiVersionsResponse> HandleAsync(ApiVersionsRequest request, RequestContext context)
         {

@@ -9,7 +9,7 @@ namespace ActorBroker.Tests.Broker.Security;
 public sealed class SecretsAndLogsTests
 {
     [Fact]
-    public async Task Only_the_owner_can_read_the_journal_of_the_controller_also_one_of_an_older_broker()
+    public async Task Only_the_owner_can_read_the_controller_journal_even_after_its_file_modes_were_changed()
     {
         const UnixFileMode owner = UnixFileMode.UserRead | UnixFileMode.UserWrite;
         using var data = new TempFolder();

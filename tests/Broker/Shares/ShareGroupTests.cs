@@ -244,9 +244,9 @@ public sealed class ShareGroupTests : AcceptanceTest
         Assert.Equal(4, (await a.FetchAsync()).Count);
         Assert.Equal(ErrorCode.None, await a.AcknowledgeAsync(0, 3, AcknowledgeType.Reject));
         var reader = await ShareMember.JoinAsync(Client, "r", "dead", "readers");
-        var letters = new List<string>();
-        while (letters.Count < 3) letters.AddRange(Values(await reader.FetchAsync(LongMs)));
-        Assert.Equal(["1", "3", compressible], letters);
+        var deadLetters = new List<string>();
+        while (deadLetters.Count < 3) deadLetters.AddRange(Values(await reader.FetchAsync(LongMs)));
+        Assert.Equal(["1", "3", compressible], deadLetters);
     }
 
     [Theory]
@@ -266,11 +266,12 @@ public sealed class ShareGroupTests : AcceptanceTest
         Assert.Equal(["3600000", "soon"], Values(await a.FetchAsync()));
         Assert.Equal(ErrorCode.None, await a.AcknowledgeAsync(1, 2, AcknowledgeType.Accept));
         var reader = await ShareMember.JoinAsync(Client, "r", "dead", "readers");
-        var letters = new List<string>();
-        while (letters.Count < 2) letters.AddRange(Values(await reader.FetchAsync(LongMs)));
-        Assert.Equal(["60000", "0"], letters);
+        var deadLetters = new List<string>();
+        while (deadLetters.Count < 2) deadLetters.AddRange(Values(await reader.FetchAsync(LongMs)));
+        Assert.Equal(["60000", "0"], deadLetters);
         // The time of the write, so that retention does not delete letters of old records at once.
-        Assert.All(await Client.ReadAsync("dead", 0), letter => Assert.InRange(letter.TimestampMs, TestBatch.TimestampMs, long.MaxValue));
+        Assert.All(
+            await Client.ReadAsync("dead", 0), deadLetter => Assert.InRange(deadLetter.TimestampMs, TestBatch.TimestampMs, long.MaxValue));
         await UntilAsync(async () => await StartAsync() == 4);
         Assert.Equal(4, (await Client.ReadAsync("t", 0)).Count);
     }

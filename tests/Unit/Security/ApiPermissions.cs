@@ -3,7 +3,7 @@ using ActorBroker.Security.Acls;
 
 namespace ActorBroker.Tests.Unit.Security;
 
-/// <summary>Reads the rights that the handlers declare. A rule uses no field of its handler, so this needs no broker.</summary>
+/// <summary>Reads the permissions that the handlers declare. A rule uses no field of its handler, so this needs no broker.</summary>
 internal static class ApiPermissions
 {
     /// <summary>All APIs, in the order of their keys.</summary>

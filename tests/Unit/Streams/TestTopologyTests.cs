@@ -119,7 +119,7 @@ public sealed class TestTopologyTests
         foreach (var at in times)
             test.Send(views, "ada", at);
         Assert.Equal([Noon, Noon + (20 * Minute)], test.Ask(counts, "ada").Select(window => window.Start));
-        Assert.Equal(["1", "2"], test.DeadLetters.Select(letter => Header(letter, DeadLetterHeaders.Offset)));
+        Assert.Equal(["1", "2"], test.DeadLetters.Select(deadLetter => Header(deadLetter, DeadLetterHeaders.Offset)));
         Assert.Equal("3", Header(Assert.Single(test.LateRecords), DeadLetterHeaders.Offset));
     }
 
@@ -141,7 +141,7 @@ public sealed class TestTopologyTests
         Assert.All(
             test.DeadLetters.Zip(["no key", "invalid", "tombstone", "negative", "max.request.size", "invalid"]),
             each => Assert.Contains(each.Second, Header(each.First, DeadLetterHeaders.ExceptionMessage), StringComparison.Ordinal));
-        Assert.Equal([1, 3, null, 2, 7, null], test.DeadLetters.Select(letter => letter.Value?.Length));
+        Assert.Equal([1, 3, null, 2, 7, null], test.DeadLetters.Select(deadLetter => deadLetter.Value?.Length));
     }
 
     [Fact]
@@ -211,6 +211,6 @@ public sealed class TestTopologyTests
     private StreamsOptions DeadLettering(StreamsOptions options) =>
         options with { FailurePolicy = FailurePolicy.DeadLetter(_topology.DeadLetterTopic) };
 
-    private static string Header(Record<byte[]> letter, string name) =>
-        Encoding.UTF8.GetString(letter.Headers.Single(header => header.Key == name).Value!);
+    private static string Header(Record<byte[]> deadLetter, string name) =>
+        Encoding.UTF8.GetString(deadLetter.Headers.Single(header => header.Key == name).Value!);
 }

@@ -48,25 +48,25 @@ internal sealed record Death(
     public static DeadLetter DeadLetterOf(in QueueEntry entry, RecordCopy record, QueueImage queue, DeadLetterReason reason)
     {
         var deliveries = entry.Returns + (reason is DeadLetterReason.Rejected ? 1 : 0);
-        var letter = DeadLetter.Of(record.At(entry.Offset), new(queue.Name, 0), group: null, deliveries, reason);
-        return entry.IsRejected ? letter with { Info = letter.Info with { Offset = null } } : letter;
+        var deadLetter = DeadLetter.Of(record.At(entry.Offset), new(queue.Name, 0), group: null, deliveries, reason);
+        return entry.IsRejected ? deadLetter with { Info = deadLetter.Info with { Offset = null } } : deadLetter;
     }
 
     /// <summary>Makes the record for the dead-letter exchange. Its time to live starts again, and it is not delayed again.</summary>
     /// <param name="deaths">The letter's history.</param>
-    public static RecordCopy RecordOf(DeadLetter letter, QueueImage queue, long nowMs, out List<Death> deaths)
+    public static RecordCopy RecordOf(DeadLetter deadLetter, QueueImage queue, long nowMs, out List<Death> deaths)
     {
-        var original = letter.Original.View;
+        var original = deadLetter.Original.View;
         var headers = original.Headers.ToArray();
         var settings = queue.Settings;
         deaths = ReadAll(DeadLetterInfo.Read(headers)?.History);
         var death = new Death(
-            queue.Label, letter.Info.Reason, Count: 1, nowMs, TextOf(headers, QueueHeaders.Exchange) ?? "",
+            queue.Label, deadLetter.Info.Reason, Count: 1, nowMs, TextOf(headers, QueueHeaders.Exchange) ?? "",
             TextOf(ExchangeRouter.KeyOf(original)), TextOf(headers, DeliveryHeaders.ExpiresAfter), IsFirst: false);
         death.AddTo(deaths);
-        var info = letter.Info with { History = JsonSerializer.Serialize(deaths, DeathJson.Default.ListDeath) };
+        var info = deadLetter.Info with { History = JsonSerializer.Serialize(deaths, DeathJson.Default.ListDeath) };
         return RecordCopy.Of(
-            letter.Offset, nowMs, original.HasKey ? OptionalBytes.FromSpan(original.Key) : OptionalBytes.Null,
+            deadLetter.Offset, nowMs, original.HasKey ? OptionalBytes.FromSpan(original.Key) : OptionalBytes.Null,
             original.HasValue ? OptionalBytes.FromSpan(original.Value) : OptionalBytes.Null,
             WithRoute(info.ToHeaders(headers, topic: null), settings.DeadLetterExchange, settings.DeadLetterKey));
     }

@@ -51,8 +51,8 @@ internal sealed class QueueRedrive(RedriveQueueRequest request, Func<string, str
     };
 
     /// <summary>Returns the headers of the record that a redrive sends.</summary>
-    public static RecordHeader[] HeadersOf(RecordHeader[] letter, DeadLetterInfo info, byte[]? key) =>
-        Death.RestoreRoute(Array.FindAll(letter, DeadLetterInfo.IsCopied), info, key);
+    public static RecordHeader[] HeadersOf(RecordHeader[] deadLetter, DeadLetterInfo info, byte[]? key) =>
+        Death.RestoreRoute(Array.FindAll(deadLetter, DeadLetterInfo.IsCopied), info, key);
 
     public void Counted(long messages) => _messages ??= messages;
 

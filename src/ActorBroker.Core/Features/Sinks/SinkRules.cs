@@ -75,10 +75,11 @@ internal sealed class SinkRules : IControllerRules
     private static string? ProblemWithTargets(MetadataImage image, string topic, Sink sink, BrokerSettings settings)
     {
         if (SinkPolicy.ProblemWith(sink, settings) is { } forbidden) return $"Sink '{sink.Name}' is not allowed: {forbidden}.";
-        if (sink.DeadLetterTopic is not { } letters) return null;
-        if (letters == topic) return $"Sink '{sink.Name}' can't use its source topic '{topic}' as its dead-letter topic.";
-        return DeadLetterTopic.ProblemWith(letters, image) is { } problem
-            ? $"Can't use '{letters}' as a dead-letter topic: {problem}. Create a topic with {TopicConfigs.AcceptsDeadLetters}=true first."
+        if (sink.DeadLetterTopic is not { } deadLetterTopic) return null;
+        if (deadLetterTopic == topic) return $"Sink '{sink.Name}' can't use its source topic '{topic}' as its dead-letter topic.";
+        return DeadLetterTopic.ProblemWith(deadLetterTopic, image) is { } problem
+            ? $"Can't use '{deadLetterTopic}' as a dead-letter topic: {problem}. "
+                + $"Create a topic with {TopicConfigs.AcceptsDeadLetters}=true first."
             : null;
     }
 }

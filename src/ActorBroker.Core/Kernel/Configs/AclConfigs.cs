@@ -6,7 +6,7 @@ namespace ActorBroker.Core.Configs;
 /// <summary>Reads the configs of the authorizer.</summary>
 internal static class AclConfigs
 {
-    /// <returns>Null if there is no authorizer, so each client has all rights.</returns>
+    /// <returns>Null if there is no authorizer, so each client has all permissions.</returns>
     public static AclPolicy? PolicyOf(BrokerSettings settings) => BrokerConfigs.AuthorizerClassName.Of(settings) is null
         ? null
         : new(

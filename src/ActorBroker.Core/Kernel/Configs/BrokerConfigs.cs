@@ -117,7 +117,7 @@ internal static class BrokerConfigs
     public static readonly BrokerKey<int> SocketRequestMaxBytes = new(Int("socket.request.max.bytes", AtLeast(1)));
     public static readonly BrokerKey<int> SocketSendBufferBytes = new(Int("socket.send.buffer.bytes", AtLeast(-1)));
 
-    // Rights of clients.
+    // Permissions of clients.
     public static readonly BrokerKey<string?> AuthorizerClassName = new(OptionalText("authorizer.class.name",
         OneOf("acls", "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "kafka.security.authorizer.AclAuthorizer")));
     public static readonly BrokerKey<string?> SuperUsers = new(OptionalText("super.users"));

@@ -97,9 +97,9 @@ internal sealed class DeadLetterFlow(bool isAtMostOnce)
     /// <param name="failure">Null if the target has stored the letter.</param>
     public DeadLetterOutcome Answered(Offset offset, DeadLetterFailure? failure, TimeSpan now)
     {
-        var wasSent = _sent.Remove(offset, out var letter);
+        var wasSent = _sent.Remove(offset, out var deadLetter);
         Invariant.Holds(wasSent);
-        _sentBytes -= letter.Bytes;
+        _sentBytes -= deadLetter.Bytes;
         if (failure is null)
         {
             _retries = 0;
@@ -107,7 +107,7 @@ internal sealed class DeadLetterFlow(bool isAtMostOnce)
         }
 
         if (isAtMostOnce) return DeadLetterOutcome.Dropped;
-        _failedBytes += letter.Bytes;
+        _failedBytes += deadLetter.Bytes;
         _failedAt ??= now;
         _isPaused |= failure.AffectsAll;
         return DeadLetterOutcome.Kept;
@@ -132,5 +132,5 @@ internal sealed class DeadLetterFlow(bool isAtMostOnce)
     }
 
     /// <summary>True if the target has not answered a letter within <see cref="SlowAnswer"/>.</summary>
-    public bool IsSlow(TimeSpan now) => _sent.Values.Any(letter => now - letter.SentAt >= SlowAnswer);
+    public bool IsSlow(TimeSpan now) => _sent.Values.Any(deadLetter => now - deadLetter.SentAt >= SlowAnswer);
 }

@@ -52,8 +52,8 @@ internal sealed class GroupContext(string groupId, GroupSettings settings)
     public HashSet<string> Describable(IEnumerable<string> topics, KafkaPrincipal? principal, string clientHost)
     {
         if (Settings.Consumers.Acls is not { } policy || principal is not { } user) return [.. topics];
-        var rights = new ClientPermissions(policy, user, clientHost.TrimStart('/'), () => Metadata.Acls);
-        return [.. topics.Where(topic => rights.Has(new(AclOperation.Describe, AclResourceType.Topic), topic))];
+        var permissions = new ClientPermissions(policy, user, clientHost.TrimStart('/'), () => Metadata.Acls);
+        return [.. topics.Where(topic => permissions.Has(new(AclOperation.Describe, AclResourceType.Topic), topic))];
     }
 
     /// <param name="members">How many members the group has now.</param>

@@ -21,7 +21,7 @@ internal sealed class GroupHistory
     /// <summary>A reason for a rebalance. In the history it follows the words <c>the assignment</c>.</summary>
     public const string OldAssignment = "was outdated when the coordinator changed";
 
-    public const string OtherRights = "no longer matched the members' permissions";
+    public const string OtherPermissions = "no longer matched the members' permissions";
 
     private const int MaxReasons = 5;
     private const int MaxNameLength = 100;

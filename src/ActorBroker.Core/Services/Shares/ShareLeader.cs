@@ -57,9 +57,9 @@ internal sealed class ShareLeader(SharePartition partition)
         while (_unstored.TryPeek(out var acknowledged) && acknowledged.Version <= storedVersion)
             Effects.Enqueue(new Answer(_unstored.Dequeue().Ticket, ErrorCode.None));
         if (_deadLetters is null && Partition.NextDeadLetters() is { } next) _deadLetters = (next, Partition.Version);
-        if (_isWritingDeadLetters || _deadLetters is not var (letters, version) || version > _storedVersion) return;
+        if (_isWritingDeadLetters || _deadLetters is not var (deadLetters, version) || version > _storedVersion) return;
         _isWritingDeadLetters = true;
-        Effects.Enqueue(new WriteDeadLetters(letters));
+        Effects.Enqueue(new WriteDeadLetters(deadLetters));
     }
 }
 

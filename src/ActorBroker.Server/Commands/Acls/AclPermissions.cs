@@ -25,45 +25,45 @@ internal sealed class AclPermissions(Verb command, AclResources named)
     /// <exception cref="UsageException">A resource or a principal is missing.</exception>
     public List<Acl> Acls()
     {
-        var rights = Rights();
-        if (rights.Count == 0) throw new UsageException("Specify a resource: --topic, --group, --cluster or --transactional-id");
+        var permissions = Permissions();
+        if (permissions.Count == 0) throw new UsageException("Specify a resource: --topic, --group, --cluster or --transactional-id");
         var pattern = named.Pattern;
         var clients = Clients(_allow, _allowHosts, AclPermission.Allow).Concat(Clients(_deny, _denyHosts, AclPermission.Deny)).ToList();
         if (clients.Count == 0) throw new UsageException($"Specify {_allow.Name} or {_deny.Name}");
         return
         [
-            .. rights.SelectMany(right => clients.Select(client => new Acl(
-                right.Type, right.Name, right.Type == AclResourceType.Cluster ? AclPatternType.Literal : pattern,
+            .. permissions.SelectMany(permission => clients.Select(client => new Acl(
+                permission.Type, permission.Name, permission.Type == AclResourceType.Cluster ? AclPatternType.Literal : pattern,
                 client.Principal, client.Host,
-                right.Operation, client.Permission))).Distinct(),
+                permission.Operation, client.Permission))).Distinct(),
         ];
     }
 
-    private List<(AclResourceType Type, string Name, AclOperation Operation)> Rights()
+    private List<(AclResourceType Type, string Name, AclOperation Operation)> Permissions()
     {
         var resources = named.All().ToList();
-        var rights = new List<(AclResourceType, string, AclOperation)>();
+        var permissions = new List<(AclResourceType, string, AclOperation)>();
         if (_producer.Value)
         {
             Add(AclResourceType.Topic, AclOperation.Write, AclOperation.Describe, AclOperation.Create);
             Add(AclResourceType.TransactionalId, AclOperation.Write, AclOperation.Describe);
-            if (_idempotent.Value) rights.Add((AclResourceType.Cluster, AclMatching.ClusterName, AclOperation.IdempotentWrite));
+            if (_idempotent.Value) permissions.Add((AclResourceType.Cluster, AclMatching.ClusterName, AclOperation.IdempotentWrite));
         }
         if (_consumer.Value)
         {
             Add(AclResourceType.Topic, AclOperation.Read, AclOperation.Describe);
             Add(AclResourceType.Group, AclOperation.Read);
         }
-        if (_producer.Value || _consumer.Value) return rights;
+        if (_producer.Value || _consumer.Value) return permissions;
         var operations = _operations.Value is { Length: > 0 } names
             ? Array.ConvertAll(names, name => AclResources.Value<AclOperation>(_operations.Name, name)) : [AclOperation.All];
-        foreach (var (type, name) in resources) rights.AddRange(operations.Select(operation => (type, name, operation)));
-        return rights;
+        foreach (var (type, name) in resources) permissions.AddRange(operations.Select(operation => (type, name, operation)));
+        return permissions;
 
         void Add(AclResourceType type, params AclOperation[] operations)
         {
             foreach (var (_, name) in resources.Where(resource => resource.Type == type))
-                rights.AddRange(operations.Select(operation => (type, name, operation)));
+                permissions.AddRange(operations.Select(operation => (type, name, operation)));
         }
     }
 

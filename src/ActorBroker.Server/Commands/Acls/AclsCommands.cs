@@ -30,10 +30,10 @@ internal static class AclsCommands
     {
         var command = new ClusterVerb(io, "add", "Allow or deny operations on resources");
         var resources = new AclResources(command);
-        var rights = new AclPermissions(command, resources);
+        var permissions = new AclPermissions(command, resources);
         return command.Runs(async (client, output, cancellation) =>
         {
-            var acls = rights.Acls();
+            var acls = permissions.Acls();
             await new AclAdmin(client).CreateAsync(acls, cancellation);
             foreach (var doubt in acls.SelectMany(DoubtsAbout).Distinct()) io.Warn(doubt);
             Write(output, acls, kafkaLines: false);
@@ -47,10 +47,10 @@ internal static class AclsCommands
             "Remove the ACLs that 'add' would create with the same options, or all ACLs on the resources if no principal is specified");
         command.Switch("--force", "Ignored; this command never prompts for confirmation", hidden: true);
         var resources = new AclResources(command);
-        var rights = new AclPermissions(command, resources);
+        var permissions = new AclPermissions(command, resources);
         return command.Runs(async (client, output, cancellation) =>
         {
-            var filters = rights.HasClients ? rights.Acls().ConvertAll(FilterOf) : resources.Filters();
+            var filters = permissions.HasClients ? permissions.Acls().ConvertAll(FilterOf) : resources.Filters();
             if (filters.Contains(AclFilter.All)) throw new UsageException("Specify a resource, such as --topic");
             Write(output, await new AclAdmin(client).DeleteAsync(filters, cancellation), kafkaLines: false);
         });

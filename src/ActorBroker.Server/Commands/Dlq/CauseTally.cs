@@ -19,14 +19,14 @@ internal sealed class CauseTally(int maxCauses)
     /// <summary>The causes, the most frequent first.</summary>
     public IEnumerable<Cause> Causes => _causes.Values.OrderByDescending(cause => cause.Count).ThenBy(cause => cause.FirstMs);
 
-    public void Add(StoredDeadLetter letter)
+    public void Add(StoredDeadLetter deadLetter)
     {
         Examined++;
-        var id = FailureCause.IdOf(letter.Info);
-        var timeMs = letter.TimestampMs;
+        var id = FailureCause.IdOf(deadLetter.Info);
+        var timeMs = deadLetter.TimestampMs;
         if (_causes.TryGetValue(id, out var known))
             _causes[id] = new(id, known.Sample, known.Count + 1, Math.Min(known.FirstMs, timeMs), Math.Max(known.LastMs, timeMs));
-        else if (_causes.Count < maxCauses) _causes[id] = new(id, letter.Info, Count: 1, timeMs, timeMs);
+        else if (_causes.Count < maxCauses) _causes[id] = new(id, deadLetter.Info, Count: 1, timeMs, timeMs);
         else HasOmittedCauses = true;
     }
 }

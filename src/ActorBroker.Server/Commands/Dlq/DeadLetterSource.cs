@@ -32,9 +32,9 @@ internal sealed record DeadLetterSource(string Name, DeadLetterQueue? Queue, lon
         {
             if (queues.TryGetValue(name, out var queue))
             {
-                var letters = new DeadLetterQueue(client, queue);
-                var count = queue.Broker.IsNone ? Unknown(letters, "it has no leader") : await CountAsync(letters, token);
-                if (count > 0 || accepting.Contains(name)) found.Add(new(name, letters, count));
+                var deadLetters = new DeadLetterQueue(client, queue);
+                var count = queue.Broker.IsNone ? Unknown(deadLetters, "it has no leader") : await CountAsync(deadLetters, token);
+                if (count > 0 || accepting.Contains(name)) found.Add(new(name, deadLetters, count));
             }
             else if (accepting.Contains(name)
                 || (candidates.Contains(name) && await DeadLetterTopics.HasDeadLettersAsync(client, name, warn, token)))

@@ -32,7 +32,7 @@ internal static class DlqDiscard
                 : await DiscardAsync(queue, filter, all.Value, dryRun.Value, cancellation);
             if (shortfall is not null) io.Warn(shortfall);
             DlqFilterFlags.CheckOffsets(io, filter, count, name);
-            var letters = $"{count} dead letter{(count == 1 ? "" : "s")}";
+            var deadLetters = $"{count} dead letter{(count == 1 ? "" : "s")}";
             var limit = queue is not null && all.Value ? "up to " : ""; // The count includes ordinary messages, which stay.
             output.Result(
                 new
@@ -44,16 +44,16 @@ internal static class DlqDiscard
                     discarded = count,
                     isPartial = shortfall is not null,
                 },
-                dryRun.Value ? $"Would discard {limit}{letters} from '{name}'." : $"Discarded {letters} from '{name}'.");
+                dryRun.Value ? $"Would discard {limit}{deadLetters} from '{name}'." : $"Discarded {deadLetters} from '{name}'.");
         });
     }
 
     private static async Task<long> MarkAsync(
         KafkaClient client, string topic, DeadLetterFilter filter, bool isDryRun, CancellationToken cancellation)
     {
-        var letters = await TopicDeadLetters.OpenAsync(client, topic, cancellation);
+        var deadLetters = await TopicDeadLetters.OpenAsync(client, topic, cancellation);
         var count = 0L;
-        var after = await letters.PlanAsync(
+        var after = await deadLetters.PlanAsync(
             (record, info) =>
             {
                 var isSelected = filter.Matches(TopicDeadLetters.PositionOf(record), info, record.Key, record.TimestampMs);
@@ -61,7 +61,7 @@ internal static class DlqDiscard
                 return Task.FromResult(!isSelected);
             },
             cancellation);
-        if (count > 0 && !isDryRun) await letters.CommitAsync(after, cancellation);
+        if (count > 0 && !isDryRun) await deadLetters.CommitAsync(after, cancellation);
         return count;
     }
 
@@ -72,9 +72,9 @@ internal static class DlqDiscard
         if (!isDryRun) return await RemoveAsync(queue, filter, cancellation);
         if (ready is { } count) return new(count, Shortfall: null);
         var scan = await queue.ScanAsync(queue.Request(filter), cancellation);
-        var letters = scan.Outcomes.Where(outcome => outcome.Obstacle != Redrive.NotADeadLetter || filter.Offsets is not null);
+        var deadLetters = scan.Outcomes.Where(outcome => outcome.Obstacle != Redrive.NotADeadLetter || filter.Offsets is not null);
         var rest = $". Without --dry-run, the command may discard up to {scan.Messages - scan.Examined} more";
-        return new(letters.Sum(outcome => outcome.Count), queue.Shortfall(filter, scan) is { } shortfall ? shortfall + rest : null);
+        return new(deadLetters.Sum(outcome => outcome.Count), queue.Shortfall(filter, scan) is { } shortfall ? shortfall + rest : null);
     }
 
     /// <summary>Returns the number of ready messages.</summary>

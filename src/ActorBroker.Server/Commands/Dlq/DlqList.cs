@@ -24,7 +24,7 @@ internal static class DlqList
     private static async Task<object?[]> RowOfAsync(KafkaClient client, DeadLetterSource source, CancellationToken cancellation)
     {
         if (source.Queue is not null) return [source.DisplayName, source.Messages, null];
-        var letters = await TopicDeadLetters.OpenAsync(client, source.Name, cancellation);
-        return [source.Name, letters.Log.Size, letters.Log.Size - letters.CountPending()];
+        var deadLetters = await TopicDeadLetters.OpenAsync(client, source.Name, cancellation);
+        return [source.Name, deadLetters.Log.Size, deadLetters.Log.Size - deadLetters.CountPending()];
     }
 }

@@ -49,8 +49,8 @@ internal static class DlqRedrive
             if (queue is not null) await MoveAsync(io, queue, run, cancellation);
             else
             {
-                var letters = await TopicDeadLetters.OpenAsync(client, source.Required, cancellation);
-                await new TopicRedrive(client, letters, run).RunAsync(cancellation);
+                var deadLetters = await TopicDeadLetters.OpenAsync(client, source.Required, cancellation);
+                await new TopicRedrive(client, deadLetters, run).RunAsync(cancellation);
             }
 
             run.Summarize(output, new(queue?.Name ?? source.Required, queue));

@@ -38,14 +38,15 @@ internal static class DlqShow
                 flags.Read(origin => names.Resolve(host.Value, origin)), Math.Max(max.Value, 1),
                 values.Value ? maxValue.Value ?? DefaultValueBytes : 0);
             var queue = await DeadLetterQueue.ResolveAsync(client, names, host.Value, source.Required, cancellation);
-            var letters = queue is null
+            var deadLetters = queue is null
                 ? await ReadAsync(client, source.Required, query, pending.Value, cancellation)
                 : await ReadAsync(io, queue, query, cancellation);
-            if (letters.Count < query.MaxDeadLetters)
-                DlqFilterFlags.CheckOffsets(io, query.Filter, letters.Count, queue?.DisplayName ?? source.Required);
-            if (output.IsJson) output.Json(letters.Select(letter => JsonOf(letter, names, values.Value)));
-            else if (!values.Value) output.Table(Columns, letters.Select(letter => RowOf(letter, names)));
-            else output.Table([.. Columns, "VALUE"], letters.Select(object?[] (letter) => [.. RowOf(letter, names), CellOf(letter)]));
+            if (deadLetters.Count < query.MaxDeadLetters)
+                DlqFilterFlags.CheckOffsets(io, query.Filter, deadLetters.Count, queue?.DisplayName ?? source.Required);
+            if (output.IsJson) output.Json(deadLetters.Select(deadLetter => JsonOf(deadLetter, names, values.Value)));
+            else if (!values.Value) output.Table(Columns, deadLetters.Select(deadLetter => RowOf(deadLetter, names)));
+            else output.Table(
+                [.. Columns, "VALUE"], deadLetters.Select(object?[] (deadLetter) => [.. RowOf(deadLetter, names), CellOf(deadLetter)]));
         });
     }
 
@@ -65,15 +66,16 @@ internal static class DlqShow
         var pending = onlyPending ? await TopicDeadLetters.OpenAsync(client, topic, cancellation) : null;
         var range = pending?.Log ?? await TopicRange.OfAsync(client, topic, cancellation);
         if (query.Filter.Offsets is { } offsets) range = Around(range, offsets);
-        List<StoredDeadLetter> letters = [];
+        List<StoredDeadLetter> deadLetters = [];
         await foreach (var record in pending?.ReadPendingAsync(range, cancellation) ?? range.ReadAsync(cancellation))
         {
-            var letter = StoredDeadLetter.Of(record, query.MaxValueBytes);
-            if (query.Filter.Matches(letter.Position, letter.Info, letter.Key, letter.TimestampMs)) letters.Add(letter);
-            if (letters.Count >= query.MaxDeadLetters) break;
+            var deadLetter = StoredDeadLetter.Of(record, query.MaxValueBytes);
+            if (query.Filter.Matches(deadLetter.Position, deadLetter.Info, deadLetter.Key, deadLetter.TimestampMs))
+                deadLetters.Add(deadLetter);
+            if (deadLetters.Count >= query.MaxDeadLetters) break;
         }
 
-        return letters;
+        return deadLetters;
     }
 
     /// <summary>Returns the smallest part of a range that contains the offsets.</summary>
@@ -92,45 +94,45 @@ internal static class DlqShow
         return narrowed;
     }
 
-    private static object?[] RowOf(StoredDeadLetter letter, RouteNames names) =>
+    private static object?[] RowOf(StoredDeadLetter deadLetter, RouteNames names) =>
     [
-        letter.Position.Partition, letter.Position.Offset.Value, OriginOf(letter.Info, names), letter.Info?.Group,
-        letter.Info?.DeliveryCount, ((RecordKey?)letter.Key)?.ToString(), StoredDeadLetter.TimeOf(letter.TimestampMs),
-        letter.Info switch
+        deadLetter.Position.Partition, deadLetter.Position.Offset.Value, OriginOf(deadLetter.Info, names), deadLetter.Info?.Group,
+        deadLetter.Info?.DeliveryCount, ((RecordKey?)deadLetter.Key)?.ToString(), StoredDeadLetter.TimeOf(deadLetter.TimestampMs),
+        deadLetter.Info switch
         {
-            null or { Reason: DeadLetterReason.Unknown } => letter.Info?.Message,
+            null or { Reason: DeadLetterReason.Unknown } => deadLetter.Info?.Message,
             { Message: null } info => DeadLetterInfo.NameOf(info.Reason),
             var info => $"{DeadLetterInfo.NameOf(info.Reason)}: {info.Message}",
         },
     ];
 
-    private static Dictionary<string, object?> JsonOf(StoredDeadLetter letter, RouteNames names, bool hasValue)
+    private static Dictionary<string, object?> JsonOf(StoredDeadLetter deadLetter, RouteNames names, bool hasValue)
     {
-        var json = Columns.Zip(RowOf(letter, names))
+        var json = Columns.Zip(RowOf(deadLetter, names))
             .ToDictionary(cell => JsonNamingPolicy.CamelCase.ConvertName(cell.First), cell => cell.Second);
-        json["origin"] = letter.Info?.Topic;
+        json["origin"] = deadLetter.Info?.Topic;
         if (!hasValue) return json;
-        var (text, isBase64) = TextOf(letter);
+        var (text, isBase64) = TextOf(deadLetter);
         json[isBase64 ? "valueBase64" : "value"] = text;
-        json["size"] = letter.Value is null ? null : letter.ValueBytes;
-        json["isTruncated"] = IsTruncated(letter);
+        json["size"] = deadLetter.Value is null ? null : deadLetter.ValueBytes;
+        json["isTruncated"] = IsTruncated(deadLetter);
         return json;
     }
 
-    private static string CellOf(StoredDeadLetter letter)
+    private static string CellOf(StoredDeadLetter deadLetter)
     {
-        var (text, isBase64) = TextOf(letter);
-        return (isBase64 ? "base64:" : "") + text + (IsTruncated(letter) ? $"... ({letter.ValueBytes} bytes)" : "");
+        var (text, isBase64) = TextOf(deadLetter);
+        return (isBase64 ? "base64:" : "") + text + (IsTruncated(deadLetter) ? $"... ({deadLetter.ValueBytes} bytes)" : "");
     }
 
-    private static bool IsTruncated(StoredDeadLetter letter) => letter.Value?.Length < letter.ValueBytes;
+    private static bool IsTruncated(StoredDeadLetter deadLetter) => deadLetter.Value?.Length < deadLetter.ValueBytes;
 
-    private static (string? Text, bool IsBase64) TextOf(StoredDeadLetter letter)
+    private static (string? Text, bool IsBase64) TextOf(StoredDeadLetter deadLetter)
     {
-        if (letter.Value is not { } value) return (null, false);
+        if (deadLetter.Value is not { } value) return (null, false);
         var text = value.AsSpan();
         // The truncation may have split the last character, which does not make the value binary.
-        if (IsTruncated(letter) && Rune.DecodeLastFromUtf8(text, out _, out var split) is OperationStatus.NeedMoreData)
+        if (IsTruncated(deadLetter) && Rune.DecodeLastFromUtf8(text, out _, out var split) is OperationStatus.NeedMoreData)
             text = text[..^split];
         return Utf8.IsValid(text) ? (Encoding.UTF8.GetString(text), false) : (Convert.ToBase64String(value), true);
     }

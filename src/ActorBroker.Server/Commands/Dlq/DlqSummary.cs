@@ -101,15 +101,15 @@ internal static class DlqSummary
         private async Task<bool> CountAsync(DeadLetterQueue queue, CauseTally tally, CancellationToken cancellation)
         {
             var scan = await queue.ScanAsync(queue.Request(new()) with { MaxReturned = maxExamined }, cancellation);
-            foreach (var letter in scan.DeadLetters) tally.Add(StoredDeadLetter.Of(letter));
+            foreach (var deadLetter in scan.DeadLetters) tally.Add(StoredDeadLetter.Of(deadLetter));
             return scan.Examined < scan.Messages;
         }
 
         /// <returns>True if there are further letters.</returns>
         private async Task<bool> CountAsync(string topic, CauseTally tally, CancellationToken cancellation)
         {
-            var letters = await TopicDeadLetters.OpenAsync(client, topic, cancellation);
-            await foreach (var record in letters.ReadPendingAsync(letters.Log, cancellation))
+            var deadLetters = await TopicDeadLetters.OpenAsync(client, topic, cancellation);
+            await foreach (var record in deadLetters.ReadPendingAsync(deadLetters.Log, cancellation))
             {
                 if (tally.Examined == maxExamined) return true;
                 tally.Add(StoredDeadLetter.Of(record, maxValueBytes: 0));

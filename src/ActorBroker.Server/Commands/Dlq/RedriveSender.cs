@@ -24,28 +24,28 @@ internal sealed class RedriveSender(RecordProducer producer, RedriveRun run)
     public Dictionary<TopicPartition, RedriveProgress.Builder> Progress { get; } = [];
 
     /// <summary>The letters of a partition must come in the order of their offsets.</summary>
-    public async Task AddAsync(PendingRecord letter, CancellationToken cancellation)
+    public async Task AddAsync(PendingRecord deadLetter, CancellationToken cancellation)
     {
-        _round.Add(letter);
-        _roundBytes += letter.Original?.MaxBytes ?? 0;
+        _round.Add(deadLetter);
+        _roundBytes += deadLetter.Original?.MaxBytes ?? 0;
         if (_round.Count >= MaxRoundDeadLetters || _roundBytes >= MaxRoundBytes) await FlushAsync(cancellation);
     }
 
     public async Task FlushAsync(CancellationToken cancellation)
     {
         List<Task<KafkaException?>?> results = [];
-        foreach (var letter in _round)
+        foreach (var deadLetter in _round)
         {
-            if (letter.Original is not { } original || _unavailable.Contains(original.Topic)) results.Add(null);
+            if (deadLetter.Original is not { } original || _unavailable.Contains(original.Topic)) results.Add(null);
             else results.Add(await BeginAsync(original, cancellation));
         }
 
         await producer.FlushAsync(cancellation);
-        foreach (var (letter, result) in _round.Zip(results))
+        foreach (var (deadLetter, result) in _round.Zip(results))
         {
-            var hasFailed = letter.Original is { } original && await HasFailedAsync(letter, original, result, cancellation);
-            if (!Progress.TryGetValue(letter.Partition, out var progress)) Progress.Add(letter.Partition, progress = new());
-            progress.Add(letter.Offset, letter.Stays || hasFailed);
+            var hasFailed = deadLetter.Original is { } original && await HasFailedAsync(deadLetter, original, result, cancellation);
+            if (!Progress.TryGetValue(deadLetter.Partition, out var progress)) Progress.Add(deadLetter.Partition, progress = new());
+            progress.Add(deadLetter.Offset, deadLetter.Stays || hasFailed);
         }
 
         _round.Clear();
@@ -86,7 +86,7 @@ internal sealed class RedriveSender(RecordProducer producer, RedriveRun run)
     /// <summary>Reports the result of a letter, and returns whether the next run must send it again.</summary>
     /// <param name="result">Null if the letter was not sent, because its origin is unavailable.</param>
     private async Task<bool> HasFailedAsync(
-        PendingRecord letter, ProducerRecord original, Task<KafkaException?>? result, CancellationToken cancellation)
+        PendingRecord deadLetter, ProducerRecord original, Task<KafkaException?>? result, CancellationToken cancellation)
     {
         var error = result is null ? null : await result;
         if (error is not null && IsOfRecord(error) && !_unavailable.Contains(original.Topic))
@@ -98,7 +98,7 @@ internal sealed class RedriveSender(RecordProducer producer, RedriveRun run)
             if (error is not null && IsOfRecord(error))
             {
                 var obstacle = $"was rejected by '{run.Display(original.Topic)}' ({error.Message})";
-                run.Skipped($"{letter.Partition}@{letter.Offset}", obstacle, kept: 0);
+                run.Skipped($"{deadLetter.Partition}@{deadLetter.Offset}", obstacle, kept: 0);
                 if (run.SkipsOthers) return false;
             }
         }

@@ -17,10 +17,10 @@ internal sealed record StoredDeadLetter(
         TopicDeadLetters.PositionOf(record), record.TimestampMs, record.Key, DeadLetterInfo.Read(record.Headers),
         maxValueBytes > 0 ? record.Value?[..Math.Min(record.Value.Length, maxValueBytes)] : null, record.Value?.Length ?? 0);
 
-    public static StoredDeadLetter Of(RedriveQueueResponse.DeadLetterEntry letter) => new(
-        new(0, letter.Offset), letter.TimestampMs, letter.Key,
-        DeadLetterInfo.Read(Array.ConvertAll(letter.Headers, header => new RecordHeader(header.Name, header.Value))),
-        letter.Value, letter.ValueBytes);
+    public static StoredDeadLetter Of(RedriveQueueResponse.DeadLetterEntry deadLetter) => new(
+        new(0, deadLetter.Offset), deadLetter.TimestampMs, deadLetter.Key,
+        DeadLetterInfo.Read(Array.ConvertAll(deadLetter.Headers, header => new RecordHeader(header.Name, header.Value))),
+        deadLetter.Value, deadLetter.ValueBytes);
 
     /// <returns>The time in ISO 8601, or null if the record has no timestamp.</returns>
     public static string? TimeOf(long timestampMs) =>

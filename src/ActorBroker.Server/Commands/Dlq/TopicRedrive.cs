@@ -10,22 +10,22 @@ namespace ActorBroker.Server.Commands;
 
 /// <summary>Sends the pending letters of a dead-letter topic back. It reads them twice: to plan, and to send. The progress is stored last,
 /// so an interruption repeats letters and never skips one.</summary>
-internal sealed class TopicRedrive(KafkaClient client, TopicDeadLetters letters, RedriveRun run)
+internal sealed class TopicRedrive(KafkaClient client, TopicDeadLetters deadLetters, RedriveRun run)
 {
     /// <summary>The pending letters that the filter has selected.</summary>
     private long _selected;
 
     public async Task RunAsync(CancellationToken cancellation)
     {
-        var planned = await letters.PlanAsync((record, info) => StaysAsync(record, info, cancellation), cancellation);
+        var planned = await deadLetters.PlanAsync((record, info) => StaysAsync(record, info, cancellation), cancellation);
         run.CheckOffsets(_selected);
         run.CheckForged();
         if (run.IsDryRun) return;
-        var sent = await SendAsync(letters.FromFirstPending, planned, cancellation);
+        var sent = await SendAsync(deadLetters.FromFirstPending, planned, cancellation);
         var after = sent.ToDictionary(each => each.Key, each => each.Value.Shortened());
         if (after.Any(each => each.Value != sent[each.Key]))
             run.Warn($"The failures in '{run.Name}' are too scattered to track individually, so the next run will resend some records");
-        await letters.CommitAsync(after, cancellation);
+        await deadLetters.CommitAsync(after, cancellation);
     }
 
     private bool IsSelected(ConsumedRecord record, DeadLetterInfo? info) =>
@@ -72,7 +72,7 @@ internal sealed class TopicRedrive(KafkaClient client, TopicDeadLetters letters,
     /// <returns>Null if this run does not send the record.</returns>
     private async Task<ProducerRecord?> OriginalOfAsync(ConsumedRecord record, CancellationToken cancellation)
     {
-        if (!letters.IsPending(record) || DeadLetterInfo.Read(record.Headers) is not { Topic: { } origin } info
+        if (!deadLetters.IsPending(record) || DeadLetterInfo.Read(record.Headers) is not { Topic: { } origin } info
             || !IsSelected(record, info) || !run.Targets.IsPermitted(origin)
             || await ObstacleAsync(record, info, cancellation) is not null)
             return null;

@@ -12,7 +12,7 @@ namespace ActorBroker.Server.Web.Rest;
 /// <summary>The REST API below <c>/api</c>, described by <c>/api/openapi.json</c>.</summary>
 internal static class RestApi
 {
-    /// <summary>Each user with rights of its own has a producer, so the records that wait in it must need little memory.</summary>
+    /// <summary>Each user with permissions of its own has a producer, so the records that wait in it must need little memory.</summary>
     private static readonly ProducerOptions OfUser = new(new ClientSettings { ["buffer.memory"] = $"{4 << 20}" });
 
     public static void AddRest(this IServiceCollection services)

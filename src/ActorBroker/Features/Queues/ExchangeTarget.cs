@@ -62,16 +62,16 @@ internal sealed class ExchangeTarget : IDeadLetterTarget
         if (!_queues.Parts.Metadata.Lease.IsHeld) _throttle.Pause(LeaseCheck);
     }
 
-    public void Send(DeadLetter letter)
+    public void Send(DeadLetter deadLetter)
     {
         var nowMs = _queues.Parts.Clock.CorrectedMs(_queues.Parts.Environment.Time.GetUtcNow().ToUnixTimeMilliseconds());
-        var record = Death.RecordOf(letter, _queue, nowMs, out var deaths);
+        var record = Death.RecordOf(deadLetter, _queue, nowMs, out var deaths);
         var targets = Route(record, deaths, out var failure);
-        var attempt = new Attempt(letter.Offset, _partlyStored.Remove(letter.Offset, out var stored) ? stored : []);
+        var attempt = new Attempt(deadLetter.Offset, _partlyStored.Remove(deadLetter.Offset, out var stored) ? stored : []);
         targets.RemoveAll(attempt.Stored.Contains);
         if (targets.Count == 0)
         {
-            Answers.Enqueue((letter.Offset, attempt.Stored.Count > 0 ? null : failure));
+            Answers.Enqueue((deadLetter.Offset, attempt.Stored.Count > 0 ? null : failure));
             return;
         }
 

@@ -15,7 +15,7 @@ using Microsoft.Extensions.Logging;
 namespace ActorBroker.Queues;
 
 /// <summary>A broker's way to all queues of the cluster, for any protocol: it changes queues and routes, and carries the messages between
-/// queues and their clients (<see cref="QueueClient"/>, <see cref="QueuePublisher"/>). It checks no rights. Thread-safe.</summary>
+/// queues and their clients (<see cref="QueueClient"/>, <see cref="QueuePublisher"/>). It checks no permissions. Thread-safe.</summary>
 internal sealed class LocalQueues(
     BrokerParts parts, IController controller, InternalTopicCreation internalTopics, DeadLetterEnvironment deadLetters)
 {

@@ -40,7 +40,7 @@ internal sealed class PeerLogin(GatewayParts parts, Peer peer)
                 var lifetime = await new SaslUser(mechanism, user ?? "", secret).LogInAsync(
                     request => Task.FromResult(login.Begin(request.Mechanism, sendsTokens: false)),
                     request => login.ContinueAsync(request.AuthBytes).AsTask()).ConfigureAwait(false);
-                // The user must not change, because the connection's subscriptions continue with the rights of their user.
+                // The user must not change, because the connection's subscriptions continue with the permissions of their user.
                 Failures.Require(_session is null || _session.Principal == login.Principal,
                     $"This connection is already authenticated as {User}.");
                 _session = login;

@@ -11,7 +11,7 @@ namespace ActorBroker.InProcess;
 /// TCP.</summary>
 internal static class LocalClients
 {
-    /// <summary>Returns the options of a client with all rights. It connects to other brokers as this broker does.</summary>
+    /// <summary>Returns the options of a client with all permissions. It connects to other brokers as this broker does.</summary>
     public static ClientOptions OptionsOf(BrokerOptions options, IActorRef gateway)
     {
         var settings = SettingsOf(options, options.InterBroker.User, isBroker: true);

@@ -51,7 +51,7 @@ internal sealed class ApiHandlers
     /// <summary>Counts the requests of all connections.</summary>
     public RequestCounts Requests { get; } = new();
 
-    /// <summary>The APIs with their rights, in the order of their keys.</summary>
+    /// <summary>The APIs with their permissions, in the order of their keys.</summary>
     public IEnumerable<IApiPermissions> All => _byKey.OfType<IApiPermissions>().Prepend(Produce);
 
     public IApiHandler? Find(ApiKey key) => (uint)key < (uint)_byKey.Length ? _byKey[(int)key] : null;

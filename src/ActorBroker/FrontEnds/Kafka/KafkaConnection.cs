@@ -236,7 +236,7 @@ internal sealed class KafkaConnection : IDisposable
             CheckServed(header.Key, header.Version);
             _produces.Next.Begin(frame, header.CorrelationId, header.Version, _time.GetTimestamp());
             _context.Quotas?.StartWork();
-            _handlers.Produce.Start(_produces.Next, wire, _context.Rights);
+            _handlers.Produce.Start(_produces.Next, wire, _context.Permissions);
         }
         catch
         {

@@ -41,44 +41,47 @@ internal abstract partial class ApiHandler<TRequest, TResponse>
             return new(request, answer, response => complete.Aggregate(response, static (r, next) => next(r)));
         }
 
-        /// <summary>Refuses the whole request if the client lacks a right for the cluster.</summary>
+        /// <summary>Refuses the whole request if the client lacks a permission for the cluster.</summary>
         public Rule Cluster(AclOperation operation, Func<TRequest, Need, TResponse> refuse) =>
             Request(new(operation, AclResourceType.Cluster), static _ => AclMatching.ClusterName, refuse);
 
-        /// <summary>Refuses the whole request if the client lacks a right for the resource that the request names.</summary>
+        /// <summary>Refuses the whole request if the client lacks a permission for the resource that the request names.</summary>
         /// <param name="name">Returns null if the request does not concern such a resource.</param>
-        public Rule Request(Right right, Func<TRequest, string?> name, Func<TRequest, Need, TResponse> refuse) =>
-            Request(right, refuse, (request, access) => name(request) is not { } resource || access.Rights.Check(right, resource));
+        public Rule Request(Permission permission, Func<TRequest, string?> name, Func<TRequest, Need, TResponse> refuse) =>
+            Request(
+                permission, refuse,
+                (request, access) => name(request) is not { } resource || access.Permissions.Check(permission, resource));
 
-        /// <summary>Refuses the whole request if <paramref name="may"/>, which checks the right itself, returns false.</summary>
-        public Rule Request(Right right, Func<TRequest, Need, TResponse> refuse, Func<TRequest, Access, bool> may)
+        /// <summary>Refuses the whole request if <paramref name="may"/>, which checks the permission itself, returns false.</summary>
+        public Rule Request(Permission permission, Func<TRequest, Need, TResponse> refuse, Func<TRequest, Access, bool> may)
         {
-            var need = Add(right, Refused.Request);
+            var need = Add(permission, Refused.Request);
             return With((request, access) => may(request, access) ? Pass(request) : new(request, refuse(request, need), Same));
         }
 
-        /// <summary>Refuses those parts of a request for which the client lacks a right.</summary>
+        /// <summary>Refuses those parts of a request for which the client lacks a permission.</summary>
         /// <param name="name">Returns the part's resource, or null if the part has none of this type.</param>
         /// <param name="with">Returns the request with the allowed parts.</param>
         /// <param name="add">Adds the refused parts to the response.</param>
-        /// <param name="orCluster">True if the same right for the cluster is enough.</param>
+        /// <param name="orCluster">True if the same permission for the cluster is enough.</param>
         public Rule Parts<TPart>(
-            Right right, Func<TRequest, TPart[]?> parts, Func<TPart, Access, string?> name, Func<TRequest, TPart[], TRequest> with,
-            Func<TResponse, TPart[], Need, TResponse> add, bool orCluster = false) =>
+            Permission permission, Func<TRequest, TPart[]?> parts, Func<TPart, Access, string?> name,
+            Func<TRequest, TPart[], TRequest> with, Func<TResponse, TPart[], Need, TResponse> add, bool orCluster = false) =>
             Parts(
-                right, parts, (part, access) => name(part, access) is not { } resource || access.Rights.Check(right, resource), with, add,
-                orCluster);
+                permission, parts,
+                (part, access) => name(part, access) is not { } resource || access.Permissions.Check(permission, resource),
+                with, add, orCluster);
 
-        /// <summary>Refuses the parts for which <paramref name="may"/>, which checks the right itself, returns false.</summary>
+        /// <summary>Refuses the parts for which <paramref name="may"/>, which checks the permission itself, returns false.</summary>
         public Rule Parts<TPart>(
-            Right right, Func<TRequest, TPart[]?> parts, Func<TPart, Access, bool> may, Func<TRequest, TPart[], TRequest> with,
+            Permission permission, Func<TRequest, TPart[]?> parts, Func<TPart, Access, bool> may, Func<TRequest, TPart[], TRequest> with,
             Func<TResponse, TPart[], Need, TResponse> add, bool orCluster = false)
         {
-            var need = Add(right, Refused.Part);
+            var need = Add(permission, Refused.Part);
             return With((request, access) =>
             {
                 if (parts(request) is not { Length: > 0 } all) return Pass(request);
-                if (orCluster && access.MayOnCluster(right.Operation)) return Pass(request);
+                if (orCluster && access.MayOnCluster(permission.Operation)) return Pass(request);
                 var results = Array.ConvertAll(all, part => may(part, access));
                 if (Array.TrueForAll(results, static allowed => allowed)) return Pass(request);
                 TPart[] allowed = [.. all.Where((_, i) => results[i])], refused = [.. all.Where((_, i) => !results[i])];
@@ -86,7 +89,8 @@ internal abstract partial class ApiHandler<TRequest, TResponse>
             });
         }
 
-        /// <summary>The configs of a topic or group need a right for it, and all other configs need that right for the cluster.</summary>
+        /// <summary>The configs of a topic or group need a permission for it, and all other configs need that permission for the
+        /// cluster.</summary>
         public Rule Configs<TPart>(
             AclOperation operation, Func<TRequest, TPart[]> parts, Func<TPart, ConfigResource> resourceOf,
             Func<TRequest, TPart[], TRequest> with, Func<TResponse, TPart[], Need, TResponse> add)
@@ -98,20 +102,20 @@ internal abstract partial class ApiHandler<TRequest, TResponse>
 
         /// <summary>Replaces a request for all resources with a request for the resources that the client may see.</summary>
         /// <param name="narrow">Returns null if the client may see no resource.</param>
-        public Rule Narrows(Right right, Func<TRequest, Access, TRequest?> narrow)
+        public Rule Narrows(Permission permission, Func<TRequest, Access, TRequest?> narrow)
         {
-            Add(right, Refused.Hidden);
+            Add(permission, Refused.Hidden);
             return With((request, access) => narrow(request, access) is { } some ? Pass(some) : new(request, none, Same));
         }
 
         /// <summary>Removes from the response what the client may not see.</summary>
-        public Rule Hides(Right right, Func<TRequest, TResponse, Access, TResponse> without)
+        public Rule Hides(Permission permission, Func<TRequest, TResponse, Access, TResponse> without)
         {
-            Add(right, Refused.Hidden);
+            Add(permission, Refused.Hidden);
             return Completes(without);
         }
 
-        /// <summary>Changes the response as far as it depends on the client's rights.</summary>
+        /// <summary>Changes the response as far as it depends on the client's permissions.</summary>
         public Rule Completes(Func<TRequest, TResponse, Access, TResponse> complete) =>
             With((request, access) => new(request, null, response => complete(request, response, access)));
 
@@ -125,9 +129,9 @@ internal abstract partial class ApiHandler<TRequest, TResponse>
             return this;
         }
 
-        private Need Add(Right right, Refused refused)
+        private Need Add(Permission permission, Refused refused)
         {
-            var need = new Need(right, refused);
+            var need = new Need(permission, refused);
             Needs = Needs.Add(need);
             return need;
         }

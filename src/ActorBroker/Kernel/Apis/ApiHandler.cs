@@ -21,16 +21,16 @@ internal abstract partial class ApiHandler<TRequest, TResponse> : IApiHandler
     where TResponse : class, IWireValue<TResponse>
 {
     // A broker without ACLs never builds the rule.
-    private Rule? _rights;
+    private Rule? _permissions;
 
     public ApiKey Key => TRequest.Key;
 
-    public ImmutableArray<Need> Needs => (_rights ??= Rights).Needs;
+    public ImmutableArray<Need> Needs => (_permissions ??= Permissions).Needs;
 
-    /// <summary>Declares the rights that a client needs, as listed in Kafka's documentation.</summary>
-    protected abstract Rule Rights { get; }
+    /// <summary>Declares the permissions that a client needs, as listed in Kafka's documentation.</summary>
+    protected abstract Rule Permissions { get; }
 
-    public Checked Check(TRequest request, Access access) => (_rights ??= Rights).Check(request, access);
+    public Checked Check(TRequest request, Access access) => (_permissions ??= Permissions).Check(request, access);
 
     public async ValueTask HandleAsync(RequestContext context)
     {
@@ -44,7 +44,7 @@ internal abstract partial class ApiHandler<TRequest, TResponse> : IApiHandler
         context.Respond(allowed.Complete(allowed.Answer ?? await HandleAsync(allowed.Request, context).ConfigureAwait(false)));
     }
 
-    /// <summary>Removes repeated entries from a request, before the rights are checked.</summary>
+    /// <summary>Removes repeated entries from a request, before the permissions are checked.</summary>
     /// <remarks>A name takes a few bytes, and its answer may take megabytes or a read from disk. Without repeats, a response is never
     /// larger than the response about all topics or groups. A handler needs no override if it refuses repeats as Kafka does, or if an
     /// entry costs little more than its bytes.</remarks>

@@ -50,7 +50,8 @@ internal sealed class RequestContext(ClientConnection client, ResponseStream str
     /// <summary>True if the client is a broker that collects metrics. Any client can send a <see cref="MonitorClientId"/>, so it also
     /// needs the permission of a broker.</summary>
     public bool IsMonitor =>
-        _hasMonitorId && Login is not { Principal: null } && Rights?.Has(Right.ClusterAction, AclMatching.ClusterName) is not false;
+        _hasMonitorId && Login is not { Principal: null }
+        && Permissions?.Has(Permission.ClusterAction, AclMatching.ClusterName) is not false;
 
     /// <summary>Is cancelled when the connection closes.</summary>
     public CancellationToken Closed { get; } = closed;

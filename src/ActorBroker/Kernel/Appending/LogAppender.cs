@@ -16,18 +16,18 @@ namespace ActorBroker.Appending;
 /// </summary>
 internal sealed class LogAppender(BrokerId self, LocalReplicas replicas, IDelayedDelivery delays, TimeProvider time, ILogger log)
 {
-    public static readonly Need Write = new(Right.WriteTopic, Refused.Part);
-    public static readonly Need WriteTransaction = new(Right.WriteTransactionalId, Refused.Part);
+    public static readonly Need Write = new(Permission.WriteTopic, Refused.Part);
+    public static readonly Need WriteTransaction = new(Permission.WriteTransactionalId, Refused.Part);
 
     /// <summary>The <see cref="RemoteAppends"/> actor of this broker. That actor sets the property when it starts.</summary>
     public IActorRef Others { get; set; } = ActorRefs.Nobody;
 
     /// <summary>Appends to a replica on this broker. The request is answered exactly once.</summary>
-    /// <param name="rights">The rights of the writer. Null means that the writer may write to all topics.</param>
-    public void Append(AppendRequest request, LocalReplica replica, ClientPermissions? rights = null)
+    /// <param name="permissions">The permissions of the writer. Null means that the writer may write to all topics.</param>
+    public void Append(AppendRequest request, LocalReplica replica, ClientPermissions? permissions = null)
     {
         var rules = replica.Rules;
-        var error = Admit(request, replica, rules, rights);
+        var error = Admit(request, replica, rules, permissions);
         if (!error.IsNone) request.Refused(error);
         else if (request.Origin is AppendOrigin.Producer && rules.DeliveryDelayMs >= 0) Delay(request, replica, rules);
         else replica.Actor.Tell(request, ActorRefs.NoSender);
@@ -52,13 +52,13 @@ internal sealed class LogAppender(BrokerId self, LocalReplicas replicas, IDelaye
     }
 
     /// <summary>Returns the error for a writer that may not write to the topic, whether the topic exists or not.</summary>
-    public static BatchError CheckRight(ClientPermissions? rights, string topic) =>
-        rights is null || rights.Check(Write.Right, topic) ? default : new(Write.Error, Write.Message);
+    public static BatchError CheckPermission(ClientPermissions? permissions, string topic) =>
+        permissions is null || permissions.Check(Write.Permission, topic) ? default : new(Write.Error, Write.Message);
 
     private long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <remarks>It does not throw, because replicas may already have other batches of the same frame, and write into that frame.</remarks>
-    private BatchError Admit(AppendRequest request, LocalReplica replica, TopicRecordRules rules, ClientPermissions? rights)
+    private BatchError Admit(AppendRequest request, LocalReplica replica, TopicRecordRules rules, ClientPermissions? permissions)
     {
         Invariant.Holds(request.Origin is not AppendOrigin.Coordinator || !request.KnownEpoch.IsNone);
         // Another coordinator may serve the clients already. If this broker led again, records that no client has seen would take effect.
@@ -67,7 +67,7 @@ internal sealed class LogAppender(BrokerId self, LocalReplicas replicas, IDelaye
         request.Conditions?.Clear(); // The broker reuses a request when it retries after an error.
         try
         {
-            var error = request.Origin is AppendOrigin.Producer ? CheckProducer(request, replica, rules, rights) : ReadHeader(request);
+            var error = request.Origin is AppendOrigin.Producer ? CheckProducer(request, replica, rules, permissions) : ReadHeader(request);
             if (!error.IsNone || request.Origin is AppendOrigin.Control || request.Refusal != ErrorCode.None) return error;
             if (rules.HasKeyIndex && ReadConditions(request, rules) is { IsNone: false } invalid) return invalid;
             if (rules.Stored is { } stored && stored.Codec != request.Header.Attributes.Codec)
@@ -88,9 +88,9 @@ internal sealed class LogAppender(BrokerId self, LocalReplicas replicas, IDelaye
         }
     }
 
-    private BatchError CheckProducer(AppendRequest request, LocalReplica replica, TopicRecordRules rules, ClientPermissions? rights)
+    private BatchError CheckProducer(AppendRequest request, LocalReplica replica, TopicRecordRules rules, ClientPermissions? permissions)
     {
-        var error = CheckRight(rights, replica.Partition.Topic);
+        var error = CheckPermission(permissions, replica.Partition.Topic);
         if (!error.IsNone) return error;
         if (replica.IsInternal) return new(ErrorCode.InvalidTopicException, "Clients can't write to internal topics.");
         error = RecordBatchValidator.CheckProduce(request.Batch.Span, out var header);
@@ -101,7 +101,7 @@ internal sealed class LogAppender(BrokerId self, LocalReplicas replicas, IDelaye
         else if (string.IsNullOrEmpty(request.TransactionalId))
             return new(ErrorCode.TransactionalIdAuthorizationFailed,
                 "A request with a transactional batch must include a transactional ID.");
-        else if (rights?.Check(WriteTransaction.Right, request.TransactionalId) is false)
+        else if (permissions?.Check(WriteTransaction.Permission, request.TransactionalId) is false)
             return new(WriteTransaction.Error, WriteTransaction.Message);
         if (request.Refusal != ErrorCode.None) return default; // The replica only remembers the refusal, so the records stay unread.
         if (!replicas.Lease.IsHeld) request.Refusal = ErrorCode.NotLeaderOrFollower;

@@ -15,11 +15,11 @@ internal sealed class UndeliveredRequests : ReceiveActor
 {
     public UndeliveredRequests()
     {
-        Receive<DeadLetter>(letter =>
+        Receive<DeadLetter>(deadLetter =>
         {
             // This is an answer to a reader that has stopped meanwhile.
-            if (letter.Message is ReadRequest { IsAnswered: true } read) read.Release();
-            else Refuse(letter.Message, ErrorCode.NotLeaderOrFollower, letter.Sender);
+            if (deadLetter.Message is ReadRequest { IsAnswered: true } read) read.Release();
+            else Refuse(deadLetter.Message, ErrorCode.NotLeaderOrFollower, deadLetter.Sender);
         });
         Context.System.EventStream.Subscribe(Self, typeof(DeadLetter));
     }

@@ -16,10 +16,12 @@ internal static partial class AuditLog
     /// <summary>The most characters that are logged of a name that a client has chosen.</summary>
     private const int MaxLength = 300;
 
-    public static void Denied(ClientContext context, Right right, string name)
+    public static void Denied(ClientContext context, Permission permission, string name)
     {
         if (!AdmitsRefusal(context)) return;
-        Denied(context.Audit, Printable($"{context.Principal}"), context.Client.Address, right.Operation, right.Type, Printable(name));
+        Denied(
+            context.Audit, Printable($"{context.Principal}"), context.Client.Address, permission.Operation, permission.Type,
+            Printable(name));
     }
 
     /// <summary>Logs each change of a command, including the refused changes.</summary>
@@ -35,8 +37,8 @@ internal static partial class AuditLog
         Changed(context.Audit, Printable($"{context.Principal}"), context.Client.Address, Printable(what), outcome);
     }
 
-    /// <summary>The dashboard sends the changes of all users with all rights as one client, so the line of a change does not name the user.
-    /// This line does, and precedes it.</summary>
+    /// <summary>The dashboard sends the changes of all users with all permissions as one client, so the line of a change does not name the
+    /// user. This line does, and precedes it.</summary>
     public static void UsesDashboard(ILogger log, string user, string address) =>
         UsesDashboard(log, new KafkaPrincipal(KafkaPrincipal.User, Printable(user)), address);
 

@@ -7,21 +7,21 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActorBroker.Security;
 
-/// <summary>The identity, rights and quotas of a client of any protocol. Not thread-safe.</summary>
+/// <summary>The identity, permissions and quotas of a client of any protocol. Not thread-safe.</summary>
 internal class ClientContext(ClientConnection client)
 {
-    private ClientPermissions? _rights;
+    private ClientPermissions? _permissions;
 
     public ClientConnection Client { get; protected set; } = client;
 
-    /// <summary>The client's identity. Authentication sets it before any request that needs rights.</summary>
+    /// <summary>The client's identity. Authentication sets it before any request that needs permissions.</summary>
     public KafkaPrincipal Principal
     {
         get;
         set
         {
             field = value;
-            _rights = null;
+            _permissions = null;
         }
     } = KafkaPrincipal.Anonymous;
 
@@ -31,11 +31,11 @@ internal class ClientContext(ClientConnection client)
     /// <summary>The authorizer, or null if clients may do everything.</summary>
     public Authorizer? Authorizer { get; init; }
 
-    /// <summary>The client's rights, or null without an <see cref="Authorizer"/>.</summary>
-    public ClientPermissions? Rights => _rights ??= Authorizer?.RightsOf(this);
+    /// <summary>The client's permissions, or null without an <see cref="Authorizer"/>.</summary>
+    public ClientPermissions? Permissions => _permissions ??= Authorizer?.PermissionsOf(this);
 
-    /// <inheritdoc cref="Rights"/>
-    public Access? Access => Rights is { } rights ? Authorizer!.AccessOf(rights) : null;
+    /// <inheritdoc cref="Permissions"/>
+    public Access? Access => Permissions is { } permissions ? Authorizer!.AccessOf(permissions) : null;
 
     public ILogger Audit { get; init; } = NullLogger.Instance;
 

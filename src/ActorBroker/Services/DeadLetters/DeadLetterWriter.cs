@@ -74,11 +74,11 @@ internal sealed class DeadLetterWriter(
     }
 
     /// <summary>Makes one attempt to store a letter, beginning at the next <see cref="Flush"/>.</summary>
-    public void Write(DeadLetter letter)
+    public void Write(DeadLetter deadLetter)
     {
-        _flow.Sent(letter.Offset, letter.SizeBytes, Now);
+        _flow.Sent(deadLetter.Offset, deadLetter.SizeBytes, Now);
         Waiting = Math.Max(Waiting, _flow.Unanswered);
-        target.Send(letter);
+        target.Send(deadLetter);
     }
 
     public void Flush()

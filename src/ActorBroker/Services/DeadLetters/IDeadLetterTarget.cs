@@ -17,7 +17,7 @@ internal interface IDeadLetterTarget : IDisposable
     /// <summary>Gets one answer for each letter, with null if the letter is stored. The writer removes the answers.</summary>
     Queue<(Offset Offset, DeadLetterFailure? Failure)> Answers { get; }
 
-    void Send(DeadLetter letter);
+    void Send(DeadLetter deadLetter);
 
     /// <summary>Starts to store the letters that were sent.</summary>
     void Flush();

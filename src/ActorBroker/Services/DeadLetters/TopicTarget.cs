@@ -37,12 +37,12 @@ internal sealed class TopicTarget(
 
     public Queue<(Offset Offset, DeadLetterFailure? Failure)> Answers { get; } = new();
 
-    public void Send(DeadLetter letter) => _next.Add(letter);
+    public void Send(DeadLetter deadLetter) => _next.Add(deadLetter);
 
     public void Flush()
     {
         if (_writer is not null || _next.Count == 0) return;
-        foreach (var letter in _next) _round.Add(letter.Offset.Value);
+        foreach (var deadLetter in _next) _round.Add(deadLetter.Offset.Value);
         var (topic, copies) = configs();
         var image = environment.Metadata.Current;
         if (DeadLetterTopic.ProblemWith(topic, image) is { } problem) EndRound(new(problem, AffectsAll: true));
@@ -75,19 +75,19 @@ internal sealed class TopicTarget(
         var rules = _rules.Of(target.Topic);
         _writer = new(environment.Appender, this, environment.Time, AppendTimeout, (_, record, why) => Answer(record.Offset, new(why)));
         _writer.Begin();
-        foreach (var letter in _next)
+        foreach (var deadLetter in _next)
         {
-            if (letter.ClosesLoop(target.Topic) && AcceptsDeadLetters(letter.Info.Topic!))
+            if (deadLetter.ClosesLoop(target.Topic) && AcceptsDeadLetters(deadLetter.Info.Topic!))
             {
-                Answer(letter.Offset, new("dead-letter loop detected: the record has passed through that topic too many times"));
+                Answer(deadLetter.Offset, new("dead-letter loop detected: the record has passed through that topic too many times"));
                 continue;
             }
 
-            var record = letter.ToRecord(target.Topic, copies, rules.RequiresKeys, _writer.BeganMs);
+            var record = deadLetter.ToRecord(target.Topic, copies, rules.RequiresKeys, _writer.BeganMs);
             // The new headers may make a record too large. Compression can then save the letter, and every client reads gzip.
-            var needsCompression = letter.Codec is CompressionCodec.None
+            var needsCompression = deadLetter.Codec is CompressionCodec.None
                 && record.MaxBytes + RecordBatchHeader.SizeBytes > rules.MaxBatchBytes;
-            _writer.Add(target, rules, record, needsCompression ? CompressionCodec.Gzip : letter.Codec);
+            _writer.Add(target, rules, record, needsCompression ? CompressionCodec.Gzip : deadLetter.Codec);
         }
 
         _writer.Send();

@@ -182,7 +182,7 @@ internal sealed class SharePartitionActor : UntypedActor, IWithTimers, IGroupPos
         while (leader.Effects.TryDequeue(out var effect))
         {
             if (effect is ShareEffect.Answer(AcknowledgeRecords request, var error)) request.Complete(error);
-            if (effect is ShareEffect.WriteDeadLetters(var letters)) _deadLetters!.Begin(letters);
+            if (effect is ShareEffect.WriteDeadLetters(var deadLetters)) _deadLetters!.Begin(deadLetters);
         }
         WakeAt(reads.WakeAt);
         WakeAt(partition.WakeAt);

@@ -100,7 +100,7 @@ public sealed class AccessTests
     }
 
     [Fact]
-    public async Task Each_method_needs_exactly_its_rights_and_a_consumer_must_keep_them()
+    public async Task Each_method_needs_exactly_its_permissions_and_a_consumer_must_keep_them()
     {
         await using var broker = await StartAsync("sasl.users.alice=secret", "authorizer.class.name=acls", "super.users=User:ANONYMOUS");
         using var admin = await BrokerClient.ConnectAsync(broker);
@@ -108,7 +108,7 @@ public sealed class AccessTests
             new CreateExchangeRequest(new() { Name = "shop--t" }, ActorBroker.Protocol.Exchanges.ExchangeType.Fanout, null, []));
         await admin.AskAsync(new CreateAclsRequest([AclOf("Describe:other")]));
         using var client = await OpenAsync(broker, Opening(Login("alice", "secret"), host: "shop"));
-        (string Rights, byte[] Bytes)[] all =
+        (string Permissions, byte[] Bytes)[] all =
         [
             ("Create:q", Encode(new QueueDeclare("q"))), ("Describe:q", Encode(new QueueDeclare("q"))),
             ("Create:e", Encode(new ExchangeDeclare("e", "fanout"))), ("Describe:e", Encode(new ExchangeDeclare("e", "", Passive: true))),
@@ -124,13 +124,13 @@ public sealed class AccessTests
             ("Read:q Group:q", Encode(new BasicGet("q"))), ("Read:q Group:q", Encode(new QueuePurge("q"))),
             ("Read:q Group:q", Encode(new BasicConsume("q"))),
         ];
-        foreach (var (rights, bytes) in all)
-            foreach (var missing in rights.Split(' ').Append(""))
+        foreach (var (permissions, bytes) in all)
+            foreach (var missing in permissions.Split(' ').Append(""))
             {
                 await admin.AskAsync(new DeleteAclsRequest([AclFilter.All]));
-                await admin.AskAsync(new CreateAclsRequest([.. rights.Split(' ').Except([missing]).Select(AclOf)]));
+                await admin.AskAsync(new CreateAclsRequest([.. permissions.Split(' ').Except([missing]).Select(AclOf)]));
                 await client.SendAsync(bytes);
-                Assert.Equal((rights, missing, missing == "" ? 200 : 403), (rights, missing, await client.OutcomeAsync()));
+                Assert.Equal((permissions, missing, missing == "" ? 200 : 403), (permissions, missing, await client.OutcomeAsync()));
             }
 
         await admin.AskAsync(new DeleteAclsRequest([AclFilter.All]));
@@ -140,9 +140,9 @@ public sealed class AccessTests
             new QueueDeclare(queue, Arguments: FieldTable.Of(("x-dead-letter-exchange", exchange), ("x-dead-letter-routing-key", key))));
     }
 
-    private static Acl AclOf(string right)
+    private static Acl AclOf(string permission)
     {
-        var parts = right.Split(':');
+        var parts = permission.Split(':');
         var (type, prefix, operation) = parts[0] == "Group"
             ? (AclResourceType.Group, "queue-shop--", AclOperation.Read)
             : (AclResourceType.Topic, "shop--", Enum.Parse<AclOperation>(parts[0]));

@@ -72,9 +72,9 @@ public sealed class UnreadableRecordTests(ConsumerBroker broker) : IClassFixture
 
         await using var dead = broker.Consumer($"{_name}-readers");
         dead.Subscribe($"{_name}-dead");
-        var letter = await dead.ReadAsync(_limit).FirstAsync(_limit);
-        var headers = letter.Headers.ToDictionary(header => header.Key, header => Encoding.UTF8.GetString(header.Value!));
-        Assert.Equal("1", letter.Value);
+        var deadLetter = await dead.ReadAsync(_limit).FirstAsync(_limit);
+        var headers = deadLetter.Headers.ToDictionary(header => header.Key, header => Encoding.UTF8.GetString(header.Value!));
+        Assert.Equal("1", deadLetter.Value);
         Assert.Equal("2", headers[DeadLetterHeaders.Attempts]);
         Assert.Equal(_name, headers[DeadLetterHeaders.Group]);
     }

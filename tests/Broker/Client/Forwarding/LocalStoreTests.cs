@@ -288,10 +288,11 @@ public sealed class LocalStoreTests : IAsyncLifetime
         await using var store = Open(_options with { DeadLetterTopic = "refused" });
         await store.CreateProducer<string>().SendAsync(new("compacted", null, "v") { Headers = [new("a", [66])] });
         await UntilAsync(async () => (await StoredAsync("refused")).Count == 1);
-        var letter = (await StoredAsync("refused"))[0];
+        var deadLetter = (await StoredAsync("refused"))[0];
         Assert.Equal(
-            (null, "v", "B", "compacted"), (letter.Key, letter.Value, letter.Headers["a"], letter.Headers[DeadLetterHeaders.Topic]));
-        Assert.Contains("INVALID_RECORD", letter.Headers[DeadLetterHeaders.ExceptionMessage]);
+            (null, "v", "B", "compacted"),
+            (deadLetter.Key, deadLetter.Value, deadLetter.Headers["a"], deadLetter.Headers[DeadLetterHeaders.Topic]));
+        Assert.Contains("INVALID_RECORD", deadLetter.Headers[DeadLetterHeaders.ExceptionMessage]);
     }
 
     [Theory]

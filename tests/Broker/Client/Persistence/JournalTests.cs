@@ -194,7 +194,7 @@ public sealed class JournalTests(PersistenceBroker broker) : PersistenceTest(bro
     [InlineData(AclOperation.Describe)]
     [InlineData(AclOperation.Create)]
     [InlineData(AclOperation.DescribeConfigs)]
-    public async Task A_user_without_a_right_is_told_the_topic_and_the_rights_that_are_enough(AclOperation denied)
+    public async Task A_user_without_a_permission_is_told_the_topic_and_the_permissions_that_are_enough(AclOperation denied)
     {
         await using var secured = await EmbeddedBroker.StartAsync(
             new() { Configs = { ["authorizer.class.name"] = "acls", ["allow.everyone.if.no.acl.found"] = "true" } });
@@ -202,7 +202,7 @@ public sealed class JournalTests(PersistenceBroker broker) : PersistenceTest(bro
         AclOperation[] named = [AclOperation.Read, AclOperation.Write, AclOperation.DescribeConfigs, AclOperation.Create];
         await client.Admin.CreateAclsAsync(
         [
-            .. named.Select(right => Of(right, AclPermission.Allow)), Of(denied, AclPermission.Deny),
+            .. named.Select(permission => Of(permission, AclPermission.Allow)), Of(denied, AclPermission.Deny),
             // Without an ACL for the cluster, everyone could create any topic.
             Of(AclOperation.Alter, AclPermission.Allow) with { ResourceType = AclResourceType.Cluster, ResourceName = "kafka-cluster" },
         ]);

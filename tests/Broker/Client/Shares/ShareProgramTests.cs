@@ -95,7 +95,7 @@ public sealed class ShareProgramTests(ConsumerBroker broker) : IClassFixture<Con
             new() { Workers = 2, FailurePolicy = FailurePolicy.DeadLetter($"{_name}-dead", maxAttempts: 2) with { Backoff = Soon } }));
         await using var dead = broker.Consumer($"{_name}-readers");
         dead.Subscribe($"{_name}-dead");
-        var keys = await dead.ReadAsync(_limit).Take(5).Select(letter => letter.Key!.Text).ToListAsync(_limit);
+        var keys = await dead.ReadAsync(_limit).Take(5).Select(deadLetter => deadLetter.Key!.Text).ToListAsync(_limit);
         Assert.Equal(["1", "2", "3", "old", "text"], keys.Order(StringComparer.Ordinal));
         await FinishedAsync(6); // The dead letters say nothing about the record that succeeds.
         Assert.Equal([0, 1, 2, 2, 3, 3], _seen.Order());

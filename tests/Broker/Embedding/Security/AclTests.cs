@@ -3,7 +3,7 @@ using Confluent.Kafka.Admin;
 
 namespace ActorBroker.Tests.Broker.Embedding.Security;
 
-/// <summary>Users with different rights, as Confluent's client sees them.</summary>
+/// <summary>Users with different permissions, as Confluent's client sees them.</summary>
 public sealed class AclTests : IAsyncLifetime
 {
     private EmbeddedBroker _broker = null!;

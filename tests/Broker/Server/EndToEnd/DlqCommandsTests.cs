@@ -32,7 +32,7 @@ public sealed class DlqCommandsTests(RunningBroker broker) : IClassFixture<Runni
     }
 
     [Fact]
-    public async Task Letters_without_a_copy_of_the_record_are_not_sent_back()
+    public async Task Dead_letters_without_a_copy_of_the_record_are_not_sent_back()
     {
         await broker.RunAsync("topics create empty --partitions 1 --config errors.deadletterqueue.group.enable=true");
         await broker.RunAsync("produce empty --property parse.headers=true --property null.marker=NULL", "__dlq.errors.topic:jobs\tNULL\n");
@@ -46,7 +46,7 @@ public sealed class DlqCommandsTests(RunningBroker broker) : IClassFixture<Runni
     }
 
     [Fact]
-    public async Task Letters_whose_topic_was_deleted_do_not_keep_back_the_others()
+    public async Task Dead_letters_whose_topic_was_deleted_do_not_keep_back_the_others()
     {
         await broker.RunAsync("topics create old --partitions 1 --config errors.deadletterqueue.group.enable=true");
         await broker.RunAsync("topics create kept --partitions 1");
@@ -61,7 +61,7 @@ public sealed class DlqCommandsTests(RunningBroker broker) : IClassFixture<Runni
     }
 
     [Fact]
-    public async Task A_filter_sends_each_selected_letter_once_and_leaves_the_others_for_a_later_run()
+    public async Task A_filter_sends_each_selected_dead_letter_once_and_leaves_the_others_for_a_later_run()
     {
         await broker.RunAsync("topics create mixed --partitions 1");
         await broker.RunAsync("topics create mails --partitions 1");
@@ -80,7 +80,7 @@ public sealed class DlqCommandsTests(RunningBroker broker) : IClassFixture<Runni
     }
 
     [Fact]
-    public async Task The_letter_of_a_timer_is_reported_by_each_run_until_the_operator_skips_it()
+    public async Task The_dead_letter_of_a_timer_is_reported_by_each_run_until_the_operator_skips_it()
     {
         await broker.RunAsync("topics create steps --partitions 1");
         await broker.RunAsync("topics create readings --partitions 1");
@@ -109,7 +109,7 @@ public sealed class DlqCommandsTests(RunningBroker broker) : IClassFixture<Runni
     }
 
     [Fact]
-    public async Task Letters_of_a_programs_workers_are_sent_back_from_a_topic_without_a_config()
+    public async Task Dead_letters_of_a_programs_workers_are_sent_back_from_a_topic_without_a_config()
     {
         await broker.RunAsync("topics create parcels --partitions 1");
         await broker.RunAsync("produce parcels.failed --property parse.headers=true", "__dlq.errors.topic:parcels\t1\n");
@@ -153,7 +153,7 @@ public sealed class DlqCommandsTests(RunningBroker broker) : IClassFixture<Runni
     [Theory]
     [InlineData("step", "", true)]
     [InlineData("worker", ",__dlq.errors.delivery.count:3", false)]
-    public async Task A_letter_returns_to_its_partition_and_that_of_a_stream_step_with_its_timestamp(
+    public async Task A_dead_letter_returns_to_its_partition_and_that_of_a_stream_step_with_its_timestamp(
         string origin, string header, bool keepsTimestamp)
     {
         var timestampMs = DateTimeOffset.UtcNow.AddHours(-1).ToUnixTimeMilliseconds();
@@ -175,7 +175,7 @@ public sealed class DlqCommandsTests(RunningBroker broker) : IClassFixture<Runni
     }
 
     [Fact]
-    public async Task A_letter_that_its_origin_rejects_stays_pending_and_the_others_are_sent_once()
+    public async Task A_dead_letter_that_its_origin_rejects_stays_pending_and_the_others_are_sent_once()
     {
         await broker.RunAsync("topics create keyed --partitions 1 --config cleanup.policy=compact");
         await broker.RunAsync("topics create refused --partitions 1");

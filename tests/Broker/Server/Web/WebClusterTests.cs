@@ -28,7 +28,7 @@ public sealed class WebClusterTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_user_has_the_same_rights_at_all_brokers()
+    public async Task A_user_has_the_same_permissions_at_all_brokers()
     {
         await RunAsync("users set alice --password secret");
         await RunAsync("topics create orders --replica-assignment 0,1");

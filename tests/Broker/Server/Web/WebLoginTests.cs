@@ -72,7 +72,7 @@ public sealed class WebLoginTests : IDisposable
     }
 
     [Fact]
-    public async Task A_user_without_rights_sees_and_changes_nothing()
+    public async Task A_user_without_permissions_sees_and_changes_nothing()
     {
         await using var broker = await StartAsync("SASL_PLAINTEXT", ("authorizer.class.name", "acls"), ("super.users", "User:admin"));
         await using var groups = new GroupMetrics(broker, NullLoggerFactory.Instance);

@@ -8,12 +8,12 @@ namespace ActorBroker.Tests.Unit.Core.DeadLetters;
 /// <summary>An owner hands its originals to a target that fails at random, and finally recovers.</summary>
 public sealed class DeadLetterFlowProperties
 {
-    private const int LetterBytes = 200_000;
+    private const int DeadLetterBytes = 200_000;
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Memory_is_bounded_and_only_at_most_once_finishes_an_original_without_its_letter(bool isAtMostOnce) =>
+    public void Memory_is_bounded_and_only_at_most_once_finishes_an_original_without_its_dead_letter(bool isAtMostOnce) =>
         Prop.ForAll<int[]>(steps =>
         {
             var owner = new Owner(isAtMostOnce);
@@ -22,7 +22,7 @@ public sealed class DeadLetterFlowProperties
         }).Check(Runs.Of(200));
 
     [Fact]
-    public void The_backoff_grows_to_its_limit_and_starts_again_after_a_stored_letter()
+    public void The_backoff_grows_to_its_limit_and_starts_again_after_a_stored_dead_letter()
     {
         var flow = new DeadLetterFlow(isAtMostOnce: false);
         Assert.Equal([0.25, 0.5, 1, 2, 4, 5, 5], Enumerable.Range(0, 7).Select(_ => Fail(flow, bytes: 1).TotalSeconds));
@@ -34,7 +34,7 @@ public sealed class DeadLetterFlowProperties
     [Theory]
     [InlineData(20, 20)]
     [InlineData(2000, 60)]
-    public void Many_failing_letters_are_retried_less_often(int mebibytes, int seconds) =>
+    public void Many_failing_dead_letters_are_retried_less_often(int mebibytes, int seconds) =>
         Assert.Equal(TimeSpan.FromSeconds(seconds), Fail(new(isAtMostOnce: false), mebibytes << 20));
 
     [Fact]
@@ -128,12 +128,12 @@ public sealed class DeadLetterFlowProperties
 
             while (_flow.HasRoom && _due.TryDequeue(out var offset))
             {
-                _flow.Sent(offset, LetterBytes, _now);
+                _flow.Sent(offset, DeadLetterBytes, _now);
                 _sent.Add(offset);
             }
 
             Assert.Equal(_sent.Count, _flow.Unanswered);
-            Assert.True(_sent.Count * LetterBytes < DeadLetterFlow.MaxSentBytes + LetterBytes);
+            Assert.True(_sent.Count * DeadLetterBytes < DeadLetterFlow.MaxSentBytes + DeadLetterBytes);
             // Whatever waits will be woken, by an answer or by the timer.
             if (_kept.Count > 0 || (_due.Count > 0 && _sent.Count == 0))
                 Assert.InRange(_flow.RetryAt!.Value, _now, _now + DeadLetterFlow.LongestRetryDelay);

@@ -15,7 +15,7 @@ public sealed class DeadLetterFormatProperties
     ];
 
     [Fact]
-    public void A_letter_says_only_what_its_writer_said_whatever_headers_the_original_had() => Prop.ForAll<int>(seed =>
+    public void A_dead_letter_says_only_what_its_writer_said_whatever_headers_the_original_had() => Prop.ForAll<int>(seed =>
     {
         var random = new Random(seed);
         var original = AnyHeaders(random);
@@ -30,10 +30,10 @@ public sealed class DeadLetterFormatProperties
             TimestampMs = Number(),
             History = Text(),
         };
-        var letter = info.ToHeaders(original, "dead");
-        Assert.Equal(info, DeadLetterInfo.Read(letter));
-        Assert.Equal(original.Where(header => header.Key is "own" or "other"), letter.Where(DeadLetterInfo.IsCopied));
-        Assert.Equal(DeadLetterInfo.PathOf(original).Append("dead"), DeadLetterInfo.PathOf(letter));
+        var deadLetter = info.ToHeaders(original, "dead");
+        Assert.Equal(info, DeadLetterInfo.Read(deadLetter));
+        Assert.Equal(original.Where(header => header.Key is "own" or "other"), deadLetter.Where(DeadLetterInfo.IsCopied));
+        Assert.Equal(DeadLetterInfo.PathOf(original).Append("dead"), DeadLetterInfo.PathOf(deadLetter));
 
         string? Text() => random.Next(3) == 0 ? null : $"ü{random.Next()}";
 
@@ -52,32 +52,32 @@ public sealed class DeadLetterFormatProperties
     [InlineData(2, 2 * DeadLetter.MaxPasses)]
     [InlineData(5, DeadLetterInfo.MaxPathLength)]
     [InlineData(DeadLetterInfo.MaxPathLength, DeadLetterInfo.MaxPathLength)]
-    public void A_loop_of_dead_letter_topics_ends(int topics, int letters)
+    public void A_loop_of_dead_letter_topics_ends(int topics, int deadLetters)
     {
         var record = RecordCopy.Of(default, 0, OptionalBytes.Null, "job"u8.ToArray(), []);
         var source = "jobs";
-        for (var hop = 0; hop < letters; hop++)
+        for (var hop = 0; hop < deadLetters; hop++)
         {
-            var letter = DeadLetterOf(record, source);
+            var deadLetter = DeadLetterOf(record, source);
             source = $"dead-{hop % topics}";
-            Assert.False(letter.ClosesLoop(source));
-            record = letter.ToRecord(source, copies: hop % 2 == 0, needsKey: false, nowMs: 0);
+            Assert.False(deadLetter.ClosesLoop(source));
+            record = deadLetter.ToRecord(source, copies: hop % 2 == 0, needsKey: false, nowMs: 0);
         }
 
-        Assert.True(DeadLetterOf(record, source).ClosesLoop($"dead-{letters % topics}"));
+        Assert.True(DeadLetterOf(record, source).ClosesLoop($"dead-{deadLetters % topics}"));
         Assert.False(DeadLetterOf(record, source).ClosesLoop("another"));
     }
 
     [Fact]
-    public void Letters_that_are_copied_back_to_their_origin_are_no_loop_and_their_path_is_bounded()
+    public void Dead_letters_that_are_copied_back_to_their_origin_are_no_loop_and_their_path_is_bounded()
     {
         RecordHeader[] forged = [new(DeadLetterNames.Path, Encoding.UTF8.GetBytes(new string('x', 1 << 16)))];
         var record = RecordCopy.Of(default, 0, OptionalBytes.Null, "job"u8.ToArray(), forged);
         for (var pass = 1; pass <= 100; pass++)
         {
-            var letter = DeadLetterOf(record, "jobs");
-            Assert.False(letter.ClosesLoop("dead"));
-            record = letter.ToRecord("dead", copies: true, needsKey: false, nowMs: 0);
+            var deadLetter = DeadLetterOf(record, "jobs");
+            Assert.False(deadLetter.ClosesLoop("dead"));
+            record = deadLetter.ToRecord("dead", copies: true, needsKey: false, nowMs: 0);
             Assert.InRange(record.MaxBytes, 1, 1000);
         }
     }

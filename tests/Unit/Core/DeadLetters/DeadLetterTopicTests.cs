@@ -12,7 +12,7 @@ public sealed class DeadLetterTopicTests
     [InlineData("+-+", 1, 2)]
     [InlineData("+-e", 1, 0)]
     [InlineData("---", 2, 2)]
-    public void Letters_avoid_a_partition_that_takes_no_records(string states, int source, int expected)
+    public void Dead_letters_avoid_a_partition_that_takes_no_records(string states, int source, int expected)
     {
         var partitions = states.Select((state, i) => PartitionImage.New(i, [new(1), new(2)]) with
         {

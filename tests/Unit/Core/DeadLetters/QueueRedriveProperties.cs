@@ -15,7 +15,7 @@ public sealed class QueueRedriveProperties
     private static readonly string[] Origins = ["open", "full", "unnamed", "managed"];
 
     [Fact]
-    public void Only_selected_letters_of_permitted_origins_move_and_each_selected_message_has_one_outcome() =>
+    public void Only_selected_dead_letters_of_permitted_origins_move_and_each_selected_message_has_one_outcome() =>
         Prop.ForAll<byte[]>(messages =>
         {
             var redrive = new QueueRedrive(
@@ -82,9 +82,9 @@ public sealed class QueueRedriveProperties
     public void A_scan_holds_a_limited_number_of_messages()
     {
         var redrive = new QueueRedrive(new RedriveQueueRequest("parked", new(), [], long.MaxValue, 0, 0), _ => null);
-        var letter = DeadLetterOf("open", DeadLetterReason.Rejected);
+        var deadLetter = DeadLetterOf("open", DeadLetterReason.Rejected);
         redrive.Counted(1_000_000);
-        while (redrive.WantsMore) Assert.Null(redrive.Examine(default, letter, 0));
+        while (redrive.WantsMore) Assert.Null(redrive.Examine(default, deadLetter, 0));
         Assert.Equal((1_000_000, QueueRedrive.MaxHeld), (redrive.ToResponse().Messages, redrive.ToResponse().Examined));
     }
 
@@ -101,9 +101,10 @@ public sealed class QueueRedriveProperties
         var original = RecordCopy.Of(default, 0, "key"u8.ToArray(), "body"u8.ToArray(), [.. headers]);
         var settings = new QueueSettings(DeadLetterExchange: "dlx", DeadLetterKey: deadLetterKey);
         var queue = new QueueImage("q", default, "/", "q", BrokerId.None, "alice", "", settings, "");
-        var letter = Death.RecordOf(Death.DeadLetterOf(default, original, queue, DeadLetterReason.Expired), queue, 0, out _)
+        var deadLetter = Death.RecordOf(Death.DeadLetterOf(default, original, queue, DeadLetterReason.Expired), queue, 0, out _)
             .View.Headers.ToArray();
-        Assert.Equal(headers.Select(TextOf), QueueRedrive.HeadersOf(letter, DeadLetterInfo.Read(letter)!, [.. "key"u8]).Select(TextOf));
+        Assert.Equal(
+            headers.Select(TextOf), QueueRedrive.HeadersOf(deadLetter, DeadLetterInfo.Read(deadLetter)!, [.. "key"u8]).Select(TextOf));
 
         static string TextOf(RecordHeader header) => $"{header.Key}={Convert.ToHexString(header.Value!)}";
     }

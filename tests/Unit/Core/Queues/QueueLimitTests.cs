@@ -50,10 +50,10 @@ public sealed class QueueLimitTests
     {
         var queue = new TestQueue(new(), new(MemoryUse.Queues, 30_000, null));
         queue.Send(Batch(9000));
-        var letters = Batch(9000, 9000) with { AreDeadLetters = true };
-        Assert.Equal(0, queue.Send(letters)?.Messages);
+        var deadLetters = Batch(9000, 9000) with { AreDeadLetters = true };
+        Assert.Equal(0, queue.Send(deadLetters)?.Messages);
         queue.Consume(prefetch: 1);
-        Assert.Equal(1, queue.Send(letters)?.Messages);
+        Assert.Equal(1, queue.Send(deadLetters)?.Messages);
     }
 
     private static Enqueue Batch(params int[] sizes) =>

@@ -24,7 +24,7 @@ public class AclProperties
         select new Acl(type, name, pattern, principal, host, operation, permission);
 
     [Fact]
-    public void Rights_are_those_that_a_search_of_all_acls_finds() =>
+    public void Permissions_are_those_that_a_search_of_all_acls_finds() =>
         Prop.ForAll(
             (from acls in AnyAcl.ListOf()
              from removed in Gen.Choose(0, 3)
@@ -40,21 +40,21 @@ public class AclProperties
                 var removed = c.acls.Take(c.removed).ToHashSet();
                 set = removed.Aggregate(set, (all, acl) => all.Remove(acl));
                 var left = c.acls.Where(acl => !removed.Contains(acl)).ToList();
-                var rights = new ClientPermissions(
+                var permissions = new ClientPermissions(
                     new([], c.open), new KafkaPrincipal(KafkaPrincipal.User, c.user["User:".Length..]), c.host, () => set);
-                var right = new Right(c.operation, AclResourceType.Topic);
+                var permission = new Permission(c.operation, AclResourceType.Topic);
 
                 var expected = IsAllowed(left, c.user, c.host, c.operation, c.name, c.open);
                 for (var repeated = 0; repeated < 2; repeated++)
                 {
-                    Assert.Equal(expected, rights.Has(right, c.name));
-                    Assert.Equal(expected, rights.Check(right, c.name));
-                    Assert.Equal(expected, rights.Check(right, System.Text.Encoding.UTF8.GetBytes(c.name)));
+                    Assert.Equal(expected, permissions.Has(permission, c.name));
+                    Assert.Equal(expected, permissions.Check(permission, c.name));
+                    Assert.Equal(expected, permissions.Check(permission, System.Text.Encoding.UTF8.GetBytes(c.name)));
                 }
             }).Check(Runs.Of(3000));
 
     [Fact]
-    public void A_right_for_any_topic_exists_if_there_is_a_name_with_this_right() =>
+    public void A_permission_for_any_topic_exists_if_there_is_a_name_with_this_permission() =>
         Prop.ForAll(
             (from acls in AnyAcl.ListOf()
              from open in Gen.Elements(true, false)
@@ -62,24 +62,24 @@ public class AclProperties
             c =>
             {
                 var set = c.acls.Aggregate(AclSet.Empty, (all, acl) => all.Add(acl));
-                var rights =
+                var permissions =
                     new ClientPermissions(new([], c.open), new KafkaPrincipal(KafkaPrincipal.User, "alice"), "10.0.0.1", () => set);
                 // Each pattern's own name, and a longer one that no other pattern has.
                 var names = c.acls.Where(acl => !acl.IsForAll())
                     .SelectMany(acl => new[] { acl.ResourceName, acl.ResourceName + "?" }).Append("?");
                 Assert.Equal(
                     names.Any(name => IsAllowed(c.acls, "User:alice", "10.0.0.1", AclOperation.Write, name, c.open)),
-                    rights.HasForAny(new Right(AclOperation.Write, AclResourceType.Topic)));
+                    permissions.HasForAny(new Permission(AclOperation.Write, AclResourceType.Topic)));
             }).Check(Runs.Of(3000));
 
     [Fact]
-    public void A_super_user_has_all_rights_whatever_the_acls_deny()
+    public void A_super_user_has_all_permissions_whatever_the_acls_deny()
     {
         var set = AclSet.Empty.Add(new(
             AclResourceType.Topic, AclMatching.Any, AclPatternType.Literal, AclMatching.AnyUser, AclMatching.Any, AclOperation.All,
             AclPermission.Deny));
         var policy = new AclPolicy(FrozenSet.Create("User:admin"), AllowsWithoutAcl: false);
-        var read = new Right(AclOperation.Read, AclResourceType.Topic);
+        var read = new Permission(AclOperation.Read, AclResourceType.Topic);
         Assert.True(new ClientPermissions(policy, new("User", "admin"), "h", () => set).Check(read, "orders"));
         Assert.False(new ClientPermissions(policy, new("User", "Admin"), "h", () => set).Check(read, "orders"));
     }
@@ -91,14 +91,14 @@ public class AclProperties
             AclResourceType.Topic, "or", AclPatternType.Prefixed, "User:alice", AclMatching.Any, AclOperation.Write, AclPermission.Allow);
         var set = AclSet.Empty;
         var reported = new List<string>();
-        var rights = new ClientPermissions(new([], false), new("User", "alice"), "h", () => set, (_, name) => reported.Add(name));
-        var write = new Right(AclOperation.Write, AclResourceType.Topic);
-        Assert.False(rights.Check(write, "orders"));
-        Assert.False(rights.Check(write, "orders"u8));
+        var permissions = new ClientPermissions(new([], false), new("User", "alice"), "h", () => set, (_, name) => reported.Add(name));
+        var write = new Permission(AclOperation.Write, AclResourceType.Topic);
+        Assert.False(permissions.Check(write, "orders"));
+        Assert.False(permissions.Check(write, "orders"u8));
         set = set.Add(acl);
-        Assert.True(rights.Check(write, "orders"u8));
+        Assert.True(permissions.Check(write, "orders"u8));
         set = set.Remove(acl);
-        Assert.False(rights.Check(write, "orders"));
+        Assert.False(permissions.Check(write, "orders"));
         Assert.Equal(["orders", "orders"], reported);
         Assert.Equal(1 << (int)AclOperation.Describe | 1 << (int)AclOperation.Write,
             Among(AuthorizedOperations.AllOfTopic));
@@ -106,7 +106,7 @@ public class AclProperties
         int Among(int operations)
         {
             set = set.Add(acl);
-            return rights.Among(operations, AclResourceType.Topic, "orders");
+            return permissions.Among(operations, AclResourceType.Topic, "orders");
         }
     }
 
@@ -116,11 +116,11 @@ public class AclProperties
         var set = AclSet.Empty.Add(new(
             AclResourceType.Topic, "orders", AclPatternType.Literal, "User:alice", AclMatching.Any, AclOperation.Write,
             AclPermission.Allow));
-        var rights = new ClientPermissions(new([], false), new("User", "alice"), "h", () => set);
-        var write = new Right(AclOperation.Write, AclResourceType.Topic);
-        rights.Check(write, "orders"u8);
+        var permissions = new ClientPermissions(new([], false), new("User", "alice"), "h", () => set);
+        var write = new Permission(AclOperation.Write, AclResourceType.Topic);
+        permissions.Check(write, "orders"u8);
         var before = GC.GetAllocatedBytesForCurrentThread();
-        for (var i = 0; i < 1000; i++) rights.Check(write, "orders"u8);
+        for (var i = 0; i < 1000; i++) permissions.Check(write, "orders"u8);
         Assert.Equal(before, GC.GetAllocatedBytesForCurrentThread());
     }
 

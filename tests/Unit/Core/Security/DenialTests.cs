@@ -7,7 +7,7 @@ public class DenialTests
 {
     private static readonly AclPolicy Closed = new(["User:admin"], AllowsWithoutAcl: false);
     private static readonly AclPolicy Open = Closed with { AllowsWithoutAcl = true };
-    private static readonly Attempt Write = new("User:alice", "10.0.0.1", Right.WriteTopic, "orders");
+    private static readonly Attempt Write = new("User:alice", "10.0.0.1", Permission.WriteTopic, "orders");
 
     private static readonly Acl Allow = new(
         AclResourceType.Topic, "orders", AclPatternType.Literal, "User:alice", "*", AclOperation.Write, AclPermission.Allow);
@@ -36,7 +36,7 @@ public class DenialTests
     {
         Assert.Equal(new(true, "User:admin is in super.users.", null), Explain(Closed, Write with { Principal = "User:admin" }));
         Assert.EndsWith("allow.everyone.if.no.acl.found is true.", Explain(Open, Write).Reason);
-        Assert.EndsWith("which includes Describe.", Explain(Closed, Write with { Right = Right.DescribeTopic }, Allow).Reason);
+        Assert.EndsWith("which includes Describe.", Explain(Closed, Write with { Permission = Permission.DescribeTopic }, Allow).Reason);
         var elsewhere = Explain(Closed, Write, Allow, Allow with { Host = "10.0.0.9", PermissionType = AclPermission.Deny });
         Assert.True(elsewhere.IsAllowed);
         Assert.EndsWith("but another denies it from 10.0.0.9.", elsewhere.Reason);
@@ -51,7 +51,7 @@ public class DenialTests
             ResourceName = AclMatching.ClusterName,
             Operation = AclOperation.Create,
         };
-        Assert.True(Explain(Closed, Write with { Right = Right.CreateTopic }, ofCluster).IsAllowed);
+        Assert.True(Explain(Closed, Write with { Permission = Permission.CreateTopic }, ofCluster).IsAllowed);
     }
 
     [Fact]

@@ -205,7 +205,7 @@ public sealed class SharePartitionTests
     }
 
     [Fact]
-    public void A_deferred_dead_letter_waits_for_a_retry_and_for_the_other_letters()
+    public void A_deferred_dead_letter_waits_for_a_retry_and_for_the_other_dead_letters()
     {
         _partition.Settings = Settings with { HasDeadLetterTopic = true };
         Acquire("a", 0, 3);

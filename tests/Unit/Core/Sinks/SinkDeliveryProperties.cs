@@ -109,9 +109,9 @@ public sealed class SinkDeliveryProperties
                     delivery.TurnGranted();
                     break;
                 case Deliver batch: delivery.Delivered(Accept(batch)); break;
-                case WriteDeadLetter letter:
+                case WriteDeadLetter deadLetter:
                     var isStored = _random.Next(2) == 0;
-                    if (isStored) _missing.Remove(letter.Record.Offset.Value);
+                    if (isStored) _missing.Remove(deadLetter.Record.Offset.Value);
                     delivery.DeadLetterEnded(isStored ? null : "the topic is missing");
                     break;
             }

@@ -8,7 +8,7 @@ namespace ActorBroker.Tests.Unit.Server.Commands;
 public sealed class RedriveProgressProperties
 {
     [Fact]
-    public void The_stored_progress_knows_each_letter_and_its_position_is_the_first_pending_one() =>
+    public void The_stored_progress_knows_each_dead_letter_and_its_position_is_the_first_pending_one() =>
         Prop.ForAll<bool[], byte>((pending, start) =>
         {
             var built = Build(pending, start);
@@ -20,7 +20,7 @@ public sealed class RedriveProgressProperties
         }).Check(Runs.Of(200));
 
     [Fact]
-    public void Runs_without_gaps_are_exactly_the_pending_letters_and_joined_runs_cover_them() => Prop.ForAll<bool[]>(pending =>
+    public void Runs_without_gaps_are_exactly_the_pending_dead_letters_and_joined_runs_cover_them() => Prop.ForAll<bool[]>(pending =>
     {
         var expected = pending.Index().Where(each => each.Item).Select(each => each.Index).ToList();
         Assert.Equal(expected, OffsetsIn(maxGap: 0));
@@ -31,18 +31,18 @@ public sealed class RedriveProgressProperties
     }).Check(Runs.Of(200));
 
     [Fact]
-    public void Foreign_metadata_never_makes_a_redrive_skip_a_letter() => Prop.ForAll<byte[], string>((bytes, text) =>
+    public void Foreign_metadata_never_makes_a_redrive_skip_a_dead_letter() => Prop.ForAll<byte[], string>((bytes, text) =>
     {
         foreach (var metadata in new[] { Convert.ToBase64String(bytes), text, Build([true, false, true], start: 0).ToMetadata() })
             Assert.Equal(10, RedriveProgress.Parse(new(1000), metadata).CountPending(0, 1010));
     }).Check(Runs.Of(200));
 
     [Fact]
-    public void Ten_thousand_letters_of_two_origins_in_random_order_fit_into_the_metadata() => Assert.InRange(
+    public void Ten_thousand_dead_letters_of_two_origins_in_random_order_fit_into_the_metadata() => Assert.InRange(
         Build(new Random(1).GetItems([true, false], 10_000), start: 0).ToMetadata().Length, 1, RedriveProgress.MaxMetadataLength);
 
     [Fact]
-    public void A_shortened_progress_fits_and_skips_no_pending_letter()
+    public void A_shortened_progress_fits_and_skips_no_pending_dead_letter()
     {
         var pending = new Random(1).GetItems([true, false], 50_000);
         var progress = Build(pending, start: 0).Shortened();

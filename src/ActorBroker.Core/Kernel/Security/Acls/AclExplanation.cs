@@ -4,7 +4,7 @@ namespace ActorBroker.Core.Security.Acls;
 
 /// <summary>An operation that a client attempts on a resource.</summary>
 /// <param name="Host">The client's address, or <see cref="AclMatching.Any"/> for an address that no ACL names.</param>
-internal readonly record struct Attempt(string Principal, string Host, Right Right, string Name);
+internal readonly record struct Attempt(string Principal, string Host, Permission Permission, string Name);
 
 /// <summary>Explains a decision of <see cref="AclPolicy.Allows"/>. It mentions only the ACLs that apply to the principal, so each user may
 /// read their own explanations.</summary>
@@ -12,16 +12,18 @@ internal static class AclExplanation
 {
     private const string OpenKey = "allow.everyone.if.no.acl.found";
 
-    private static Right CreateAny => new(AclOperation.Create, AclResourceType.Cluster);
+    private static Permission CreateAny => new(AclOperation.Create, AclResourceType.Cluster);
 
     public static AccessDecision Of(AclPolicy policy, AclSet acls, Attempt attempt)
     {
         // As in Kafka, Create on the cluster allows creating any topic.
-        if (attempt.Right == Right.CreateTopic && Of(policy, acls, attempt with { Right = CreateAny, Name = AclMatching.ClusterName })
-            is { IsAllowed: true } ofCluster) return ofCluster;
-        var own = acls.Matching(attempt.Right.Type, attempt.Name)
+        if (attempt.Permission == Permission.CreateTopic
+            && Of(policy, acls, attempt with { Permission = CreateAny, Name = AclMatching.ClusterName })
+                is { IsAllowed: true } ofCluster)
+            return ofCluster;
+        var own = acls.Matching(attempt.Permission.Type, attempt.Name)
             .Where(acl => acl.Principal == attempt.Principal || acl.Principal == AclMatching.AnyUser).ToList();
-        if (policy.Allows(acls, attempt.Principal, attempt.Host, attempt.Right, attempt.Name))
+        if (policy.Allows(acls, attempt.Principal, attempt.Host, attempt.Permission, attempt.Name))
             return new(IsAllowed: true, WhyAllowed(policy, own, attempt), Fix: null);
         if (own.Find(acl => acl.PermissionType is AclPermission.Deny && Matches(acl, attempt)) is { } denying)
             return new(
@@ -33,9 +35,9 @@ internal static class AclExplanation
     private static string WhyAllowed(AclPolicy policy, List<Acl> own, Attempt attempt)
     {
         if (policy.SuperUsers.Contains(attempt.Principal)) return $"{attempt.Principal} is in super.users.";
-        var operation = attempt.Right.Operation;
+        var operation = attempt.Permission.Operation;
         if (own.Find(acl => Matches(acl, attempt)) is not { } allowing)
-            return $"No ACL matches {ResourceOf(attempt.Right.Type, attempt.Name)}, and {OpenKey} is true.";
+            return $"No ACL matches {ResourceOf(attempt.Permission.Type, attempt.Name)}, and {OpenKey} is true.";
         var implied = allowing.Operation == operation ? "" : $", which includes {operation}";
         var elsewhere = own.Find(acl => acl.PermissionType is AclPermission.Deny && acl.MatchesOperation(operation));
         return $"An ACL allows {TextOf(allowing)}{implied}{(elsewhere is null ? "" : $", but another denies it from {elsewhere.Host}")}.";
@@ -43,7 +45,7 @@ internal static class AclExplanation
 
     private static AccessDecision WithoutAllowingAcl(AclPolicy policy, List<Acl> own, Attempt attempt)
     {
-        var operation = attempt.Right.Operation;
+        var operation = attempt.Permission.Operation;
         var allowing = own.FindAll(acl => acl.PermissionType is AclPermission.Allow);
         var ofOtherHost = allowing.Find(acl => acl.MatchesOperation(operation));
         var otherOperations = allowing.Where(acl => acl.MatchesClient(attempt.Principal, attempt.Host))
@@ -51,7 +53,7 @@ internal static class AclExplanation
         // A user who is restricted to some hosts must not get the permission for all hosts.
         var host = ofOtherHost is null ? AclMatching.Any : attempt.Host;
         var missing = new Acl(
-            attempt.Right.Type, attempt.Name, AclPatternType.Literal, attempt.Principal, host, operation, AclPermission.Allow);
+            attempt.Permission.Type, attempt.Name, AclPatternType.Literal, attempt.Principal, host, operation, AclPermission.Allow);
         var detail = ofOtherHost is not null ? $"; an ACL allows it only from {ofOtherHost.Host}"
             : otherOperations.Count > 0 ? $"; the user's ACLs allow only {string.Join(", ", otherOperations)}"
             : policy.AllowsWithoutAcl ? $", and {OpenKey} applies only to resources that have no ACLs"
@@ -64,7 +66,7 @@ internal static class AclExplanation
     }
 
     private static bool Matches(Acl acl, Attempt attempt) =>
-        acl.MatchesClient(attempt.Principal, attempt.Host) && acl.MatchesOperation(attempt.Right.Operation);
+        acl.MatchesClient(attempt.Principal, attempt.Host) && acl.MatchesOperation(attempt.Permission.Operation);
 
     private static string TextOf(Acl acl)
     {

@@ -3,10 +3,10 @@ using System.Collections.Frozen;
 namespace ActorBroker.Core.Security.Acls;
 
 /// <summary>The configs of the authorizer.</summary>
-/// <param name="SuperUsers">Principals with all rights, such as <c>User:admin</c>.</param>
+/// <param name="SuperUsers">Principals with all permissions, such as <c>User:admin</c>.</param>
 /// <param name="AllowsWithoutAcl">True if clients may use a resource that no ACL matches.</param>
 internal sealed record AclPolicy(FrozenSet<string> SuperUsers, bool AllowsWithoutAcl)
 {
-    public bool Allows(AclSet acls, string principal, string host, Right right, string name) =>
-        SuperUsers.Contains(principal) || (acls.Allows(principal, host, right.Operation, right.Type, name) ?? AllowsWithoutAcl);
+    public bool Allows(AclSet acls, string principal, string host, Permission permission, string name) =>
+        SuperUsers.Contains(principal) || (acls.Allows(principal, host, permission.Operation, permission.Type, name) ?? AllowsWithoutAcl);
 }

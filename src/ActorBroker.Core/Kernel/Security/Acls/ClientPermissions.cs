@@ -5,33 +5,33 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Core.Security.Acls;
 
 /// <summary>An operation on a resource of some type.</summary>
-internal readonly record struct Right(AclOperation Operation, AclResourceType Type)
+internal readonly record struct Permission(AclOperation Operation, AclResourceType Type)
 {
-    public static Right ReadTopic => new(AclOperation.Read, AclResourceType.Topic);
-    public static Right WriteTopic => new(AclOperation.Write, AclResourceType.Topic);
-    public static Right CreateTopic => new(AclOperation.Create, AclResourceType.Topic);
-    public static Right DeleteTopic => new(AclOperation.Delete, AclResourceType.Topic);
-    public static Right AlterTopic => new(AclOperation.Alter, AclResourceType.Topic);
-    public static Right AlterTopicConfigs => new(AclOperation.AlterConfigs, AclResourceType.Topic);
-    public static Right DescribeTopic => new(AclOperation.Describe, AclResourceType.Topic);
-    public static Right DescribeTopicConfigs => new(AclOperation.DescribeConfigs, AclResourceType.Topic);
-    public static Right ReadGroup => new(AclOperation.Read, AclResourceType.Group);
-    public static Right DeleteGroup => new(AclOperation.Delete, AclResourceType.Group);
-    public static Right DescribeGroup => new(AclOperation.Describe, AclResourceType.Group);
-    public static Right WriteTransactionalId => new(AclOperation.Write, AclResourceType.TransactionalId);
-    public static Right DescribeTransactionalId => new(AclOperation.Describe, AclResourceType.TransactionalId);
-    public static Right IdempotentWrite => new(AclOperation.IdempotentWrite, AclResourceType.Cluster);
-    public static Right ClusterAction => new(AclOperation.ClusterAction, AclResourceType.Cluster);
+    public static Permission ReadTopic => new(AclOperation.Read, AclResourceType.Topic);
+    public static Permission WriteTopic => new(AclOperation.Write, AclResourceType.Topic);
+    public static Permission CreateTopic => new(AclOperation.Create, AclResourceType.Topic);
+    public static Permission DeleteTopic => new(AclOperation.Delete, AclResourceType.Topic);
+    public static Permission AlterTopic => new(AclOperation.Alter, AclResourceType.Topic);
+    public static Permission AlterTopicConfigs => new(AclOperation.AlterConfigs, AclResourceType.Topic);
+    public static Permission DescribeTopic => new(AclOperation.Describe, AclResourceType.Topic);
+    public static Permission DescribeTopicConfigs => new(AclOperation.DescribeConfigs, AclResourceType.Topic);
+    public static Permission ReadGroup => new(AclOperation.Read, AclResourceType.Group);
+    public static Permission DeleteGroup => new(AclOperation.Delete, AclResourceType.Group);
+    public static Permission DescribeGroup => new(AclOperation.Describe, AclResourceType.Group);
+    public static Permission WriteTransactionalId => new(AclOperation.Write, AclResourceType.TransactionalId);
+    public static Permission DescribeTransactionalId => new(AclOperation.Describe, AclResourceType.TransactionalId);
+    public static Permission IdempotentWrite => new(AclOperation.IdempotentWrite, AclResourceType.Cluster);
+    public static Permission ClusterAction => new(AclOperation.ClusterAction, AclResourceType.Cluster);
 }
 
-/// <summary>The rights of one client. It caches what is allowed until the ACLs change, so that the repeated check of a topic neither
+/// <summary>The permissions of one client. It caches what is allowed until the ACLs change, so that the repeated check of a topic neither
 /// allocates nor locks. It is not thread-safe, because a connection handles one request at a time.</summary>
 /// <param name="host">The client's address.</param>
 /// <param name="acls">Returns the present ACLs.</param>
-/// <param name="denied">Reports a refusal: once for each right and resource, until the ACLs change.</param>
+/// <param name="denied">Reports a refusal: once for each permission and resource, until the ACLs change.</param>
 /// <param name="counted">Reports every refusal, with the ACLs that caused it.</param>
 internal sealed class ClientPermissions(
-    AclPolicy policy, KafkaPrincipal principal, string host, Func<AclSet> acls, Action<Right, string>? denied = null,
+    AclPolicy policy, KafkaPrincipal principal, string host, Func<AclSet> acls, Action<Permission, string>? denied = null,
     Action<Attempt, AclSet>? counted = null)
 {
     /// <summary>The limits of the cache: the resources of each type, and the characters in a name. Longer names are checked each
@@ -47,7 +47,7 @@ internal sealed class ClientPermissions(
         .. Enum.GetValues<AclResourceType>().Select(
             _ => new Dictionary<string, int>(NameComparer.Instance).GetAlternateLookup<ReadOnlySpan<byte>>()),
     ];
-    private readonly HashSet<(Right, string)> _reported = [];
+    private readonly HashSet<(Permission, string)> _reported = [];
     private AclSet _acls = AclSet.Empty;
 
     /// <summary>The client's identity, such as <c>User:alice</c>.</summary>
@@ -55,52 +55,53 @@ internal sealed class ClientPermissions(
 
     public string Host => host;
 
-    /// <summary>Checks a right without which the client gets an error.</summary>
-    public bool Check(Right right, string name)
+    /// <summary>Checks a permission without which the client gets an error.</summary>
+    public bool Check(Permission permission, string name)
     {
-        if (Has(right, name)) return true;
+        if (Has(permission, name)) return true;
         if (_reported.Count >= MaxNames) _reported.Clear();
         if (name.Length > MaxNameLength) name = name[..MaxNameLength];
-        counted?.Invoke(new(_principal, host, right, name), _acls);
-        if (denied is not null && _reported.Add((right, name))) denied(right, name);
+        counted?.Invoke(new(_principal, host, permission, name), _acls);
+        if (denied is not null && _reported.Add((permission, name))) denied(permission, name);
         return false;
     }
 
-    /// <inheritdoc cref="Check(Right, string)"/>
+    /// <inheritdoc cref="Check(Permission, string)"/>
     /// <param name="utf8">The resource's name in the bytes of a request.</param>
-    public bool Check(Right right, ReadOnlySpan<byte> utf8)
+    public bool Check(Permission permission, ReadOnlySpan<byte> utf8)
     {
         if (_hasAll) return true;
-        return (AllowedOf(right.Type).TryGetValue(utf8, out var operations) && (operations & Bit(right)) != 0)
-            || Check(right, Encoding.UTF8.GetString(utf8));
+        return (AllowedOf(permission.Type).TryGetValue(utf8, out var operations) && (operations & Bit(permission)) != 0)
+            || Check(permission, Encoding.UTF8.GetString(utf8));
     }
 
-    /// <summary>True if the client has the right. A refusal is not reported, so this suits requests that are also served without the
-    /// right.</summary>
-    public bool Has(Right right, string name)
+    /// <summary>True if the client has the permission. A refusal is not reported, so this suits requests that are also served without the
+    /// permission.</summary>
+    public bool Has(Permission permission, string name)
     {
         if (_hasAll) return true;
-        var known = AllowedOf(right.Type).Dictionary;
-        if (known.TryGetValue(name, out var operations) && (operations & Bit(right)) != 0) return true;
-        if (!policy.Allows(_acls, _principal, host, right, name)) return false;
+        var known = AllowedOf(permission.Type).Dictionary;
+        if (known.TryGetValue(name, out var operations) && (operations & Bit(permission)) != 0) return true;
+        if (!policy.Allows(_acls, _principal, host, permission, name)) return false;
         if (name.Length > MaxNameLength) return true;
         if (known.Count >= MaxNames) known.Clear();
-        CollectionsMarshal.GetValueRefOrAddDefault(known, name, out _) |= Bit(right);
+        CollectionsMarshal.GetValueRefOrAddDefault(known, name, out _) |= Bit(permission);
         return true;
     }
 
     /// <summary>True if the client may turn an auto-created topic into a queue or an exchange, which can delete its records.</summary>
-    public bool MayAdopt(string topic) => Has(Right.AlterTopic, topic) && Has(Right.DeleteTopic, topic);
+    public bool MayAdopt(string topic) => Has(Permission.AlterTopic, topic) && Has(Permission.DeleteTopic, topic);
 
-    /// <summary>True if the client has the right for any resource, existing or not.</summary>
-    public bool HasForAny(Right right) => _hasAll || acls().AllowsAny(_principal, host, right.Operation, right.Type)
-        || (policy.AllowsWithoutAcl && acls().Allows(_principal, host, right.Operation, right.Type, AclSet.OtherName) is not false);
+    /// <summary>True if the client has the permission for any resource, existing or not.</summary>
+    public bool HasForAny(Permission permission) => _hasAll || acls().AllowsAny(_principal, host, permission.Operation, permission.Type)
+        || (policy.AllowsWithoutAcl
+            && acls().Allows(_principal, host, permission.Operation, permission.Type, AclSet.OtherName) is not false);
 
-    /// <summary>True if the client has the right for any resource of a namespace, existing or not.</summary>
+    /// <summary>True if the client has the permission for any resource of a namespace, existing or not.</summary>
     /// <param name="prefix">The start of all names in the namespace.</param>
     /// <param name="includes">Returns whether the name or prefix of an ACL lies within the namespace.</param>
-    public bool HasWithin(Right right, string prefix, Func<string, bool> includes) =>
-        Has(right, prefix + AclSet.OtherName) || acls().AllowsAny(_principal, host, right.Operation, right.Type, includes);
+    public bool HasWithin(Permission permission, string prefix, Func<string, bool> includes) =>
+        Has(permission, prefix + AclSet.OtherName) || acls().AllowsAny(_principal, host, permission.Operation, permission.Type, includes);
 
     /// <summary>Returns the allowed operations among these operations, as bits (KIP-430).</summary>
     public int Among(int operations, AclResourceType type, string name)
@@ -114,7 +115,7 @@ internal sealed class ClientPermissions(
         return allowed;
     }
 
-    private static int Bit(Right right) => 1 << (int)right.Operation;
+    private static int Bit(Permission permission) => 1 << (int)permission.Operation;
 
     private ref readonly Dictionary<string, int>.AlternateLookup<ReadOnlySpan<byte>> AllowedOf(AclResourceType type)
     {

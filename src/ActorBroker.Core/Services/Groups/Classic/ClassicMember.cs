@@ -17,7 +17,7 @@ internal sealed class ClassicMember(string id, string? instanceId)
 
     public string ClientHost { get; private set; } = "";
 
-    /// <summary>The user whose rights limit the member's assignment, or null if there are no ACLs.</summary>
+    /// <summary>The user whose permissions limit the member's assignment, or null if there are no ACLs.</summary>
     public KafkaPrincipal? Principal { get; set; }
 
     public TimeSpan SessionTimeout { get; private set; }

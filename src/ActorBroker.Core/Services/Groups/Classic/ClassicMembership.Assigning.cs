@@ -19,7 +19,7 @@ internal sealed partial class ClassicMembership
     private ImmutableArray<string> _changedTopics = [];
 
     /// <summary>True if ACLs have changed since the assignment that is being stored was computed.</summary>
-    private bool _haveRightsChanged;
+    private bool _havePermissionsChanged;
 
     /// <summary>The id of the leader for clients. If it is empty, all clients act as followers.</summary>
     private string LeaderId => _assignor is null ? _members.Leader!.Id : "";
@@ -43,9 +43,9 @@ internal sealed partial class ClassicMembership
     /// <summary>Starts a rebalance if a member may now describe other topics of its subscription than those in its assignment.</summary>
     private void CheckPermissions()
     {
-        _haveRightsChanged = _isStoringAssignment;
+        _havePermissionsChanged = _isStoringAssignment;
         if (!MustReassign()) return;
-        Context.History.Because("the assignment", GroupHistory.OtherRights);
+        Context.History.Because("the assignment", GroupHistory.OtherPermissions);
         PrepareRebalance();
     }
 

@@ -161,7 +161,7 @@ internal sealed partial class ClassicMembership
         var generation = Context.Generation;
         _isStoringAssignment = true;
         _changedTopics = [];
-        _haveRightsChanged = false;
+        _havePermissionsChanged = false;
         Store(
             error =>
             {
@@ -205,7 +205,7 @@ internal sealed partial class ClassicMembership
             RenewSession(member);
         }
         if (!_changedTopics.IsEmpty && MustReassign()) RebalanceFor(_changedTopics);
-        else if (_haveRightsChanged) CheckPermissions();
+        else if (_havePermissionsChanged) CheckPermissions();
     }
 
     private GroupReply.Synced SyncedAs(ClassicMember member) => new(ErrorCode.None, ProtocolType, _protocol, member.Assignment);

@@ -82,7 +82,7 @@ internal sealed class ConsumerMembership : Membership
             case GroupInput.TopicsChanged(var topics):
                 if (!_assigner.TopicsChanged(topics)) return;
                 break;
-            case GroupInput.AclsChanged: _assigner.CheckAssignment(GroupHistory.OtherRights); break;
+            case GroupInput.AclsChanged: _assigner.CheckAssignment(GroupHistory.OtherPermissions); break;
             case GroupInput.CheckAssignment: _assigner.CheckAssignment(GroupHistory.OldAssignment); break;
             case GroupInput.TimerFired(var timer): TimerFired(timer); break;
             default: throw new ArgumentException($"Unexpected input {input}.", nameof(input));

@@ -54,7 +54,7 @@ internal sealed partial record ConsumerMemberMetadata(
     string? Assignor,
     [Tag(0), Codec(typeof(ConsumerGroupCodec))] ClassicMemberMetadata? Classic)
 {
-    /// <summary>The user whose rights limit the member's topics. It is null if there are no ACLs and the member has no
+    /// <summary>The user whose permissions limit the member's topics. It is null if there are no ACLs and the member has no
     /// <see cref="TopicRegex"/>.</summary>
     [Tag(1000), Codec(typeof(ConsumerGroupCodec))] public KafkaPrincipal? Principal { get; init; }
 }

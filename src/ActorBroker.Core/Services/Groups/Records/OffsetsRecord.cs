@@ -84,7 +84,7 @@ internal sealed record StoredMember(
     ReadOnlyMemory<byte> Subscription,
     ReadOnlyMemory<byte> Assignment)
 {
-    /// <summary>The user whose rights limit the member's assignment, or null if there are no ACLs. Kafka's records have no such
+    /// <summary>The user whose permissions limit the member's assignment, or null if there are no ACLs. Kafka's records have no such
     /// field.</summary>
     [Tag(1000), Codec(typeof(ConsumerGroupCodec))] public KafkaPrincipal? Principal { get; init; }
 

@@ -75,7 +75,7 @@ internal sealed class ShareMembership(GroupContext context) : Groups.Membership(
                 break;
             case GroupInput.AclsChanged:
                 if (_members.Values.All(member => DescribableBy(member).SetEquals(member.Describable))) return;
-                Context.History.Because("the assignment", GroupHistory.OtherRights);
+                Context.History.Because("the assignment", GroupHistory.OtherPermissions);
                 Assign();
                 break;
             case GroupInput.TimerFired(GroupTimer.Member(var id)) when _members.ContainsKey(id):

@@ -13,11 +13,13 @@ namespace ActorBroker.Exchanges.Handlers;
 
 internal sealed class DescribeExchangesHandler(MetadataCache metadata) : ApiHandler<DescribeExchangesRequest, DescribeExchangesResponse>
 {
-    protected override Rule Rights => new Rule()
-        .Hides(Right.DescribeTopicConfigs, (_, all, access) =>
-            all with { Exchanges = Array.FindAll(all.Exchanges, each => access.Rights.Has(Right.DescribeTopicConfigs, each.Name)) })
-        .Hides(Right.DescribeTopic, (_, all, access) =>
-            all with { Queues = Array.FindAll(all.Queues, each => access.Rights.Has(Right.DescribeTopic, each.Name)) });
+    protected override Rule Permissions => new Rule()
+        .Hides(Permission.DescribeTopicConfigs, (_, all, access) => all with
+        {
+            Exchanges = Array.FindAll(all.Exchanges, each => access.Permissions.Has(Permission.DescribeTopicConfigs, each.Name)),
+        })
+        .Hides(Permission.DescribeTopic, (_, all, access) =>
+            all with { Queues = Array.FindAll(all.Queues, each => access.Permissions.Has(Permission.DescribeTopic, each.Name)) });
 
     protected override ValueTask<DescribeExchangesResponse> HandleAsync(DescribeExchangesRequest request, RequestContext context)
     {
@@ -46,12 +48,14 @@ internal sealed class CreateExchangeHandler(IController controller, TopicIds ids
     /// <summary>The controller checks the bindings one by one, and serves no other broker meanwhile.</summary>
     private const int MaxBindings = 1000;
 
-    protected override Rule Rights => new Rule()
-        .Request(Right.CreateTopic, Denied, (r, access) =>
-            access.MayOnCluster(AclOperation.Create) || access.Rights.Check(Right.CreateTopic, r.Inbox.Name))
-        .Request(Right.ReadTopic, r => r.Inbox.Name, Denied)
-        .Request(Right.WriteTopic, r => r.Alternate, Denied)
-        .Request(Right.WriteTopic, Denied, (r, access) => r.Bindings.All(binding => access.Rights.Check(Right.WriteTopic, binding.Target)));
+    protected override Rule Permissions => new Rule()
+        .Request(Permission.CreateTopic, Denied, (r, access) =>
+            access.MayOnCluster(AclOperation.Create) || access.Permissions.Check(Permission.CreateTopic, r.Inbox.Name))
+        .Request(Permission.ReadTopic, r => r.Inbox.Name, Denied)
+        .Request(Permission.WriteTopic, r => r.Alternate, Denied)
+        .Request(
+            Permission.WriteTopic, Denied,
+            (r, access) => r.Bindings.All(binding => access.Permissions.Check(Permission.WriteTopic, binding.Target)));
 
     protected override async ValueTask<CreateExchangeResponse> HandleAsync(CreateExchangeRequest request, RequestContext context)
     {
@@ -61,7 +65,7 @@ internal sealed class CreateExchangeHandler(IController controller, TopicIds ids
         var result = NewTopics.Read(request.Inbox, ids.Next(), out var topic);
         if (result.IsOk) result = context.CountMutations(NewTopics.PartitionsOf(request.Inbox, settings), strictFrom: 0);
         if (!result.IsOk) return new(result.Error, result.Message);
-        var mayAdopt = context.Rights?.MayAdopt(request.Inbox.Name) ?? true;
+        var mayAdopt = context.Permissions?.MayAdopt(request.Inbox.Name) ?? true;
         var command = new ControllerCommand.CreateInbox(topic!, request.Type, request.Alternate, [.. bindings], mayAdopt)
         {
             User = context.Principal.Name,
@@ -78,10 +82,10 @@ internal sealed class CreateExchangeHandler(IController controller, TopicIds ids
 internal sealed class AlterBindingHandler(MetadataCache metadata, IController controller)
     : ApiHandler<AlterBindingRequest, AlterBindingResponse>
 {
-    protected override Rule Rights => new Rule()
-        .Request(Right.AlterTopicConfigs, r => r.Exchange, (_, need) => new(need.Error, need.Message))
-        .Request(Right.ReadTopic, r => r.Exchange, (_, need) => new(need.Error, need.Message))
-        .Request(Right.WriteTopic, r => Target.Parse(r.Binding.Target).Name, (_, need) => new(need.Error, need.Message));
+    protected override Rule Permissions => new Rule()
+        .Request(Permission.AlterTopicConfigs, r => r.Exchange, (_, need) => new(need.Error, need.Message))
+        .Request(Permission.ReadTopic, r => r.Exchange, (_, need) => new(need.Error, need.Message))
+        .Request(Permission.WriteTopic, r => Target.Parse(r.Binding.Target).Name, (_, need) => new(need.Error, need.Message));
 
     protected override async ValueTask<AlterBindingResponse> HandleAsync(AlterBindingRequest request, RequestContext context)
     {
@@ -105,7 +109,8 @@ internal sealed class AlterBindingHandler(MetadataCache metadata, IController co
 
 internal sealed class DeleteExchangeHandler(IController controller) : ApiHandler<DeleteExchangeRequest, DeleteExchangeResponse>
 {
-    protected override Rule Rights => new Rule().Request(Right.DeleteTopic, r => r.Exchange, (_, need) => new(need.Error, need.Message));
+    protected override Rule Permissions =>
+        new Rule().Request(Permission.DeleteTopic, r => r.Exchange, (_, need) => new(need.Error, need.Message));
 
     protected override async ValueTask<DeleteExchangeResponse> HandleAsync(DeleteExchangeRequest request, RequestContext context)
     {

@@ -8,8 +8,8 @@ namespace ActorBroker.Queues.Handlers;
 
 internal sealed class DescribeQueuesHandler(LocalQueues queues) : ApiHandler<DescribeQueuesRequest, DescribeQueuesResponse>
 {
-    protected override Rule Rights => new Rule().Hides(Right.DescribeTopic, (_, all, access) =>
-        all with { Queues = Array.FindAll(all.Queues, queue => access.Rights.Has(Right.DescribeTopic, queue.Name)) });
+    protected override Rule Permissions => new Rule().Hides(Permission.DescribeTopic, (_, all, access) =>
+        all with { Queues = Array.FindAll(all.Queues, queue => access.Permissions.Has(Permission.DescribeTopic, queue.Name)) });
 
     protected override ValueTask<DescribeQueuesResponse> HandleAsync(DescribeQueuesRequest request, RequestContext context)
     {

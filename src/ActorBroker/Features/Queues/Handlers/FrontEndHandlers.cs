@@ -10,7 +10,7 @@ internal abstract class FrontEndHandler<TRequest, TResponse>(LocalQueues queues)
     where TRequest : class, IRequest<TRequest, TResponse>
     where TResponse : class, IWireValue<TResponse>
 {
-    protected override Rule Rights => Rule.Anyone;
+    protected override Rule Permissions => Rule.Anyone;
 
     protected abstract Task<TResponse> PassAsync(IQueueFrontEnd frontEnd, TRequest request, RequestContext context);
 

@@ -12,7 +12,7 @@ namespace ActorBroker.Queues.Handlers;
 /// <summary>A policy can send the messages of any queue to any exchange, so only an administrator of the cluster may set one.</summary>
 internal sealed class AlterPolicyHandler(LocalQueues queues) : ApiHandler<AlterPolicyRequest, AlterPolicyResponse>
 {
-    protected override Rule Rights => new Rule().Cluster(AclOperation.Alter, (_, need) => new(need.Error, need.Message));
+    protected override Rule Permissions => new Rule().Cluster(AclOperation.Alter, (_, need) => new(need.Error, need.Message));
 
     protected override async ValueTask<AlterPolicyResponse> HandleAsync(AlterPolicyRequest request, RequestContext context)
     {
@@ -33,7 +33,7 @@ internal sealed class AlterPolicyHandler(LocalQueues queues) : ApiHandler<AlterP
 
 internal sealed class DescribePoliciesHandler(LocalQueues queues) : ApiHandler<DescribePoliciesRequest, DescribePoliciesResponse>
 {
-    protected override Rule Rights => new Rule().Cluster(AclOperation.Describe, (_, need) => new(need.Error, []));
+    protected override Rule Permissions => new Rule().Cluster(AclOperation.Describe, (_, need) => new(need.Error, []));
 
     protected override ValueTask<DescribePoliciesResponse> HandleAsync(DescribePoliciesRequest request, RequestContext context)
     {

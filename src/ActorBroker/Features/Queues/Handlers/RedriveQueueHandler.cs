@@ -12,11 +12,11 @@ namespace ActorBroker.Queues.Handlers;
 /// <summary>A client needs the permissions with which it could consume and publish the messages itself.</summary>
 internal sealed class RedriveQueueHandler(LocalQueues queues) : ApiHandler<RedriveQueueRequest, RedriveQueueResponse>
 {
-    protected override Rule Rights => new Rule()
-        .Request(Right.ReadTopic, request => request.Queue, (_, need) => RedriveQueueResponse.Failed(need.Error, need.Message))
+    protected override Rule Permissions => new Rule()
+        .Request(Permission.ReadTopic, request => request.Queue, (_, need) => RedriveQueueResponse.Failed(need.Error, need.Message))
         .Request(
-            Right.WriteTopic, (_, need) => RedriveQueueResponse.Failed(need.Error, need.Message),
-            (request, access) => Array.TrueForAll(request.Targets, target => access.Rights.Check(Right.WriteTopic, target)));
+            Permission.WriteTopic, (_, need) => RedriveQueueResponse.Failed(need.Error, need.Message),
+            (request, access) => Array.TrueForAll(request.Targets, target => access.Permissions.Check(Permission.WriteTopic, target)));
 
     protected override async ValueTask<RedriveQueueResponse> HandleAsync(RedriveQueueRequest request, RequestContext context)
     {

@@ -13,8 +13,8 @@ namespace ActorBroker.Sinks.Handlers;
 
 internal sealed class DescribeSinksHandler(MetadataCache metadata) : ApiHandler<DescribeSinksRequest, DescribeSinksResponse>
 {
-    protected override Rule Rights => new Rule().Hides(Right.DescribeTopicConfigs, (_, all, access) =>
-        all with { Sinks = Array.FindAll(all.Sinks, sink => access.May(Right.DescribeTopicConfigs, sink.Topic)) });
+    protected override Rule Permissions => new Rule().Hides(Permission.DescribeTopicConfigs, (_, all, access) =>
+        all with { Sinks = Array.FindAll(all.Sinks, sink => access.May(Permission.DescribeTopicConfigs, sink.Topic)) });
 
     protected override ValueTask<DescribeSinksResponse> HandleAsync(DescribeSinksRequest request, RequestContext context)
     {
@@ -29,11 +29,11 @@ internal sealed class DescribeSinksHandler(MetadataCache metadata) : ApiHandler<
 /// <summary>A sink reads its topic and writes dead letters on behalf of the client, so the client needs these permissions itself.</summary>
 internal sealed class AlterSinkHandler(IController controller, TopicIds ids) : ApiHandler<AlterSinkRequest, AlterSinkResponse>
 {
-    protected override Rule Rights => new Rule()
-        .Request(Right.AlterTopicConfigs, request => request.Topic, Denied)
-        .Request(Right.ReadTopic, request => request.Topic, Denied)
-        .Request(Right.ReadGroup, request => Sink.GroupPrefix + request.Name, Denied)
-        .Request(Right.WriteTopic, request => Array.Find(request.Options, option => option.Key == Sink.DeadLettersKey).Value, Denied);
+    protected override Rule Permissions => new Rule()
+        .Request(Permission.AlterTopicConfigs, request => request.Topic, Denied)
+        .Request(Permission.ReadTopic, request => request.Topic, Denied)
+        .Request(Permission.ReadGroup, request => Sink.GroupPrefix + request.Name, Denied)
+        .Request(Permission.WriteTopic, request => Array.Find(request.Options, option => option.Key == Sink.DeadLettersKey).Value, Denied);
 
     protected override async ValueTask<AlterSinkResponse> HandleAsync(AlterSinkRequest request, RequestContext context)
     {

@@ -38,12 +38,12 @@ internal sealed class Authorizer
             ? new(policy, metadata, BrokerConfigs.AutoCreateTopicsEnable.Of(settings), time)
             : null;
 
-    /// <summary>The rights of a connection's client while it has its present principal.</summary>
-    public ClientPermissions RightsOf(ClientContext context) => new(
+    /// <summary>The permissions of a connection's client while it has its present principal.</summary>
+    public ClientPermissions PermissionsOf(ClientContext context) => new(
         _policy, context.Principal, context.Client.Host.TrimStart('/'), () => _metadata.Current.Acls,
-        (right, name) => AuditLog.Denied(context, right, name), Count);
+        (permission, name) => AuditLog.Denied(context, permission, name), Count);
 
-    public Access AccessOf(ClientPermissions rights) => new(rights, _metadata.Current, _createsTopics);
+    public Access AccessOf(ClientPermissions permissions) => new(permissions, _metadata.Current, _createsTopics);
 
     /// <summary>Decides by the present ACLs, and records no denial.</summary>
     public AccessDecision Explain(Attempt attempt) => AclExplanation.Of(_policy, _metadata.Current.Acls, attempt);
@@ -63,10 +63,10 @@ internal sealed class Authorizer
 
     private DescribeDenialsResponse.Denial Describe(Denial denial)
     {
-        var (principal, host, right, name) = denial.Attempt;
+        var (principal, host, permission, name) = denial.Attempt;
         var decision = AclExplanation.Of(_policy, denial.Acls, denial.Attempt);
         return new(
-            denial.LastAt.ToUnixTimeMilliseconds(), principal, host, right.Operation, right.Type, name, denial.Count, decision.Reason,
-            decision.Fix, IsAllowedNow: Explain(denial.Attempt).IsAllowed);
+            denial.LastAt.ToUnixTimeMilliseconds(), principal, host, permission.Operation, permission.Type, name, denial.Count,
+            decision.Reason, decision.Fix, IsAllowedNow: Explain(denial.Attempt).IsAllowed);
     }
 }

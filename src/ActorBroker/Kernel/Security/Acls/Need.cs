@@ -6,7 +6,7 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Security.Acls;
 
-/// <summary>What a client does not get without a right.</summary>
+/// <summary>What a client does not get without a permission.</summary>
 internal enum Refused
 {
     /// <summary>The whole request is refused.</summary>
@@ -19,12 +19,12 @@ internal enum Refused
     Hidden,
 }
 
-/// <summary>A right that requests of an API need.</summary>
-internal sealed record Need(Right Right, Refused Refused)
+/// <summary>A permission that requests of an API need.</summary>
+internal sealed record Need(Permission Permission, Refused Refused)
 {
-    public AclOperation Operation => Right.Operation;
+    public AclOperation Operation => Permission.Operation;
 
-    public AclResourceType Type => Right.Type;
+    public AclResourceType Type => Permission.Type;
 
     /// <summary>The error for a refused request or part.</summary>
     public ErrorCode Error => ErrorOf(Type);
@@ -42,14 +42,14 @@ internal sealed record Need(Right Right, Refused Refused)
     };
 }
 
-/// <summary>The rights of a client, and the topics that its request may name by their ids.</summary>
+/// <summary>The permissions of a client, and the topics that its request may name by their ids.</summary>
 /// <param name="CreatesTopics">True if requests for metadata may create topics (<c>auto.create.topics.enable</c>).</param>
-internal sealed record Access(ClientPermissions Rights, MetadataImage Image, bool CreatesTopics)
+internal sealed record Access(ClientPermissions Permissions, MetadataImage Image, bool CreatesTopics)
 {
     /// <returns>Null if there is no such topic. The handler's answer then reports that.</returns>
     public string? NameOf(string? name, TopicId id) => string.IsNullOrEmpty(name) ? Image.Topic(id)?.Name : name;
 
-    /// <returns>Null if the rights for the configs of this resource belong to another type of resources.</returns>
+    /// <returns>Null if the permissions for the configs of this resource belong to another type of resources.</returns>
     public static string? NameOf(ConfigResource resource, AclResourceType type) => resource.Type switch
     {
         ConfigResourceType.Topic => type == AclResourceType.Topic ? resource.Name : null,
@@ -57,35 +57,37 @@ internal sealed record Access(ClientPermissions Rights, MetadataImage Image, boo
         _ => type == AclResourceType.Cluster ? AclMatching.ClusterName : null,
     };
 
-    /// <summary>Unlike <see cref="ClientPermissions.Check(Right, string)"/>, this writes no denial to the audit log.</summary>
-    public bool May(Right right, string name) => Rights.Has(right, name);
+    /// <summary>Unlike <see cref="ClientPermissions.Check(Permission, string)"/>, this writes no denial to the audit log.</summary>
+    public bool May(Permission permission, string name) => Permissions.Has(permission, name);
 
     /// <inheritdoc cref="May"/>
     public bool MayOnCluster(AclOperation operation) => May(new(operation, AclResourceType.Cluster), AclMatching.ClusterName);
 
     /// <param name="topics">The topics, or null if the member keeps its subscription.</param>
-    public bool MaySubscribe(string[]? topics) => Array.TrueForAll(topics ?? [], topic => Rights.Check(Right.DescribeTopic, topic));
+    public bool MaySubscribe(string[]? topics) =>
+        Array.TrueForAll(topics ?? [], topic => Permissions.Check(Permission.DescribeTopic, topic));
 
     /// <param name="topic">The topic, or null if there is no such topic. The handler's answer then reports that.</param>
-    public bool MayRead(string? topic) => topic is null || MayRead(Rights, Image, topic);
+    public bool MayRead(string? topic) => topic is null || MayRead(Permissions, Image, topic);
 
-    /// <summary>To read waiting records, the client must also have the right for their topic or exchange.</summary>
-    public static bool MayRead(ClientPermissions rights, MetadataImage image, string topic) => rights.Check(Right.ReadTopic, topic)
-        && (image.Routes.OfDelayTopic(topic) is not { } exchange || rights.Check(Right.ReadTopic, exchange.Name))
-        && (!ScheduledTopic.TryParse(topic, out var id) || (image.Topic(id) is { } target && MayRead(rights, image, target.Name)));
+    /// <summary>To read waiting records, the client must also have the permission for their topic or exchange.</summary>
+    public static bool MayRead(ClientPermissions permissions, MetadataImage image, string topic) =>
+        permissions.Check(Permission.ReadTopic, topic)
+        && (image.Routes.OfDelayTopic(topic) is not { } exchange || permissions.Check(Permission.ReadTopic, exchange.Name))
+        && (!ScheduledTopic.TryParse(topic, out var id) || (image.Topic(id) is { } target && MayRead(permissions, image, target.Name)));
 
     /// <summary>Returns the allowed operations among those that the handler found possible.</summary>
     public int Among(int operations, AclResourceType type, string name) =>
-        operations == AuthorizedOperations.NotRequested ? operations : Rights.Among(operations, type, name);
+        operations == AuthorizedOperations.NotRequested ? operations : Permissions.Among(operations, type, name);
 
     public int AmongOfCluster(int operations) => Among(operations, AclResourceType.Cluster, AclMatching.ClusterName);
 }
 
-/// <summary>The rights that the requests of one API need.</summary>
+/// <summary>The permissions that the requests of one API need.</summary>
 internal interface IApiPermissions
 {
     ApiKey Key { get; }
 
-    /// <summary>The rights. If there are none, every client may send the request.</summary>
+    /// <summary>The permissions. If there are none, every client may send the request.</summary>
     ImmutableArray<Need> Needs { get; }
 }

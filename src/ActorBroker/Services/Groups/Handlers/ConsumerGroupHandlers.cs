@@ -16,9 +16,10 @@ internal sealed class ConsumerGroupHeartbeatHandler(GroupGateway groups, Func<Gu
     /// <summary>From this version on, a client chooses its member id (KIP-1082).</summary>
     private const short FirstVersionWithOwnMemberId = 1;
 
-    protected override Rule Rights => new Rule()
-        .Request(Right.ReadGroup, request => request.GroupId, (_, need) => new() { ErrorCode = need.Error, ErrorMessage = need.Message })
-        .Request(Right.DescribeTopic, (_, need) => new() { ErrorCode = need.Error, ErrorMessage = need.Message },
+    protected override Rule Permissions => new Rule()
+        .Request(
+            Permission.ReadGroup, request => request.GroupId, (_, need) => new() { ErrorCode = need.Error, ErrorMessage = need.Message })
+        .Request(Permission.DescribeTopic, (_, need) => new() { ErrorCode = need.Error, ErrorMessage = need.Message },
             (request, access) => access.MaySubscribe(request.SubscribedTopicNames));
 
     protected override async ValueTask<GroupHeartbeatResponse> HandleAsync(
@@ -75,11 +76,12 @@ internal sealed class ConsumerGroupHeartbeatHandler(GroupGateway groups, Func<Gu
 internal sealed class ConsumerGroupDescribeHandler(GroupGateway groups)
     : ApiHandler<ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse>
 {
-    protected override Rule Rights => new Rule(none: new([]))
+    protected override Rule Permissions => new Rule(none: new([]))
         .Parts(
-            Right.DescribeGroup, request => request.GroupIds, (group, _) => group, (request, groups) => request with { GroupIds = groups },
+            Permission.DescribeGroup, request => request.GroupIds, (group, _) => group,
+            (request, groups) => request with { GroupIds = groups },
             (response, refused, need) => response with { Groups = GroupDescriptions.AddRefused(response.Groups, refused, need) })
-        .Hides(Right.DescribeTopic, (_, response, access) => response with
+        .Hides(Permission.DescribeTopic, (_, response, access) => response with
         {
             Groups = GroupDescriptions.Shown(response.Groups, access, member =>
                 member.SubscribedTopicNames.Concat(member.Assignment.Concat(member.TargetAssignment).Select(topic => topic.TopicName))),

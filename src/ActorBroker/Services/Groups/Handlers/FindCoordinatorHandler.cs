@@ -17,12 +17,12 @@ namespace ActorBroker.Groups.Handlers;
 internal sealed class FindCoordinatorHandler(MetadataCache metadata, InternalTopicCreation internalTopics)
     : ApiHandler<FindCoordinatorRequest, FindCoordinatorResponse>
 {
-    protected override Rule Rights => new Rule(none: new(0, []))
+    protected override Rule Permissions => new Rule(none: new(0, []))
         .Parts(
-            Right.DescribeGroup, request => request.KeyType == CoordinatorType.Group ? request.CoordinatorKeys : null,
+            Permission.DescribeGroup, request => request.KeyType == CoordinatorType.Group ? request.CoordinatorKeys : null,
             (key, _) => key, (request, keys) => request with { CoordinatorKeys = keys }, AddRefused)
         .Parts(
-            Right.DescribeTransactionalId, request => request.KeyType == CoordinatorType.Transaction ? request.CoordinatorKeys : null,
+            Permission.DescribeTransactionalId, request => request.KeyType == CoordinatorType.Transaction ? request.CoordinatorKeys : null,
             (key, _) => key, (request, keys) => request with { CoordinatorKeys = keys }, AddRefused);
 
     protected override FindCoordinatorRequest WithoutRepeats(FindCoordinatorRequest request) =>

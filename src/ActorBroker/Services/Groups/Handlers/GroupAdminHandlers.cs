@@ -12,9 +12,9 @@ internal sealed class DescribeGroupsHandler(GroupGateway groups) : ApiHandler<De
     /// <summary>From this version on, an unknown group is an error (KIP-1043). Older versions describe it as dead.</summary>
     private const short FirstVersionWithUnknownGroup = 6;
 
-    protected override Rule Rights => new Rule(none: new([]))
+    protected override Rule Permissions => new Rule(none: new([]))
         .Parts(
-            Right.DescribeGroup, request => request.Groups, (group, _) => group, (request, groups) => request with { Groups = groups },
+            Permission.DescribeGroup, request => request.Groups, (group, _) => group, (request, groups) => request with { Groups = groups },
             (response, refused, need) => response with
             {
                 Groups = [.. response.Groups, .. refused.Select(group =>
@@ -80,7 +80,8 @@ internal sealed class DescribeGroupsHandler(GroupGateway groups) : ApiHandler<De
 internal sealed class DescribeGroupHistoryHandler(GroupGateway groups)
     : ApiHandler<DescribeGroupHistoryRequest, DescribeGroupHistoryResponse>
 {
-    protected override Rule Rights => new Rule().Request(Right.DescribeGroup, request => request.GroupId, (_, need) => new(need.Error, []));
+    protected override Rule Permissions =>
+        new Rule().Request(Permission.DescribeGroup, request => request.GroupId, (_, need) => new(need.Error, []));
 
     protected override async ValueTask<DescribeGroupHistoryResponse> HandleAsync(
         DescribeGroupHistoryRequest request, RequestContext context)
@@ -100,10 +101,10 @@ internal sealed class DescribeGroupHistoryHandler(GroupGateway groups)
 /// <summary>Lists the groups that this broker coordinates; clients ask each broker.</summary>
 internal sealed class ListGroupsHandler(GroupGateway groups) : ApiHandler<ListGroupsRequest, ListGroupsResponse>
 {
-    protected override Rule Rights => new Rule().Hides(Right.DescribeGroup, (_, response, access) =>
+    protected override Rule Permissions => new Rule().Hides(Permission.DescribeGroup, (_, response, access) =>
         access.MayOnCluster(AclOperation.Describe)
             ? response
-            : response with { Groups = Array.FindAll(response.Groups, group => access.May(Right.DescribeGroup, group.GroupId)) });
+            : response with { Groups = Array.FindAll(response.Groups, group => access.May(Permission.DescribeGroup, group.GroupId)) });
 
     protected override async ValueTask<ListGroupsResponse> HandleAsync(ListGroupsRequest request, RequestContext context)
     {
@@ -126,8 +127,8 @@ internal sealed class DeleteGroupsHandler(GroupGateway groups, IShareGroupState 
     /// <summary>Limits concurrent deletions, because each starts an actor, even for a name that no group has.</summary>
     private const int MaxAtOnce = 100;
 
-    protected override Rule Rights => new Rule(none: new([])).Parts(
-        Right.DeleteGroup, request => request.GroupsNames, (group, _) => group, (_, groups) => new(groups),
+    protected override Rule Permissions => new Rule(none: new([])).Parts(
+        Permission.DeleteGroup, request => request.GroupsNames, (group, _) => group, (_, groups) => new(groups),
         (response, refused, need) => response with
         {
             Results = [.. response.Results, .. refused.Select(group => new DeleteGroupsResponse.Result(group, need.Error))],

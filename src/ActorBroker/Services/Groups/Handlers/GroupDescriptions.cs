@@ -45,7 +45,7 @@ internal static class GroupDescriptions
     /// <param name="topics">Returns the topics that a member subscribes to or has.</param>
     public static DescribedGroup<TMember>[] Shown<TMember>(
         DescribedGroup<TMember>[] groups, Access access, Func<TMember, IEnumerable<string>> topics) =>
-        Array.ConvertAll(groups, group => group.Members.SelectMany(topics).All(topic => access.May(Right.DescribeTopic, topic))
+        Array.ConvertAll(groups, group => group.Members.SelectMany(topics).All(topic => access.May(Permission.DescribeTopic, topic))
             ? group with { AuthorizedOperations = access.Among(group.AuthorizedOperations, AclResourceType.Group, group.GroupId) }
             : Failed<TMember>(
                 group.GroupId, ErrorCode.TopicAuthorizationFailed,

@@ -21,8 +21,8 @@ internal sealed class JoinGroupHandler(GroupGateway groups, Func<Guid> newId) : 
     /// members.</summary>
     private const int MaxProtocols = 100;
 
-    protected override Rule Rights => new Rule()
-        .Request(Right.ReadGroup, request => request.GroupId, (request, need) => Failed(request, need.Error));
+    protected override Rule Permissions => new Rule()
+        .Request(Permission.ReadGroup, request => request.GroupId, (request, need) => Failed(request, need.Error));
 
     protected override async ValueTask<JoinGroupResponse> HandleAsync(JoinGroupRequest request, RequestContext context)
     {
@@ -78,8 +78,8 @@ internal sealed class JoinGroupHandler(GroupGateway groups, Func<Guid> newId) : 
 /// <summary>The response waits until the leader has sent the assignment.</summary>
 internal sealed class SyncGroupHandler(GroupGateway groups) : ApiHandler<SyncGroupRequest, SyncGroupResponse>
 {
-    protected override Rule Rights => new Rule()
-        .Request(Right.ReadGroup, request => request.GroupId, (_, need) => new() { ErrorCode = need.Error });
+    protected override Rule Permissions => new Rule()
+        .Request(Permission.ReadGroup, request => request.GroupId, (_, need) => new() { ErrorCode = need.Error });
 
     protected override async ValueTask<SyncGroupResponse> HandleAsync(SyncGroupRequest request, RequestContext context)
     {
@@ -104,7 +104,8 @@ internal sealed class SyncGroupHandler(GroupGateway groups) : ApiHandler<SyncGro
 
 internal sealed class HeartbeatHandler(GroupGateway groups) : ApiHandler<HeartbeatRequest, HeartbeatResponse>
 {
-    protected override Rule Rights => new Rule().Request(Right.ReadGroup, request => request.GroupId, (_, need) => new(need.Error));
+    protected override Rule Permissions =>
+        new Rule().Request(Permission.ReadGroup, request => request.GroupId, (_, need) => new(need.Error));
 
     protected override async ValueTask<HeartbeatResponse> HandleAsync(HeartbeatRequest request, RequestContext context)
     {
@@ -122,7 +123,8 @@ internal sealed class LeaveGroupHandler(GroupGateway groups) : ApiHandler<LeaveG
 {
     private const short FirstVersionWithMembers = 3;
 
-    protected override Rule Rights => new Rule().Request(Right.ReadGroup, request => request.GroupId, (_, need) => new(need.Error, []));
+    protected override Rule Permissions =>
+        new Rule().Request(Permission.ReadGroup, request => request.GroupId, (_, need) => new(need.Error, []));
 
     protected override async ValueTask<LeaveGroupResponse> HandleAsync(LeaveGroupRequest request, RequestContext context)
     {

@@ -17,10 +17,10 @@ internal sealed class OffsetCommitHandler(GroupGateway groups) : ApiHandler<Offs
     /// <summary>A longer retention time of a client is reduced to this time.</summary>
     private static readonly TimeSpan MaxRetention = TimeSpan.FromDays(100 * 365);
 
-    protected override Rule Rights => new Rule(none: new([]))
-        .Request(Right.ReadGroup, request => request.GroupId, (request, need) => new(ErrorsOf(request.Topics, need.Error)))
+    protected override Rule Permissions => new Rule(none: new([]))
+        .Request(Permission.ReadGroup, request => request.GroupId, (request, need) => new(ErrorsOf(request.Topics, need.Error)))
         .Parts(
-            Right.ReadTopic, request => request.Topics, (topic, access) => access.NameOf(topic.Name, topic.TopicId),
+            Permission.ReadTopic, request => request.Topics, (topic, access) => access.NameOf(topic.Name, topic.TopicId),
             (request, topics) => request with { Topics = topics },
             (response, refused, need) => response with { Topics = [.. response.Topics, .. ErrorsOf(refused, need.Error)] });
 
@@ -97,9 +97,9 @@ internal sealed class OffsetFetchHandler(GroupGateway groups) : ApiHandler<Offse
     /// <summary>Before <see cref="FirstVersionWithGroupError"/>, only partitions have an error.</summary>
     private const short FirstVersionWithGroupError = 2, FirstVersionWithTopicIds = 10;
 
-    protected override Rule Rights => new Rule(none: new([]))
+    protected override Rule Permissions => new Rule(none: new([]))
         .Parts(
-            Right.DescribeGroup, request => request.Groups, (group, _) => group.GroupId,
+            Permission.DescribeGroup, request => request.Groups, (group, _) => group.GroupId,
             (request, groups) => request with { Groups = groups },
             (response, refused, need) => response with
             {
@@ -107,7 +107,7 @@ internal sealed class OffsetFetchHandler(GroupGateway groups) : ApiHandler<Offse
                 Groups = [.. response.Groups, .. refused.Select(group => new OffsetFetchResponse.Group(
                     group.GroupId, Array.ConvertAll(group.Topics ?? [], topic => Refused(topic, need.Error)), need.Error))],
             })
-        .Hides(Right.DescribeTopic, (request, response, access) =>
+        .Hides(Permission.DescribeTopic, (request, response, access) =>
             response with { Groups = Array.ConvertAll(response.Groups, group => Shown(group, request, access)) });
 
     protected override OffsetFetchRequest WithoutRepeats(OffsetFetchRequest request) => request with
@@ -188,10 +188,12 @@ internal sealed class OffsetFetchHandler(GroupGateway groups) : ApiHandler<Offse
     private static OffsetFetchResponse.Group Shown(OffsetFetchResponse.Group group, OffsetFetchRequest request, Access access)
     {
         var isAll = Array.Exists(request.Groups, asked => asked.GroupId == group.GroupId && asked.Topics is null);
-        return group with { Topics = [.. group.Topics.Where(t => !isAll || access.May(Right.DescribeTopic, t.Name)).Select(Checked)] };
+        return group with { Topics = [.. group.Topics.Where(t => !isAll || access.May(Permission.DescribeTopic, t.Name)).Select(Checked)] };
 
         OffsetFetchResponse.Topic Checked(OffsetFetchResponse.Topic topic) =>
-            access.NameOf(topic.Name, topic.TopicId) is not { } name || access.Rights.Check(Right.DescribeTopic, name) ? topic : topic with
+            access.NameOf(topic.Name, topic.TopicId) is not { } name || access.Permissions.Check(Permission.DescribeTopic, name)
+            ? topic
+            : topic with
             {
                 Partitions = Array.ConvertAll(
                     topic.Partitions, p => OffsetFetchResponse.Partition.None(p.Index, ErrorCode.TopicAuthorizationFailed)),
@@ -201,10 +203,11 @@ internal sealed class OffsetFetchHandler(GroupGateway groups) : ApiHandler<Offse
 
 internal sealed class OffsetDeleteHandler(GroupGateway groups) : ApiHandler<OffsetDeleteRequest, OffsetDeleteResponse>
 {
-    protected override Rule Rights => new Rule(none: new(ErrorCode.None, []))
-        .Request(Right.DeleteGroup, request => request.GroupId, (_, need) => new(need.Error, []))
+    protected override Rule Permissions => new Rule(none: new(ErrorCode.None, []))
+        .Request(Permission.DeleteGroup, request => request.GroupId, (_, need) => new(need.Error, []))
         .Parts(
-            Right.ReadTopic, request => request.Topics, (topic, _) => topic.Name, (request, topics) => request with { Topics = topics },
+            Permission.ReadTopic, request => request.Topics, (topic, _) => topic.Name,
+            (request, topics) => request with { Topics = topics },
             (response, refused, need) => response with
             {
                 Topics = [.. response.Topics, .. refused.Select(topic => ResultOf(topic, _ => need.Error))],

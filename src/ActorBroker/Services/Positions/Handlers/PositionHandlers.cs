@@ -12,15 +12,15 @@ namespace ActorBroker.Positions.Handlers;
 /// <summary>A sink's problem may name its server, so it needs the same permission as the sink's options.</summary>
 internal sealed class DescribePositionsHandler(PositionStore store) : ApiHandler<DescribePositionsRequest, DescribePositionsResponse>
 {
-    protected override Rule Rights => new Rule()
-        .Hides(Right.DescribeTopic, (_, response, access) => response with
+    protected override Rule Permissions => new Rule()
+        .Hides(Permission.DescribeTopic, (_, response, access) => response with
         {
-            Positions = Array.FindAll(response.Positions, position => access.May(Right.DescribeTopic, position.Topic)),
+            Positions = Array.FindAll(response.Positions, position => access.May(Permission.DescribeTopic, position.Topic)),
         })
-        .Hides(Right.DescribeTopicConfigs, (_, response, access) => response with
+        .Hides(Permission.DescribeTopicConfigs, (_, response, access) => response with
         {
             Positions = Array.ConvertAll(response.Positions, position =>
-                position.Problem is null || access.May(Right.DescribeTopicConfigs, position.Topic)
+                position.Problem is null || access.May(Permission.DescribeTopicConfigs, position.Topic)
                     ? position
                     : position with { Problem = "viewing the cause requires the DescribeConfigs permission" }),
         });
@@ -36,10 +36,10 @@ internal sealed class DescribePositionsHandler(PositionStore store) : ApiHandler
 internal sealed class ResetPositionHandler(BrokerId self, PositionStore store, LocalReplicas replicas)
     : ApiHandler<ResetPositionRequest, ResetPositionResponse>
 {
-    protected override Rule Rights => new Rule()
+    protected override Rule Permissions => new Rule()
         .Request(
             new(AclOperation.AlterConfigs, AclResourceType.Topic), request => request.Topic, (_, need) => new(need.Error, need.Message))
-        .Request(Right.ReadTopic, request => request.Topic, (_, need) => new(need.Error, need.Message));
+        .Request(Permission.ReadTopic, request => request.Topic, (_, need) => new(need.Error, need.Message));
 
     protected override async ValueTask<ResetPositionResponse> HandleAsync(ResetPositionRequest request, RequestContext context)
     {

@@ -8,10 +8,11 @@ namespace ActorBroker.Shares.Handlers;
 internal sealed class ShareAcknowledgeHandler(ShareSessions sessions, ShareAcknowledgements acknowledgements)
     : ApiHandler<ShareAcknowledgeRequest, ShareAcknowledgeResponse>
 {
-    protected override Rule Rights => new Rule()
-        .Request(Right.ReadGroup, request => request.GroupId, (_, need) => new() { ErrorCode = need.Error, ErrorMessage = need.Message })
+    protected override Rule Permissions => new Rule()
+        .Request(
+            Permission.ReadGroup, request => request.GroupId, (_, need) => new() { ErrorCode = need.Error, ErrorMessage = need.Message })
         .Parts(
-            Right.ReadTopic, request => request.Topics, (topic, access) => access.NameOf("", topic.TopicId),
+            Permission.ReadTopic, request => request.Topics, (topic, access) => access.NameOf("", topic.TopicId),
             (request, topics) => request with { Topics = topics },
             (response, refused, need) => response with
             {

@@ -19,10 +19,11 @@ internal sealed class ShareFetchHandler(
     /// <summary>The upper limit of MaxWaitMs.</summary>
     private static readonly TimeSpan LongestWait = TimeSpan.FromMinutes(10);
 
-    protected override Rule Rights => new Rule()
-        .Request(Right.ReadGroup, request => request.GroupId, (_, need) => new() { ErrorCode = need.Error, ErrorMessage = need.Message })
+    protected override Rule Permissions => new Rule()
+        .Request(
+            Permission.ReadGroup, request => request.GroupId, (_, need) => new() { ErrorCode = need.Error, ErrorMessage = need.Message })
         .Parts(
-            Right.ReadTopic, request => request.Topics, (topic, access) => access.MayRead(access.NameOf("", topic.TopicId)),
+            Permission.ReadTopic, request => request.Topics, (topic, access) => access.MayRead(access.NameOf("", topic.TopicId)),
             (request, topics) => request with { Topics = topics },
             (response, refused, need) => response with
             {
@@ -119,9 +120,9 @@ internal sealed class ShareFetchHandler(
         ShareSession session, TopicIdPartition partition, AcquireRecords request, RequestContext context)
     {
         Acquisition acquired;
-        // The client's rights may have changed since the partition entered the session.
-        if (context.Rights is { } rights && metadata.Current is var image && image.Topic(partition.Topic)?.Name is { } name
-            && !Access.MayRead(rights, image, name)) acquired = new(ErrorCode.TopicAuthorizationFailed, default, []);
+        // The client's permissions may have changed since the partition entered the session.
+        if (context.Permissions is { } permissions && metadata.Current is var image && image.Topic(partition.Topic)?.Name is { } name
+            && !Access.MayRead(permissions, image, name)) acquired = new(ErrorCode.TopicAuthorizationFailed, default, []);
         else
         {
             shares.Send(request);

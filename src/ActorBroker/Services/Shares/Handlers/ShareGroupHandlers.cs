@@ -21,9 +21,10 @@ internal sealed class ShareGroupHeartbeatHandler(
     GroupGateway groups, InternalTopicCreation internalTopics, MetadataCache metadata, BrokerSettings settings, ILogger log)
     : ApiHandler<ShareGroupHeartbeatRequest, GroupHeartbeatResponse>
 {
-    protected override Rule Rights => new Rule()
-        .Request(Right.ReadGroup, request => request.GroupId, (_, need) => new() { ErrorCode = need.Error, ErrorMessage = need.Message })
-        .Request(Right.DescribeTopic, (_, need) => new() { ErrorCode = need.Error, ErrorMessage = need.Message },
+    protected override Rule Permissions => new Rule()
+        .Request(
+            Permission.ReadGroup, request => request.GroupId, (_, need) => new() { ErrorCode = need.Error, ErrorMessage = need.Message })
+        .Request(Permission.DescribeTopic, (_, need) => new() { ErrorCode = need.Error, ErrorMessage = need.Message },
             (request, access) => access.MaySubscribe(request.SubscribedTopicNames));
 
     protected override async ValueTask<GroupHeartbeatResponse> HandleAsync(ShareGroupHeartbeatRequest request, RequestContext context)
@@ -71,11 +72,12 @@ internal sealed class ShareGroupHeartbeatHandler(
 
 internal sealed class ShareGroupDescribeHandler(GroupGateway groups) : ApiHandler<ShareGroupDescribeRequest, ShareGroupDescribeResponse>
 {
-    protected override Rule Rights => new Rule(none: new([]))
+    protected override Rule Permissions => new Rule(none: new([]))
         .Parts(
-            Right.DescribeGroup, request => request.GroupIds, (group, _) => group, (request, groups) => request with { GroupIds = groups },
+            Permission.DescribeGroup, request => request.GroupIds, (group, _) => group,
+            (request, groups) => request with { GroupIds = groups },
             (response, refused, need) => response with { Groups = GroupDescriptions.AddRefused(response.Groups, refused, need) })
-        .Hides(Right.DescribeTopic, (_, response, access) => response with
+        .Hides(Permission.DescribeTopic, (_, response, access) => response with
         {
             Groups = GroupDescriptions.Shown(response.Groups, access, member =>
                 member.SubscribedTopicNames.Concat(member.Assignment.Select(topic => topic.TopicName))),

@@ -65,18 +65,18 @@ internal sealed class DescribeShareGroupOffsetsHandler(ShareOffsets offsets)
 {
     private const short FirstVersionWithLag = 1;
 
-    protected override Rule Rights => new Rule(none: new([]))
+    protected override Rule Permissions => new Rule(none: new([]))
         .Parts(
-            Right.DescribeGroup, request => request.Groups, (group, _) => group.GroupId, (_, groups) => new(groups),
+            Permission.DescribeGroup, request => request.Groups, (group, _) => group.GroupId, (_, groups) => new(groups),
             (response, refused, need) => response with
             {
                 Groups = [.. response.Groups, .. refused.Select(group =>
                     new DescribeShareGroupOffsetsResponse.Group(group.GroupId, [], need.Error, need.Message))],
             })
-        .Hides(Right.DescribeTopic, (_, response, access) => response with
+        .Hides(Permission.DescribeTopic, (_, response, access) => response with
         {
             Groups = Array.ConvertAll(response.Groups, group =>
-                group with { Topics = Array.FindAll(group.Topics, topic => access.May(Right.DescribeTopic, topic.TopicName)) }),
+                group with { Topics = Array.FindAll(group.Topics, topic => access.May(Permission.DescribeTopic, topic.TopicName)) }),
         });
 
     protected override DescribeShareGroupOffsetsRequest WithoutRepeats(DescribeShareGroupOffsetsRequest request) => request with
@@ -145,10 +145,10 @@ internal sealed class DescribeShareGroupOffsetsHandler(ShareOffsets offsets)
 internal sealed class AlterShareGroupOffsetsHandler(ShareOffsets offsets, InternalTopicCreation internalTopics)
     : ApiHandler<AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse>
 {
-    protected override Rule Rights => new Rule(none: new(ErrorCode.None, null, []))
-        .Request(Right.ReadGroup, request => request.GroupId, (_, need) => new(need.Error, need.Message, []))
+    protected override Rule Permissions => new Rule(none: new(ErrorCode.None, null, []))
+        .Request(Permission.ReadGroup, request => request.GroupId, (_, need) => new(need.Error, need.Message, []))
         .Parts(
-            Right.ReadTopic, request => request.Topics, (topic, _) => topic.TopicName,
+            Permission.ReadTopic, request => request.Topics, (topic, _) => topic.TopicName,
             (request, topics) => request with { Topics = topics },
             (response, refused, need) => response with
             {
@@ -191,10 +191,10 @@ internal sealed class AlterShareGroupOffsetsHandler(ShareOffsets offsets, Intern
 internal sealed class DeleteShareGroupOffsetsHandler(ShareOffsets offsets)
     : ApiHandler<DeleteShareGroupOffsetsRequest, DeleteShareGroupOffsetsResponse>
 {
-    protected override Rule Rights => new Rule(none: new(ErrorCode.None, null, []))
-        .Request(Right.DeleteGroup, request => request.GroupId, (_, need) => new(need.Error, need.Message, []))
+    protected override Rule Permissions => new Rule(none: new(ErrorCode.None, null, []))
+        .Request(Permission.DeleteGroup, request => request.GroupId, (_, need) => new(need.Error, need.Message, []))
         .Parts(
-            Right.ReadTopic, request => request.Topics, (topic, _) => topic.TopicName,
+            Permission.ReadTopic, request => request.Topics, (topic, _) => topic.TopicName,
             (request, topics) => request with { Topics = topics },
             (response, refused, need) => response with
             {

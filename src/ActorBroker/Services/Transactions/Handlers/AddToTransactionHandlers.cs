@@ -17,9 +17,9 @@ namespace ActorBroker.Transactions.Handlers;
 internal sealed class AddPartitionsToTxnHandler(TransactionGateway transactions, MetadataCache metadata)
     : ApiHandler<AddPartitionsToTxnRequest, AddPartitionsToTxnResponse>
 {
-    protected override Rule Rights => new Rule(none: new(ErrorCode.None, []))
+    protected override Rule Permissions => new Rule(none: new(ErrorCode.None, []))
         .Parts(
-            Right.WriteTransactionalId, request => request.Transactions, (transaction, _) => transaction.TransactionalId,
+            Permission.WriteTransactionalId, request => request.Transactions, (transaction, _) => transaction.TransactionalId,
             (_, transactions) => new(transactions), AddRefused)
         // All partitions of a transaction are added, or none. The partitions that the client may write to get another error.
         .Completes((_, response, access) => response with
@@ -28,14 +28,15 @@ internal sealed class AddPartitionsToTxnHandler(TransactionGateway transactions,
             {
                 Topics = Array.ConvertAll(result.Topics, topic =>
                     Array.Exists(topic.Partitions, p => p.ErrorCode == ErrorCode.TopicAuthorizationFailed)
-                    && access.May(Right.WriteTopic, topic.Name)
+                    && access.May(Permission.WriteTopic, topic.Name)
                         ? TransactionErrors.Of(topic.Name, topic.Partitions.Select(p => p.Index), _ => ErrorCode.OperationNotAttempted)
                         : topic),
             }),
         })
         .Parts(
-            Right.WriteTopic, request => request.Transactions,
-            (transaction, access) => transaction.Topics.Select(t => t.Name).FirstOrDefault(name => !access.May(Right.WriteTopic, name)),
+            Permission.WriteTopic, request => request.Transactions,
+            (transaction, access) =>
+                transaction.Topics.Select(t => t.Name).FirstOrDefault(name => !access.May(Permission.WriteTopic, name)),
             (_, transactions) => new(transactions), AddRefused);
 
     protected override async ValueTask<AddPartitionsToTxnResponse> HandleAsync(
@@ -84,9 +85,9 @@ internal sealed class AddPartitionsToTxnHandler(TransactionGateway transactions,
 internal sealed class AddOffsetsToTxnHandler(TransactionGateway transactions, MetadataCache metadata, InternalTopicCreation internalTopics)
     : ApiHandler<AddOffsetsToTxnRequest, AddOffsetsToTxnResponse>
 {
-    protected override Rule Rights => new Rule()
-        .Request(Right.WriteTransactionalId, request => request.TransactionalId, (_, need) => new(need.Error))
-        .Request(Right.ReadGroup, request => request.GroupId, (_, need) => new(need.Error));
+    protected override Rule Permissions => new Rule()
+        .Request(Permission.WriteTransactionalId, request => request.TransactionalId, (_, need) => new(need.Error))
+        .Request(Permission.ReadGroup, request => request.GroupId, (_, need) => new(need.Error));
 
     protected override async ValueTask<AddOffsetsToTxnResponse> HandleAsync(AddOffsetsToTxnRequest request, RequestContext context)
     {

@@ -12,8 +12,8 @@ internal sealed class EndTxnHandler(TransactionGateway transactions, ProducerIds
 {
     private const short FirstVersionWithEpochs = 5;
 
-    protected override Rule Rights => new Rule()
-        .Request(Right.WriteTransactionalId, request => request.TransactionalId, (_, need) => new(need.Error));
+    protected override Rule Permissions => new Rule()
+        .Request(Permission.WriteTransactionalId, request => request.TransactionalId, (_, need) => new(need.Error));
 
     protected override async ValueTask<EndTxnResponse> HandleAsync(EndTxnRequest request, RequestContext context)
     {

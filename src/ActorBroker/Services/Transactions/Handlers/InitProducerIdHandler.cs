@@ -13,11 +13,12 @@ internal sealed class InitProducerIdHandler(ProducerIds ids, TransactionGateway 
 {
     private const short FirstVersionWithFenced = 4;
 
-    protected override Rule Rights => new Rule()
-        .Request(Right.WriteTransactionalId, request => request.TransactionalId, (_, need) => Failed(need.Error))
+    protected override Rule Permissions => new Rule()
+        .Request(Permission.WriteTransactionalId, request => request.TransactionalId, (_, need) => Failed(need.Error))
         // As in Kafka (KIP-679), a client that may write to some topic may also do so as an idempotent producer.
-        .Request(Right.IdempotentWrite, (_, need) => Failed(need.Error), (request, access) => request.TransactionalId is not null
-            || access.Rights.HasForAny(Right.WriteTopic) || access.Rights.Check(Right.IdempotentWrite, AclMatching.ClusterName));
+        .Request(Permission.IdempotentWrite, (_, need) => Failed(need.Error), (request, access) => request.TransactionalId is not null
+            || access.Permissions.HasForAny(Permission.WriteTopic)
+            || access.Permissions.Check(Permission.IdempotentWrite, AclMatching.ClusterName));
 
     protected override async ValueTask<InitProducerIdResponse> HandleAsync(InitProducerIdRequest request, RequestContext context)
     {

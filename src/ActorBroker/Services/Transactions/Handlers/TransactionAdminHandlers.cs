@@ -12,9 +12,9 @@ namespace ActorBroker.Transactions.Handlers;
 internal sealed class ListTransactionsHandler(TransactionGateway transactions, TimeProvider time)
     : ApiHandler<ListTransactionsRequest, ListTransactionsResponse>
 {
-    protected override Rule Rights => new Rule().Hides(Right.DescribeTransactionalId, (_, response, access) => response with
+    protected override Rule Permissions => new Rule().Hides(Permission.DescribeTransactionalId, (_, response, access) => response with
     {
-        Transactions = Array.FindAll(response.Transactions, each => access.May(Right.DescribeTransactionalId, each.TransactionalId)),
+        Transactions = Array.FindAll(response.Transactions, each => access.May(Permission.DescribeTransactionalId, each.TransactionalId)),
     });
 
     protected override async ValueTask<ListTransactionsResponse> HandleAsync(ListTransactionsRequest request, RequestContext context)
@@ -53,18 +53,18 @@ internal sealed class ListTransactionsHandler(TransactionGateway transactions, T
 internal sealed class DescribeTransactionsHandler(TransactionGateway transactions)
     : ApiHandler<DescribeTransactionsRequest, DescribeTransactionsResponse>
 {
-    protected override Rule Rights => new Rule(none: new([]))
+    protected override Rule Permissions => new Rule(none: new([]))
         .Parts(
-            Right.DescribeTransactionalId, request => request.TransactionalIds, (id, _) => id, (_, ids) => new(ids),
+            Permission.DescribeTransactionalId, request => request.TransactionalIds, (id, _) => id, (_, ids) => new(ids),
             (response, refused, need) => response with
             {
                 Transactions = [.. response.Transactions, .. refused.Select(id =>
                     new DescribeTransactionsResponse.Transaction(need.Error, id, "", 0, -1, -1, -1, []))],
             })
-        .Hides(Right.DescribeTopic, (_, response, access) => response with
+        .Hides(Permission.DescribeTopic, (_, response, access) => response with
         {
             Transactions = Array.ConvertAll(response.Transactions, transaction =>
-                transaction with { Topics = Array.FindAll(transaction.Topics, topic => access.May(Right.DescribeTopic, topic.Name)) }),
+                transaction with { Topics = Array.FindAll(transaction.Topics, topic => access.May(Permission.DescribeTopic, topic.Name)) }),
         });
 
     protected override DescribeTransactionsRequest WithoutRepeats(DescribeTransactionsRequest request) =>
@@ -93,8 +93,8 @@ internal sealed class DescribeTransactionsHandler(TransactionGateway transaction
 
 internal sealed class DescribeProducersHandler(LocalReplicas replicas) : ApiHandler<DescribeProducersRequest, DescribeProducersResponse>
 {
-    protected override Rule Rights => new Rule(none: new([])).Parts(
-        Right.ReadTopic, request => request.Topics, (topic, _) => topic.Name, (_, topics) => new(topics),
+    protected override Rule Permissions => new Rule(none: new([])).Parts(
+        Permission.ReadTopic, request => request.Topics, (topic, _) => topic.Name, (_, topics) => new(topics),
         (response, refused, need) => response with
         {
             Topics = [.. response.Topics, .. refused.Select(topic => new DescribeProducersResponse.Topic(topic.Name, Array.ConvertAll(
@@ -127,12 +127,13 @@ internal sealed class DescribeProducersHandler(LocalReplicas replicas) : ApiHand
 
 internal sealed class WriteTxnMarkersHandler(TransactionMarkers markers) : ApiHandler<WriteTxnMarkersRequest, WriteTxnMarkersResponse>
 {
-    protected override Rule Rights => new Rule().Request(
-        Right.ClusterAction,
+    protected override Rule Permissions => new Rule().Request(
+        Permission.ClusterAction,
         (request, need) => new(Array.ConvertAll(request.Markers, marker => new WriteTxnMarkersResponse.Marker(
             marker.ProducerId, Array.ConvertAll(marker.Topics, t => TransactionErrors.Of(t.Name, t.Partitions, _ => need.Error))))),
         // Alter is enough too, for administrators who abort a hanging transaction (KIP-664).
-        (_, access) => access.MayOnCluster(AclOperation.Alter) || access.Rights.Check(Right.ClusterAction, AclMatching.ClusterName));
+        (_, access) => access.MayOnCluster(AclOperation.Alter)
+            || access.Permissions.Check(Permission.ClusterAction, AclMatching.ClusterName));
 
     protected override WriteTxnMarkersRequest WithoutRepeats(WriteTxnMarkersRequest request) =>
         request with

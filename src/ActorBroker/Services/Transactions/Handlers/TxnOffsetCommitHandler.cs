@@ -13,11 +13,13 @@ internal sealed class TxnOffsetCommitHandler(GroupGateway groups) : ApiHandler<T
 {
     private const short FirstVersionThatAddsPartition = 5;
 
-    protected override Rule Rights => new Rule(none: new([]))
-        .Request(Right.WriteTransactionalId, request => request.TransactionalId, (request, need) => new(ErrorsOf(request.Topics, need)))
-        .Request(Right.ReadGroup, request => request.GroupId, (request, need) => new(ErrorsOf(request.Topics, need)))
+    protected override Rule Permissions => new Rule(none: new([]))
+        .Request(
+            Permission.WriteTransactionalId, request => request.TransactionalId, (request, need) => new(ErrorsOf(request.Topics, need)))
+        .Request(Permission.ReadGroup, request => request.GroupId, (request, need) => new(ErrorsOf(request.Topics, need)))
         .Parts(
-            Right.ReadTopic, request => request.Topics, (topic, _) => topic.Name, (request, topics) => request with { Topics = topics },
+            Permission.ReadTopic, request => request.Topics, (topic, _) => topic.Name,
+            (request, topics) => request with { Topics = topics },
             (response, refused, need) => response with { Topics = [.. response.Topics, .. ErrorsOf(refused, need)] });
 
     protected override async ValueTask<TxnOffsetCommitResponse> HandleAsync(TxnOffsetCommitRequest request, RequestContext context)

@@ -19,9 +19,9 @@ internal interface IProduceHandler : IApiPermissions
     /// Sends the batches to the replicas and returns without waiting for them. Calls <see cref="PendingProduce.Expect"/> first.
     /// </summary>
     /// <param name="body">A reader at the start of the request's body.</param>
-    /// <param name="rights">The client's rights. Null means that the client may write to all topics.</param>
+    /// <param name="permissions">The client's permissions. Null means that the client may write to all topics.</param>
     /// <exception cref="WireException">The request is malformed, and no replica has received a batch.</exception>
-    void Start(PendingProduce request, WireReader body, ClientPermissions? rights);
+    void Start(PendingProduce request, WireReader body, ClientPermissions? permissions);
 }
 
 /// <summary>Passes each batch to the appender on the connection's thread, without copying it.</summary>
@@ -45,10 +45,10 @@ internal sealed class ProduceHandler(LocalReplicas replicas, LogAppender appende
 
     public ApiKey Key => ApiKey.Produce;
 
-    /// <summary>The appender checks these rights for each batch, the second one only for a transactional batch.</summary>
+    /// <summary>The appender checks these permissions for each batch, the second one only for a transactional batch.</summary>
     public ImmutableArray<Need> Needs => [LogAppender.Write, LogAppender.WriteTransaction];
 
-    public void Start(PendingProduce request, WireReader body, ClientPermissions? rights)
+    public void Start(PendingProduce request, WireReader body, ClientPermissions? permissions)
     {
         var produce = new ProduceRequestReader(body, request.Version);
         var partitions = produce.CountPartitions(out var asOwner); // It throws for a malformed request, before any batch is appended.
@@ -66,15 +66,15 @@ internal sealed class ProduceHandler(LocalReplicas replicas, LogAppender appende
                     : replicas.TryFind(produce.TopicNameUtf8, produce.PartitionIndex, out replica);
                 if (scanBytesLeft < 0) part.Refusal = ErrorCode.RequestTimedOut;
                 else if (isHere && failure is not null) part.Refusal = failure(replica!.Partition.Topic);
-                if (isHere) Append(part, request, produce, replica!, rights, asOwner);
-                else part.Refused(WhyMissing(name ??= NameOf(produce, request.Version), produce.PartitionIndex, rights));
+                if (isHere) Append(part, request, produce, replica!, permissions, asOwner);
+                else part.Refused(WhyMissing(name ??= NameOf(produce, request.Version), produce.PartitionIndex, permissions));
                 scanBytesLeft -= part.ScannedBytes;
             }
         }
     }
 
     private void Append(
-        PartitionAppend part, PendingProduce request, in ProduceRequestReader produce, LocalReplica replica, ClientPermissions? rights,
+        PartitionAppend part, PendingProduce request, in ProduceRequestReader produce, LocalReplica replica, ClientPermissions? permissions,
         bool asOwner)
     {
         var batch = produce.Records is { } range ? request.Frame.Memory.Slice(range.Start, range.Length) : default;
@@ -83,20 +83,20 @@ internal sealed class ProduceHandler(LocalReplicas replicas, LogAppender appende
         part.Timeout = request.Timeout;
         part.TransactionalId = produce.TransactionalId;
         part.AddsPartition = request.Version >= FirstVersionThatAddsPartition;
-        if (request.Version < FirstVersionWithZstd && LogAppender.CheckRight(rights, replica.Partition.Topic).IsNone
+        if (request.Version < FirstVersionWithZstd && LogAppender.CheckPermission(permissions, replica.Partition.Topic).IsNone
             && RecordBatchHeader.TryRead(batch.Span, out var header) && header.Attributes.Codec == CompressionCodec.Zstd)
             part.Refused(ErrorCode.UnsupportedCompressionType, "zstd requires Produce version 7 or later");
         else if (TransactionalIds.IsForBroker(produce.TransactionalId))
             part.Refused(ErrorCode.InvalidRequest, "The transactional ID is reserved for the broker.");
-        else if (!TopicKinds.Of(replica.Rules.Kind).Allows(TopicOperation.Produce, asOwner)) part.Refused(WhyManaged(replica, rights));
-        else appender.Append(part, replica, rights);
+        else if (!TopicKinds.Of(replica.Rules.Kind).Allows(TopicOperation.Produce, asOwner)) part.Refused(WhyManaged(replica, permissions));
+        else appender.Append(part, replica, permissions);
     }
 
     /// <summary>Does not reveal the owner to a client that may not write to the topic.</summary>
-    private BatchError WhyManaged(LocalReplica replica, ClientPermissions? rights)
+    private BatchError WhyManaged(LocalReplica replica, ClientPermissions? permissions)
     {
         var topic = replica.Partition.Topic;
-        if (LogAppender.CheckRight(rights, topic) is { IsNone: false } forbidden) return forbidden;
+        if (LogAppender.CheckPermission(permissions, topic) is { IsNone: false } forbidden) return forbidden;
         // The replica learns of a new kind a moment before the image is published, and then the error has no message.
         return new(ErrorCode.InvalidTopicException, TopicKinds.ProblemWith(replicas.Metadata.Current, topic, TopicOperation.Produce));
     }
@@ -107,8 +107,8 @@ internal sealed class ProduceHandler(LocalReplicas replicas, LogAppender appende
         : Encoding.UTF8.GetString(produce.TopicNameUtf8);
 
     /// <summary>Does not reveal whether the topic exists to a client that may not write to it.</summary>
-    private BatchError WhyMissing(string? topic, int partition, ClientPermissions? rights) =>
+    private BatchError WhyMissing(string? topic, int partition, ClientPermissions? permissions) =>
         topic is null ? new(ErrorCode.UnknownTopicId, null)
-        : LogAppender.CheckRight(rights, topic) is { IsNone: false } forbidden ? forbidden
+        : LogAppender.CheckPermission(permissions, topic) is { IsNone: false } forbidden ? forbidden
         : new(replicas.WhyMissing(topic, partition), null);
 }

@@ -11,7 +11,7 @@ namespace ActorBroker.Kafka.Handlers.Configs;
 /// <summary>Configs that the request does not name return to their defaults.</summary>
 internal sealed class AlterConfigsHandler(IController controller) : ApiHandler<AlterConfigsRequest, AlterConfigsResponse>
 {
-    protected override Rule Rights => new Rule(none: new([])).Configs(
+    protected override Rule Permissions => new Rule(none: new([])).Configs(
         AclOperation.AlterConfigs, request => request.Resources, resource => new(resource.ResourceType, resource.ResourceName),
         (request, resources) => request with { Resources = resources },
         (response, refused, need) => response with
@@ -40,7 +40,7 @@ internal sealed class AlterConfigsHandler(IController controller) : ApiHandler<A
 internal sealed class IncrementalAlterConfigsHandler(IController controller, BrokerLoggers loggers)
     : ApiHandler<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>
 {
-    protected override Rule Rights => new Rule(none: new([])).Configs(
+    protected override Rule Permissions => new Rule(none: new([])).Configs(
         AclOperation.AlterConfigs, request => request.Resources, resource => new(resource.ResourceType, resource.ResourceName),
         (request, resources) => request with { Resources = resources },
         (response, refused, need) => response with

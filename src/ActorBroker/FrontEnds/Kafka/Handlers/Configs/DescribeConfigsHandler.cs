@@ -17,7 +17,7 @@ internal sealed class DescribeConfigsHandler(MetadataCache metadata, BrokerOptio
 
     private static readonly ApiResult TooManyGroups = new(ErrorCode.PolicyViolation, $"A request can describe at most {MaxGroups} groups.");
 
-    protected override Rule Rights => new Rule(none: new([])).Configs(
+    protected override Rule Permissions => new Rule(none: new([])).Configs(
         AclOperation.DescribeConfigs, request => request.Resources, resource => new(resource.ResourceType, resource.ResourceName),
         (request, resources) => request with { Resources = resources },
         (response, refused, need) => response with

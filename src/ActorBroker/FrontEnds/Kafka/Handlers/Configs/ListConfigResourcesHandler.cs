@@ -18,10 +18,12 @@ internal sealed class ListConfigResourcesHandler(MetadataCache metadata)
         ConfigResourceType.Group,
     ];
 
-    protected override Rule Rights => new Rule()
+    protected override Rule Permissions => new Rule()
         .Cluster(AclOperation.DescribeConfigs, (_, need) => new(need.Error, []))
-        .Hides(Right.DescribeTopic, (_, response, access) => Visible(response, ConfigResourceType.Topic, Right.DescribeTopic, access))
-        .Hides(Right.DescribeGroup, (_, response, access) => Visible(response, ConfigResourceType.Group, Right.DescribeGroup, access));
+        .Hides(Permission.DescribeTopic, (_, response, access) =>
+            Visible(response, ConfigResourceType.Topic, Permission.DescribeTopic, access))
+        .Hides(Permission.DescribeGroup, (_, response, access) =>
+            Visible(response, ConfigResourceType.Group, Permission.DescribeGroup, access));
 
     protected override ValueTask<ListConfigResourcesResponse> HandleAsync(ListConfigResourcesRequest request, RequestContext context)
     {
@@ -43,9 +45,9 @@ internal sealed class ListConfigResourcesHandler(MetadataCache metadata)
     };
 
     private static ListConfigResourcesResponse Visible(
-        ListConfigResourcesResponse response, ConfigResourceType type, Right right, Access access) => response with
+        ListConfigResourcesResponse response, ConfigResourceType type, Permission permission, Access access) => response with
         {
             ConfigResources = Array.FindAll(
-                response.ConfigResources, each => each.ResourceType != type || access.May(right, each.ResourceName)),
+                response.ConfigResources, each => each.ResourceType != type || access.May(permission, each.ResourceName)),
         };
 }

@@ -8,7 +8,7 @@ namespace ActorBroker.Kafka.Handlers.Connections;
 
 internal sealed class ListConnectionsHandler(ConnectionRegistry connections) : ApiHandler<ListConnectionsRequest, ListConnectionsResponse>
 {
-    protected override Rule Rights => new Rule().Cluster(AclOperation.Describe, (_, need) => new(need.Error, []));
+    protected override Rule Permissions => new Rule().Cluster(AclOperation.Describe, (_, need) => new(need.Error, []));
 
     protected override ValueTask<ListConnectionsResponse> HandleAsync(ListConnectionsRequest request, RequestContext context)
     {
@@ -20,7 +20,7 @@ internal sealed class ListConnectionsHandler(ConnectionRegistry connections) : A
 
 internal sealed class CloseConnectionHandler(ConnectionRegistry connections) : ApiHandler<CloseConnectionRequest, CloseConnectionResponse>
 {
-    protected override Rule Rights => new Rule().Cluster(AclOperation.Alter, (_, need) => new(need.Error));
+    protected override Rule Permissions => new Rule().Cluster(AclOperation.Alter, (_, need) => new(need.Error));
 
     protected override ValueTask<CloseConnectionResponse> HandleAsync(CloseConnectionRequest request, RequestContext context)
     {

@@ -16,13 +16,13 @@ internal sealed class DescribeHealthHandler(BrokerId self, MetadataCache metadat
 {
     internal const int PageSize = 1000;
 
-    protected override Rule Rights => new Rule()
-        .Narrows(Right.DescribeTopic, (request, access) => request with
+    protected override Rule Permissions => new Rule()
+        .Narrows(Permission.DescribeTopic, (request, access) => request with
         {
-            Topics = [.. (request.Topics ?? access.Image.Topics.Keys).Where(name => access.May(Right.DescribeTopic, name))],
+            Topics = [.. (request.Topics ?? access.Image.Topics.Keys).Where(name => access.May(Permission.DescribeTopic, name))],
         })
         .Hides(
-            new Right(AclOperation.Describe, AclResourceType.Cluster),
+            new Permission(AclOperation.Describe, AclResourceType.Cluster),
             (_, response, access) => access.MayOnCluster(AclOperation.Describe) ? response : response with
             {
                 Broker = new(response.Broker.Id, []),
@@ -63,7 +63,7 @@ internal sealed class DescribeHealthHandler(BrokerId self, MetadataCache metadat
 /// <summary>AcceptDataLoss, an API of ActorBroker. It needs the same permission as an unclean election.</summary>
 internal sealed class AcceptDataLossHandler(IController controller) : ApiHandler<AcceptDataLossRequest, AcceptDataLossResponse>
 {
-    protected override Rule Rights => new Rule().Cluster(AclOperation.Alter, (_, need) => new(need.Error, need.Message, []));
+    protected override Rule Permissions => new Rule().Cluster(AclOperation.Alter, (_, need) => new(need.Error, need.Message, []));
 
     protected override AcceptDataLossRequest WithoutRepeats(AcceptDataLossRequest request) =>
         request with { Partitions = [.. request.Partitions.Distinct()] };

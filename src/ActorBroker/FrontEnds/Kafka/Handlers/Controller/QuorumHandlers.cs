@@ -20,7 +20,7 @@ internal sealed class DescribeQuorumHandler(MetadataCache metadata, IController 
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
-    protected override Rule Rights => new Rule().Cluster(AclOperation.Describe, (_, need) => new(need.Error, need.Message, [], []));
+    protected override Rule Permissions => new Rule().Cluster(AclOperation.Describe, (_, need) => new(need.Error, need.Message, [], []));
 
     protected override async ValueTask<DescribeQuorumResponse> HandleAsync(DescribeQuorumRequest request, RequestContext context)
     {
@@ -78,7 +78,7 @@ internal sealed class DescribeQuorumHandler(MetadataCache metadata, IController 
 /// <summary>Ignores the directory id of the request, because the broker sends its own id to the controller.</summary>
 internal sealed class AddRaftVoterHandler(VoterRequests requests) : ApiHandler<AddRaftVoterRequest, RaftVoterResponse>
 {
-    protected override Rule Rights => new Rule().Cluster(AclOperation.Alter, (_, need) => new(need.Error, need.Message));
+    protected override Rule Permissions => new Rule().Cluster(AclOperation.Alter, (_, need) => new(need.Error, need.Message));
 
     protected override ValueTask<RaftVoterResponse> HandleAsync(AddRaftVoterRequest request, RequestContext context) =>
         requests.ChangeAsync<ControllerCommand.AddVoter.Answer>(
@@ -90,7 +90,7 @@ internal sealed class AddRaftVoterHandler(VoterRequests requests) : ApiHandler<A
 
 internal sealed class RemoveRaftVoterHandler(VoterRequests requests) : ApiHandler<RemoveRaftVoterRequest, RaftVoterResponse>
 {
-    protected override Rule Rights => new Rule().Cluster(AclOperation.Alter, (_, need) => new(need.Error, need.Message));
+    protected override Rule Permissions => new Rule().Cluster(AclOperation.Alter, (_, need) => new(need.Error, need.Message));
 
     protected override ValueTask<RaftVoterResponse> HandleAsync(RemoveRaftVoterRequest request, RequestContext context) =>
         requests.ChangeAsync<ControllerCommand.RemoveVoter.Answer>(

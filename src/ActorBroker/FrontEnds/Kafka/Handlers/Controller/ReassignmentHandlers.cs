@@ -13,7 +13,7 @@ namespace ActorBroker.Kafka.Handlers.Controller;
 internal sealed class AlterPartitionReassignmentsHandler(IController controller)
     : ApiHandler<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>
 {
-    protected override Rule Rights => new Rule()
+    protected override Rule Permissions => new Rule()
         .Cluster(AclOperation.Alter, (_, need) => new() { ErrorCode = need.Error, ErrorMessage = need.Message });
 
     protected override async ValueTask<AlterPartitionReassignmentsResponse> HandleAsync(
@@ -48,7 +48,7 @@ internal sealed class AlterPartitionReassignmentsHandler(IController controller)
 internal sealed class ListPartitionReassignmentsHandler(MetadataCache metadata)
     : ApiHandler<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>
 {
-    protected override Rule Rights => new Rule().Cluster(AclOperation.Describe, (_, need) => new([], need.Error, need.Message));
+    protected override Rule Permissions => new Rule().Cluster(AclOperation.Describe, (_, need) => new([], need.Error, need.Message));
 
     protected override ValueTask<ListPartitionReassignmentsResponse> HandleAsync(
         ListPartitionReassignmentsRequest request, RequestContext context)
@@ -71,7 +71,7 @@ internal sealed class ListPartitionReassignmentsHandler(MetadataCache metadata)
 /// <summary>Runs preferred or unclean leader elections.</summary>
 internal sealed class ElectLeadersHandler(IController controller) : ApiHandler<ElectLeadersRequest, ElectLeadersResponse>
 {
-    protected override Rule Rights => new Rule().Cluster(AclOperation.Alter, (request, need) => new(
+    protected override Rule Permissions => new Rule().Cluster(AclOperation.Alter, (request, need) => new(
         [.. (request.Topics ?? []).Select(topic => new ElectLeadersResponse.Topic(
             topic.Name, Array.ConvertAll(topic.Partitions, p => new ElectLeadersResponse.Partition(p, need.Error, need.Message))))],
         need.Error));
@@ -112,7 +112,7 @@ internal sealed class ElectLeadersHandler(IController controller) : ApiHandler<E
 internal sealed class DecommissionBrokerHandler(MetadataCache metadata, IController controller)
     : ApiHandler<DecommissionBrokerRequest, DecommissionBrokerResponse>
 {
-    protected override Rule Rights => new Rule().Cluster(AclOperation.Alter, (_, need) => new(need.Error, need.Message));
+    protected override Rule Permissions => new Rule().Cluster(AclOperation.Alter, (_, need) => new(need.Error, need.Message));
 
     protected override async ValueTask<DecommissionBrokerResponse> HandleAsync(
         DecommissionBrokerRequest request, RequestContext context)
@@ -135,7 +135,7 @@ internal sealed class DecommissionBrokerHandler(MetadataCache metadata, IControl
 /// <summary>Unlike Kafka, the controller refuses a broker that runs, has replicas or is a voter.</summary>
 internal sealed class UnregisterBrokerHandler(IController controller) : ApiHandler<UnregisterBrokerRequest, UnregisterBrokerResponse>
 {
-    protected override Rule Rights => new Rule().Cluster(AclOperation.Alter, (_, need) => new(need.Error, need.Message));
+    protected override Rule Permissions => new Rule().Cluster(AclOperation.Alter, (_, need) => new(need.Error, need.Message));
 
     protected override async ValueTask<UnregisterBrokerResponse> HandleAsync(UnregisterBrokerRequest request, RequestContext context)
     {

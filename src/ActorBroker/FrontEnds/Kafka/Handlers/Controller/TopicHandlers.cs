@@ -19,12 +19,12 @@ internal sealed class CreateTopicsHandler(MetadataCache metadata, IController co
 {
     private const short StrictFrom = 6;
 
-    protected override Rule Rights => new Rule(none: new([]))
-        .Parts(Right.CreateTopic, request => request.Topics, (topic, _) => topic.Name, With, AddRefused, orCluster: true)
-        .Hides(Right.DescribeTopicConfigs, (_, response, access) => response with
+    protected override Rule Permissions => new Rule(none: new([]))
+        .Parts(Permission.CreateTopic, request => request.Topics, (topic, _) => topic.Name, With, AddRefused, orCluster: true)
+        .Hides(Permission.DescribeTopicConfigs, (_, response, access) => response with
         {
             Topics = Array.ConvertAll(response.Topics, topic =>
-                topic.ErrorCode != ErrorCode.None || access.May(Right.DescribeTopicConfigs, topic.Name) ? topic : topic with
+                topic.ErrorCode != ErrorCode.None || access.May(Permission.DescribeTopicConfigs, topic.Name) ? topic : topic with
                 {
                     NumPartitions = -1,
                     ReplicationFactor = -1,
@@ -92,8 +92,8 @@ internal sealed class CreatePartitionsHandler(MetadataCache metadata, IControlle
 {
     private const short StrictFrom = 3;
 
-    protected override Rule Rights => new Rule(none: new([])).Parts(
-        Right.AlterTopic, request => request.Topics, (topic, _) => topic.Name, (request, topics) => request with { Topics = topics },
+    protected override Rule Permissions => new Rule(none: new([])).Parts(
+        Permission.AlterTopic, request => request.Topics, (topic, _) => topic.Name, (request, topics) => request with { Topics = topics },
         (response, refused, need) => response with
         {
             Results = [.. response.Results, .. refused.Select(t => new CreatePartitionsResponse.Result(t.Name, need.Error, need.Message))],
@@ -129,8 +129,8 @@ internal sealed class DeleteTopicsHandler(MetadataCache metadata, IController co
 {
     private const short StrictFrom = 5;
 
-    protected override Rule Rights => new Rule(none: new([])).Parts(
-        Right.DeleteTopic, request => request.Topics, (topic, access) => access.NameOf(topic.Name, topic.TopicId),
+    protected override Rule Permissions => new Rule(none: new([])).Parts(
+        Permission.DeleteTopic, request => request.Topics, (topic, access) => access.NameOf(topic.Name, topic.TopicId),
         (request, topics) => request with { Topics = topics },
         (response, refused, need) => response with
         {
@@ -161,9 +161,9 @@ internal sealed class DeleteTopicsHandler(MetadataCache metadata, IController co
 /// permissions to alter and to delete the topic.</summary>
 internal sealed class AlterTopicKindHandler(IController controller) : ApiHandler<AlterTopicKindRequest, AlterTopicKindResponse>
 {
-    protected override Rule Rights => new Rule()
-        .Request(Right.AlterTopic, request => request.Topic, (_, need) => new(need.Error, need.Message))
-        .Request(Right.DeleteTopic, request => request.Topic, (_, need) => new(need.Error, need.Message));
+    protected override Rule Permissions => new Rule()
+        .Request(Permission.AlterTopic, request => request.Topic, (_, need) => new(need.Error, need.Message))
+        .Request(Permission.DeleteTopic, request => request.Topic, (_, need) => new(need.Error, need.Message));
 
     protected override async ValueTask<AlterTopicKindResponse> HandleAsync(AlterTopicKindRequest request, RequestContext context)
     {

@@ -13,7 +13,7 @@ namespace ActorBroker.Kafka.Handlers.Logs;
 internal sealed class AlterReplicaLogDirsHandler(DataDirectories directories, MetadataCache metadata)
     : ApiHandler<AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse>
 {
-    protected override Rule Rights => new Rule()
+    protected override Rule Permissions => new Rule()
         .Cluster(AclOperation.Alter, (request, need) => AlterReplicaLogDirsResponse.To(request, (_, _) => need.Error));
 
     protected override ValueTask<AlterReplicaLogDirsResponse> HandleAsync(AlterReplicaLogDirsRequest request, RequestContext context)

@@ -14,7 +14,7 @@ namespace ActorBroker.Kafka.Handlers.Logs;
 internal sealed class DescribeLogDirsHandler(DataDirectories directories, WaitingRecords waiting, MetadataCache metadata)
     : ApiHandler<DescribeLogDirsRequest, DescribeLogDirsResponse>
 {
-    protected override Rule Rights => new Rule().Cluster(AclOperation.Describe, (_, need) => new([], need.Error));
+    protected override Rule Permissions => new Rule().Cluster(AclOperation.Describe, (_, need) => new([], need.Error));
 
     protected override ValueTask<DescribeLogDirsResponse> HandleAsync(DescribeLogDirsRequest request, RequestContext context)
     {

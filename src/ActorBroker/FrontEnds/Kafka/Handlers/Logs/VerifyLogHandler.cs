@@ -22,7 +22,7 @@ internal sealed class VerifyLogHandler(DataDirectories directories, LocalReplica
     /// <summary>The number of requests that are reading from a disk or being rejected.</summary>
     private int _running;
 
-    protected override Rule Rights => new Rule().Cluster(AclOperation.Alter, (_, need) => new(need.Error, need.Message));
+    protected override Rule Permissions => new Rule().Cluster(AclOperation.Alter, (_, need) => new(need.Error, need.Message));
 
     protected override async ValueTask<VerifyLogResponse> HandleAsync(VerifyLogRequest request, RequestContext context)
     {

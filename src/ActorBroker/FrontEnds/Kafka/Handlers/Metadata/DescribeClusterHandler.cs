@@ -9,7 +9,7 @@ namespace ActorBroker.Kafka.Handlers.Metadata;
 internal sealed class DescribeClusterHandler(MetadataCache metadata, BrokerOptions options)
     : ApiHandler<DescribeClusterRequest, DescribeClusterResponse>
 {
-    protected override Rule Rights => new Rule().Completes((_, response, access) =>
+    protected override Rule Permissions => new Rule().Completes((_, response, access) =>
         response with { ClusterAuthorizedOperations = access.AmongOfCluster(response.ClusterAuthorizedOperations) });
 
     protected override ValueTask<DescribeClusterResponse> HandleAsync(DescribeClusterRequest request, RequestContext context)

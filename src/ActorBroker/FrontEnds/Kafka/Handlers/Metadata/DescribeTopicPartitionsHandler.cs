@@ -13,16 +13,16 @@ internal sealed class DescribeTopicPartitionsHandler(MetadataCache metadata)
 {
     private const int MaxPartitions = 2000;
 
-    protected override Rule Rights => new Rule(none: new([]))
+    protected override Rule Permissions => new Rule(none: new([]))
         .Parts(
-            Right.DescribeTopic, request => request.Topics, (topic, _) => topic, (request, topics) => request with { Topics = topics },
+            Permission.DescribeTopic, request => request.Topics, (topic, _) => topic, (request, topics) => request with { Topics = topics },
             (response, refused, need) => response with
             {
                 Topics = [.. response.Topics, .. refused.Select(topic => Failed(topic, need.Error))],
             })
         // The rule changes the request and not the response, whose cursor would name a hidden topic of the next page.
-        .Narrows(Right.DescribeTopic, (request, access) => request.Topics.Length > 0 ? request
-            : access.Image.Topics.Keys.Where(name => access.May(Right.DescribeTopic, name)).ToArray() is { Length: > 0 } names
+        .Narrows(Permission.DescribeTopic, (request, access) => request.Topics.Length > 0 ? request
+            : access.Image.Topics.Keys.Where(name => access.May(Permission.DescribeTopic, name)).ToArray() is { Length: > 0 } names
                 ? request with { Topics = names }
                 : null)
         .Completes((_, response, access) => response with

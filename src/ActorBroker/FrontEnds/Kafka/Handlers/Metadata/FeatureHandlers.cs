@@ -17,7 +17,7 @@ internal sealed class ApiVersionsHandler(MetadataCache? metadata = null) : ApiHa
 
     private static readonly ApiVersionsResponse InvalidSoftware = new() { ErrorCode = ErrorCode.InvalidRequest };
 
-    protected override Rule Rights => Rule.Anyone;
+    protected override Rule Permissions => Rule.Anyone;
 
     protected override ValueTask<ApiVersionsResponse> HandleAsync(ApiVersionsRequest request, RequestContext context)
     {
@@ -42,7 +42,7 @@ internal sealed class ApiVersionsHandler(MetadataCache? metadata = null) : ApiHa
 /// <remarks>Known gaps: no level can be lowered, and the other features keep their levels.</remarks>
 internal sealed class UpdateFeaturesHandler(IController controller) : ApiHandler<UpdateFeaturesRequest, UpdateFeaturesResponse>
 {
-    protected override Rule Rights => new Rule().Cluster(AclOperation.Alter, (_, need) => new(need.Error, need.Message, []));
+    protected override Rule Permissions => new Rule().Cluster(AclOperation.Alter, (_, need) => new(need.Error, need.Message, []));
 
     protected override async ValueTask<UpdateFeaturesResponse> HandleAsync(UpdateFeaturesRequest request, RequestContext context)
     {

@@ -25,19 +25,19 @@ internal sealed class MetadataHandler(MetadataCache metadata, IController contro
     /// in the journal. The client's next request creates more.</summary>
     private const int MaxCreatedTopics = 100;
 
-    protected override Rule Rights => new Rule()
+    protected override Rule Permissions => new Rule()
         .Parts(
-            Right.DescribeTopic, request => request.Topics, (topic, access) => access.NameOf(topic.Name, topic.TopicId),
+            Permission.DescribeTopic, request => request.Topics, (topic, access) => access.NameOf(topic.Name, topic.TopicId),
             (request, topics) => request with { Topics = topics }, AddRefused)
-        // The client needs this right only for the topics that the request would create.
+        // The client needs this permission only for the topics that the request would create.
         .Parts(
-            Right.CreateTopic, request => request.AllowAutoTopicCreation ? request.Topics : null,
+            Permission.CreateTopic, request => request.AllowAutoTopicCreation ? request.Topics : null,
             (topic, access) =>
                 topic.Name is null || !access.CreatesTopics || access.Image.Topic(topic.Name) is not null ? null : topic.Name,
             (request, topics) => request with { Topics = topics }, AddRefused, orCluster: true)
-        .Hides(Right.DescribeTopic, (_, response, access) => response with
+        .Hides(Permission.DescribeTopic, (_, response, access) => response with
         {
-            Topics = [.. response.Topics.Where(topic => topic.Name is null || access.May(Right.DescribeTopic, topic.Name))
+            Topics = [.. response.Topics.Where(topic => topic.Name is null || access.May(Permission.DescribeTopic, topic.Name))
                 .Select(topic => topic.Name is null ? topic : topic with
                 {
                     TopicAuthorizedOperations = access.Among(topic.TopicAuthorizedOperations, AclResourceType.Topic, topic.Name),

@@ -25,7 +25,7 @@ internal sealed class FetchHandler(
     /// producer must not wait for long, so a fetch of more bytes or partitions continues on the pool.</summary>
     private const int MaxBytesOnProducersThread = 1 << 20, MaxPartitionsOnProducersThread = 100;
 
-    private static readonly Need Follow = new(Right.ClusterAction, Refused.Request);
+    private static readonly Need Follow = new(Permission.ClusterAction, Refused.Request);
 
     /// <summary>No client intends to wait longer than this.</summary>
     private static readonly TimeSpan LongestWait = TimeSpan.FromMinutes(10);
@@ -34,13 +34,14 @@ internal sealed class FetchHandler(
 
     public ApiKey Key => ApiKey.Fetch;
 
-    /// <summary><see cref="FetchTerms"/> checks the first right. The second right is for followers, which read all topics.</summary>
-    public ImmutableArray<Need> Needs => [new(Right.ReadTopic, Refused.Part), Follow];
+    /// <summary><see cref="FetchTerms"/> checks the first permission. The second permission is for followers, which read all
+    /// topics.</summary>
+    public ImmutableArray<Need> Needs => [new(Permission.ReadTopic, Refused.Part), Follow];
 
     public async ValueTask HandleAsync(RequestContext context)
     {
         var request = context.Read<FetchRequest>();
-        if (!request.ReplicaId.IsNone && context.Rights?.Check(Follow.Right, AclMatching.ClusterName) is false)
+        if (!request.ReplicaId.IsNone && context.Permissions?.Check(Follow.Permission, AclMatching.ClusterName) is false)
         {
             context.Respond(new FetchResponse { ErrorCode = Follow.Error });
             return;

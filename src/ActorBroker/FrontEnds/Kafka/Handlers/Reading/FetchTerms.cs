@@ -9,20 +9,21 @@ namespace ActorBroker.Kafka.Handlers.Reading;
 
 /// <summary>What decides a partition's answer, besides its own request and its replica's state. No replica reports a change of these
 /// terms, so a connection reads all its partitions again when they differ from those of its last read.</summary>
-/// <param name="Rights">The client's rights. Null means that the client may read all topics.</param>
+/// <param name="Permissions">The client's permissions. Null means that the client may read all topics.</param>
 /// <param name="StuckCount">See <see cref="LocalReplicas.StuckCount"/>.</param>
 internal readonly record struct FetchTerms(
-    short Version, BrokerId Follower, long FollowerEpoch, string Rack, IsolationLevel Isolation, ClientPermissions? Rights, AclSet? Acls,
-    bool MayServe, int StuckCount)
+    short Version, BrokerId Follower, long FollowerEpoch, string Rack, IsolationLevel Isolation, ClientPermissions? Permissions,
+    AclSet? Acls, bool MayServe, int StuckCount)
 {
     public const short FirstVersionWithRack = 11, FirstVersionWithTopicIds = 13;
 
     public static FetchTerms Of(FetchRequest request, RequestContext context, LocalReplicas replicas) => new(
-        context.Version, request.ReplicaId, request.ReplicaEpoch, request.RackId, request.IsolationLevel, context.Rights,
-        context.Rights is null ? null : replicas.Metadata.Current.Acls, replicas.Lease.IsHeld, replicas.StuckCount);
+        context.Version, request.ReplicaId, request.ReplicaEpoch, request.RackId, request.IsolationLevel, context.Permissions,
+        context.Permissions is null ? null : replicas.Metadata.Current.Acls, replicas.Lease.IsHeld, replicas.StuckCount);
 
     /// <summary>Uncommitted records are only for brokers. Any other client with that id is an ordinary consumer.</summary>
-    private bool IsCopy => Follower == FetchRequest.AnyReplica && Rights?.Check(Right.ClusterAction, AclMatching.ClusterName) != false;
+    private bool IsCopy =>
+        Follower == FetchRequest.AnyReplica && Permissions?.Check(Permission.ClusterAction, AclMatching.ClusterName) != false;
 
     private bool IsById => Version >= FirstVersionWithTopicIds;
 
@@ -60,8 +61,8 @@ internal readonly record struct FetchTerms(
 
     private bool MayRead(FetchKey key, LocalReplicas replicas)
     {
-        if (Rights is null || !Follower.IsNone || IsCopy) return true;
+        if (Permissions is null || !Follower.IsNone || IsCopy) return true;
         var image = replicas.Metadata.Current;
-        return (IsById ? image.Topic(key.TopicId)?.Name : key.Topic) is not { } name || Access.MayRead(Rights, image, name);
+        return (IsById ? image.Topic(key.TopicId)?.Name : key.Topic) is not { } name || Access.MayRead(Permissions, image, name);
     }
 }

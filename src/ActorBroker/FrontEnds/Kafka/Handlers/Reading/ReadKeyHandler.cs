@@ -12,7 +12,7 @@ internal sealed class ReadKeyHandler(LocalReplicas replicas) : ApiHandler<ReadKe
     /// <summary>Unlike the records of a fetch, these are copied into memory.</summary>
     private const int MaxBytes = 1 << 20;
 
-    protected override Rule Rights => new Rule().Request(Right.ReadTopic, request => request.Topic, (_, need) => new(need.Error));
+    protected override Rule Permissions => new Rule().Request(Permission.ReadTopic, request => request.Topic, (_, need) => new(need.Error));
 
     protected override async ValueTask<ReadKeyResponse> HandleAsync(ReadKeyRequest request, RequestContext context)
     {

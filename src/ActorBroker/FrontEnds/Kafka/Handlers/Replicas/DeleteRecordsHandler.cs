@@ -11,8 +11,8 @@ namespace ActorBroker.Kafka.Handlers.Replicas;
 /// <summary>Advances the log start offset of partitions, at most to the high watermark.</summary>
 internal sealed class DeleteRecordsHandler(LocalReplicas replicas) : ApiHandler<DeleteRecordsRequest, DeleteRecordsResponse>
 {
-    protected override Rule Rights => new Rule(none: new([])).Parts(
-        Right.DeleteTopic, request => request.Topics, (topic, _) => topic.Name, (request, topics) => request with { Topics = topics },
+    protected override Rule Permissions => new Rule(none: new([])).Parts(
+        Permission.DeleteTopic, request => request.Topics, (topic, _) => topic.Name, (request, topics) => request with { Topics = topics },
         (response, refused, need) => response with
         {
             Topics = [.. response.Topics, .. refused.Select(topic => new DeleteRecordsResponse.Topic(topic.Name, Array.ConvertAll(

@@ -14,8 +14,9 @@ internal sealed class ListOffsetsHandler(LocalReplicas replicas) : ApiHandler<Li
     /// <summary>The replica id of a client that reads up to the log end offset of any replica.</summary>
     private const int AnyReplica = -2;
 
-    protected override Rule Rights => new Rule(none: new([])).Parts(
-        Right.DescribeTopic, request => request.Topics, (topic, _) => topic.Name, (request, topics) => request with { Topics = topics },
+    protected override Rule Permissions => new Rule(none: new([])).Parts(
+        Permission.DescribeTopic, request => request.Topics, (topic, _) => topic.Name,
+        (request, topics) => request with { Topics = topics },
         (response, refused, need) => response with
         {
             Topics = [.. response.Topics, .. refused.Select(topic => new ListOffsetsResponse.Topic(

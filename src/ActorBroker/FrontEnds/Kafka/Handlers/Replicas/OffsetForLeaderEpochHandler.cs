@@ -11,8 +11,9 @@ namespace ActorBroker.Kafka.Handlers.Replicas;
 internal sealed class OffsetForLeaderEpochHandler(LocalReplicas replicas)
     : ApiHandler<OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse>
 {
-    protected override Rule Rights => new Rule(none: new([])).Parts(
-        Right.DescribeTopic, request => request.Topics, (topic, _) => topic.Name, (request, topics) => request with { Topics = topics },
+    protected override Rule Permissions => new Rule(none: new([])).Parts(
+        Permission.DescribeTopic, request => request.Topics, (topic, _) => topic.Name,
+        (request, topics) => request with { Topics = topics },
         (response, refused, need) => response with
         {
             Topics = [.. response.Topics, .. refused.Select(topic => new OffsetForLeaderEpochResponse.Topic(topic.Name, Array.ConvertAll(

@@ -12,12 +12,12 @@ namespace ActorBroker.Kafka.Handlers.Security;
 
 internal sealed class DescribeAclsHandler(MetadataCache metadata) : ApiHandler<DescribeAclsRequest, DescribeAclsResponse>
 {
-    protected override Rule Rights => new Rule()
+    protected override Rule Permissions => new Rule()
         .Cluster(AclOperation.Describe, (_, need) => new() { ErrorCode = need.Error, ErrorMessage = need.Message });
 
     protected override ValueTask<DescribeAclsResponse> HandleAsync(DescribeAclsRequest request, RequestContext context)
     {
-        if (context.Rights is null)
+        if (context.Permissions is null)
             return new(new DescribeAclsResponse { ErrorCode = ErrorCode.SecurityDisabled, ErrorMessage = Authorizer.None.Message });
         if (AclRules.ProblemWith(request.Filter) is { } problem)
             return new(new DescribeAclsResponse { ErrorCode = ErrorCode.InvalidRequest, ErrorMessage = problem });
@@ -35,12 +35,12 @@ internal sealed class DescribeAclsHandler(MetadataCache metadata) : ApiHandler<D
 
 internal sealed class CreateAclsHandler(IController controller) : ApiHandler<CreateAclsRequest, CreateAclsResponse>
 {
-    protected override Rule Rights => new Rule().Cluster(AclOperation.Alter, (request, need) => new(
+    protected override Rule Permissions => new Rule().Cluster(AclOperation.Alter, (request, need) => new(
         Array.ConvertAll(request.Creations, _ => new CreateAclsResponse.Result(need.Error, need.Message))));
 
     protected override async ValueTask<CreateAclsResponse> HandleAsync(CreateAclsRequest request, RequestContext context)
     {
-        var answer = context.Rights is null
+        var answer = context.Permissions is null
             ? All(Authorizer.None)
             : await controller.AskAsync(context, new ControllerCommand.CreateAcls([.. request.Creations]), timeoutMs: 0, All)
                 .ConfigureAwait(false);
@@ -52,12 +52,12 @@ internal sealed class CreateAclsHandler(IController controller) : ApiHandler<Cre
 
 internal sealed class DeleteAclsHandler(IController controller) : ApiHandler<DeleteAclsRequest, DeleteAclsResponse>
 {
-    protected override Rule Rights => new Rule().Cluster(AclOperation.Alter, (request, need) => new(
+    protected override Rule Permissions => new Rule().Cluster(AclOperation.Alter, (request, need) => new(
         Array.ConvertAll(request.Filters, _ => new DeleteAclsResponse.FilterResult(need.Error, need.Message, []))));
 
     protected override async ValueTask<DeleteAclsResponse> HandleAsync(DeleteAclsRequest request, RequestContext context)
     {
-        var answer = context.Rights is null
+        var answer = context.Permissions is null
             ? All(Authorizer.None)
             : await controller.AskAsync(context, new ControllerCommand.DeleteAcls([.. request.Filters]), timeoutMs: 0, All)
                 .ConfigureAwait(false);

@@ -7,15 +7,15 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Kafka.Handlers.Security;
 
-/// <summary>ActForUser, an API of ActorBroker. It needs Alter for the cluster, with which a client could give itself any right by an ACL
-/// too.</summary>
+/// <summary>ActForUser, an API of ActorBroker. It needs Alter for the cluster, with which a client could give itself any permission by an
+/// ACL too.</summary>
 internal sealed class ActForUserHandler(BrokerOptions options) : ApiHandler<ActForUserRequest, ActForUserResponse>
 {
     /// <summary>Other brokers use the first listener if none has the configured name.</summary>
     private readonly string? _betweenBrokers =
         (options.Listeners.FirstOrDefault(each => each.Name == options.InterBroker.Listener) ?? options.Listeners.FirstOrDefault())?.Name;
 
-    protected override Rule Rights => new Rule()
+    protected override Rule Permissions => new Rule()
         .Cluster(AclOperation.ClusterAction, (_, need) => new(need.Error))
         .Cluster(AclOperation.Alter, (_, need) => new(need.Error));
 

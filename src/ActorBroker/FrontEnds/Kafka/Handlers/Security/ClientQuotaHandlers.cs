@@ -14,7 +14,7 @@ namespace ActorBroker.Kafka.Handlers.Security;
 internal sealed class DescribeClientQuotasHandler(MetadataCache metadata)
     : ApiHandler<DescribeClientQuotasRequest, DescribeClientQuotasResponse>
 {
-    protected override Rule Rights => new Rule()
+    protected override Rule Permissions => new Rule()
         .Cluster(AclOperation.DescribeConfigs, (_, need) => new() { ErrorCode = need.Error, ErrorMessage = need.Message });
 
     protected override DescribeClientQuotasRequest WithoutRepeats(DescribeClientQuotasRequest request) =>
@@ -51,7 +51,7 @@ internal sealed class AlterClientQuotasHandler(IController controller) : ApiHand
         ErrorCode.InvalidRequest,
         "A quota entity must be a user, a client-id, both, or an ip such as 10.0.0.5. Entity names must not be empty.");
 
-    protected override Rule Rights => new Rule().Cluster(AclOperation.AlterConfigs, (request, need) => new(
+    protected override Rule Permissions => new Rule().Cluster(AclOperation.AlterConfigs, (request, need) => new(
         Array.ConvertAll(request.Entries, entry => new AlterClientQuotasResponse.Entry(need.Error, need.Message, entry.Entity))));
 
     protected override async ValueTask<AlterClientQuotasResponse> HandleAsync(AlterClientQuotasRequest request, RequestContext context)

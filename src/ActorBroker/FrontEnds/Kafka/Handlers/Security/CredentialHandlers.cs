@@ -16,7 +16,7 @@ namespace ActorBroker.Kafka.Handlers.Security;
 internal sealed class DescribeUserScramCredentialsHandler(MetadataCache metadata)
     : ApiHandler<DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse>
 {
-    protected override Rule Rights => new Rule().Cluster(AclOperation.Describe, (_, need) => new(need.Error, need.Message, []));
+    protected override Rule Permissions => new Rule().Cluster(AclOperation.Describe, (_, need) => new(need.Error, need.Message, []));
 
     protected override ValueTask<DescribeUserScramCredentialsResponse> HandleAsync(
         DescribeUserScramCredentialsRequest request, RequestContext context)
@@ -40,7 +40,7 @@ internal sealed class DescribeUserScramCredentialsHandler(MetadataCache metadata
 internal sealed class AlterUserScramCredentialsHandler(IController controller, BrokerSettings settings)
     : ApiHandler<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>
 {
-    protected override Rule Rights => new Rule().Cluster(AclOperation.Alter, (request, need) => new(
+    protected override Rule Permissions => new Rule().Cluster(AclOperation.Alter, (request, need) => new(
         [.. request.Deletions.Select(deletion => deletion.Name).Concat(request.Upsertions.Select(upsertion => upsertion.Name)).Distinct()
             .Select(user => new AlterUserScramCredentialsResponse.Result(user, need.Error, need.Message))]));
 

@@ -13,8 +13,8 @@ internal sealed class CheckAccessHandler : ApiHandler<CheckAccessRequest, CheckA
     private static readonly AccessDecision WithoutAcls = new(
         IsAllowed: true, "ACLs are not enabled (authorizer.class.name), so every operation is allowed.", Fix: null);
 
-    protected override Rule Rights => new Rule().Request(
-        OtherUsers.Right, (_, need) => new(need.Error, OtherUsers.Message, null),
+    protected override Rule Permissions => new Rule().Request(
+        OtherUsers.Permission, (_, need) => new(need.Error, OtherUsers.Message, null),
         (request, access) => OtherUsers.MayAskAbout(request.Principal, access));
 
     protected override ValueTask<CheckAccessResponse> HandleAsync(CheckAccessRequest request, RequestContext context)
@@ -42,8 +42,8 @@ internal sealed class CheckAccessHandler : ApiHandler<CheckAccessRequest, CheckA
 
 internal sealed class DescribeDenialsHandler : ApiHandler<DescribeDenialsRequest, DescribeDenialsResponse>
 {
-    protected override Rule Rights => new Rule().Request(
-        OtherUsers.Right, (_, need) => new(need.Error, OtherUsers.Message, []),
+    protected override Rule Permissions => new Rule().Request(
+        OtherUsers.Permission, (_, need) => new(need.Error, OtherUsers.Message, []),
         (request, access) => OtherUsers.MayAskAbout(request.Principal, access));
 
     protected override ValueTask<DescribeDenialsResponse> HandleAsync(DescribeDenialsRequest request, RequestContext context) =>
@@ -53,13 +53,14 @@ internal sealed class DescribeDenialsHandler : ApiHandler<DescribeDenialsRequest
 
     private static IEnumerable<DescribeDenialsResponse.Denial> VisibleDenials(string? principal, RequestContext context)
     {
-        if (context is not { Authorizer: { } authorizer, Rights: { } rights }) return [];
-        if (rights.Has(OtherUsers.Right, AclMatching.ClusterName)) return authorizer.DenialsOf(principal);
+        if (context is not { Authorizer: { } authorizer, Permissions: { } permissions }) return [];
+        if (permissions.Has(OtherUsers.Permission, AclMatching.ClusterName)) return authorizer.DenialsOf(principal);
         // Anonymous clients share a principal, and differ only by their hosts.
         var isAnonymous = context.Principal == KafkaPrincipal.Anonymous;
-        return authorizer.DenialsOf(rights.Principal).Where(denial => !isAnonymous || denial.Host == rights.Host)
+        return authorizer.DenialsOf(permissions.Principal).Where(denial => !isAnonymous || denial.Host == permissions.Host)
             // A request may have named the topic by its id, and must not learn the name this way.
-            .Where(denial => denial.ResourceType is not AclResourceType.Topic || rights.Has(Right.DescribeTopic, denial.ResourceName));
+            .Where(denial => denial.ResourceType is not AclResourceType.Topic
+                || permissions.Has(Permission.DescribeTopic, denial.ResourceName));
     }
 }
 
@@ -68,10 +69,10 @@ internal static class OtherUsers
 {
     public const string Message = "Checking access for another user requires the Describe permission on the cluster.";
 
-    public static Right Right => new(AclOperation.Describe, AclResourceType.Cluster);
+    public static Permission Permission => new(AclOperation.Describe, AclResourceType.Cluster);
 
     public static bool MayAskAbout(string? principal, Access access) =>
-        principal is null || principal == access.Rights.Principal || access.Rights.Check(Right, AclMatching.ClusterName);
+        principal is null || principal == access.Permissions.Principal || access.Permissions.Check(Permission, AclMatching.ClusterName);
 
     public static string? ProblemWith(string? principal) =>
         principal is null || principal.StartsWith($"{KafkaPrincipal.User}:", StringComparison.Ordinal)

@@ -6,7 +6,7 @@ namespace ActorBroker.Kafka.Handlers.Security;
 
 internal sealed class SaslHandshakeHandler : ApiHandler<SaslHandshakeRequest, SaslHandshakeResponse>
 {
-    protected override Rule Rights => Rule.Anyone;
+    protected override Rule Permissions => Rule.Anyone;
 
     protected override ValueTask<SaslHandshakeResponse> HandleAsync(SaslHandshakeRequest request, RequestContext context) =>
         new(context.Login?.Begin(request.Mechanism, sendsTokens: context.Version == 0) ?? new(ErrorCode.IllegalSaslState, []));
@@ -14,7 +14,7 @@ internal sealed class SaslHandshakeHandler : ApiHandler<SaslHandshakeRequest, Sa
 
 internal sealed class SaslAuthenticateHandler : ApiHandler<SaslAuthenticateRequest, SaslAuthenticateResponse>
 {
-    protected override Rule Rights => Rule.Anyone;
+    protected override Rule Permissions => Rule.Anyone;
 
     protected override ValueTask<SaslAuthenticateResponse> HandleAsync(SaslAuthenticateRequest request, RequestContext context) =>
         context.Login?.ContinueAsync(request.AuthBytes) ?? new(new SaslAuthenticateResponse(

@@ -10,14 +10,14 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Tests.Unit.Core.Groups;
 
 /// <summary>The coordinator assigns only topics that the member may describe. The members of these tests are anonymous.</summary>
-public sealed class MemberRightsTests
+public sealed class MemberPermissionsTests
 {
     private readonly GroupBench _bench = new(GroupBench.Defaults with
     {
         Consumers = GroupBench.Defaults.Consumers with { Acls = new([], AllowsWithoutAcl: false) },
     });
 
-    public MemberRightsTests()
+    public MemberPermissionsTests()
     {
         _bench.SetTopic("open", 1);
         _bench.SetTopic("secret", 1);
@@ -35,7 +35,7 @@ public sealed class MemberRightsTests
     }
 
     [Fact]
-    public void A_right_that_is_granted_while_the_assignment_is_stored_starts_a_rebalance()
+    public void A_permission_that_is_granted_while_the_assignment_is_stored_starts_a_rebalance()
     {
         _bench.AckAtOnce = false;
         _bench.Sync(JoinClassic(), _bench.Group.Generation);

@@ -9,10 +9,11 @@ using ActorBroker.Security.Acls;
 
 namespace ActorBroker.Tests.Unit.Security;
 
-public class RightsTableTests
+public class PermissionsTableTests
 {
     [Fact]
-    public void The_documentation_has_the_rights_of_each_api() => GeneratedText.Verify("permissions.md", ("rights", GeneratedText.Table(
+    public void The_documentation_has_the_permissions_of_each_api() =>
+        GeneratedText.Verify("permissions.md", ("permissions", GeneratedText.Table(
         ["API", "Operation", "Resource", "If denied"],
         ApiPermissions.All.SelectMany(
             api => api.Needs.Distinct(), (api, need) => (string[])[$"{api.Key}", $"{need.Operation}", $"{need.Type}", EffectOf(need)]))));
@@ -20,13 +21,13 @@ public class RightsTableTests
     [Theory]
     [InlineData(true, 0)]
     [InlineData(false, 1)]
-    public void A_missing_topic_needs_the_right_to_create_it_only_if_the_broker_would(bool createsTopics, int served)
+    public void A_missing_topic_needs_the_permission_to_create_it_only_if_the_broker_would(bool createsTopics, int served)
     {
         var acls = AclSet.Empty.Add(new(
             AclResourceType.Topic, "later", AclPatternType.Literal, "User:ANONYMOUS", "*", AclOperation.Read, AclPermission.Allow));
-        var rights = new ClientPermissions(new(FrozenSet<string>.Empty, false), KafkaPrincipal.Anonymous, "10.0.0.1", () => acls);
+        var permissions = new ClientPermissions(new(FrozenSet<string>.Empty, false), KafkaPrincipal.Anonymous, "10.0.0.1", () => acls);
         var allowed = ApiPermissions.Of<MetadataHandler>().Check(
-            new() { Topics = [new("later")], AllowAutoTopicCreation = true }, new(rights, MetadataImage.Empty, createsTopics));
+            new() { Topics = [new("later")], AllowAutoTopicCreation = true }, new(permissions, MetadataImage.Empty, createsTopics));
         Assert.Equal(served, allowed.Request.Topics!.Length);
     }
 
@@ -39,9 +40,9 @@ public class RightsTableTests
         var acls = new[] { ("payroll", AclOperation.AlterConfigs), ("payroll", allowed), ("own", AclOperation.Write) }.Aggregate(
             AclSet.Empty, (all, acl) => all.Add(new(
                 AclResourceType.Topic, acl.Item1, AclPatternType.Literal, "User:ANONYMOUS", "*", acl.Item2, AclPermission.Allow)));
-        var rights = new ClientPermissions(new(FrozenSet<string>.Empty, false), KafkaPrincipal.Anonymous, "10.0.0.1", () => acls);
+        var permissions = new ClientPermissions(new(FrozenSet<string>.Empty, false), KafkaPrincipal.Anonymous, "10.0.0.1", () => acls);
         var result = ApiPermissions.Of<AlterBindingHandler>().Check(
-            new("payroll", new("own"), IsBound: true), new(rights, MetadataImage.Empty, false));
+            new("payroll", new("own"), IsBound: true), new(permissions, MetadataImage.Empty, false));
         Assert.Equal(isServed, result.Answer is null);
     }
 

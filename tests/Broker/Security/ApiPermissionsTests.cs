@@ -9,8 +9,8 @@ using ActorBroker.Tests.Broker.Hosting;
 
 namespace ActorBroker.Tests.Broker.Security;
 
-/// <summary>Each API without each of its rights: the client gets the error of the table, and nothing changes.</summary>
-public sealed class ApiRightsTests : IAsyncLifetime
+/// <summary>Each API without each of its permissions: the client gets the error of the table, and nothing changes.</summary>
+public sealed class ApiPermissionsTests : IAsyncLifetime
 {
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
@@ -43,25 +43,27 @@ public sealed class ApiRightsTests : IAsyncLifetime
         Assert.Equal(ApiVersionTable.All.ToArray().Select(api => api.Key), _broker.Host.Handlers.All.Select(handler => handler.Key));
 
     [Fact]
-    public async Task Without_a_right_each_api_has_its_error_and_changes_nothing()
+    public async Task Without_a_permission_each_api_has_its_error_and_changes_nothing()
     {
         var wrong = new List<string>();
         foreach (var rule in _broker.Host.Handlers.All)
         {
             foreach (var need in rule.Needs.Where(need => need.Refused != Refused.Hidden))
             {
-                var missing = new List<Right> { need.Right };
+                var missing = new List<Permission> { need.Permission };
                 // These have an alternative, which the client must lack too.
                 if (need.Operation == AclOperation.Create) missing.Add(new(AclOperation.Create, AclResourceType.Cluster));
                 if (rule.Key == ApiKey.WriteTxnMarkers) missing.Add(new(AclOperation.Alter, AclResourceType.Cluster));
                 if (need.Operation == AclOperation.IdempotentWrite) missing.Add(new(AclOperation.Write, AclResourceType.Topic));
-                foreach (var right in missing) await ChangeAsync(AclPermission.Deny, right.Operation, right.Type, exists: true);
+                foreach (var permission in missing)
+                    await ChangeAsync(AclPermission.Deny, permission.Operation, permission.Type, exists: true);
                 var before = _broker.Host.Metadata.Current;
                 var error = await SampleRequests.SendAsync(_client, rule.Key, need.Type);
                 if (error != need.Error) wrong.Add($"{rule.Key} without {need.Operation} on {need.Type}: {error}");
                 if (before != _broker.Host.Metadata.Current)
                     wrong.Add($"{rule.Key} changed metadata without {need.Operation} on {need.Type}");
-                foreach (var right in missing) await ChangeAsync(AclPermission.Deny, right.Operation, right.Type, exists: false);
+                foreach (var permission in missing)
+                    await ChangeAsync(AclPermission.Deny, permission.Operation, permission.Type, exists: false);
             }
         }
         Assert.Empty(wrong);
@@ -70,7 +72,7 @@ public sealed class ApiRightsTests : IAsyncLifetime
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_fetch_that_waits_or_rests_in_its_session_gets_no_records_after_its_right_was_revoked(bool isWaiting)
+    public async Task A_fetch_that_waits_or_rests_in_its_session_gets_no_records_after_its_permission_was_revoked(bool isWaiting)
     {
         using var consumer = await TestKafkaClient.ConnectAsync(_broker);
         using var producer = await TestKafkaClient.ConnectAsync(_broker);
@@ -86,7 +88,7 @@ public sealed class ApiRightsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task With_all_rights_no_api_has_such_an_error()
+    public async Task With_all_permissions_no_api_has_such_an_error()
     {
         ErrorCode[] errors = [.. Enum.GetValues<AclResourceType>().Select(Need.ErrorOf)];
         foreach (var rule in _broker.Host.Handlers.All)
@@ -113,7 +115,7 @@ public sealed class ApiRightsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Exchanges_and_queues_are_hidden_without_their_rights()
+    public async Task Exchanges_and_queues_are_hidden_without_their_permissions()
     {
         await _client.AskAsync(new CreateExchangeRequest(new() { Name = "x" }, Type: default, Alternate: null, Bindings: []));
         await _broker.Host.Controller.AskAsync(
@@ -125,7 +127,7 @@ public sealed class ApiRightsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Records_that_wait_need_the_right_to_read_their_topic()
+    public async Task Records_that_wait_need_the_permission_to_read_their_topic()
     {
         await _client.AskAsync(new CreateTopicsRequest([new() { Name = "secret", Configs = [new("delivery.delay.ms", "0")] }]));
         var image = _broker.Host.Metadata.Current;
@@ -146,7 +148,7 @@ public sealed class ApiRightsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_open_share_session_gets_no_waiting_records_after_the_right_to_read_their_topic_has_ended()
+    public async Task An_open_share_session_gets_no_waiting_records_after_the_permission_to_read_their_topic_has_ended()
     {
         await _client.AskAsync(new CreateTopicsRequest([new() { Name = "secret", Configs = [new("delivery.delay.ms", "0")] }]));
         var image = _broker.Host.Metadata.Current;

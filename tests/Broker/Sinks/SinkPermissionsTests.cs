@@ -1,8 +1,8 @@
 namespace ActorBroker.Tests.Broker.Sinks;
 
-public sealed class SinkRightsTests : SinkTest
+public sealed class SinkPermissionsTests : SinkTest
 {
-    public SinkRightsTests()
+    public SinkPermissionsTests()
     {
         Configs["authorizer.class.name"] = "acls";
         Configs["allow.everyone.if.no.acl.found"] = "true";
@@ -13,7 +13,7 @@ public sealed class SinkRightsTests : SinkTest
     [InlineData("--operation alterconfigs --topic t")]
     [InlineData("--operation read --group sink-s")]
     [InlineData("--operation write --topic dead")]
-    public async Task A_sink_gives_its_creator_no_further_right(string denied)
+    public async Task A_sink_gives_its_creator_no_further_permission(string denied)
     {
         await Client.CreateAsync("dead", 1, ("errors.deadletterqueue.group.enable", "true"));
         await RunAsync("acls add --allow-principal User:ANONYMOUS --operation all --topic * --group * --cluster");

@@ -4,8 +4,8 @@ using ActorBroker.Streams;
 
 namespace ActorBroker.Tests.Broker.Streams;
 
-/// <summary>The rights that an application needs, and what happens without each of them.</summary>
-public sealed class StreamRightsTests : StreamsKit
+/// <summary>The permissions that an application needs, and what happens without each of them.</summary>
+public sealed class StreamPermissionsTests : StreamsKit
 {
     private static readonly Acl[] Needed =
     [
@@ -31,14 +31,14 @@ public sealed class StreamRightsTests : StreamsKit
         Allow(AclResourceType.Topic, "counts", AclOperation.Read),
     ];
 
-    public StreamRightsTests()
+    public StreamPermissionsTests()
     {
         BrokerConfigs["authorizer.class.name"] = "acls";
         BrokerConfigs["allow.everyone.if.no.acl.found"] = "true";
     }
 
     [Fact]
-    public async Task These_rights_are_enough_and_each_missing_one_stops_the_instance_with_its_name()
+    public async Task These_permissions_are_enough_and_each_missing_one_stops_the_instance_with_its_name()
     {
         var counts = (await CreateAsync<string>("views", 1)).Repartition("by-page", page => page).Count("counts");
         await SendAsync([new Record<string>("views", null, "/")]);
@@ -50,7 +50,7 @@ public sealed class StreamRightsTests : StreamsKit
             Allow(AclResourceType.Cluster, "kafka-cluster", AclOperation.Alter),
         ]);
         var system = NewSystem();
-        // The missing right to create a topic comes first, because it matters only while the topic is missing.
+        // The missing permission to create a topic comes first, because it matters only while the topic is missing.
         foreach (var missing in Needed.OrderBy(acl => (acl.Operation != AclOperation.Create, acl.ResourceName != "shop-")))
         {
             await admin.DeleteAclsAsync(AclFilter.All with { PrincipalFilter = "User:*", ResourceTypeFilter = missing.ResourceType });
@@ -65,7 +65,7 @@ public sealed class StreamRightsTests : StreamsKit
         await admin.CreateAclsAsync(Needed);
         await using var instance = await Topology.StartAsync(system, OptionsIn("state") with { PurgeInterval = TimeSpan.FromSeconds(0.1) });
         await UntilAsync(async () => await instance.AskAsync(counts, "/") == 1);
-        // Only the purge needs the right to delete, so the steps run without it.
+        // Only the purge needs the permission to delete, so the steps run without it.
         await LoggedAsync("Failed to delete records from 'shop-by-page-repartition': The user is not authorized");
     }
 
