@@ -115,7 +115,7 @@ public sealed class LocalStore : IAsyncDisposable
     /// The number of records that the brokers rejected and that could not be dead-lettered. They remain in the <c>__refused-0</c>
     /// directory, where you can inspect them with <c>actorbroker log dump</c>.
     /// </summary>
-    public long RefusedRecords
+    public long RejectedRecords
     {
         get
         {

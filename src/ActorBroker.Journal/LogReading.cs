@@ -127,7 +127,7 @@ internal static class LogReading
             aborted = log.AbortedBetween(segments, range.FirstOffset, end);
             return true;
         }
-        catch (LogStorageException e) when (e.Failure == LogStorageFailure.Damaged)
+        catch (LogStorageException e) when (e.Failure == LogStorageFailure.Corrupt)
         {
             aborted = [];
             return false;
@@ -151,7 +151,7 @@ internal static class LogReading
                     if (aborted.LastStableOffset >= end) return Sorted(found);
                 }
             }
-            catch (LogStorageException e) when (e.Failure == LogStorageFailure.Damaged && ReferenceEquals(segments, log.Segments))
+            catch (LogStorageException e) when (e.Failure == LogStorageFailure.Corrupt && ReferenceEquals(segments, log.Segments))
             {
                 log.DistrustTransactionIndex(segments.All[i]);
                 throw;
@@ -248,7 +248,7 @@ internal static class LogReading
                 {
                     // The known corrupt offsets may lack the gap that compaction has left before them.
                     if (range is null && minOneBatch && bound is { IsCorruption: true })
-                        return Lost(log, LogStorageFailure.Damaged, from, upTo + 1, "no intact batch precedes the corrupt offsets");
+                        return Lost(log, LogStorageFailure.Corrupt, from, upTo + 1, "no intact batch precedes the corrupt offsets");
                     if (range is null || !skipsEmpty || segmentEnd >= upTo || segmentEnd >= logEnd) return null;
                     if (range.Position + range.LengthBytes < endPosition || !IsEmptyUpTo(range, segmentEnd)) return null;
                     range.Dispose();
@@ -259,19 +259,19 @@ internal static class LogReading
             catch (IOException e) when (e is FileNotFoundException or DirectoryNotFoundException)
             {
                 // A closed segment can be copied from another replica. Without its active segment or its folder, the log is unusable.
-                var failure = isActive || e is DirectoryNotFoundException ? LogStorageFailure.Inaccessible : LogStorageFailure.Damaged;
+                var failure = isActive || e is DirectoryNotFoundException ? LogStorageFailure.Inaccessible : LogStorageFailure.Corrupt;
                 return Lost(log, failure, segment.BaseOffset, segmentEnd, $"{segment.Path} is missing", e);
             }
             // Even a compacted segment ends where the next one starts, unless the gap is too large for an index.
             if (!isActive && segmentEnd - segment.BaseOffset <= int.MaxValue)
-                return Lost(log, LogStorageFailure.Damaged, from, segmentEnd, $"no file after {segment.Path} contains them");
+                return Lost(log, LogStorageFailure.Corrupt, from, segmentEnd, $"no file after {segment.Path} contains them");
             if (upTo <= segmentEnd) return null;
         }
         return null;
     }
 
     private static LogStorageException Corrupt(PartitionLog log, OffsetRange range) =>
-        new(LogStorageFailure.Damaged, log.Directory, $"{log.Partition}: offsets {range} are corrupt or missing.");
+        new(LogStorageFailure.Corrupt, log.Directory, $"{log.Partition}: offsets {range} are corrupt or missing.");
 
     /// <summary>Returns whether the range has no records and reaches this offset. Otherwise the reader must receive it, and find any damage
     /// in it or after it.</summary>

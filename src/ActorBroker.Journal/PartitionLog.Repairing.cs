@@ -159,7 +159,7 @@ internal sealed partial class PartitionLog
         {
             operation(index);
         }
-        catch (LogStorageException e) when (e.Failure == LogStorageFailure.Damaged)
+        catch (LogStorageException e) when (e.Failure == LogStorageFailure.Corrupt)
         {
             DistrustTransactionIndex(segment);
             ReindexingMark.Set(_files, Directory, segment.BaseOffset);

@@ -31,7 +31,7 @@ public enum Outcome
     Reject,
 }
 
-public sealed record Confirmed(Guid RequestId) : Answer(RequestId);
+public sealed record Confirmed(Guid RequestId) : Response(RequestId);
 
 /// <summary>
 /// Stores the confirmations now, as offsets in a consumer group or as acknowledgements in a share group. The response is
@@ -39,4 +39,4 @@ public sealed record Confirmed(Guid RequestId) : Answer(RequestId);
 /// </summary>
 public sealed record Commit(Guid Subscription) : Request;
 
-public sealed record Committed(Guid RequestId) : Answer(RequestId);
+public sealed record Committed(Guid RequestId) : Response(RequestId);

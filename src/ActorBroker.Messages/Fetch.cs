@@ -17,4 +17,4 @@ public sealed record Fetch(string Topic, int Partition, long Offset) : Request
 /// <param name="Records">The records. The list is empty if none arrived in time.</param>
 /// <param name="NextOffset">The offset for the next <see cref="Fetch"/>.</param>
 /// <param name="EndOffset">The offset after the last record that can be read now.</param>
-public sealed record Fetched(Guid RequestId, IReadOnlyList<StoredRecord> Records, long NextOffset, long EndOffset) : Answer(RequestId);
+public sealed record Fetched(Guid RequestId, IReadOnlyList<StoredRecord> Records, long NextOffset, long EndOffset) : Response(RequestId);

@@ -17,4 +17,4 @@ public sealed record LoginWithToken(string Token) : Request
 
 /// <param name="Lifetime">The time within which the client must reauthenticate to keep its subscriptions, or null if the session does not
 /// expire.</param>
-public sealed record LoggedIn(Guid RequestId, string User, TimeSpan? Lifetime) : Answer(RequestId);
+public sealed record LoggedIn(Guid RequestId, string User, TimeSpan? Lifetime) : Response(RequestId);

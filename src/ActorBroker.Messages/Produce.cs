@@ -41,7 +41,7 @@ public sealed record ProducerSequence(long ProducerId, long First);
 /// <summary>Confirms that all in-sync replicas have stored the records.</summary>
 /// <param name="Positions">The position of each record, in request order. In a topic with <c>delivery.delay.ms</c>, each offset is
 /// -1.</param>
-public sealed record Produced(Guid RequestId, IReadOnlyList<RecordPosition> Positions) : Answer(RequestId)
+public sealed record Produced(Guid RequestId, IReadOnlyList<RecordPosition> Positions) : Response(RequestId)
 {
     /// <summary>The partition of the first record.</summary>
     public int Partition => Positions[0].Partition;
@@ -56,4 +56,4 @@ public readonly record struct RecordPosition(int Partition, long Offset);
 public sealed record InitProducer : Request;
 
 /// <param name="ProducerId">An ID that is unique within the cluster and valid on every broker.</param>
-public sealed record ProducerInitialized(Guid RequestId, long ProducerId) : Answer(RequestId);
+public sealed record ProducerInitialized(Guid RequestId, long ProducerId) : Response(RequestId);

@@ -4,7 +4,7 @@ namespace ActorBroker.Messages;
 public interface IGatewayMessage;
 
 /// <summary>
-/// A message to the gateway. Its sender receives one <see cref="Answer"/>, or a <c>Status.Failure</c> with a
+/// A message to the gateway. Its sender receives one <see cref="Response"/>, or a <c>Status.Failure</c> with a
 /// <see cref="GatewayException"/>, which <c>Ask</c> throws.
 /// </summary>
 /// <remarks>
@@ -31,4 +31,4 @@ public abstract record Request : IGatewayMessage
 
 /// <summary>The gateway's response to a successful request.</summary>
 /// <param name="RequestId">The <see cref="Request.Id"/>.</param>
-public abstract record Answer(Guid RequestId) : IGatewayMessage;
+public abstract record Response(Guid RequestId) : IGatewayMessage;

@@ -75,7 +75,7 @@ public enum StartAt
 /// <summary>The group has accepted the subscriber. Partitions may be assigned later.</summary>
 /// <param name="Subscription">The subscription ID. If it differs from the ID in the previous response, that subscription has ended and its
 /// unconfirmed records will be redelivered.</param>
-public sealed record Subscribed(Guid RequestId, Guid Subscription) : Answer(RequestId);
+public sealed record Subscribed(Guid RequestId, Guid Subscription) : Response(RequestId);
 
 /// <summary>
 /// Commits the confirmed records and leaves the group. The response is <see cref="Unsubscribed"/>, even if the subscription has already
@@ -83,7 +83,7 @@ public sealed record Subscribed(Guid RequestId, Guid Subscription) : Answer(Requ
 /// </summary>
 public sealed record Unsubscribe(Guid Subscription) : Request;
 
-public sealed record Unsubscribed(Guid RequestId) : Answer(RequestId);
+public sealed record Unsubscribed(Guid RequestId) : Response(RequestId);
 
 /// <summary>
 /// The gateway has ended a subscription: it has committed the confirmed records and left the group, which will redeliver the unconfirmed

@@ -14,13 +14,13 @@ public sealed record CreateTopic(string Topic, int Partitions = -1, short Replic
     public IReadOnlyDictionary<string, string> Configs { get; init; } = ReadOnlyDictionary<string, string>.Empty;
 }
 
-public sealed record TopicCreated(Guid RequestId) : Answer(RequestId);
+public sealed record TopicCreated(Guid RequestId) : Response(RequestId);
 
 /// <summary>Requests the partitions of a topic. The response is <see cref="TopicDescribed"/>.</summary>
 public sealed record DescribeTopic(string Topic) : Request;
 
 /// <param name="Partitions">The partitions, ordered by partition number.</param>
-public sealed record TopicDescribed(Guid RequestId, IReadOnlyList<PartitionDescription> Partitions) : Answer(RequestId);
+public sealed record TopicDescribed(Guid RequestId, IReadOnlyList<PartitionDescription> Partitions) : Response(RequestId);
 
 /// <summary>The IDs of the brokers that host the partition.</summary>
 /// <param name="Leader">The leader's broker ID, or -1 if the partition has no leader.</param>

@@ -22,7 +22,7 @@ internal static class ConsumerMetrics
         "kafka.consumer.dead-letters", "{message}", "Records that the failure policy has copied to the dead-letter topic");
 
     private static readonly Counter<long> DeadLetterFailures = ClientTelemetry.Meter.CreateCounter<long>(
-        "kafka.consumer.dead-letter.failures", "{attempt}", "Failed attempts to store a dead letter, which are retried");
+        "kafka.consumer.dead-letter.failures", "{attempt}", "Failed dead-letter writes. Each one is retried");
 
     private static readonly Counter<long> Failures = ClientTelemetry.Meter.CreateCounter<long>(
         "kafka.consumer.failures", "{attempt}",
@@ -38,7 +38,7 @@ internal static class ConsumerMetrics
             "kafka.consumer.records-lag", Lags, "{record}", "Records in the partition that the consumer has not yet read");
         ClientTelemetry.Meter.CreateObservableGauge(
             "kafka.consumer.blocked-partitions", BlockedPartitions, "{partition}",
-            "1 if the assigned partition is paused behind a failing key or record; otherwise 0");
+            "1 if the assigned partition is blocked by a failing key or record; otherwise 0");
     }
 
     public static void Add(RecordConsumer consumer, string? group) => Consumers[consumer] = group;

@@ -74,11 +74,11 @@ internal static partial class Log
     public static partial void DeadLetterFailed(ILogger logger, TopicPartition partition, long offset, string topic, string reason);
 
     [LoggerMessage(12035, LogLevel.Warning,
-        "{Partition} is paused in group '{Group}' behind the failing record at offset {Offset}, key {Key}. "
+        "{Partition} is blocked in group '{Group}' by a failing record at offset {Offset}, key {Key}. "
         + "Fix the cause, or set a FailurePolicy that dead-letters or skips such records")]
     public static partial void Blocked(ILogger logger, TopicPartition partition, string? group, long offset, RecordKey? key);
 
-    [LoggerMessage(12036, LogLevel.Information, "{Partition} is no longer paused behind a failing record in group '{Group}'")]
+    [LoggerMessage(12036, LogLevel.Information, "{Partition} is no longer blocked by a failing record in group '{Group}'")]
     public static partial void Unblocked(ILogger logger, TopicPartition partition, string? group);
 
     [LoggerMessage(12037, LogLevel.Warning,

@@ -65,7 +65,7 @@ internal sealed class LogCompaction : IDisposable
         catch (RecordFormatException e)
         {
             throw new LogStorageException(
-                LogStorageFailure.Damaged, _log.Directory, $"{_log.Directory} contains a corrupt batch: {e.Message}", e);
+                LogStorageFailure.Corrupt, _log.Directory, $"{_log.Directory} contains a corrupt batch: {e.Message}", e);
         }
         catch (Exception e) when (LogStorageException.IsStorageError(e))
         {
@@ -217,7 +217,7 @@ internal sealed class LogCompaction : IDisposable
     private long StartOf(LogSegment segment) => segment.ResumePosition(_log.LogStartOffset, segment.SizeBytes);
 
     private static LogStorageException Damaged(LogSegment segment, string why) =>
-        new(LogStorageFailure.Damaged, segment.Path, $"Can't compact '{segment.Path}': {why}.");
+        new(LogStorageFailure.Corrupt, segment.Path, $"Can't compact '{segment.Path}': {why}.");
 
     /// <summary>An earlier compaction may have failed to remove its files.</summary>
     private void RemoveLeftovers()
@@ -283,7 +283,7 @@ internal sealed class LogCompaction : IDisposable
         if (_output.Length == 0) return;
         // A producer may have compressed its batches better.
         if (to.SizeBytes + _output.Length > int.MaxValue)
-            throw new LogStorageException(LogStorageFailure.Damaged, to.Path, $"{to.Path} would exceed 2 GiB after compaction");
+            throw new LogStorageException(LogStorageFailure.Corrupt, to.Path, $"{to.Path} would exceed 2 GiB after compaction");
         var file = to.Acquire();
         try
         {

@@ -14,7 +14,7 @@ internal static class BatchReads
         catch (IOException e) when (LogStorageException.IsOfDisk(e))
         {
             throw new LogStorageException(
-                LogStorageFailure.Damaged, $"{file}", $"Failed to read a segment at position {position}: {e.Message}", e);
+                LogStorageFailure.Corrupt, $"{file}", $"Failed to read a segment at position {position}: {e.Message}", e);
         }
     }
 }

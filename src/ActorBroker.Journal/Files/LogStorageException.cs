@@ -18,7 +18,7 @@ public enum LogStorageFailure
     OutOfHandles,
 
     /// <summary>A file is corrupt.</summary>
-    Damaged,
+    Corrupt,
 
     /// <summary>
     /// A flush failed, or the torn bytes of a failed write could not be truncated: the log is offline until it is reopened.

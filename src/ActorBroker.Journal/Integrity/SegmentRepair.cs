@@ -268,7 +268,7 @@ internal sealed class SegmentRepair : IDisposable
     private void Write(ReadOnlySpan<byte> bytes)
     {
         if (Target.SizeBytes + bytes.Length > int.MaxValue)
-            throw new LogStorageException(LogStorageFailure.Damaged, Target.Path, $"Repaired segment '{Target.Path}' would exceed 2 GiB.");
+            throw new LogStorageException(LogStorageFailure.Corrupt, Target.Path, $"Repaired segment '{Target.Path}' would exceed 2 GiB.");
         var file = Target.Acquire();
         try
         {

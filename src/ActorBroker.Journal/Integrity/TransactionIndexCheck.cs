@@ -30,7 +30,7 @@ internal sealed class TransactionIndexCheck
             foreach (var entry in segment.Aborted?.Entries() ?? []) _ = entry;
             return true;
         }
-        catch (LogStorageException e) when (e.Failure == LogStorageFailure.Damaged)
+        catch (LogStorageException e) when (e.Failure == LogStorageFailure.Corrupt)
         {
             return false;
         }
@@ -75,7 +75,7 @@ internal sealed class TransactionIndexCheck
             if (index[at].LastStableOffset > _stable.Offset) _stable = (index[at].LastStableOffset, walk.Segment.BaseOffset);
             return true;
         }
-        catch (LogStorageException e) when (e.Failure == LogStorageFailure.Damaged)
+        catch (LogStorageException e) when (e.Failure == LogStorageFailure.Corrupt)
         {
             return false;
         }

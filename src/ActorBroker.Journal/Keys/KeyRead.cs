@@ -131,7 +131,7 @@ internal sealed class KeyRead(PartitionLog log, SegmentList segments, ReadKeyReq
         // The CRC does not cover a batch's offset. If it was lowered by less than the batch's size, the key's next entry shows that.
         if (!matchesEntry)
             throw new LogStorageException(
-                LogStorageFailure.Damaged, segment.Path,
+                LogStorageFailure.Corrupt, segment.Path,
                 $"{segment.Path} is corrupt: the batch indexed at offset {first} contains different offsets.");
         if (count > 0) _rewriter.Build(_output, MaxPlainBytes);
         return new(header.BaseOffset, last + 1);

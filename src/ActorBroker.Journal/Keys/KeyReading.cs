@@ -76,7 +76,7 @@ internal static class KeyReading
         }
         catch (RecordFormatException e)
         {
-            throw new LogStorageException(LogStorageFailure.Damaged, log.Directory,
+            throw new LogStorageException(LogStorageFailure.Corrupt, log.Directory,
                 $"{log.Directory} contains a corrupt batch: {e.Message}", e);
         }
     }

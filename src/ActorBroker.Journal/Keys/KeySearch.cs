@@ -72,7 +72,7 @@ internal sealed class KeySearch(SegmentList segments, UInt128 key, Offset start,
     {
         if (from < to)
             throw new LogStorageException(
-                LogStorageFailure.Damaged, segment.Path, $"Offsets {from} to {to + -1} are missing before or after {segment.Path}.");
+                LogStorageFailure.Corrupt, segment.Path, $"Offsets {from} to {to + -1} are missing before or after {segment.Path}.");
     }
 
     private static KeyEntries Within(LogSegment segment, KeyEntries entries, Offset from, Offset to)

@@ -81,7 +81,7 @@ internal sealed class SegmentKeys(LogSegment segment, ILogFileSystem files, stri
                 catch (InvalidDataException e)
                 {
                     Truncate(0);
-                    if (isRebuilt) throw new LogStorageException(LogStorageFailure.Damaged, _path, $"{_path}: {e.Message}", e);
+                    if (isRebuilt) throw new LogStorageException(LogStorageFailure.Corrupt, _path, $"{_path}: {e.Message}", e);
                 }
                 finally
                 {
@@ -158,7 +158,7 @@ internal sealed class SegmentKeys(LogSegment segment, ILogFileSystem files, stri
     private LogStorageException OutOfOrder(in RecordBatchHeader batch)
     {
         Truncate(_end.LastBatchAt);
-        return new(LogStorageFailure.Damaged, segment.Path, $"{segment.Path} contains out-of-order offset {batch.BaseOffset}.");
+        return new(LogStorageFailure.Corrupt, segment.Path, $"{segment.Path} contains out-of-order offset {batch.BaseOffset}.");
     }
 
     private void Index(in RecordBatchSlice batch)
@@ -175,7 +175,7 @@ internal sealed class SegmentKeys(LogSegment segment, ILogFileSystem files, stri
         catch (RecordFormatException e)
         {
             Truncate(RunsEnd); // The table has a part of the batch.
-            throw new LogStorageException(LogStorageFailure.Damaged, segment.Path,
+            throw new LogStorageException(LogStorageFailure.Corrupt, segment.Path,
                 $"{segment.Path} contains a corrupt batch: {e.Message}", e);
         }
     }

@@ -119,7 +119,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
         {
             segment.RebuildIndexes(config.IndexIntervalBytes, isClosed: true);
         }
-        catch (LogStorageException e) when (e.Failure == LogStorageFailure.Damaged)
+        catch (LogStorageException e) when (e.Failure == LogStorageFailure.Corrupt)
         {
             Log.MaintenanceFailed(logger, e, place.Directory, "Rebuilding an index"); // The segment's repair writes new indexes.
         }

@@ -58,7 +58,7 @@ internal sealed class ProducerReplay(ProducerStates into, Offset from, Offset? u
                 Update(segment, batches.Header, batches.Header.Attributes.IsControl ? ReadMarker(segment, file, batches) : null);
             return _next >= end;
         }
-        catch (LogStorageException e) when (e.Failure == LogStorageFailure.Damaged)
+        catch (LogStorageException e) when (e.Failure == LogStorageFailure.Corrupt)
         {
             return false;
         }
@@ -91,6 +91,6 @@ internal sealed class ProducerReplay(ProducerStates into, Offset from, Offset? u
         file.ReadBatches(batch, at.Position);
         return RecordBatchHeader.IsWholeBatch(batch)
             ? ControlRecord.Of(batch)
-            : throw new LogStorageException(LogStorageFailure.Damaged, segment.Path, $"The marker at position {at.Position} is corrupt.");
+            : throw new LogStorageException(LogStorageFailure.Corrupt, segment.Path, $"The marker at position {at.Position} is corrupt.");
     }
 }

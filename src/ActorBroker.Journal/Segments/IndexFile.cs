@@ -79,10 +79,10 @@ internal sealed class IndexFile : IDisposable
                 var read = file.ReadBatches(entries[..inFile], (long)first * _entryBytes);
                 // Unless the owner has just truncated the index, another program has shortened the file.
                 if (read < inFile && !IsOnlyHint && first + (read / _entryBytes) < FirstInMemory)
-                    throw new LogStorageException(LogStorageFailure.Damaged, Path, $"{Path} is missing entries.");
+                    throw new LogStorageException(LogStorageFailure.Corrupt, Path, $"{Path} is missing entries.");
                 entries[read..inFile].Clear();
             }
-            catch (LogStorageException e) when (e.Failure == LogStorageFailure.Damaged && IsOnlyHint)
+            catch (LogStorageException e) when (e.Failure == LogStorageFailure.Corrupt && IsOnlyHint)
             {
                 entries[..inFile].Clear();
                 Volatile.Write(ref _hasLostEntries, true);

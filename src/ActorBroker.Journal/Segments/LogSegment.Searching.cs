@@ -88,7 +88,7 @@ internal sealed partial class LogSegment
             }
             return batches.IsBroken;
         }
-        catch (LogStorageException e) when (e.Failure == LogStorageFailure.Damaged)
+        catch (LogStorageException e) when (e.Failure == LogStorageFailure.Corrupt)
         {
             return true;
         }
@@ -185,7 +185,7 @@ internal sealed partial class LogSegment
             if (batches.NextPosition > 0 && batches.TryPeek(out var header) && header.BaseOffset >= BaseOffset)
                 return (batches.NextPosition, header.BaseOffset);
         }
-        catch (LogStorageException e) when (e.Failure == LogStorageFailure.Damaged)
+        catch (LogStorageException e) when (e.Failure == LogStorageFailure.Corrupt)
         {
             // The caller's scan from the start finds the unreadable bytes.
         }
@@ -220,7 +220,7 @@ internal sealed partial class LogSegment
     private void ThrowIfBroken(long? position)
     {
         if (position is not null)
-            throw new LogStorageException(LogStorageFailure.Damaged, Path,
+            throw new LogStorageException(LogStorageFailure.Corrupt, Path,
                 $"{Path} is corrupt: there is no valid batch at position {position}.");
     }
 
@@ -247,7 +247,7 @@ internal sealed partial class LogSegment
         {
             ScanTimestamps(file);
         }
-        catch (LogStorageException e) when (e.Failure == LogStorageFailure.Damaged)
+        catch (LogStorageException e) when (e.Failure == LogStorageFailure.Corrupt)
         {
             // Truncation and retention must go on despite unreadable sectors, which reads and the scrubber report.
             Volatile.Write(ref _firstTimestampMs, -1);

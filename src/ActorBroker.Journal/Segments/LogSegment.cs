@@ -300,7 +300,7 @@ internal sealed partial class LogSegment : ISegmentFacts, IDisposable
             ReadTimestamps(file);
             return next;
         }
-        catch (LogStorageException e) when (e.Failure == LogStorageFailure.Damaged)
+        catch (LogStorageException e) when (e.Failure == LogStorageFailure.Corrupt)
         {
             return null;
         }

@@ -37,7 +37,7 @@ internal sealed class TransactionIndex(IndexFile file)
                 new(BinaryPrimitives.ReadInt64BigEndian(bytes[26..])));
             // A marker follows its records, so it is never at offset 0. Zeros are expected only if the owner has just truncated the index.
             if (aborted.LastOffset == Offset.Zero && entry < file.FirstInMemory)
-                throw new LogStorageException(LogStorageFailure.Damaged, file.Path, $"Entry {entry} of {file.Path} is zeroed.");
+                throw new LogStorageException(LogStorageFailure.Corrupt, file.Path, $"Entry {entry} of {file.Path} is zeroed.");
             return aborted;
         }
     }

@@ -48,7 +48,7 @@ internal static class EventFormats
         static int LengthOf(Bytes? bytes) => bytes?.Memory.Length ?? 0;
     }
 
-    private static MessageWriter WriteId(MessageWriter writer, Answer answer) => writer.Id(answer.RequestId);
+    private static MessageWriter WriteId(MessageWriter writer, Response response) => writer.Id(response.RequestId);
 
     private static MessageWriter WritePartition(MessageWriter writer, PartitionDescription partition) => writer.Int32(partition.Leader)
         .List(partition.Replicas, (w, id) => w.Int32(id)).List(partition.InSyncReplicas, (w, id) => w.Int32(id));

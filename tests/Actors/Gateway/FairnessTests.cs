@@ -74,7 +74,7 @@ public sealed class FairnessTests
         var ofProducer = quota == "producer_byte_rate";
         Request Next() => ofProducer ? new Produce("t", null, new byte[100_000]) : new Fetch("t", 0, 0);
         await bob.AskAsync<Produced>(new Produce("t", null, new byte[100_000]));
-        await alice.AskAsync<Answer>(Next());
+        await alice.AskAsync<Response>(Next());
 
         // The bytes need 1,000 s at this rate, of which 10 s are free. A Kafka client of the same user is told the rest.
         await using var client = new KafkaClient(options with { ActsFor = new("alice", "127.0.0.1") });
@@ -85,7 +85,7 @@ public sealed class FairnessTests
         Assert.InRange(throttleMs, 900_000, 1_000_000);
 
         alice.Gateway.Tell(Next(), alice.TestActor);
-        for (var i = 0; i < 10; i++) await bob.AskAsync<Answer>(Next());
+        for (var i = 0; i < 10; i++) await bob.AskAsync<Response>(Next());
         await alice.ExpectNoMsgAsync(TimeSpan.FromMilliseconds(200));
     }
 

@@ -25,7 +25,7 @@ public sealed class StockPeer : TestKit
     /// <summary>Sends a request that must fail with this error.</summary>
     public async Task<GatewayException> RefusedAsync(Request request, GatewayError error)
     {
-        var refusal = await Assert.ThrowsAsync<GatewayException>(() => AskAsync<Answer>(request));
+        var refusal = await Assert.ThrowsAsync<GatewayException>(() => AskAsync<Response>(request));
         Assert.True(refusal.Error == error, $"{refusal.Error}: {refusal.Message}");
         Assert.Equal(request.Id, refusal.RequestId);
         return refusal;

@@ -86,7 +86,7 @@ internal static class ThroughGateway
                 Sender.Tell(delivery.Confirm());
                 if (delivery.Number == Single - 1) done.SetResult(delivery.Subscription);
             });
-            Receive<Answer>(_ => { });
+            Receive<Response>(_ => { });
             ReceiveAny(other => done.TrySetException(new InvalidOperationException($"{other}")));
         }
     }

@@ -6,7 +6,8 @@ namespace ActorBroker.Server.Commands;
 /// <summary>The flags of kafka-acls that name clients, and their operations on the resources.</summary>
 internal sealed class AclPermissions(Verb command, AclResources named)
 {
-    private readonly Flag<string[]> _operations = command.Flag<string[]>("--operation", "Read, Write, ...; default: All", "OPERATION");
+    private readonly Flag<string[]> _operations =
+        command.Flag<string[]>("--operation", "Operation, such as Read or Write; default: All", "OPERATION");
     private readonly Flag<string[]> _allow =
         command.Flag<string[]>("--allow-principal", "Principal to allow, such as User:alice, or User:* for all users", "PRINCIPAL");
     private readonly Flag<string[]> _deny =

@@ -12,7 +12,7 @@ internal static class ExchangeMetrics
         Of("actorbroker_exchange_routed_total", "Records routed by the exchange, counted once per destination topic or queue", counts =>
             counts.Routed);
         Of("actorbroker_exchange_unrouted_total", "Records that did not match any of the exchange's bindings", counts => counts.Unrouted);
-        Of("actorbroker_exchange_refused_total", "Records rejected by a bound destination", counts => counts.Refused);
+        Of("actorbroker_exchange_rejected_total", "Records rejected by a bound destination", counts => counts.Refused);
 
         void Of(string name, string description, Func<ExchangeCounts.OfExchange, long> value) => meter.CreateObservableCounter(
             name, () => exchanges.All.Select(

@@ -116,7 +116,7 @@ internal sealed class PeerActor : ReceiveActor, IWithTimers
     }
 
     /// <returns>The answer, or null if it was sent already.</returns>
-    private async ValueTask<Answer?> Start(Request request, PeerRef sender)
+    private async ValueTask<Response?> Start(Request request, PeerRef sender)
     {
         if (request is Login login) return await _login.LogInAsync(login.Id, login.User, login.Password).ConfigureAwait(false);
         if (request is LoginWithToken token) return await _login.LogInAsync(token.Id, user: null, token.Token).ConfigureAwait(false);

@@ -233,7 +233,7 @@ internal sealed class FollowerAppends(
     }
 
     private void DeleteBefore(Offset start) => disk.TryRun(
-        "deleting records that the leader deleted", () => PartitionLog.AdvanceLogStart(start, environment.NowMs),
+        "advancing the log start offset", () => PartitionLog.AdvanceLogStart(start, environment.NowMs),
         _ => follower.AdvanceLogStart(PartitionLog.LogStartOffset));
 
     private Offset TruncationOffset(FetchedPartition fetched)

@@ -238,7 +238,7 @@ internal sealed class ReplicaDisk(ReplicaEnvironment environment, LocalReplica r
     public bool TakesOffline(Exception failure)
     {
         if (LogStorageException.IsFull(failure)) _reserve?.SetFull();
-        if (LogStorageException.KindOf(failure) == LogStorageFailure.Damaged && PartitionLog is { } suspect)
+        if (LogStorageException.KindOf(failure) == LogStorageFailure.Corrupt && PartitionLog is { } suspect)
             environment.Repairer.Tell(new SuspectLog(suspect), replica.Actor);
         var isDirectory = environment.Logs.IsOffline(replica.Partition, failure);
         if (isDirectory || LogStorageException.KindOf(failure) == LogStorageFailure.Inaccessible) PartitionLog?.TakeOffline();

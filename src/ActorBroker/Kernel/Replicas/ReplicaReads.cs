@@ -185,7 +185,7 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
         }
         catch (Exception e) when (LogStorageException.IsStorageError(e))
         {
-            read.IsDamaged = LogStorageException.KindOf(e) == LogStorageFailure.Damaged;
+            read.IsDamaged = LogStorageException.KindOf(e) == LogStorageFailure.Corrupt;
             if (read.IsDamaged && PartitionLog.Damage.Contains(read.From)) return ErrorCode.KafkaStorageError; // The repair has begun.
             Log.ReadFailed(environment.Log, e, replica.Partition, read.From);
             // The failure is sent as a message, because the log may be lent now.
@@ -246,7 +246,7 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
         {
             found = Locate(log, read, upTo);
         }
-        catch (LogStorageException e) when (e.Failure == LogStorageFailure.Damaged && !read.IsLoaded && !log.Damage.Contains(read.From))
+        catch (LogStorageException e) when (e.Failure == LogStorageFailure.Corrupt && !read.IsLoaded && !log.Damage.Contains(read.From))
         {
             // The corrupt offsets become known, so the next search steps around them.
             log.Verify(read.From, bytes: read.MaxBytes);

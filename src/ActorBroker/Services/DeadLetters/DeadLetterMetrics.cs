@@ -33,7 +33,7 @@ internal sealed class DeadLetterMetrics
             "actorbroker_dead_letters_waiting", MeasureWaiting, description: "Records waiting to be dead-lettered");
         meter.CreateObservableCounter(
             "actorbroker_dead_letter_failures_total", () => Measure(_failures),
-            description: "Attempts to store a dead letter that failed and will be retried");
+            description: "Failed dead-letter writes. Each one is retried");
         meter.CreateObservableCounter(
             "actorbroker_dead_letters_lost_total", () => Measure(_lost),
             description: "Records deleted or discarded while waiting to be dead-lettered");

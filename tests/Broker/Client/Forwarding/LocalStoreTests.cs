@@ -276,7 +276,7 @@ public sealed class LocalStoreTests : IAsyncLifetime
         Assert.Equal(
             Enumerable.Range(0, 50).Where(i => i % 10 != 7), (await StoredAsync("orders")).Select(r => int.Parse(r.Value.TrimEnd('x'))));
         Assert.Empty(await StoredAsync("refused")); // They are too large for this topic as well.
-        Assert.Equal(5, store.RefusedRecords);
+        Assert.Equal(5, store.RejectedRecords);
     }
 
     [Fact]
@@ -310,7 +310,7 @@ public sealed class LocalStoreTests : IAsyncLifetime
         await UntilMetadataAsync(2);
         time.Jump(TimeSpan.FromHours(1));
         await UntilMetadataAsync(3);
-        Assert.Equal((1, 0), (store.WaitingRecords, store.RefusedRecords));
+        Assert.Equal((1, 0), (store.WaitingRecords, store.RejectedRecords));
 
         Task UntilMetadataAsync(int more)
         {

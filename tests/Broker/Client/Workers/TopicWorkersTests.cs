@@ -152,7 +152,7 @@ public sealed class TopicWorkersTests()
         await workers.Ask<ActorIdentity>(new Identify(null), MaxWait);
         Assert.False(_source.IsBlocked); // So far the key is only slow.
 
-        await EventFilter.Warning(contains: "orders-0 is paused in group 'workers' behind the failing record at offset 0, key a")
+        await EventFilter.Warning(contains: "orders-0 is blocked in group 'workers' by a failing record at offset 0, key a")
             .ExpectOneAsync(MaxWait, () =>
             {
                 Fail(a1);

@@ -311,7 +311,7 @@ public sealed class CompactionTests
     {
         using var log = Filled(Small, Batch(("a", "1")), Batch(("a", "2")), Batch(("a", "3")));
         _disk.Files.FlipBit(_disk.PathOf(0), 8 * 70);
-        Assert.Equal(LogStorageFailure.Damaged, Assert.Throws<LogStorageException>(() => log.Compact()).Failure);
+        Assert.Equal(LogStorageFailure.Corrupt, Assert.Throws<LogStorageException>(() => log.Compact()).Failure);
         Assert.Empty(_disk.Names(".cleaned"));
     }
 

@@ -46,7 +46,7 @@ public sealed partial class CorruptionTests
         log.Verify(new(5), bytes: 1);
         Assert.Equal([(5, 6)], log.Corrupt());
 
-        Assert.Equal(LogStorageFailure.Damaged, Assert.Throws<LogStorageException>(() => log.Read(3)).Failure);
+        Assert.Equal(LogStorageFailure.Corrupt, Assert.Throws<LogStorageException>(() => log.Read(3)).Failure);
         Assert.Equal(6, log.AfterDamage(new(3)).Value);
 
         log.Verify(new(3), bytes: 1);
@@ -492,7 +492,7 @@ public sealed partial class CorruptionTests
         using var log = Filled(25);
         log.Read(10).Dispose(); // The file stays open, so only its reads fail.
         _disk.Files.Fault = path => path == _disk.PathOf(10) ? FaultyFileSystem.InputOutputError(path) : null;
-        Assert.Equal(LogStorageFailure.Damaged, Assert.Throws<LogStorageException>(() => log.Read(10)).Failure);
+        Assert.Equal(LogStorageFailure.Corrupt, Assert.Throws<LogStorageException>(() => log.Read(10)).Failure);
         log.Verify(new(10), bytes: 1);
         Assert.Equal([(10, 20)], log.Corrupt());
     }

@@ -165,7 +165,7 @@ public sealed class KeyIndexTests
         using var log = _disk.Open(Journal);
         log.Append(Batch(("a", 1, 0)));
         _disk.Files.FlipBit(_disk.PathOf(0), 8 * 70);
-        Assert.Equal(LogStorageFailure.Damaged, Assert.Throws<LogStorageException>(() => Read(log, "a", 1)).Failure);
+        Assert.Equal(LogStorageFailure.Corrupt, Assert.Throws<LogStorageException>(() => Read(log, "a", 1)).Failure);
     }
 
     /// <summary>The CRC does not cover the offset of the second batch, which is 7.</summary>
@@ -186,7 +186,7 @@ public sealed class KeyIndexTests
 
         _disk.Files.FlipBit(_disk.PathOf(0), (8 * (first.Length + RecordBatchHeader.LengthAt - 1)) + bit);
 
-        Assert.Equal(LogStorageFailure.Damaged, Assert.Throws<LogStorageException>(() => Read(log, "a", 1)).Failure);
+        Assert.Equal(LogStorageFailure.Corrupt, Assert.Throws<LogStorageException>(() => Read(log, "a", 1)).Failure);
     }
 
     [Fact]
@@ -217,7 +217,7 @@ public sealed class KeyIndexTests
         }
         _disk.Files.DeleteFile(_disk.PathOf(missing));
         using var log = _disk.OpenClean(config);
-        Assert.Equal(LogStorageFailure.Damaged, Assert.Throws<LogStorageException>(() => Read(log, "a", 1)).Failure);
+        Assert.Equal(LogStorageFailure.Corrupt, Assert.Throws<LogStorageException>(() => Read(log, "a", 1)).Failure);
     }
 
     [Fact]

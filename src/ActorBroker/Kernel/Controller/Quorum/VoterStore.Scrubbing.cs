@@ -28,7 +28,7 @@ internal sealed partial class VoterStore
         var first = voter.Tail.End + -entries.Length;
         LocalRepair.Run(_log, needed => needed.From < first ? [] : Placed(entries[(int)(needed.From - first)], needed.From), _nowMs());
         if (_log.Damage.Ranges is [var rest, ..])
-            throw new LogStorageException(LogStorageFailure.Damaged, _log.Directory, $"Journal offsets {rest} are still corrupt.");
+            throw new LogStorageException(LogStorageFailure.Corrupt, _log.Directory, $"Journal offsets {rest} are still corrupt.");
         corrupt.Add(Entries.ToString());
         return corrupt;
 

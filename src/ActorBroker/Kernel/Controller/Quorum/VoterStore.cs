@@ -71,7 +71,7 @@ internal sealed partial class VoterStore : IDisposable
             var mark = FlushedMark.Open(files, Path.Combine(folder, MarkFile));
             return new VoterStore(files, folder, directory, log, mark, nowMs);
         }
-        catch (LogStorageException e) when (e.Failure == LogStorageFailure.Damaged)
+        catch (LogStorageException e) when (e.Failure == LogStorageFailure.Corrupt)
         {
             directory.Dispose();
             throw new InvalidDataException(e.Message, e);
@@ -124,7 +124,7 @@ internal sealed partial class VoterStore : IDisposable
         {
             throw new InvalidDataException(e.Message, e);
         }
-        catch (LogStorageException e) when (e.Failure == LogStorageFailure.Damaged)
+        catch (LogStorageException e) when (e.Failure == LogStorageFailure.Corrupt)
         {
             throw new InvalidDataException(e.Message, e);
         }
