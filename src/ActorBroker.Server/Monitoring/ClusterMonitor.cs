@@ -115,9 +115,9 @@ internal sealed class ClusterMonitor : IAsyncDisposable
             {
                 stored = _alarmFile.Read();
             }
-            catch (Exception e) when (e is not IOException)
+            catch (Exception e) when (!AlarmFile.IsInUse(e))
             {
-                stored = []; // A corrupt or inaccessible file won't recover by itself.
+                stored = []; // Waiting would only delay the alarms, including the one about this disk.
                 throw;
             }
         }

@@ -207,6 +207,29 @@ public sealed class DataDirectoriesTests
         }
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_loss_file_that_was_in_use_is_deleted_by_the_next_retry_or_a_clean_shutdown(bool isClean)
+    {
+        var path = Path.Combine("a", "lost-replicas-checkpoint");
+        var topic = new TopicImage("t", new TopicId(1), [PartitionImage.New(0, [Broker])]);
+        var withOldDisk = new BrokerImage(Broker, Epoch: 1, Endpoints: [], Rack: null) { Directories = [new(new TopicId(9), 1)] };
+        var image = MetadataImage.Empty.Apply(new MetadataEvent.BrokerRegistered(withOldDisk)).Apply(new MetadataEvent.TopicCreated(topic));
+        var windows = new WindowsFileSystem(_files);
+        var directories = Open(windows, ["a"]);
+        directories.Identify(image, Broker);
+
+        windows.Hold(path);
+        directories.AcknowledgeLoss(new("t", 0), topic.Id);
+        windows.ReleaseAll();
+        Assert.True(_files.FileExists(path));
+
+        if (!isClean) directories.RetryDeferred(directories.All[0]);
+        directories.Close(isClean, brokerEpoch: 1);
+        Assert.False(_files.FileExists(path));
+    }
+
     private static LogStorageException Broken =>
         new(LogStorageFailure.InputOutput, "x", "Input/output error", new IOException("Input/output error", 5));
 

@@ -24,8 +24,12 @@ internal static class LeaderAdvice
         var first = partitions[0].Key;
         var which = partitions.Length == 1 ? $"{first} has no leader" : $"{first} and {partitions.Length - 1} more have no leader";
         if (brokers.Length == 0)
-            return $"{which}, and no replica is known to have all committed records. Restart any replicas that are down, so that the "
-                + "controller can compare their logs (see actorbroker cluster status)";
+        {
+            var down = partitions.SelectMany(p => p.Value.OfflineReplicas).Select(b => b.Value).Distinct().Order().ToList();
+            return $"{which}, and no replica is known to have all committed records, so the controller must compare their logs. "
+                + (down.Count > 0 ? $"Start the offline brokers ({string.Join(", ", down)}). " : "")
+                + "For details and other options, run: actorbroker cluster status";
+        }
         if (partitions.Any(p => WithAllRecords(p.Value).Except(p.Value.OfflineReplicas.Select(b => b.Value)).Any()))
             return $"{which}, although broker {brokers} is eligible: either an election is in progress or there is no controller (see "
                 + "actorbroker cluster status)";

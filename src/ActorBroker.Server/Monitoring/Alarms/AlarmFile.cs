@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using ActorBroker.Journal.Files;
 
 namespace ActorBroker.Server.Monitoring;
 
@@ -7,12 +8,19 @@ namespace ActorBroker.Server.Monitoring;
 /// and this class is not thread-safe.</summary>
 internal sealed class AlarmFile(string directory)
 {
+    /// <summary>The number of <c>EWOULDBLOCK</c>.</summary>
+    private static readonly int WouldBlock = OperatingSystem.IsMacOS() ? 35 : 11;
+
     private readonly string _path = Path.Combine(directory, "monitor-alarms.json");
 
     /// <summary>The content of the file, or null if it is unknown.</summary>
     private List<Alarm>? _stored;
 
-    /// <exception cref="IOException">The disk has failed.</exception>
+    /// <summary>Returns whether another process has the file open (Windows) or locked (Linux and macOS).</summary>
+    public static bool IsInUse(Exception failure) =>
+        LogStorageException.IsInUse(failure) || (failure is IOException && failure.HResult == WouldBlock);
+
+    /// <exception cref="IOException">The disk has failed, or the file is in use.</exception>
     /// <exception cref="JsonException">The file is corrupt.</exception>
     public List<Alarm> Read()
     {

@@ -349,7 +349,9 @@ internal sealed partial class DataDirectories : IDataDirectories
     public void Close(bool clean, long brokerEpoch)
     {
         if (FailedCount > 0) brokerEpoch = -1;
-        foreach (var directory in Healthy) _losses.RetryDeletion(directory);
+        if (clean)
+            foreach (var directory in Healthy)
+                _losses.RetryDeletion(directory);
         foreach (var directory in _directories)
         {
             try

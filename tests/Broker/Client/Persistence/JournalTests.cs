@@ -202,7 +202,7 @@ public sealed class JournalTests(PersistenceBroker broker) : PersistenceTest(bro
         AclOperation[] named = [AclOperation.Read, AclOperation.Write, AclOperation.DescribeConfigs, AclOperation.Create];
         await client.Admin.CreateAclsAsync(
         [
-            .. named.Select(permission => Of(permission, AclPermission.Allow)), Of(denied, AclPermission.Deny),
+            .. named.Select(operation => Of(operation, AclPermission.Allow)), Of(denied, AclPermission.Deny),
             // Without an ACL for the cluster, everyone could create any topic.
             Of(AclOperation.Alter, AclPermission.Allow) with { ResourceType = AclResourceType.Cluster, ResourceName = "kafka-cluster" },
         ]);

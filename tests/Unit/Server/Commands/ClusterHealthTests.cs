@@ -36,6 +36,7 @@ public sealed class ClusterHealthTests
         var health = Health(controller: One, silent: [One, Two, Three], leader: BrokerId.None, isr: []);
         var advice = Assert.Single(health.Problems, problem => problem.Contains("orders-0", StringComparison.Ordinal));
         Assert.Contains("no replica is known to have all committed records", advice, StringComparison.Ordinal);
+        Assert.Contains("Start the offline brokers (1, 2, 3)", advice, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -40,10 +40,15 @@ internal sealed class VotersFile : ReceiveActor, IWithTimers
                 var batch = VoterStore.Batch(known.Recorded.Write, timestampMs: 0);
                 WholeFile.Write(files, Path.Combine(folder, FileName), batch, durable: true);
             }
-            catch (Exception e) when (LogStorageException.IsStorageError(e))
+            catch (Exception e) when (LogStorageException.IsStorageError(e) && !LogStorageException.IsOfDirectory(e))
             {
                 if (!isRetry) Log.VotersNotStored(log, folder, e.Message);
                 Timers.StartSingleTimer(nameof(Retry), new Retry(), RetryDelay);
+            }
+            catch (Exception e) when (LogStorageException.IsStorageError(e))
+            {
+                // A retry could create the folder on a replacement disk, which would hide the loss of the journal.
+                Log.VotersFileFailed(log, folder, e.Message);
             }
         }
     }
