@@ -48,6 +48,7 @@ internal sealed class VotersFile : ReceiveActor, IWithTimers
             catch (Exception e) when (LogStorageException.IsStorageError(e))
             {
                 // A retry could create the folder on a replacement disk, which would hide the loss of the journal.
+                Timers.Cancel(nameof(Retry));
                 Log.VotersFileFailed(log, folder, e.Message);
             }
         }
