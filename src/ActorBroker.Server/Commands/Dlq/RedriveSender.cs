@@ -1,20 +1,32 @@
 using ActorBroker.Client;
+using ActorBroker.Client.Connections;
 using ActorBroker.Client.Producing;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Server.Commands;
 
-/// <summary>Sends the letters of a <see cref="TopicRedrive"/> in rounds of limited size, and records the result of each.</summary>
-internal sealed class RedriveSender(RecordProducer producer, RedriveRun run)
+/// <summary>Sends the dead letters of a <see cref="TopicRedrive"/> in rounds of limited size, and records the result of each.</summary>
+/// <remarks>A round has at most one batch per partition. A broker rejects a whole batch for one invalid record, and a second batch would
+/// overtake the valid records of the first before they are sent again.</remarks>
+internal sealed class RedriveSender(KafkaClient client, ProducerOptions options, RedriveRun run) : IAsyncDisposable
 {
     private const int MaxRoundDeadLetters = 10_000;
-    private const int MaxRoundBytes = 4 << 20;
 
+    /// <summary>Keeps each batch open until the flush that ends its round. The size of a round limits the memory.</summary>
+    private readonly RecordProducer _producer =
+        new(client, options with { Acks = -1, Linger = options.DeliveryTimeout / 2, BufferBytes = int.MaxValue });
     private readonly List<PendingRecord> _round = [];
+
+    /// <summary>The origins so far. The first record of each starts a round, so that no open batch waits for its metadata.</summary>
+    private readonly HashSet<string> _origins = new(StringComparer.Ordinal);
 
     /// <summary>The origins that accept no records at the moment. Each further attempt could take <c>delivery.timeout.ms</c>.</summary>
     private readonly HashSet<string> _unavailable = new(StringComparer.Ordinal);
     private long _roundBytes;
+
+    /// <summary>The codec of the last record to send. A record with another codec would start a second batch.</summary>
+    private CompressionCodec? _codec;
 
     /// <param name="Stays">True if the letter is pending after the run in any case.</param>
     /// <param name="Original">The record for the origin, or null if this run does not send the letter.</param>
@@ -23,12 +35,22 @@ internal sealed class RedriveSender(RecordProducer producer, RedriveRun run)
     /// <summary>The results of the letters up to the last <see cref="FlushAsync"/>.</summary>
     public Dictionary<TopicPartition, RedriveProgress.Builder> Progress { get; } = [];
 
-    /// <summary>The letters of a partition must come in the order of their offsets.</summary>
+    public ValueTask DisposeAsync() => _producer.DisposeAsync();
+
+    /// <summary>The dead letters of a partition must come in the order of their offsets.</summary>
     public async Task AddAsync(PendingRecord deadLetter, CancellationToken cancellation)
     {
+        if (deadLetter.Original is { } original)
+        {
+            var batchBytes = RecordBatchHeader.SizeBytes + _roundBytes + original.MaxBytes;
+            var isNewOrigin = _origins.Add(original.Topic);
+            if (isNewOrigin || original.Codec != _codec || batchBytes > options.BatchBytes) await FlushAsync(cancellation);
+            _codec = original.Codec;
+            _roundBytes += original.MaxBytes;
+        }
+
         _round.Add(deadLetter);
-        _roundBytes += deadLetter.Original?.MaxBytes ?? 0;
-        if (_round.Count >= MaxRoundDeadLetters || _roundBytes >= MaxRoundBytes) await FlushAsync(cancellation);
+        if (_round.Count >= MaxRoundDeadLetters) await FlushAsync(cancellation);
     }
 
     public async Task FlushAsync(CancellationToken cancellation)
@@ -40,7 +62,7 @@ internal sealed class RedriveSender(RecordProducer producer, RedriveRun run)
             else results.Add(await BeginAsync(original, cancellation));
         }
 
-        await producer.FlushAsync(cancellation);
+        await _producer.FlushAsync(cancellation);
         foreach (var (deadLetter, result) in _round.Zip(results))
         {
             var hasFailed = deadLetter.Original is { } original && await HasFailedAsync(deadLetter, original, result, cancellation);
@@ -74,7 +96,7 @@ internal sealed class RedriveSender(RecordProducer producer, RedriveRun run)
     {
         try
         {
-            return ErrorOfAsync(await producer.SendAsync(original, cancellation));
+            return ErrorOfAsync(await _producer.SendAsync(original, cancellation));
         }
         catch (KafkaException e)
         {
@@ -93,7 +115,7 @@ internal sealed class RedriveSender(RecordProducer producer, RedriveRun run)
         {
             // A broker rejects a whole batch for one invalid record, so only an attempt alone shows which one it is.
             var alone = await BeginAsync(original, cancellation);
-            await producer.FlushAsync(cancellation);
+            await _producer.FlushAsync(cancellation);
             error = await alone;
             if (error is not null && IsOfRecord(error))
             {

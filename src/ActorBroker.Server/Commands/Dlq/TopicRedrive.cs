@@ -57,8 +57,7 @@ internal sealed class TopicRedrive(KafkaClient client, TopicDeadLetters deadLett
         TopicRange range, Dictionary<TopicPartition, RedriveProgress> planned, CancellationToken cancellation)
     {
         // The plan has checked the kind of each origin.
-        await using var producer = new RecordProducer(client, new ProducerOptions(client.Options.Settings) { Acks = -1, AsOwner = true });
-        var sender = new RedriveSender(producer, run);
+        await using var sender = new RedriveSender(client, new ProducerOptions(client.Options.Settings) { AsOwner = true }, run);
         await foreach (var record in range.ReadAsync(cancellation))
         {
             var stays = planned.GetValueOrDefault(record.Partition, RedriveProgress.None).IsPending(record.Offset);

@@ -195,5 +195,22 @@ public sealed class DlqCommandsTests(RunningBroker broker) : IClassFixture<Runni
         Assert.Equal(["1", "3", "end"], (await broker.RunAsync("consume keyed --from-beginning --max-messages 3")).Lines);
     }
 
+    [Fact]
+    public async Task Valid_dead_letters_keep_their_order_when_the_origin_rejects_one_of_them()
+    {
+        // The values fill more than one batch, and the compacted origin rejects the record without a key.
+        const int Count = 300, Invalid = 10;
+        var values = Enumerable.Range(0, Count).Select(i => $"{i}".PadRight(5000, '.')).ToList();
+        var input = values.Select((value, i) => $"__dlq.errors.topic:ordered\t{(i == Invalid ? "NULL" : $"{i}")}\t{value}\n");
+        await broker.RunAsync("topics create ordered --partitions 1 --config cleanup.policy=compact");
+        await broker.RunAsync("topics create unordered --partitions 1");
+        await broker.RunAsync(
+            "produce unordered --property parse.headers=true --property parse.key=true --property null.marker=NULL", string.Concat(input));
+
+        await broker.RunAsync("dlq redrive unordered --skip-others");
+        values.RemoveAt(Invalid);
+        Assert.Equal(values, (await broker.RunAsync($"consume ordered --from-beginning --max-messages {values.Count}")).Lines);
+    }
+
     private static string[] Words(string line) => line.Split(' ', StringSplitOptions.RemoveEmptyEntries);
 }
