@@ -9,6 +9,8 @@ internal sealed class LogLines(int broker) : ILoggerFactory
     private readonly ConcurrentQueue<string> _lines = [];
     private readonly ILoggerFactory? _next = TestLogging.Of($"{broker}");
 
+    public IEnumerable<string> Warnings => _lines.Where(line => line.StartsWith($"{LogLevel.Warning} ", StringComparison.Ordinal));
+
     public bool Has(string text) => _lines.Any(line => line.Contains(text, StringComparison.Ordinal));
 
     /// <summary>Forgets the lines so far, so that those of an earlier process are not taken for those of the next one.</summary>

@@ -97,34 +97,24 @@ public sealed class QueueClusterTests
         Assert.Equal("first time", (await user.ReceiveAsync(1))[0].Body);
     }
 
-    /// <summary>Celery holds scheduled tasks unacknowledged, and acknowledges the ordinary ones between them. The position then has two
-    /// million ranges, and the next leader reads it from another broker.</summary>
     [Fact]
-    [Trait("Category", "Process")]
-    public async Task A_consumer_holds_a_million_scattered_messages_and_the_next_leader_delivers_exactly_those()
+    public async Task The_leader_logs_why_it_requeues_the_messages_of_a_consumer_whose_broker_has_died()
     {
-        const int Held = 1_000_000;
-        await using var cluster = await StartAsync(budgetBytes: 6L << 30); // After the failover, the channel holds two million.
+        await using var cluster = await StartAsync();
         await using (var admin = await ConnectAsync(cluster[1])) await admin.DeclareAsync("q");
         var leader = cluster[1].Host.Metadata.Current.Partition(new("q", 0))!.Leader.Value;
-        var other = cluster[(leader % 3) + 1];
-        using (var kafka = await TestKafkaClient.ConnectAsync(cluster[leader]))
-            foreach (var batch in Numbers(2 * Held).Chunk(20_000)) await kafka.ProduceAsync("q", 0, batch);
-
-        await using var user = await ConnectAsync(other);
+        var other = (leader % 3) + 1;
+        await using var next = await ConnectAsync(cluster[leader]);
+        await next.PublishAsync("q", "held");
+        await using var user = await ConnectAsync(cluster[other]);
         await user.ConsumeAsync("q");
-        for (var received = 0; received < 2 * Held; received += 10_000)
-            foreach (var each in await user.ReceiveAsync(10_000))
-                if (each.Tag % 2 == 0) await user.Channel.BasicAckAsync(each.Tag, multiple: false);
-        Assert.Equal(0u, await user.Channel.MessageCountAsync("q"));
-        await AwaitStoredAsync(user);
-        await cluster.CrashAsync(leader);
+        await user.ReceiveAsync(1);
+        await next.ConsumeAsync("q");
 
-        for (var received = 0; received < Held; received += 10_000)
-        {
-            var expected = Enumerable.Range(received, 10_000).Select(number => $"{2 * number}");
-            Assert.Equal(expected, (await user.ReceiveAsync(10_000)).Select(each => each.Body));
-        }
+        await cluster.CrashAsync(other);
+
+        Assert.True(Assert.Single(await next.ReceiveAsync(1)).IsRedelivered);
+        Assert.True(cluster.LogOf(leader).Has($"Queue 'q' will requeue a consumer's unacknowledged messages because broker {other} "));
     }
 
     [Fact]
@@ -216,13 +206,15 @@ public sealed class QueueClusterTests
     }
 
     /// <summary>A purge is answered when the position is stored. The queue is empty, so it removes nothing.</summary>
-    private static async Task AwaitStoredAsync(QueueUser user) => Assert.Equal(0u, await user.Channel.QueuePurgeAsync("q"));
+    internal static async Task AwaitStoredAsync(QueueUser user) => Assert.Equal(0u, await user.Channel.QueuePurgeAsync("q"));
 
-    private static async Task<BrokerCluster> StartAsync(int replicas = 3, long budgetBytes = -1)
+    internal static async Task<BrokerCluster> StartAsync(int replicas = 3, long budgetBytes = -1)
     {
         var cluster = await BrokerCluster.StartAsync(
             3, ("listeners", "PLAINTEXT://127.0.0.1:0,AMQP://127.0.0.1:0"), ("share.coordinator.state.topic.num.partitions", "3"),
-            ("queue.replication.factor", $"{replicas}"), ("memory.budget.bytes", $"{budgetBytes}"));
+            ("queue.replication.factor", $"{replicas}"), ("memory.budget.bytes", $"{budgetBytes}"),
+            // By default, a five-second stall resets the connections between brokers, and with them the sessions of remote consumers.
+            ("akka.remote.transport-failure-detector.acceptable-heartbeat-pause", "20s"));
         await cluster.UntilAsync(image => ThreeBrokers.Ids.All(id => image.IsServing(new(id))));
         return cluster;
     }

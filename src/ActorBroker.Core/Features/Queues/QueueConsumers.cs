@@ -38,6 +38,9 @@ internal interface IQueueTransport
 
     /// <summary>Makes sure that <see cref="QueueConsumers.Beat"/> is called within the heartbeat interval.</summary>
     void ScheduleBeat();
+
+    /// <summary>Reports a failed session. The link recovers by itself.</summary>
+    void Report(QueueImage queue, SessionFailure failure);
 }
 
 /// <summary>The client's side of the sessions with queues: it attaches each <see cref="QueueLink"/>, attaches it again after a failover or
@@ -167,7 +170,7 @@ internal sealed class QueueConsumers(IQueueTransport transport, IQueueEvents eve
         {
             case Deliveries deliveries when _links.TryGetValue(deliveries.Session, out var link):
                 if (link.TryReceive(deliveries)) Deliver(link, deliveries);
-                else Lose(link);
+                else Fail(link, new(from.Broker, SessionFailureCause.MessageLost));
                 return true;
             case SessionLost lost when _links.TryGetValue(lost.Session, out var link):
                 Lose(link);
@@ -200,7 +203,9 @@ internal sealed class QueueConsumers(IQueueTransport transport, IQueueEvents eve
     {
         foreach (var link in _links.Values.Where(link => link.Place is { } place && place.Address.Broker != transport.Self).ToList())
         {
-            if (++link.Silence > QueueSessions.MaxSilence || link.Place != transport.Locate(link.Queue)) Lose(link);
+            link.Silence++;
+            if (link.Place is not { } place || place != transport.Locate(link.Queue)) Lose(link);
+            else if (link.Silence > QueueSessions.MaxSilence) Fail(link, new(place.Address.Broker, SessionFailureCause.HeartbeatTimeout));
             else Changed(link);
             transport.ScheduleBeat();
         }
@@ -272,6 +277,12 @@ internal sealed class QueueConsumers(IQueueTransport transport, IQueueEvents eve
             transport.Send(place.Address, new SessionLost(link.Session));
         link.Begin(++_lastSession);
         _links.Add(link.Session, link);
+    }
+
+    private void Fail(QueueLink link, SessionFailure failure)
+    {
+        transport.Report(link.Queue, failure);
+        Lose(link);
     }
 
     private void Lose(QueueLink link)

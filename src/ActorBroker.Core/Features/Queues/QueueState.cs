@@ -19,7 +19,9 @@ internal sealed record QueueDeletion(QueueAddress Client = default, Answer? Answ
 /// <remarks>Invariant: a message is in the backlog, or one session holds it, or it is finished. As in RabbitMQ, only the first message
 /// expires, so an expired message waits behind an older one that lives longer. No expired message is delivered.</remarks>
 /// <param name="send">Sends a message to a client.</param>
-internal sealed class QueueState(QueueSettings settings, Backlog backlog, IQueueStorage storage, Action<QueueAddress, QueueMessage> send)
+/// <param name="report">Reports a failed session.</param>
+internal sealed class QueueState(
+    QueueSettings settings, Backlog backlog, IQueueStorage storage, Action<QueueAddress, QueueMessage> send, Action<SessionFailure> report)
 {
     /// <summary>Further requests are refused, and their clients repeat them.</summary>
     private const int MaxWaiting = 10_000;
@@ -71,7 +73,7 @@ internal sealed class QueueState(QueueSettings settings, Backlog backlog, IQueue
         switch (message)
         {
             case Flow flow when _sessions.Find(client, flow.Session) is { } session:
-                if (!_sessions.TryApply(session, flow)) Lose(session, now);
+                if (!_sessions.TryApply(session, flow)) Fail(session, SessionFailureCause.MessageLost, now);
                 break;
             case SessionLost lost when _sessions.Find(client, lost.Session) is { } session: Lose(session, now); break;
             // A client that leaves may not repeat its request, and its session would keep its messages.
@@ -134,8 +136,13 @@ internal sealed class QueueState(QueueSettings settings, Backlog backlog, IQueue
     {
         var remote = _sessions.All.Where(session => session.Client.Broker != self).ToList();
         foreach (var session in remote)
-            if (++session.Silence > QueueSessions.MaxSilence || !isServing(session.Client.Broker)) Lose(session, now);
+        {
+            session.Silence++;
+            if (!isServing(session.Client.Broker)) Fail(session, SessionFailureCause.BrokerUnavailable, now);
+            else if (session.Silence > QueueSessions.MaxSilence) Fail(session, SessionFailureCause.HeartbeatTimeout, now);
             else _sessions.Send(session);
+        }
+
         return remote.Count > 0;
     }
 
@@ -326,6 +333,12 @@ internal sealed class QueueState(QueueSettings settings, Backlog backlog, IQueue
             if (session.IsConsumer) Lifetime.ConsumerLeft(now.Elapsed);
             _sessions.End(session, unsent);
         }
+    }
+
+    private void Fail(QueueSessions.Session session, SessionFailureCause cause, QueueTime now)
+    {
+        report(new(session.Client.Broker, cause));
+        Lose(session, now);
     }
 
     private void Lose(QueueSessions.Session session, QueueTime now)

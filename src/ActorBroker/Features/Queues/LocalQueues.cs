@@ -31,6 +31,9 @@ internal sealed class LocalQueues(
 
     /// <summary>The temporary queues that this process has declared, and has not asked to delete.</summary>
     private readonly ConcurrentDictionary<TopicId, bool> _wanted = new();
+
+    /// <summary>One connection failure can break thousands of sessions.</summary>
+    private readonly RepeatedEvent _sessionFailures = new(parts.Environment.ClientTime);
     private volatile QueueActors? _actors;
     private int _lostQueues;
 
@@ -146,6 +149,11 @@ internal sealed class LocalQueues(
     public void Refuse(QueueEnvelope envelope)
     {
         if (envelope.Message.Refusal() is { } refusal) Send(new(envelope.To, envelope.From, refusal));
+    }
+
+    public void Report(QueueImage queue, SessionFailure failure)
+    {
+        if (_sessionFailures.Occurred(out var count)) Queues.Log.SessionFailed(Log, queue.DisplayName(), failure, count);
     }
 
     private CommandSource DefaultSourceOf(ControllerCommand command) =>

@@ -1,3 +1,4 @@
+using ActorBroker.Core.Queues;
 using ActorBroker.Protocol;
 using Microsoft.Extensions.Logging;
 
@@ -22,4 +23,8 @@ internal static partial class Log
         "Queue '{Queue}' has reached its limit of {Limit} unacknowledged messages, including {DeadLetters} waiting to be dead-lettered, "
         + "and has paused delivery. The limit is the __share_group_state topic's max.message.bytes divided by 32, capped at 2,000,000")]
     public static partial void TooManyUnfinished(ILogger log, string queue, long limit, long deadLetters);
+
+    [LoggerMessage(19008, LogLevel.Warning,
+        "Queue '{Queue}' will requeue a consumer's unacknowledged messages because {Failure} ({Count} times since last report)")]
+    public static partial void SessionFailed(ILogger log, string queue, SessionFailure failure, int count);
 }

@@ -51,7 +51,7 @@ internal sealed class QueueActor : UntypedActor, IDisposable
         _address = queues.Register(queue.Id, Self);
         _backlog = new(queue.Settings, queue.IsDurable);
         _storage = storage(_backlog, Self);
-        _state = new(queue.Settings, _backlog, _storage, Send);
+        _state = new(queue.Settings, _backlog, _storage, Send, failure => queues.Report(queue, failure));
         _gauges = queues.Gauges.Add(queue, _state.Counts);
         _wake = new(Time, Self);
         _heartbeat = new(queues.Parts.Environment.ClientTime, Self);

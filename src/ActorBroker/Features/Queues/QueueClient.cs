@@ -72,4 +72,6 @@ internal sealed class QueueClient : IQueueTransport, IDisposable
         bool deletes) => _requests.Ask(locate, attempt, timeout, answered, deletes);
 
     void IQueueTransport.ScheduleBeat() => _heartbeat.FireWithin(QueueSessions.HeartbeatInterval);
+
+    void IQueueTransport.Report(QueueImage queue, SessionFailure failure) => _queues.Report(queue, failure);
 }

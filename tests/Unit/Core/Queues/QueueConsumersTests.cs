@@ -15,6 +15,7 @@ public sealed class QueueConsumersTests : IQueueTransport, IQueueEvents
     private readonly Queue<(Request Request, Action<QueueResponse, QueuePlace?> Answered)> _requests = new();
     private readonly List<QueueMessage> _sent = [];
     private readonly List<QueueDelivery> _delivered = [];
+    private readonly List<SessionFailure> _failures = [];
     private readonly QueueLink _link;
     private QueuePlace? _place = new(new(new(2), Queue.Id), Epoch.Zero);
     private bool _isCancelled;
@@ -145,6 +146,7 @@ public sealed class QueueConsumersTests : IQueueTransport, IQueueEvents
         Deliver(number: 2);
         Assert.Equal(LinkState.Attaching, _link.State);
         Assert.Contains(new SessionLost(first), _sent);
+        Assert.Equal([new(new(2), SessionFailureCause.MessageLost)], _failures);
 
         Respond(QueueOperation.Consume);
 
@@ -165,6 +167,21 @@ public sealed class QueueConsumersTests : IQueueTransport, IQueueEvents
         Respond(QueueOperation.Consume, QueueError.NotFound);
 
         Assert.Equal((LinkState.Detached, true), (_link.State, _isCancelled));
+        Assert.Empty(_failures);
+    }
+
+    [Fact]
+    public void A_consumer_reports_a_queue_that_misses_its_heartbeats_and_attaches_again()
+    {
+        for (var i = 0; i <= QueueSessions.MaxSilence; i++)
+        {
+            Assert.Equal(LinkState.Attached, _link.State);
+            _consumers.Beat();
+        }
+
+        Assert.Equal([new(new(2), SessionFailureCause.HeartbeatTimeout)], _failures);
+        Respond(QueueOperation.Consume);
+        Assert.Equal(LinkState.Attached, _link.State);
     }
 
     QueuePlace? IQueueTransport.Locate(QueueImage queue) => _place;
@@ -179,6 +196,8 @@ public sealed class QueueConsumersTests : IQueueTransport, IQueueEvents
     {
         // The tests call Beat themselves.
     }
+
+    void IQueueTransport.Report(QueueImage queue, SessionFailure failure) => _failures.Add(failure);
 
     void IQueueEvents.Delivered(in QueueDelivery delivery, RecordCopy record) => _delivered.Add(delivery);
 

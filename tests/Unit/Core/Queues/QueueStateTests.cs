@@ -179,6 +179,7 @@ public sealed class QueueStateTests
         queue.Publish();
         consumer.NextFlow(1);
         queue.Send(consumer.NextFlow(1));
+        Assert.Equal([new(TestQueue.Client.Broker, SessionFailureCause.MessageLost)], queue.Failures);
         Assert.Equal(new QueueResponse(QueueError.None, Messages: 1, Consumers: 0), queue.Ask(QueueOperation.Count));
         queue.Advance(QueueLifetime.Grace.TotalMilliseconds - 1);
         Assert.Null(queue.State.Deletion);
@@ -199,6 +200,20 @@ public sealed class QueueStateTests
         }
 
         Assert.Equal(1, queue.Backlog.Count);
+        Assert.Equal([new(TestQueue.Client.Broker, SessionFailureCause.HeartbeatTimeout)], queue.Failures);
+    }
+
+    [Fact]
+    public void A_fenced_broker_loses_its_deliveries_with_the_next_heartbeat()
+    {
+        var queue = new TestQueue(new());
+        queue.Consume();
+        queue.Publish();
+
+        queue.State.Beat(self: new(1), isServing: _ => false, queue.Now);
+
+        Assert.Equal(1, queue.Backlog.Count);
+        Assert.Equal([new(TestQueue.Client.Broker, SessionFailureCause.BrokerUnavailable)], queue.Failures);
     }
 
     [Fact]

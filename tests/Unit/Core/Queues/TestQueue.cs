@@ -22,7 +22,7 @@ internal sealed class TestQueue
         Backlog = new(settings, isDurable: false);
         Memory = memory ?? new(MemoryUse.Queues, 1 << 30, null);
         _storage = new(Backlog, Memory.Open(user), static () => { });
-        State = new(settings, Backlog, _storage, Received);
+        State = new(settings, Backlog, _storage, Received, Failures.Add);
         Advance(0);
     }
 
@@ -36,6 +36,8 @@ internal sealed class TestQueue
     public List<QueueDelivery> Held { get; } = [];
 
     public List<(long Offset, DeadLetterReason Reason)> Dead { get; } = [];
+
+    public List<SessionFailure> Failures { get; } = [];
 
     /// <summary>If true, each attempt to store a dead letter fails.</summary>
     public bool IsTargetFull { get; set; }
