@@ -9,7 +9,8 @@ internal sealed class LogLines(int broker) : ILoggerFactory
     private readonly ConcurrentQueue<string> _lines = [];
     private readonly ILoggerFactory? _next = TestLogging.Of($"{broker}");
 
-    public IEnumerable<string> Warnings => _lines.Where(line => line.StartsWith($"{LogLevel.Warning} ", StringComparison.Ordinal));
+    /// <summary>The lines at level Warning or higher.</summary>
+    public IEnumerable<string> Problems => _lines.Where(line => !line.StartsWith($"{LogLevel.Information} ", StringComparison.Ordinal));
 
     public bool Has(string text) => _lines.Any(line => line.Contains(text, StringComparison.Ordinal));
 

@@ -1,6 +1,8 @@
 using ActorBroker.Amqp;
 using ActorBroker.Client;
 using ActorBroker.Core.Controller;
+using ActorBroker.Core.Queues;
+using ActorBroker.Queues;
 using ActorBroker.Tests.Broker.Acceptance;
 using ActorBroker.Tests.Broker.Hosting;
 using RabbitMQ.Client;
@@ -97,24 +99,23 @@ public sealed class QueueClusterTests
         Assert.Equal("first time", (await user.ReceiveAsync(1))[0].Body);
     }
 
+    /// <summary>A broker that crashes in this process still detaches its consumers, so the test impersonates one that has died.</summary>
     [Fact]
-    public async Task The_leader_logs_why_it_requeues_the_messages_of_a_consumer_whose_broker_has_died()
+    public async Task The_leader_logs_why_it_ends_the_session_of_a_consumer_whose_broker_is_gone()
     {
-        await using var cluster = await StartAsync();
-        await using (var admin = await ConnectAsync(cluster[1])) await admin.DeclareAsync("q");
-        var leader = cluster[1].Host.Metadata.Current.Partition(new("q", 0))!.Leader.Value;
-        var other = (leader % 3) + 1;
-        await using var next = await ConnectAsync(cluster[leader]);
-        await next.PublishAsync("q", "held");
-        await using var user = await ConnectAsync(cluster[other]);
-        await user.ConsumeAsync("q");
-        await user.ReceiveAsync(1);
-        await next.ConsumeAsync("q");
+        await using var cluster = await BrokerCluster.StartAsync(1, ("listeners", "PLAINTEXT://127.0.0.1:0,AMQP://127.0.0.1:0"));
+        await using var user = await ConnectAsync(cluster[1]);
+        await user.DeclareAsync("q");
+        Assert.Equal(0u, await user.Channel.ConsumerCountAsync("q"));
+        var image = cluster[1].Host.Metadata.Current;
+        var queue = QueuePlace.Of(image.Queue("q")!, image)!.Value.Address;
 
-        await cluster.CrashAsync(other);
+        var consume = new QueueMessage.Request(1, QueueOperation.Consume, Session: 1);
+        cluster[1].System.ActorSelection("/user/broker/durable-queues").Tell(new QueueEnvelope(new(new(9), new(1)), queue, consume));
 
-        Assert.True(Assert.Single(await next.ReceiveAsync(1)).IsRedelivered);
-        Assert.True(cluster.LogOf(leader).Has($"Queue 'q' will requeue a consumer's unacknowledged messages because broker {other} "));
+        await cluster.LogOf(1).UntilAsync("Queue traffic to broker 9 is stalled");
+        await cluster.LogOf(1).UntilAsync("A client session with queue 'q' failed because broker 9 has stopped or been fenced");
+        Assert.Equal(0u, await user.Channel.ConsumerCountAsync("q"));
     }
 
     [Fact]

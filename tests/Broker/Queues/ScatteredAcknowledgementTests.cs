@@ -32,7 +32,7 @@ public sealed class ScatteredAcknowledgementTests
         for (var received = 0; received < 2 * Held; received += 10_000)
             foreach (var each in await user.ReceiveAsync(10_000))
             {
-                if (each.IsRedelivered) Assert.Fail($"Delivery {each.Tag} is a redelivery, but no broker has crashed.\n{Warnings(cluster)}");
+                if (each.IsRedelivered) Assert.Fail($"Delivery {each.Tag} was redelivered before the crash.\n{Describe(cluster)}");
                 if (each.Tag % 2 == 0) await user.Channel.BasicAckAsync(each.Tag, multiple: false);
             }
 
@@ -47,6 +47,10 @@ public sealed class ScatteredAcknowledgementTests
         }
     }
 
-    private static string Warnings(BrokerCluster cluster) =>
-        string.Join('\n', ThreeBrokers.Ids.SelectMany(id => cluster.LogOf(id).Warnings.Select(line => $"Broker {id}: {line}")));
+    private static string Describe(BrokerCluster cluster)
+    {
+        var epoch = cluster[1].Host.Metadata.Current.Partition(new("q", 0))!.LeaderEpoch;
+        var problems = ThreeBrokers.Ids.SelectMany(id => cluster.LogOf(id).Problems.Select(line => $"Broker {id}: {line}"));
+        return $"Leader epoch: {epoch}\n{string.Join('\n', problems)}";
+    }
 }

@@ -172,10 +172,12 @@ internal sealed class Backlog(QueueSettings settings, bool isDurable)
         return true;
     }
 
-    public QueueEntry RemoveFirst()
+    /// <param name="countsAsDelivery">False if the next leader must not count this removal toward the delivery limit.</param>
+    public QueueEntry RemoveFirst(bool countsAsDelivery = true)
     {
         var entry = RemoveFirstOf(FirstLevel!);
-        if (_recordsDeliveries) Changes.Add(new(entry.Offset, new(entry.Returns + 1), StartsWrite: settings.DeliveryLimit >= 0));
+        var deliveries = countsAsDelivery ? entry.Returns + 1 : entry.Returns;
+        if (_recordsDeliveries) Changes.Add(new(entry.Offset, new(deliveries), StartsWrite: settings.DeliveryLimit >= 0));
         return entry;
     }
 

@@ -11,6 +11,9 @@ internal interface IQueueScan
     /// <summary>How the last examined message is settled, if <see cref="Examine"/> returned no copy of it.</summary>
     Settlement Settlement => Settlement.Unsent;
 
+    /// <summary>False if the caller consumes the messages, so that an interrupted scan counts as a delivery.</summary>
+    bool SkipsDeliveryCount => true;
+
     /// <summary>Notes the number of ready messages. Only the first call counts.</summary>
     void Counted(long messages);
 

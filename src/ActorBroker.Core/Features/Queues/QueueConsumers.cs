@@ -117,10 +117,12 @@ internal sealed class QueueConsumers(IQueueTransport transport, IQueueEvents eve
     }
 
     /// <summary>Takes one message, if the queue has one. The owner waits for the answer before its next get.</summary>
-    public void Get(QueueImage queue, Action<QueueResponse, QueueDelivery?, RecordCopy?> answered)
+    /// <param name="skipsDeliveryCount">See <see cref="Request.SkipsDeliveryCount"/>. It must be the same for all gets of an owner.</param>
+    public void Get(QueueImage queue, Action<QueueResponse, QueueDelivery?, RecordCopy?> answered, bool skipsDeliveryCount = false)
     {
         var link = _links.Values.FirstOrDefault(link => link.Operation is QueueOperation.Get && link.Queue.Id == queue.Id)
-            ?? new(queue, QueueOperation.Get);
+            ?? new(queue, QueueOperation.Get) { SkipsDeliveryCount = skipsDeliveryCount };
+        Invariant.Holds(link.SkipsDeliveryCount == skipsDeliveryCount);
         link.Reuse();
         Attach(link, answer =>
         {
@@ -201,10 +203,11 @@ internal sealed class QueueConsumers(IQueueTransport transport, IQueueEvents eve
     /// <summary>A queue on this broker always reports its end, so only the sessions with other brokers need heartbeats.</summary>
     public void Beat()
     {
-        foreach (var link in _links.Values.Where(link => link.Place is { } place && place.Address.Broker != transport.Self).ToList())
+        foreach (var link in _links.Values.ToList())
         {
+            if (link.Place is not { } place || place.Address.Broker == transport.Self) continue;
             link.Silence++;
-            if (link.Place is not { } place || place != transport.Locate(link.Queue)) Lose(link);
+            if (place != transport.Locate(link.Queue)) Lose(link);
             else if (link.Silence > QueueSessions.MaxSilence) Fail(link, new(place.Address.Broker, SessionFailureCause.HeartbeatTimeout));
             else Changed(link);
             transport.ScheduleBeat();
@@ -252,9 +255,9 @@ internal sealed class QueueConsumers(IQueueTransport transport, IQueueEvents eve
 
         QueueMessage Attempt(long id)
         {
-            if (session != 0) Renew(link);
+            if (session != 0) RenewForRetry(link);
             session = link.Session;
-            return new Request(id, link.Operation, session, link.Priority);
+            return new Request(id, link.Operation, session, link.Priority) { SkipsDeliveryCount = link.SkipsDeliveryCount };
         }
     }
 
@@ -277,6 +280,14 @@ internal sealed class QueueConsumers(IQueueTransport transport, IQueueEvents eve
             transport.Send(place.Address, new SessionLost(link.Session));
         link.Begin(++_lastSession);
         _links.Add(link.Session, link);
+    }
+
+    /// <summary>Only a get can have a confirmed session here, which holds the deliveries of earlier gets.</summary>
+    private void RenewForRetry(QueueLink link)
+    {
+        if (link.Place is { } place && place == transport.Locate(link.Queue))
+            transport.Report(link.Queue, new(place.Address.Broker, SessionFailureCause.RequestRetried));
+        Renew(link);
     }
 
     private void Fail(QueueLink link, SessionFailure failure)

@@ -59,6 +59,9 @@ internal sealed class QueueLink(QueueImage queue, QueueOperation operation, int 
     /// <summary>The most unsettled deliveries, or 0 for no limit.</summary>
     public int Prefetch { get; init; }
 
+    /// <inheritdoc cref="QueueMessage.Request.SkipsDeliveryCount"/>
+    public bool SkipsDeliveryCount { get; init; }
+
     /// <summary>True if <see cref="QueueConsumers.SharedCredit"/> limits the link too.</summary>
     public bool UsesSharedCredit { get; set; }
 

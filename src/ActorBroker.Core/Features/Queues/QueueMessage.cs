@@ -26,6 +26,10 @@ internal abstract partial record QueueMessage
 
         /// <summary>The deliveries that <see cref="QueueOperation.Detach"/> settles as <see cref="Settlement.Unsent"/>, or null.</summary>
         [Tag(2)] public Offset[]? Unsent { get; init; }
+
+        /// <summary>True if a <see cref="QueueOperation.Get"/> doesn't count toward the delivery limit, even if its session or the leader
+        /// fails before it is settled. See <see cref="IQueueScan"/>.</summary>
+        [Tag(3)] public bool SkipsDeliveryCount { get; init; }
     }
 
     /// <summary>Adds records to a temporary queue. The <see cref="Answer"/> says how many of the first records it has accepted.</summary>

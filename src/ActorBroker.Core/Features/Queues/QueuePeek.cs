@@ -18,6 +18,8 @@ internal sealed class QueuePeek(long maxMessages, Settlement settlement) : IQueu
 
     public Settlement Settlement => settlement;
 
+    public bool SkipsDeliveryCount => settlement is Settlement.Unsent;
+
     public bool WantsMore =>
         _bytes < MaxBytes && Messages.Count < Math.Min(Math.Min(maxMessages, QueueRedrive.MaxHeld), Ready ?? long.MaxValue);
 

@@ -75,14 +75,15 @@ internal sealed class QueueSessions(Backlog backlog, bool hasOneActive, Action<Q
     }
 
     /// <summary>Returns the session's messages to the queue.</summary>
-    /// <param name="unsent">The messages that no consumer has seen. All others count as redelivered.</param>
+    /// <param name="unsent">The messages that no consumer has seen. All others count as redelivered, unless the session
+    /// <see cref="Session.SkipsDeliveryCount"/>.</param>
     public void End(Session session, IReadOnlySet<Offset>? unsent = null)
     {
         Cancel(session);
         _sessions.Remove((session.Client, session.Id));
         foreach (var entry in session.Held.Values.OrderBy(static entry => entry.Offset.Value))
         {
-            var settlement = unsent?.Contains(entry.Offset) is true ? Settlement.Unsent : Settlement.Requeue;
+            var settlement = session.SkipsDeliveryCount || unsent?.Contains(entry.Offset) is true ? Settlement.Unsent : Settlement.Requeue;
             Counts.AddSettled(settlement);
             backlog.Settle(entry, settlement);
         }
@@ -103,7 +104,7 @@ internal sealed class QueueSessions(Backlog backlog, bool hasOneActive, Action<Q
     /// <summary>Moves the first message to a session, which is <see cref="Next"/> or no consumer.</summary>
     public void Deliver(Session session, RecordCopy record)
     {
-        var entry = backlog.RemoveFirst();
+        var entry = backlog.RemoveFirst(countsAsDelivery: !session.SkipsDeliveryCount);
         session.Held.Add(entry.Offset, entry);
         Counts.AddDelivered();
         if (session.Items.Count == 0) _unsent.Add(session);
@@ -151,6 +152,9 @@ internal sealed class QueueSessions(Backlog backlog, bool hasOneActive, Action<Q
         public List<RecordCopy> Records { get; } = [];
 
         public bool IsConsumer { get; set; }
+
+        /// <inheritdoc cref="QueueMessage.Request.SkipsDeliveryCount"/>
+        public bool SkipsDeliveryCount { get; set; }
 
         public bool IsInLine { get; set; }
 

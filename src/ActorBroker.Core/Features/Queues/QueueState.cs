@@ -186,7 +186,8 @@ internal sealed class QueueState(
                 else storage.WhenStored(() => Reply(client, request));
                 break;
             default:
-                if (request.Operation is QueueOperation.Get) _sessions.Open(client, request.Session);
+                if (request.Operation is QueueOperation.Get)
+                    _sessions.Open(client, request.Session).SkipsDeliveryCount = request.SkipsDeliveryCount;
                 _waiting.Enqueue((client, request));
                 break;
         }

@@ -11,6 +11,7 @@ internal readonly record struct SessionFailure(BrokerId Peer, SessionFailureCaus
     {
         SessionFailureCause.MessageLost => $"a message from broker {Peer} was lost",
         SessionFailureCause.HeartbeatTimeout => $"broker {Peer} missed {QueueSessions.MaxSilence} heartbeats",
+        SessionFailureCause.RequestRetried => $"a request to broker {Peer} had to be retried",
         _ => $"broker {Peer} has stopped or been fenced",
     };
 }
@@ -20,5 +21,6 @@ internal enum SessionFailureCause
     /// <summary>The message numbers have a gap, typically because the connection between the brokers was reset.</summary>
     MessageLost,
     HeartbeatTimeout,
+    RequestRetried,
     BrokerUnavailable,
 }

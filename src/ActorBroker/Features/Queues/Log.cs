@@ -25,6 +25,12 @@ internal static partial class Log
     public static partial void TooManyUnfinished(ILogger log, string queue, long limit, long deadLetters);
 
     [LoggerMessage(19008, LogLevel.Warning,
-        "Queue '{Queue}' will requeue a consumer's unacknowledged messages because {Failure} ({Count} times since last report)")]
+        "A client session with queue '{Queue}' failed because {Failure}. Any unacknowledged messages will be requeued "
+        + "({Count} sessions since last report)")]
     public static partial void SessionFailed(ILogger log, string queue, SessionFailure failure, int count);
+
+    [LoggerMessage(19009, LogLevel.Warning,
+        "Queue traffic to broker {Broker} is stalled. Requests will be retried, and the unacknowledged messages of affected consumers "
+        + "will be requeued ({Count} times since last report)")]
+    public static partial void PeerStalled(ILogger log, BrokerId broker, int count);
 }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using ActorBroker.Core.Queues;
+using ActorBroker.Diagnostics;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
@@ -16,7 +17,7 @@ internal partial interface IRemoteQueueMessage;
 [Message("letter")]
 internal sealed record QueueEnvelope(QueueAddress From, QueueAddress To, QueueMessage Message) : ISignal, IRemoteQueueMessage;
 
-/// <summary><c>/user/broker/queue-envelopes</c>: carries envelopes to and from other brokers, in order and at most once.</summary>
+/// <summary><c>/user/broker/queue-letters</c>: carries envelopes to and from other brokers, in order and at most once.</summary>
 /// <remarks>
 /// Akka.Remote limits the size of a message and has no back-pressure, so envelopes travel in pieces, within a window. The credit of
 /// sessions and the windows of publishers limit the envelopes that wait here.
@@ -32,6 +33,7 @@ internal sealed class RemoteQueues : ReceiveActor, IWithTimers
     private readonly LocalQueues _queues;
     private readonly Func<BrokerId, ICanTell?> _brokerAt;
     private readonly Dictionary<BrokerId, Peer> _peers = [];
+    private readonly RepeatedEvent _drops;
 
     /// <param name="Position">The number of bytes that the sender has sent to this broker before.</param>
     [Message("piece")]
@@ -75,6 +77,7 @@ internal sealed class RemoteQueues : ReceiveActor, IWithTimers
     {
         _queues = queues;
         _brokerAt = brokerAt;
+        _drops = new(queues.Parts.Environment.ClientTime);
         Receive<QueueEnvelope>(envelope =>
         {
             var peer = PeerOf(envelope.To.Broker);
@@ -127,6 +130,7 @@ internal sealed class RemoteQueues : ReceiveActor, IWithTimers
 
     private void Drop(Peer peer)
     {
+        if (peer.Unsent.Count > 0 && _drops.Occurred(out var count)) Log.PeerStalled(_queues.Log, peer.Id, count);
         while (peer.Unsent.TryDequeue(out var envelope)) _queues.Refuse(envelope);
         peer.Rest = default;
         peer.Confirmed = peer.Sent;

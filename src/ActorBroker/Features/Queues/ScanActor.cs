@@ -131,7 +131,7 @@ internal sealed class ScanActor : UntypedActor, IQueueEvents, IDisposable
             else if (_publisher.PendingBytes < DeadLetterFlow.MaxSentBytes)
             {
                 _isAsking = true;
-                _client.Consumers.Get(_queue, Got);
+                _client.Consumers.Get(_queue, Got, _scan.SkipsDeliveryCount);
             }
         }
 
@@ -191,7 +191,7 @@ internal sealed class ScanActor : UntypedActor, IQueueEvents, IDisposable
     {
         _phase = Phase.Closing;
         foreach (var (delivery, settlement) in _held) _client.Consumers.Settle(delivery, settlement);
-        // Closing would hold these settlements back until a pending get ends. If they were lost, the scan would count as a delivery.
+        // Closing would hold these settlements back until a pending get ends.
         _client.Consumers.Flush();
         _client.Close(() =>
         {

@@ -22,6 +22,11 @@ public sealed class PriorityProperties
     public void Deleted_records_leave_the_queue_and_its_position() =>
         Prop.ForAll(Gen.Choose(0, int.MaxValue).ToArbitrary(), seed => new Run(new(seed), deletes: true).ToEnd()).Check(Runs.Of(100));
 
+    [Fact]
+    public void Messages_that_a_scan_holds_survive_a_failover_with_their_counts() =>
+        Prop.ForAll(Gen.Choose(0, int.MaxValue).ToArbitrary(), seed => new Run(new(seed), deletes: false, scans: true).ToEnd())
+            .Check(Runs.Of(100));
+
     /// <summary>In this run, a message that an earlier leader had in flight left a range of its own level within a lower step.</summary>
     [Fact]
     public void Messages_that_are_finished_after_a_failover_merge_with_the_stored_ranges() =>
@@ -46,15 +51,18 @@ public sealed class PriorityProperties
     private sealed record Message(long Offset, int Level, int Bytes)
     {
         public int Deliveries { get; set; }
+
+        public bool HasLeftBacklog { get; set; }
     }
 
-    private sealed class Run(Random random, bool deletes)
+    private sealed class Run(Random random, bool deletes, bool scans = false)
     {
         private readonly QueueSettings _settings = new() { MaxPriority = random.Next(1, 6) };
         private readonly TestStore _store = new();
         private readonly List<byte> _log = [];
         private readonly List<Message> _unfinished = [];
         private readonly List<QueueEntry> _held = [];
+        private readonly HashSet<Offset> _heldByScan = [];
         private readonly Dictionary<QueueLane, QueuePull> _pulls = [];
         private Offset _logStart;
         private Offset _end;
@@ -85,7 +93,7 @@ public sealed class PriorityProperties
                 }
 
                 _reads.Cursor.UpdatePosition();
-                var withHistory = _unfinished.Count(message => message.Deliveries > 0);
+                var withHistory = _unfinished.Count(message => message.HasLeftBacklog);
                 if (!deletes) Assert.InRange(_position.RangeCount, 0, (2 * withHistory) + _settings.MaxPriority + 1);
             }
 
@@ -110,6 +118,7 @@ public sealed class PriorityProperties
             _reads.Cursor.UpdatePosition();
             Assert.Equal(ErrorCode.None, _store.Update(new(0, new(_epoch++), _sequence + 1, _position.BeginWrite(default))));
             _held.Clear();
+            _heldByScan.Clear();
             _pulls.Clear();
             Lead();
         }
@@ -174,8 +183,12 @@ public sealed class PriorityProperties
             Assert.Equal((Ready.Count(), Ready.Sum(message => message.Bytes)), (_backlog.Count, _backlog.BodyBytes));
             if (Ready.MinBy(message => (-message.Level, message.Offset)) is not { } expected) return false;
             while (!_backlog.TryPeek(out _)) Pull();
-            var entry = _backlog.RemoveFirst();
-            Assert.Equal((expected.Offset, expected.Deliveries++), (entry.Offset.Value, entry.Returns));
+            var isScan = scans && random.Next(2) == 0;
+            var entry = _backlog.RemoveFirst(countsAsDelivery: !isScan);
+            Assert.Equal((expected.Offset, expected.Deliveries), (entry.Offset.Value, entry.Returns));
+            expected.HasLeftBacklog = true;
+            if (isScan) _heldByScan.Add(entry.Offset);
+            else expected.Deliveries++;
             _held.Add(entry);
             return true;
         }
@@ -185,7 +198,8 @@ public sealed class PriorityProperties
             if (_held.Count == 0) return;
             var entry = _held[random.Next(_held.Count)];
             _held.Remove(entry);
-            _backlog.Settle(entry, accepts ? Settlement.Accept : Settlement.Requeue);
+            var returned = _heldByScan.Remove(entry.Offset) ? Settlement.Unsent : Settlement.Requeue;
+            _backlog.Settle(entry, accepts ? Settlement.Accept : returned);
             if (accepts) _unfinished.RemoveAll(message => message.Offset == entry.Offset.Value);
         }
     }

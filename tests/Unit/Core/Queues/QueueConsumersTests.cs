@@ -18,6 +18,7 @@ public sealed class QueueConsumersTests : IQueueTransport, IQueueEvents
     private readonly List<SessionFailure> _failures = [];
     private readonly QueueLink _link;
     private QueuePlace? _place = new(new(new(2), Queue.Id), Epoch.Zero);
+    private Func<long, QueueMessage>? _lastAttempt;
     private bool _isCancelled;
 
     public QueueConsumersTests()
@@ -128,6 +129,31 @@ public sealed class QueueConsumersTests : IQueueTransport, IQueueEvents
         Assert.Equal(Offset.Zero, Assert.Single(Assert.Single(_requests).Request.Unsent!));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_get_tells_the_queue_whether_it_counts_as_a_delivery(bool skipsDeliveryCount)
+    {
+        _consumers.Get(Queue, static (_, _, _) => { }, skipsDeliveryCount);
+
+        Assert.Equal(skipsDeliveryCount, Assert.Single(_requests).Request.SkipsDeliveryCount);
+    }
+
+    [Fact]
+    public void A_retried_get_reports_that_it_has_ended_the_session_of_earlier_gets()
+    {
+        _consumers.Get(Queue, static (_, _, _) => { });
+        var retry = (Request)_lastAttempt!(2);
+        Deliver(number: 0, retry.Session);
+        Respond(QueueOperation.Get);
+        Assert.Empty(_failures);
+
+        _consumers.Get(Queue, static (_, _, _) => { });
+        _lastAttempt(2);
+
+        Assert.Equal([new(new(2), SessionFailureCause.RequestRetried)], _failures);
+    }
+
     [Fact]
     public void A_delivery_that_crosses_a_cancellation_returns_unseen()
     {
@@ -190,7 +216,11 @@ public sealed class QueueConsumersTests : IQueueTransport, IQueueEvents
 
     void IQueueTransport.Ask(
         Func<QueuePlace?> locate, Func<long, QueueMessage> attempt, TimeSpan timeout, Action<QueueResponse, QueuePlace?> answered,
-        bool deletes) => _requests.Enqueue(((Request)attempt(1), answered));
+        bool deletes)
+    {
+        _lastAttempt = attempt;
+        _requests.Enqueue(((Request)attempt(1), answered));
+    }
 
     void IQueueTransport.ScheduleBeat()
     {

@@ -216,6 +216,40 @@ public sealed class QueueStateTests
         Assert.Equal([new(TestQueue.Client.Broker, SessionFailureCause.BrokerUnavailable)], queue.Failures);
     }
 
+    [Theory]
+    [InlineData("lost")]
+    [InlineData("fenced")]
+    [InlineData("detached")]
+    public void A_scan_that_ends_without_settling_does_not_count_toward_the_delivery_limit(string end)
+    {
+        var queue = new TestQueue(new(DeliveryLimit: 0, DeadLetterExchange: "x"));
+        queue.Publish();
+        var scan = queue.Get(skipsDeliveryCount: true);
+        Assert.Single(queue.Held);
+
+        if (end == "lost") queue.Send(new QueueMessage.SessionLost(scan.Session));
+        else if (end == "fenced") queue.State.Beat(self: new(1), isServing: _ => false, queue.Now);
+        else queue.Ask(QueueOperation.Detach, scan);
+
+        var get = queue.Get(skipsDeliveryCount: false);
+        Assert.False(Assert.Single(queue.Held).IsRedelivered);
+        queue.Ask(QueueOperation.Detach, get);
+        Assert.Equal([(0, DeadLetterReason.DeliveryLimit)], queue.Dead);
+    }
+
+    [Theory]
+    [InlineData(true, 0)]
+    [InlineData(false, 1)]
+    public void The_next_leader_counts_an_unsettled_get_as_a_delivery_unless_it_was_a_scan(bool skipsDeliveryCount, int deliveries)
+    {
+        var queue = new TestQueue(new(DeliveryLimit: 0), isDurable: true);
+        queue.Publish();
+
+        queue.Get(skipsDeliveryCount);
+
+        Assert.Equal(new(deliveries), Assert.Single(queue.Backlog.Changes).History);
+    }
+
     [Fact]
     public void A_declaration_keeps_a_queue_from_expiring_but_a_publisher_does_not()
     {

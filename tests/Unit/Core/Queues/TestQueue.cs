@@ -17,9 +17,10 @@ internal sealed class TestQueue
     private QueueResponse? _answer;
     private long _nowMs;
 
-    public TestQueue(QueueSettings settings, MemoryPool? memory = null, string user = "alice")
+    /// <param name="isDurable">True if the backlog records the changes that a durable queue would store.</param>
+    public TestQueue(QueueSettings settings, MemoryPool? memory = null, string user = "alice", bool isDurable = false)
     {
-        Backlog = new(settings, isDurable: false);
+        Backlog = new(settings, isDurable);
         Memory = memory ?? new(MemoryUse.Queues, 1 << 30, null);
         _storage = new(Backlog, Memory.Open(user), static () => { });
         State = new(settings, Backlog, _storage, Received, Failures.Add);
@@ -61,6 +62,16 @@ internal sealed class TestQueue
         _links.Add(link.Session, link);
         Send(new Request(1, QueueOperation.Consume, link.Session, priority));
         Send(link.NextFlow(int.MaxValue));
+        return link;
+    }
+
+    /// <summary>Takes the first message in a new session.</summary>
+    public QueueLink Get(bool skipsDeliveryCount)
+    {
+        var link = new QueueLink(null!, QueueOperation.Get);
+        link.Begin(_links.Count + 1);
+        _links.Add(link.Session, link);
+        Send(new Request(1, QueueOperation.Get, link.Session) { SkipsDeliveryCount = skipsDeliveryCount });
         return link;
     }
 
