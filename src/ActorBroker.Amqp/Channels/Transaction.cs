@@ -1,6 +1,6 @@
 using ActorBroker.Amqp.Wire;
-using ActorBroker.Core.Quotas;
 using ActorBroker.Core.Queues;
+using ActorBroker.Core.Quotas;
 
 namespace ActorBroker.Amqp.Channels;
 

@@ -130,11 +130,11 @@ public sealed class TopicTriageTests(RunningBroker broker) : IClassFixture<Runni
 
     private static string DeadLetterOf(
         string origin, string value, params (string Name, string Value)[] more) => JsonSerializer.Serialize(new
-    {
-        value,
-        headers = more.Append((Name: "topic", Value: origin)).Append((Name: "reason", Value: "failed"))
-            .Select(header => new { key = $"__dlq.errors.{header.Name}", value = header.Value }),
-    });
+        {
+            value,
+            headers = more.Append((Name: "topic", Value: origin)).Append((Name: "reason", Value: "failed"))
+                .Select(header => new { key = $"__dlq.errors.{header.Name}", value = header.Value }),
+        });
 
     private async Task CreateAsync(string topic, params string[] deadLetters)
     {

@@ -6,8 +6,8 @@ using ActorBroker.Journal.Inspection;
 using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
-using static System.FormattableString;
 using ActorBroker.Tests.Support.Checker;
+using static System.FormattableString;
 
 namespace ActorBroker.Tests.Simulation.Simulator.Storage;
 
