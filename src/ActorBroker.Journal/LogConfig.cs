@@ -86,6 +86,13 @@ internal sealed record LogConfig
     /// <summary>Discarded records stay in the quarantine for this time (the broker's <c>log.quarantine.retention.ms</c>).</summary>
     public long QuarantineMs { get; init; } = 7 * 24 * 3600 * 1000L;
 
+    /// <summary>The log is a copy of a log in another cluster. Its batches keep their timestamps, and only that log's start decides which
+    /// segments are deleted.</summary>
+    public bool IsMirrored { get; init; }
+
+    /// <summary>A mirror is taking over the log, so its open transactions still belong to this cluster.</summary>
+    public bool IsBeingAdopted { get; init; }
+
     /// <summary>The partition has other replicas, from which corrupt offsets can be repaired.</summary>
     public bool IsReplicated { get; init; }
 

@@ -49,7 +49,7 @@ internal sealed partial class PartitionLog
                 $"{Partition}: a batch with leader epoch {leaderEpoch} can't follow epoch {Epochs.Latest}", nameof(leaderEpoch));
         var placed = header with { BaseOffset = _staged.EndOffset, LeaderEpoch = leaderEpoch };
         RecordBatchPatch.AssignOffset(batch.Span, placed.BaseOffset, leaderEpoch);
-        var isLogAppendTime = Config.TimestampType == TimestampType.LogAppendTime;
+        var isLogAppendTime = Config.TimestampType == TimestampType.LogAppendTime && !Config.IsMirrored;
         if (isLogAppendTime)
         {
             RecordBatchPatch.StampLogAppendTime(batch.Span, nowMs);

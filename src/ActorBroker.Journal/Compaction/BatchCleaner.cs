@@ -49,7 +49,8 @@ internal sealed class BatchCleaner(
     /// <exception cref="RecordFormatException">The batch is damaged.</exception>
     public void Clean(ReadOnlySpan<byte> batch, in RecordBatchHeader header, bool isBoundary, PooledBuffer output)
     {
-        if (header.BaseOffset >= upTo)
+        // A replica that copies the log later needs the reset as long as any earlier batch remains.
+        if (header.BaseOffset >= upTo || header.ResetsProducers)
         {
             output.Write(batch);
             return;

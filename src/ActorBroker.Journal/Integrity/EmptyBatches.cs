@@ -25,22 +25,7 @@ internal static class EmptyBatches
         for (var i = 0; i < starts.Count; i++)
         {
             var end = i + 1 < starts.Count ? starts[i + 1] : range.To;
-            var batch = bytes.AsSpan(i * RecordBatchHeader.SizeBytes, RecordBatchHeader.SizeBytes);
-            var header = new RecordBatchHeader
-            {
-                BaseOffset = starts[i],
-                LengthAfterPrefix = RecordBatchHeader.SizeBytes - RecordBatchHeader.PrefixBytes,
-                LeaderEpoch = epochs.At(starts[i]),
-                Magic = RecordBatchHeader.CurrentMagic,
-                LastOffsetDelta = checked((int)(end - starts[i] - 1)),
-                BaseTimestampMs = -1,
-                MaxTimestampMs = -1,
-                ProducerId = -1,
-                ProducerEpoch = -1,
-                BaseSequence = -1,
-            };
-            header.Write(batch);
-            (header with { Crc = RecordBatchHeader.ComputeCrc(batch) }).Write(batch);
+            RecordBatchHeader.EmptyBatch(starts[i], end, epochs.At(starts[i])).CopyTo(bytes, i * RecordBatchHeader.SizeBytes);
         }
         return bytes;
     }

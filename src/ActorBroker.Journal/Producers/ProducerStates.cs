@@ -29,6 +29,10 @@ internal sealed class ProducerStates
         _producers is not null && _producers.TryGetValue(producerId, out var known) && known.Epoch == epoch
             && !known.OpenTransaction.IsNone;
 
+    /// <summary>Returns whether the log has records of an unfinished transaction of this producer, in any epoch.</summary>
+    public bool HasOpenTransaction(long producerId) =>
+        _producers is not null && _producers.TryGetValue(producerId, out var known) && !known.OpenTransaction.IsNone;
+
     /// <summary>Checks a marker, which ends the producer's transaction. A repeated marker is appended twice, without harm.</summary>
     public ErrorCode Check(in RecordBatchHeader marker, int coordinatorEpoch) =>
         _producers is null || !_producers.TryGetValue(marker.ProducerId, out var known) ? ErrorCode.None
@@ -65,6 +69,11 @@ internal sealed class ProducerStates
     public AbortedTransaction? Update(in RecordBatchHeader batch, long seenMs, ControlRecord? marker = null)
     {
         if (!batch.HasProducerId) return null;
+        if (batch.ResetsProducers)
+        {
+            Clear();
+            return null;
+        }
         var producer = GetOrAdd(batch.ProducerId);
         if (producer.Epoch != batch.ProducerEpoch)
         {

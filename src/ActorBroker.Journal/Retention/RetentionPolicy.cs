@@ -57,7 +57,7 @@ internal static class RetentionPolicy
         if (config.DeletesConsumed && logEnd <= logStart && segments[^1].SizeBytes >= MinDrainedBytes) belowStart = deletable;
         var count = belowStart;
         var reason = belowStart > 0 ? RetentionReason.BelowLogStart : RetentionReason.None;
-        if (!config.CleanupDelete) return (count, reason);
+        if (!config.CleanupDelete || config.IsMirrored) return (count, reason);
 
         if (config.RetentionMs >= 0)
         {

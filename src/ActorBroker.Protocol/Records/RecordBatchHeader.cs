@@ -17,6 +17,9 @@ internal readonly record struct RecordBatchHeader
     /// <summary>The producer of all records that the broker delivers after a delay. Clients' ids count up from 0.</summary>
     public const long DelayedProducerId = long.MaxValue;
 
+    /// <summary>The producer of the batch that <see cref="ResetsProducers"/>.</summary>
+    public const long ResetProducerId = long.MaxValue - 1;
+
     internal const int LengthAt = 8;
     internal const int LeaderEpochAt = 12;
     internal const int MagicAt = 16;
@@ -64,6 +67,10 @@ internal readonly record struct RecordBatchHeader
     public Offset NextOffset => BaseOffset + LastOffsetDelta + 1;
 
     public bool HasProducerId => ProducerId >= 0;
+
+    /// <summary>True for the batch at which a log forgets all earlier producers, because their IDs were assigned by another cluster. It is
+    /// an empty batch rather than a control record, which some clients would deliver to the application.</summary>
+    public bool ResetsProducers => ProducerId == ResetProducerId;
 
     /// <summary>The last record's sequence. The sequence after 2147483647 is 0.</summary>
     public int LastSequence => BaseSequence < 0 ? BaseSequence : (int)(((long)BaseSequence + LastOffsetDelta) & int.MaxValue);
@@ -113,6 +120,30 @@ internal readonly record struct RecordBatchHeader
         BinaryPrimitives.WriteInt16BigEndian(bytes[ProducerEpochAt..], ProducerEpoch);
         BinaryPrimitives.WriteInt32BigEndian(bytes[BaseSequenceAt..], BaseSequence);
         BinaryPrimitives.WriteInt32BigEndian(bytes[RecordCountAt..], RecordCount);
+    }
+
+    /// <summary>Returns a whole batch without records, which occupies the offsets from <paramref name="from"/> up to
+    /// <paramref name="to"/>. Consumers and followers step over it, as they do over the empty batches that compaction leaves.</summary>
+    /// <exception cref="OverflowException">One batch can't cover that many offsets.</exception>
+    public static byte[] EmptyBatch(Offset from, Offset to, Epoch leaderEpoch, long producerId = -1)
+    {
+        var batch = new byte[SizeBytes];
+        var header = new RecordBatchHeader
+        {
+            BaseOffset = from,
+            LengthAfterPrefix = SizeBytes - PrefixBytes,
+            LeaderEpoch = leaderEpoch,
+            Magic = CurrentMagic,
+            LastOffsetDelta = checked((int)(to - from - 1)),
+            BaseTimestampMs = -1,
+            MaxTimestampMs = -1,
+            ProducerId = producerId,
+            ProducerEpoch = producerId < 0 ? (short)-1 : (short)0,
+            BaseSequence = -1,
+        };
+        header.Write(batch);
+        (header with { Crc = ComputeCrc(batch) }).Write(batch);
+        return batch;
     }
 
     /// <summary>Computes the CRC that the header of a whole batch should have.</summary>

@@ -38,7 +38,7 @@ internal static class RecordBatchValidator
         if (header.HasProducerId && (header.ProducerEpoch < 0 || header.BaseSequence < 0))
             return Invalid(
                 $"Producer {header.ProducerId} sent an invalid epoch ({header.ProducerEpoch}) or sequence ({header.BaseSequence})");
-        if (header.ProducerId == RecordBatchHeader.DelayedProducerId)
+        if (header.ProducerId is RecordBatchHeader.DelayedProducerId or RecordBatchHeader.ResetProducerId)
             return Invalid($"Producer ID {header.ProducerId} is reserved for brokers");
         if (header.Attributes.IsTransactional && !header.HasProducerId)
             return Invalid("A transactional batch requires a producer ID");

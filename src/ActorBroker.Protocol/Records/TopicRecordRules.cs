@@ -18,6 +18,7 @@ namespace ActorBroker.Protocol.Records;
 /// <param name="AllowsDeletion"><c>cleanup.policy</c> has <c>delete</c>, so DeleteRecords may remove the oldest records.</param>
 /// <param name="HasKeyIndex">The leader checks the <see cref="KeyHeaders"/> of the records (<c>key.index.enable</c>).</param>
 /// <param name="Kind">The topic's kind, which decides who may produce and delete records.</param>
+/// <param name="IsMirrored">A mirror writes the topic, so clients can neither produce nor delete records.</param>
 internal sealed record TopicRecordRules(
     int MaxMessageBytes,
     int SegmentBytes,
@@ -30,7 +31,8 @@ internal sealed record TopicRecordRules(
     long DeliveryDelayMs = -1,
     bool AllowsDeletion = true,
     bool HasKeyIndex = false,
-    TopicKind Kind = TopicKind.Plain)
+    TopicKind Kind = TopicKind.Plain,
+    bool IsMirrored = false)
 {
     /// <summary>Kafka's defaults for a topic, with 128 MiB of decompressed records.</summary>
     public static readonly TopicRecordRules Default = new(

@@ -1,6 +1,8 @@
 using System.Buffers.Binary;
 using System.Diagnostics.Metrics;
 using System.Security.Cryptography;
+using ActorBroker.Client;
+using ActorBroker.Client.Connections;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Journal.Files;
 using ActorBroker.Kafka;
@@ -19,6 +21,9 @@ internal sealed record BrokerEnvironment(ILogFileSystem Files, TimeProvider Time
     /// <summary>The disk of sinks. It is the machine's disk even if the logs are in memory, because other programs read these
     /// files.</summary>
     public ILogFileSystem SinkFiles { get; init; } = PhysicalFileSystem.Instance;
+
+    /// <summary>Returns the function with which a mirror connects to the brokers of its source.</summary>
+    public Func<ClientSettings, Connect> MirrorConnector { get; init; } = TlsTransport.ConnectorOf;
 
     /// <summary>Binds the ports for Kafka clients.</summary>
     /// <exception cref="IOException">An address is in use, or does not belong to this machine.</exception>

@@ -2,12 +2,14 @@ using System.Collections.Immutable;
 using ActorBroker.Controller;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Exchanges;
+using ActorBroker.Core.Mirroring;
 using ActorBroker.Core.Queues;
 using ActorBroker.Core.Scheduling;
 using ActorBroker.Core.Sinks;
 using ActorBroker.DeadLetters;
 using ActorBroker.Exchanges;
 using ActorBroker.Groups;
+using ActorBroker.Mirroring;
 using ActorBroker.Modules;
 using ActorBroker.Positions;
 using ActorBroker.Queues;
@@ -24,7 +26,7 @@ internal sealed class BrokerModules
 {
     /// <summary>The rules of the features that take part in the controller's decisions. The controller starts before the modules.</summary>
     public static readonly ImmutableArray<IControllerRules> ControllerRules =
-        [new QueueRules(), new ExchangeRules(), new SinkRules(), new ScheduledTopicRules()];
+        [new QueueRules(), new ExchangeRules(), new SinkRules(), new MirrorRules(), new ScheduledTopicRules()];
 
     private readonly List<IBrokerModule> _all = [];
 
@@ -42,6 +44,7 @@ internal sealed class BrokerModules
 
         // Features
         Add(new RetentionModule(parts));
+        Add(new MirroringModule(parts, controller, internalTopics, Groups, Positions, environment.MirrorConnector));
         Add(new SchedulingModule(parts, waiting, Positions.Skipped));
         Queues = Add(new QueuesModule(parts, controller, internalTopics, Positions, deadLetters)).Queues;
         Add(new ExchangesModule(parts, controller, Transactions.Gateways, Positions, Queues));

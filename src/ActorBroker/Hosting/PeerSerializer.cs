@@ -5,6 +5,7 @@ using ActorBroker.Coordinators;
 using ActorBroker.Core.Controller.Quorum;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Exchanges;
+using ActorBroker.Mirroring;
 using ActorBroker.Positions;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Queues;
@@ -66,3 +67,6 @@ internal sealed class ForwarderSerializer(ExtendedActorSystem system)
 
 internal sealed class QueueSerializer(ExtendedActorSystem system)
     : PeerSerializer<IRemoteQueueMessage>(system, 9212, IRemoteQueueMessage.Codec);
+
+internal sealed class MirrorSerializer(ExtendedActorSystem system)
+    : PeerSerializer<IMirrorMessage>(system, 9213, IMirrorMessage.Codec);

@@ -218,6 +218,10 @@ internal static class BrokerConfigs
     public static readonly BrokerKey<int> MaxBindingsPerUser = new(Int("max.bindings.per.user", AtLeast(0)));
     public static readonly BrokerKey<int> MaxDeclarationLength = new(Int("max.declaration.length", Between(256, 8192)));
 
+    // Mirroring.
+    public static readonly BrokerKey<string[]> MirrorAllowedHosts = new(Items(
+        "mirror.allowed.hosts", Each(HostPatterns.IsValid, "each in the form HOST[:PORT], *.DOMAIN[:PORT] or *[:PORT]")));
+
     // Sinks.
     public static readonly BrokerKey<string?> SinksFilesDir = new(OptionalText("sinks.files.dir"));
     public static readonly BrokerKey<string[]> SinksHttpAllowedOrigins =

@@ -50,7 +50,8 @@ internal static class AclRules
         ProblemWith(filter.ResourceTypeFilter) ?? ProblemWith(filter.PatternTypeFilter) ?? ProblemWith(filter.Operation)
         ?? ProblemWith(filter.PermissionType);
 
-    private static string? ProblemWith(Acl acl) =>
+    /// <summary>Returns null if the ACL is valid, and otherwise a sentence for the client.</summary>
+    public static string? ProblemWith(Acl acl) =>
         ProblemWith(acl.ResourceType) ?? ProblemWith(acl.PatternType) ?? ProblemWith(acl.Operation) ?? ProblemWith(acl.PermissionType)
         ?? acl switch
         {

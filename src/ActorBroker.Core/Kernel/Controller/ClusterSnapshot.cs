@@ -36,6 +36,7 @@ internal sealed record ClusterSnapshot(long Version, ImmutableArray<MetadataEven
         foreach (var ((user, mechanism), credential) in image.Credentials)
             events.Add(new MetadataEvent.CredentialChanged(user, mechanism, credential));
         foreach (var acl in image.Acls.All) events.Add(new MetadataEvent.AclCreated(acl));
+        events.AddRange(image.Mirrors.ToEvents(image.Acls.All));
         if (state.NextProducerId > 0) events.Add(new MetadataEvent.ProducerIdsAllocated(BrokerId.None, state.NextProducerId));
         return new ClusterSnapshot(image.Version, events.DrainToImmutable(), state.FirstEpoch);
     }

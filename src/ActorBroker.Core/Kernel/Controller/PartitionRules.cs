@@ -51,6 +51,15 @@ internal static class PartitionRules
                 $"Topic '{topic.Name}' has {topic.Partitions.Length} partition(s) and can't shrink to {more.Count}.");
         if (added == 0) return new ApiResult(ErrorCode.InvalidPartitions, $"Topic '{topic.Name}' already has {more.Count} partition(s).");
         if (KeyIndexRules.CheckMorePartitions(image, topic.Name) is { IsOk: false } indexed) return indexed;
+        return Add(image, topic, more, firstEpoch, out change);
+    }
+
+    /// <summary>Places more partitions of a topic, regardless of its kind and configs.</summary>
+    public static ApiResult Add(MetadataImage image, TopicImage topic, MorePartitions more, Epoch firstEpoch, out MetadataEvent? change)
+    {
+        change = null;
+        var added = more.Count - topic.Partitions.Length;
+        Invariant.Holds(added > 0);
         if (added > TopicRules.MaxPartitionsPerRequest)
             return new ApiResult(
                 ErrorCode.InvalidPartitions,

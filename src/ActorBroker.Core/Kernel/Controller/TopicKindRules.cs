@@ -21,6 +21,8 @@ internal static class TopicKindRules
     /// <param name="changes">A null value deletes the key.</param>
     public static ApiResult CheckChanges(MetadataImage image, string topic, ImmutableSortedDictionary<string, string?> changes)
     {
+        if (!changes.Keys.All(MirroredTopics.IsLocalConfig) && MirroredTopics.Rejection(image, topic, "change its configs") is { } mirrored)
+            return new(ErrorCode.InvalidConfig, mirrored);
         var role = image.RoleOf(topic);
         if (role.Kind == TopicKind.Plain)
             return ImpliesJournal(changes) ? CheckFits(image, topic, TopicKind.Journal, changes) : ApiResult.Ok;
@@ -78,6 +80,7 @@ internal static class TopicKindRules
         var role = image.RoleOf(topic);
         var cleanup = image.ConfigsOf(ConfigResource.Topic(topic)).GetValueOrDefault(TopicConfigs.CleanupPolicy, "delete");
         var problem = role.Kind != TopicKind.Plain ? $"and its kind is {role.Kind.Name()}. Use another name."
+            : image.MirrorOf(topic) is { } mirror ? $"and belongs to mirror '{mirror}'. Use another name."
             : !role.IsAutoCreated ? "and was not auto-created. Use another name, or delete the topic."
             : cleanup != "delete" ? $"and has cleanup.policy={cleanup}. Use another name, or remove that config."
             : !mayAdopt ? "and adopting it requires the Alter and Delete permissions."
@@ -109,6 +112,8 @@ internal static class TopicKindRules
         if (CheckDeclared(topic.Name, role) is { IsOk: false } invalid) return invalid;
         var current = edit.Image.RoleOf(topic.Name);
         if (current == role) return ApiResult.Ok;
+        if (MirroredTopics.Rejection(edit.Image, topic.Name, "change its kind") is { } mirrored)
+            return new(ErrorCode.PolicyViolation, mirrored);
         if (current.Kind != TopicKind.Plain && current.Kind != role.Kind)
             return new(
                 ErrorCode.PolicyViolation,

@@ -1,4 +1,5 @@
 using ActorBroker.Core.Metadata;
+using ActorBroker.Protocol;
 using static ActorBroker.Core.Controller.ControllerCommand;
 using static ActorBroker.Core.Metadata.MetadataEvent;
 
@@ -17,6 +18,7 @@ internal static class VersionGate
             or UncleanElection or RecordsLost or TopicDeleted or ConfigChanged or CredentialChanged or AclCreated or AclDeleted
             or ProducerIdsAllocated or MetadataVersionRaised or VotersRecorded or TopicRoleChanged or SinkChanged or SinkDeleted
             or RoutesChanged => MetadataVersion.V7,
+        MirrorsChanged => MetadataVersion.V8,
         _ => throw new ArgumentOutOfRangeException(nameof(change), change, "No metadata.version is defined for this event."),
     };
 
@@ -29,7 +31,13 @@ internal static class VersionGate
             or ChangeConfigs or AlterCredentials or CreateAcls or DeleteAcls or AlterPartition or ReportReplicas or ElectLeaders
             or AlterReassignments or AllocateProducerIds or AcceptDataLoss or EndLogComparisons or Balance or ReportSizes
             or RecordVoters or DescribeQuorum or ChangeTopicKind or ChangeSink or ChangeRoutes or AddVoter or RemoveVoter => null,
+        MirrorCommand => image.Allows(MetadataVersion.V8) ? null : new MirrorCommand.Answer(Requires(MetadataVersion.V8, "Mirroring")),
         RaiseMetadataVersion c => VersionRules.Check(image, c.Level) is { IsOk: false } no ? new RaiseMetadataVersion.Answer(no) : null,
         _ => throw new ArgumentOutOfRangeException(nameof(command), command, "No metadata.version is defined for this command."),
     };
+
+    /// <summary>The error for a feature that the cluster's level doesn't allow yet.</summary>
+    public static ApiResult Requires(MetadataVersion level, string feature) => new(
+        ErrorCode.UnsupportedVersion,
+        $"{feature} requires metadata.version {(short)level}. Upgrade all brokers, then run: actorbroker cluster upgrade");
 }

@@ -98,7 +98,8 @@ internal sealed class KindRules
         return Rejection(topic, role, $"{(allowed == Allowed.Owner ? "only its owner can" : "you can't")} {PhraseOf(operation)}", advice);
     }
 
-    private static string PhraseOf(TopicOperation operation) => operation switch
+    /// <summary>Returns the words that complete "you can't".</summary>
+    public static string PhraseOf(TopicOperation operation) => operation switch
     {
         TopicOperation.Produce => "produce to it",
         TopicOperation.RouteTo => "route records to it",

@@ -233,10 +233,10 @@ internal static class TopicKinds
         TopicKind.Internal => Internal,
     };
 
-    /// <summary>Returns why the topic's kind rejects an operation, or null if it allows the operation.</summary>
+    /// <summary>Returns why the topic's kind or its mirror rejects an operation, or null if the operation is allowed.</summary>
     /// <param name="asOwner">True if the request is marked as the owner's.</param>
     public static string? ProblemWith(MetadataImage image, string topic, TopicOperation operation, bool asOwner = false) =>
-        ProblemWith(topic, image.RoleOf(topic), operation, asOwner);
+        MirroredTopics.ProblemWith(image, topic, operation) ?? ProblemWith(topic, image.RoleOf(topic), operation, asOwner);
 
     /// <inheritdoc cref="ProblemWith(MetadataImage, string, TopicOperation, bool)"/>
     public static string? ProblemWith(string topic, TopicRole role, TopicOperation operation, bool asOwner = false) =>

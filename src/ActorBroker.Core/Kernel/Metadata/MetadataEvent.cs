@@ -153,6 +153,27 @@ internal abstract partial record MetadataEvent
     [Message("producer-ids-allocated")]
     public sealed record ProducerIdsAllocated(BrokerId Broker, long NextProducerId) : MetadataEvent;
 
+    /// <summary>A change of the <see cref="MirrorTable"/>.</summary>
+    public abstract record MirrorsChanged : MetadataEvent;
+
+    /// <summary>A mirror is created, or has other options or another state.</summary>
+    [Message("mirror-changed")]
+    public sealed record MirrorChanged(MirrorImage Mirror) : MirrorsChanged;
+
+    /// <summary>A mirror is deleted. Its promoted topics and its ACLs remain.</summary>
+    [Message("mirror-deleted")]
+    public sealed record MirrorDeleted(string Name) : MirrorsChanged;
+
+    [Message("mirrored-topic-changed")]
+    public sealed record MirroredTopicChanged(MirroredTopic Topic) : MirrorsChanged;
+
+    [Message("mirrored-partition-changed")]
+    public sealed record MirroredPartitionChanged(TopicId Topic, int Partition, MirroredPartition State) : MirrorsChanged;
+
+    /// <summary>The mirror has created this ACL, and deletes it when the source does.</summary>
+    [Message("mirrored-acl-created")]
+    public sealed record MirroredAclCreated(string Mirror, [Codec(typeof(SecurityCodecs))] Acl Acl) : MirrorsChanged;
+
     /// <summary>A change of the <see cref="RouteTable"/>.</summary>
     public abstract record RoutesChanged : MetadataEvent;
 
@@ -274,6 +295,9 @@ internal static class MetadataEvents
             configured.Resource == ConfigResource.Topic(created.Topic.Name),
         (MetadataEvent.TopicCreated or MetadataEvent.ConfigChanged, MetadataEvent.TopicRoleChanged) => true,
         (MetadataEvent.TopicRoleChanged, MetadataEvent.InboxChanged) => true,
+        (MetadataEvent.TopicCreated or MetadataEvent.ConfigChanged or MetadataEvent.TopicRoleChanged, MetadataEvent.MirroredTopicChanged) =>
+            true,
+        (MetadataEvent.AclCreated, MetadataEvent.MirroredAclCreated) => true,
         _ => false,
     };
 

@@ -62,6 +62,9 @@ internal sealed record MetadataImage
     /// <summary>The reference stays the same while no sink changes.</summary>
     public SinkTable Sinks { get; private init; } = SinkTable.Empty;
 
+    /// <summary>The reference stays the same while no mirror or mirrored topic changes.</summary>
+    public MirrorTable Mirrors { get; private init; } = MirrorTable.Empty;
+
     /// <summary>The roles that events have set. <see cref="RoleOf"/> also knows those that a name or a config implies.</summary>
     public ImmutableDictionary<TopicId, TopicRole> StoredRoles { get; private init; } = ImmutableDictionary<TopicId, TopicRole>.Empty;
 
@@ -86,6 +89,10 @@ internal sealed record MetadataImage
 
     /// <inheritdoc cref="SinkTable.Of"/>
     public ImmutableArray<SinkImage> SinksOf(TopicId topic) => Sinks.Of(topic);
+
+    /// <summary>Returns the name of the mirror that writes a topic, or null if the topic is writable or does not exist.</summary>
+    public string? MirrorOf(string topic) =>
+        Topic(topic) is { } found && Mirrors.Topic(found.Id) is { IsReadOnly: true } mirrored ? mirrored.Mirror : null;
 
     /// <summary>Returns the kind and the owner of a topic. A missing topic is plain, unless it has the name of an internal topic.</summary>
     public TopicRole RoleOf(string topic)
@@ -125,8 +132,8 @@ internal sealed record MetadataImage
     public string? CollidingName(string name) =>
         TopicNames.CollisionKey(name) is var key && Topics.ContainsKey(key) ? key : DottedNames.GetValueOrDefault(key);
 
-    /// <summary>Returns the topics whose partitions, configs, role or sinks differ from those of another image. If both images come from
-    /// the same recent image, the cost does not depend on the number of other topics.</summary>
+    /// <summary>Returns the topics whose partitions, configs, role, sinks or mirror differ from those of another image. If both images
+    /// come from the same recent image, the cost does not depend on the number of other topics.</summary>
     public ImmutableArray<TopicChange> TopicsChangedSince(MetadataImage before) =>
     [
         .. (Trail.Difference(before.Trail) ?? TopicsById.Keys.Union(before.TopicsById.Keys))
@@ -203,8 +210,13 @@ internal sealed record MetadataImage
                 : Credentials.SetItem((e.User, e.Mechanism), e.Credential),
         },
         MetadataEvent.RoutesChanged e => this with { Routes = Routes.Apply(e) },
+        MetadataEvent.MirrorsChanged e => this with
+        {
+            Mirrors = Mirrors.Apply(e),
+            Trail = Mirrors.TopicsAffectedBy(e).Aggregate(Trail, static (trail, topic) => trail.Add(topic)),
+        },
         MetadataEvent.AclCreated e => this with { Acls = Acls.Add(e.Acl) },
-        MetadataEvent.AclDeleted e => this with { Acls = Acls.Remove(e.Acl) },
+        MetadataEvent.AclDeleted e => this with { Acls = Acls.Remove(e.Acl), Mirrors = Mirrors.WithoutAcl(e.Acl) },
         MetadataEvent.UncleanElection or MetadataEvent.RecordsLost => this, // These events only record what has happened.
         MetadataEvent.ProducerIdsAllocated => this, // Only the controller counts producer ids.
         _ => throw new ArgumentOutOfRangeException(nameof(change), change, "Unknown metadata event."),
@@ -245,7 +257,8 @@ internal sealed record MetadataImage
     {
         var resource = ConfigResource.Topic(topic.Name);
         return ConfigsOf(resource) != other.ConfigsOf(resource) || SinksOf(topic.Id) != other.SinksOf(topic.Id)
-            || StoredRoles.GetValueOrDefault(topic.Id) != other.StoredRoles.GetValueOrDefault(topic.Id);
+            || StoredRoles.GetValueOrDefault(topic.Id) != other.StoredRoles.GetValueOrDefault(topic.Id)
+            || Mirrors.Topic(topic.Id) != other.Mirrors.Topic(topic.Id) || Mirrors.MirrorOf(topic.Id) != other.Mirrors.MirrorOf(topic.Id);
     }
 
     private static bool HaveSameLeaders(TopicImage a, TopicImage b)
@@ -274,6 +287,7 @@ internal sealed record MetadataImage
         Configs = Configs.Remove(ConfigResource.Topic(topic.Name)),
         Routes = Routes.WithoutTopic(topic.Name),
         Sinks = Sinks.WithoutTopic(topic.Id),
+        Mirrors = Mirrors.WithoutTopic(topic.Id),
         StoredRoles = StoredRoles.Remove(topic.Id),
         DottedNames = DottedNames.Remove(TopicNames.CollisionKey(topic.Name)),
         ReplicaCounts = ReplicaCounts.Replace(topic.Partitions, []),

@@ -15,13 +15,16 @@ internal enum MetadataVersion : short
 
     /// <summary>The level of version 0.2.0.</summary>
     V7 = 7,
+
+    /// <summary>Adds mirrors.</summary>
+    V8 = 8,
 }
 
 /// <summary>The levels at which a broker's program can run.</summary>
 internal readonly record struct MetadataVersions(MetadataVersion Min, MetadataVersion Max)
 {
     /// <summary>The levels that this release supports.</summary>
-    public static readonly MetadataVersions Supported = new(MetadataVersion.V7, MetadataVersion.V7);
+    public static readonly MetadataVersions Supported = new(MetadataVersion.V7, MetadataVersion.V8);
 
     /// <summary>The levels of a broker that reports none.</summary>
     public static readonly MetadataVersions Unreported = new(MetadataVersion.Unversioned, MetadataVersion.Unversioned);

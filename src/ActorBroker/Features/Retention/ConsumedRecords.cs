@@ -99,7 +99,7 @@ internal sealed class ConsumedRecords : ReceiveActor, IWithTimers
 
     /// <summary>Until the position store exists, no coordinator can speak for a queue, an exchange or a sink.</summary>
     private static bool DeletesConsumed(TopicImage topic, MetadataImage image) =>
-        TopicConfigs.RetentionConsumed.Of(image, topic.Name)
+        TopicConfigs.RetentionConsumed.Of(image, topic.Name) && image.MirrorOf(topic.Name) is null
         // The controller rejects this config for kinds such as journals. Check again, because deletion can't be undone.
         && TopicKinds.Of(image.RoleOf(topic.Name).Kind).AllowsInitially(TopicConfigs.RetentionConsumed, "true")
         && (image.Topic(TopicImage.ShareGroupState) is not null || !PositionOwners.Of(image, topic).Any());

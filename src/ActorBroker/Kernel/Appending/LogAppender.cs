@@ -1,3 +1,4 @@
+using ActorBroker.Core.Kinds;
 using ActorBroker.Core.Security.Acls;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
@@ -68,7 +69,8 @@ internal sealed class LogAppender(BrokerId self, LocalReplicas replicas, IDelaye
         try
         {
             var error = request.Origin is AppendOrigin.Producer ? CheckProducer(request, replica, rules, permissions) : ReadHeader(request);
-            if (!error.IsNone || request.Origin is AppendOrigin.Control || request.Refusal != ErrorCode.None) return error;
+            if (!error.IsNone || request.Origin is AppendOrigin.Control or AppendOrigin.Mirror || request.Refusal != ErrorCode.None)
+                return error;
             if (rules.HasKeyIndex && ReadConditions(request, rules) is { IsNone: false } invalid) return invalid;
             if (rules.Stored is { } stored && stored.Codec != request.Header.Attributes.Codec)
             {
@@ -93,6 +95,10 @@ internal sealed class LogAppender(BrokerId self, LocalReplicas replicas, IDelaye
         var error = CheckPermission(permissions, replica.Partition.Topic);
         if (!error.IsNone) return error;
         if (replica.IsInternal) return new(ErrorCode.InvalidTopicException, "Clients can't write to internal topics.");
+        if (rules.IsMirrored)
+            return new(
+                ErrorCode.InvalidTopicException,
+                MirroredTopics.ProblemWith(replicas.Metadata.Newest, replica.Partition.Topic, TopicOperation.Produce));
         error = RecordBatchValidator.CheckProduce(request.Batch.Span, out var header);
         if (!error.IsNone) return error;
         request.Header = header;

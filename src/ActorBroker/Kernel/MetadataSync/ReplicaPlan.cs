@@ -3,6 +3,7 @@ using ActorBroker.Core.Configs;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Journal;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Replicas;
 
@@ -49,6 +50,8 @@ internal sealed class ReplicaPlan(BrokerId broker, BrokerSettings settings)
         {
             DeletesConsumed = TopicConfigs.RetentionConsumed.Of(image, topic.Name),
             CompactsFinished = rules.Kind == TopicKind.Queue,
+            IsMirrored = rules.IsMirrored,
+            IsBeingAdopted = image.Mirrors.Topic(topic.Id)?.Phase is MirrorPhase.Adopting,
             QuarantineMs = BrokerConfigs.LogQuarantineRetentionMs.Of(settings),
         };
         var replicated = log with { IsReplicated = true };

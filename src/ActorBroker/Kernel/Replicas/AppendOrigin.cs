@@ -17,4 +17,8 @@ internal enum AppendOrigin : sbyte
     /// <summary>A transaction's marker or a scheduler's attempt. No config of a topic may refuse it, or the partition would
     /// stall.</summary>
     Control = 3,
+
+    /// <summary>A batch of another log, which keeps its offsets, timestamps and codec, and gets only this log's leader epoch. It must begin
+    /// at the log's end. A mirrored topic accepts nothing else, and no other topic accepts it.</summary>
+    Mirror = 4,
 }

@@ -51,6 +51,9 @@ internal abstract class AppendRequest(AppendOrigin origin)
     /// <summary>True if the broker has copied the records from another topic, so that their conditions concern that topic.</summary>
     public virtual bool IsCopy => true;
 
+    /// <summary>True if the batch must not be stored, because one that precedes it was rejected.</summary>
+    public virtual bool FollowsRejected => false;
+
     /// <summary>Counts the batch for the metrics when it is stored. With null, the batch does not count.</summary>
     public PartitionTraffic? Traffic { get; set; }
 

@@ -92,6 +92,11 @@ internal sealed class LeaderAppends
 
     private void Check(AppendRequest request)
     {
+        if (PartitionLog.Config.IsMirrored || request.Origin is AppendOrigin.Mirror)
+        {
+            AddToMirror(request);
+            return;
+        }
         if (request.Header.Attributes.IsControl)
         {
             AddMarker(request);
@@ -159,6 +164,23 @@ internal sealed class LeaderAppends
         while (_unflushed.TryDequeue(out var append)) append.Request.Refused(error, message);
         foreach (var request in _transactions.TakeAll()) request.Refused(error, message);
         foreach (var request in _conditions.TakeAll()) request.Refused(error, message);
+    }
+
+    /// <summary>Keeps a mirrored log identical to its source. The source has already checked the producers of its batches.</summary>
+    private void AddToMirror(AppendRequest request)
+    {
+        var header = request.Header;
+        var config = PartitionLog.Config;
+        if (request.Origin is AppendOrigin.Mirror)
+        {
+            if (config.IsMirrored && !request.FollowsRejected && header.BaseOffset == PartitionLog.NextOffset) Stage(request);
+            else request.Refused(ErrorCode.OffsetOutOfRange, $"The log does not accept a mirrored batch at offset {header.BaseOffset}.");
+        }
+        // This batch was admitted before a mirror adopted the topic, or it is a delayed one, which must wait for the promotion.
+        else if (!header.Attributes.IsControl) request.Refused(ErrorCode.NotEnoughReplicas, "The topic is a read-only mirror.");
+        else if (config.IsBeingAdopted && PartitionLog.Producers.HasOpenTransaction(header.ProducerId)) AddMarker(request);
+        // The marker's transaction has no records here. An open transaction with the same producer ID belongs to the source.
+        else request.Appended(Offset.None, _leader.LogStart);
     }
 
     /// <summary>Ends a transaction in this partition.</summary>

@@ -13,8 +13,8 @@ internal sealed partial class ReplicaActor
         if (WritesInBackground(assign)) return;
         if (_assigned is { } before && assign.Image.Leader == _environment.Broker)
             _environment.Replicas.IsrChanges.Add(before.Image, assign.Image);
-        // While a topic has no key index, its leader does not count sequence numbers.
-        if (!assign.Rules.HasKeyIndex) _leaderAppends?.ForgetKeys();
+        // While a topic has no key index or is mirrored, its leader does not count sequence numbers.
+        if (!assign.Rules.HasKeyIndex || assign.Rules.IsMirrored) _leaderAppends?.ForgetKeys();
         _assigned = assign;
         // An earlier actor of this replica may have reported it offline, and a new registration of the broker ends all reports.
         _isReportedOffline = assign.Image.Offline.Contains(_environment.Broker);

@@ -84,7 +84,8 @@ internal static partial class AuditLog
         (command, answer) switch
         {
             (ControllerCommand.CreateTopics { ValidateOnly: true } or ControllerCommand.CreatePartitions { ValidateOnly: true }
-                or ControllerCommand.ChangeConfigs { ValidateOnly: true } or ControllerCommand.RaiseMetadataVersion { ValidateOnly: true },
+                or ControllerCommand.ChangeConfigs { ValidateOnly: true } or ControllerCommand.RaiseMetadataVersion { ValidateOnly: true }
+                or ControllerCommand.CreateMirror { ValidateOnly: true } or ControllerCommand.ChangeMirror { ValidateOnly: true },
                 _) => [],
             (ControllerCommand.ChangeConfigs c, ControllerCommand.ChangeConfigs.Answer a) =>
                 c.Resources.Zip(a.Resources, (change, result) => (
@@ -97,6 +98,10 @@ internal static partial class AuditLog
             (ControllerCommand.ChangeRoutes c, RoutesResponse a) => [(c.Describe(), a.Result)],
             (ControllerCommand.ChangeSink c, ControllerCommand.ChangeSink.Answer a) =>
                 [($"{c.Operation} of sink {c.Name} on topic {c.Topic}", a.Result)],
+            (ControllerCommand.CreateMirror c, ControllerCommand.MirrorCommand.Answer a) =>
+                [($"{MirrorOperation.Create} of mirror {c.Mirror.Name}", a.Result)],
+            (ControllerCommand.ChangeMirror c, ControllerCommand.MirrorCommand.Answer a) =>
+                [($"{c.Operation} of mirror {c.Name} {string.Join(", ", c.Topics)}".TrimEnd(), a.Result)],
             (ControllerCommand.ChangeTopicKind c, ControllerCommand.ChangeTopicKind.Answer a) =>
                 [($"change of the kind of topic {c.Topic} to {c.Kind.Name()}", a.Result)],
             _ => Rejections.All(answer),

@@ -36,7 +36,7 @@ internal sealed class DeleteRecordsHandler(LocalReplicas replicas) : ApiHandler<
             : !TopicKinds.Of(replica.Rules.Kind).Allows(TopicOperation.DeleteRecords, request.AsOwner)
                 ? replica.IsInternal ? ErrorCode.InvalidTopicException : ErrorCode.PolicyViolation
             // The oldest records of a topic that is only compacted may be the only values of their keys.
-            : replica.Rules.AllowsDeletion ? ErrorCode.None : ErrorCode.PolicyViolation;
+            : replica.Rules is { AllowsDeletion: true, IsMirrored: false } ? ErrorCode.None : ErrorCode.PolicyViolation;
         var deleted = refusal is not ErrorCode.None
             ? new Replica.RecordsDeleted(refusal, Offset.None)
             : await replicas.AskAsync(topic, requested.Index, new Replica.DeleteRecords(requested.Offset),

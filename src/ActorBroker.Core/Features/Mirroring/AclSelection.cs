@@ -1,0 +1,47 @@
+using ActorBroker.Core.Controller;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Security.Acls;
+using ActorBroker.Protocol.Kafka;
+
+namespace ActorBroker.Core.Mirroring;
+
+/// <summary>Decides which of a source's ACLs a mirror copies: those for its topics, its groups and all transactional IDs. ACLs for the
+/// cluster are left out, because they would make the source's administrators administrators here.</summary>
+internal static class AclSelection
+{
+    /// <param name="topics">The names of the topics that the mirror follows.</param>
+    public static (List<Acl> Created, List<Acl> Deleted) Changes(
+        MetadataImage image, MirrorImage mirror, IReadOnlySet<string> topics, IReadOnlyList<Acl> source, Findings findings)
+    {
+        var groups = new MirrorSettings(mirror.Options).GroupFilter();
+        List<Acl> created = [];
+        foreach (var acl in source.Where(acl => !image.Acls.All.Contains(acl) && IsSelected(acl)))
+        {
+            if (AclRules.ProblemWith(acl) is not { } problem) created.Add(acl);
+            else findings.Warn($"An ACL for {acl.Principal} on {acl.ResourceType} '{acl.ResourceName}' is not copied. {problem}");
+        }
+        var others = source.Count(acl =>
+            acl.ResourceType is not (AclResourceType.Topic or AclResourceType.Group or AclResourceType.TransactionalId));
+        if (others > 0) findings.Warn($"{others} ACL(s) for resources other than topics, groups and transactional IDs are not copied.");
+
+        // A promoted topic keeps its ACLs when they are removed on the source.
+        var kept = image.Mirrors.TopicsOf(mirror.Name).Where(topic => topic.Phase >= MirrorPhase.Sealing)
+            .Select(topic => image.Topic(topic.Topic)!.Name).ToHashSet();
+        var present = source.ToHashSet();
+        var removed = image.Acls.All.Where(acl => image.Mirrors.Acls.GetValueOrDefault(acl) == mirror.Name && !present.Contains(acl));
+        return (created, [.. removed.Where(acl => !IsForOnly(acl, kept))]);
+
+        bool IsSelected(Acl acl) => acl.ResourceType switch
+        {
+            AclResourceType.Topic => IsForOneName(acl) ? topics.Contains(acl.ResourceName) : topics.Any(name => acl.MatchesName(name)),
+            AclResourceType.Group => !IsForOneName(acl) || groups(acl.ResourceName),
+            AclResourceType.TransactionalId => true,
+            _ => false,
+        };
+    }
+
+    private static bool IsForOneName(Acl acl) => acl.PatternType is AclPatternType.Literal && !acl.IsForAll();
+
+    private static bool IsForOnly(Acl acl, HashSet<string> topics) =>
+        acl.ResourceType is AclResourceType.Topic && IsForOneName(acl) && topics.Contains(acl.ResourceName);
+}

@@ -1,0 +1,141 @@
+using System.Collections.Immutable;
+using ActorBroker.Core.Controller;
+using ActorBroker.Core.Kinds;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+using static ActorBroker.Core.Controller.ControllerCommand;
+using static ActorBroker.Core.Metadata.MetadataEvent;
+
+namespace ActorBroker.Core.Mirroring;
+
+/// <summary>The controller's rules for the commands of the brokers that run a mirror. See <see cref="MirrorRules"/>.</summary>
+internal static class MirrorReports
+{
+    /// <summary>The sender acted on older metadata. It starts over when it receives the current ones.</summary>
+    private static readonly ApiResult Outdated = new(ErrorCode.InvalidUpdateVersion, "The mirror has changed.");
+
+    /// <param name="events">Receives the events, which apply only if the result is OK.</param>
+    public static ApiResult Decide(ClusterState state, MirrorReport report, ControllerPolicy policy, List<MetadataEvent> events) =>
+        (report, report.Mirror.In(state.Image)) switch
+        {
+            (ReportMirroredPartition partition, { } mirror) => Report(state.Image, mirror, partition, events),
+            (SyncMirroredTopic sync, { IsActive: true } mirror) => SyncTopic(state, mirror, sync, policy, events),
+            (SyncMirroredAcls sync, { IsActive: true } mirror) => SyncAcls(state.Image, mirror, sync, events),
+            (SealMirroredTopics seal, { IsActive: true } mirror) => Seal(state.Image, mirror, seal, events),
+            _ => Outdated,
+        };
+
+    /// <summary>Returns whether <see cref="SyncMirroredTopic"/> would change nothing.</summary>
+    public static bool IsUpToDate(MetadataImage image, SourceTopic source) =>
+        image.Topic(source.Name) is { } topic && topic.Partitions.Length >= source.Partitions && image.RoleOf(topic.Name) == source.Role
+        && ConfigChanges(image, source).IsEmpty;
+
+    private static ApiResult SyncTopic(
+        ClusterState state, MirrorImage mirror, SyncMirroredTopic command, ControllerPolicy policy, List<MetadataEvent> events)
+    {
+        var image = state.Image;
+        var source = command.Topic;
+        if (image.Topic(source.Name) is not { } topic) return CreateTopic(state, mirror, command, policy, events);
+        if (image.Mirrors.Topic(topic.Id) is not { IsFollowing: true } mirrored || mirrored.Mirror != mirror.Name) return Outdated;
+        if (mirrored.SourceId != source.Id) return Outdated;
+
+        var changes = ConfigChanges(image, source);
+        var result = TopicKindRules.CheckFits(image, topic.Name, source.Role.Kind, changes);
+        if (result.IsOk) result = ConfigRules.CheckTopic(image, topic.Name, changes, policy);
+        if (!result.IsOk) return result;
+        if (source.Partitions > topic.Partitions.Length)
+        {
+            result = PartitionRules.Add(image, topic, new(topic.Name, source.Partitions, []), state.FirstEpoch, out var added);
+            if (!result.IsOk) return result;
+            events.Add(added!);
+        }
+        if (!changes.IsEmpty) events.Add(new ConfigChanged(ConfigResource.Topic(topic.Name), changes));
+        if (image.RoleOf(topic.Name) != source.Role) events.Add(new TopicRoleChanged(topic.Id, source.Role));
+        return ApiResult.Ok;
+    }
+
+    private static ApiResult CreateTopic(
+        ClusterState state, MirrorImage mirror, SyncMirroredTopic command, ControllerPolicy policy, List<MetadataEvent> events)
+    {
+        var source = command.Topic;
+        var topic = NewTopic.Named(
+            source.Name, command.NewId, source.Partitions, source.ReplicationFactor,
+            [.. source.Configs.Select(config => KeyValuePair.Create(config.Key, (string?)config.Value))]);
+        var result = TopicKindRules.CheckDeclared(source.Name, source.Role);
+        if (!result.IsOk) return result;
+        result = TopicRules.CreateOne(state.Image, topic, source.Role, policy, state.FirstEpoch, out var created);
+        events.AddRange(created);
+        var phase = mirror.State is MirrorState.Promoting ? MirrorPhase.Draining : MirrorPhase.Mirroring;
+        events.Add(new MirroredTopicChanged(new(topic.Id, mirror.Name, source.Id, phase)));
+        return result;
+    }
+
+    /// <returns>The new value of each config that differs, or null if the copy must not set it.</returns>
+    private static ImmutableSortedDictionary<string, string?> ConfigChanges(MetadataImage image, SourceTopic source)
+    {
+        var current = image.ConfigsOf(ConfigResource.Topic(source.Name));
+        return current.Keys.Union(source.Configs.Keys)
+            .Where(key => !MirroredTopics.IsLocalConfig(key) && current.GetValueOrDefault(key) != source.Configs.GetValueOrDefault(key))
+            .ToImmutableSortedDictionary(key => key, key => source.Configs.GetValueOrDefault(key));
+    }
+
+    /// <summary>An ACL that already existed is not the mirror's, so the mirror never deletes it.</summary>
+    private static ApiResult SyncAcls(MetadataImage image, MirrorImage mirror, SyncMirroredAcls command, List<MetadataEvent> events)
+    {
+        foreach (var acl in command.Created.Distinct().Where(acl => !image.Acls.All.Contains(acl)))
+        {
+            if (AclRules.ProblemWith(acl) is { } problem) return new(ErrorCode.InvalidRequest, problem);
+            events.Add(new AclCreated(acl));
+            events.Add(new MirroredAclCreated(mirror.Name, acl));
+        }
+        foreach (var acl in command.Deleted.Distinct().Where(acl => image.Mirrors.Acls.GetValueOrDefault(acl) == mirror.Name))
+            events.Add(new AclDeleted(acl));
+        return ApiResult.Ok;
+    }
+
+    /// <summary>Seals all the topics or none, so that a transaction that spans several of them is never split.</summary>
+    private static ApiResult Seal(MetadataImage image, MirrorImage mirror, SealMirroredTopics command, List<MetadataEvent> events)
+    {
+        var topics = image.Mirrors.TopicsOf(mirror.Name);
+        var sealedIds = command.Topics.ToHashSet();
+        foreach (var topic in topics.Where(topic => topic.Phase < MirrorPhase.Sealing))
+        {
+            if (!sealedIds.Contains(topic.Topic) && !command.EndsMirror) continue;
+            if (!sealedIds.Contains(topic.Topic) || topic.Phase is not MirrorPhase.Draining) return Outdated;
+            if (MirrorRules.PromotionProblem(image, topic) is { } problem) return new(ErrorCode.InvalidRequest, problem);
+            events.Add(new MirroredTopicChanged(topic with { Phase = MirrorPhase.Sealing }));
+        }
+        if (command.Topics.Any(id => image.Mirrors.Topic(id) is null)) return Outdated;
+        if (command.EndsMirror) events.Add(new MirrorChanged(mirror with { State = MirrorState.Promoted }));
+        return ApiResult.Ok;
+    }
+
+    private static ApiResult Report(MetadataImage image, MirrorImage mirror, ReportMirroredPartition command, List<MetadataEvent> events)
+    {
+        if (image.Mirrors.Topic(command.Topic) is not { IsReadOnly: true } topic || topic.Mirror != mirror.Name) return Outdated;
+        var partitions = image.Topic(topic.Topic)!.Partitions;
+        if (partitions.ElementAtOrDefault(command.Partition)?.LeaderEpoch != command.LeaderEpoch) return Outdated;
+        if (command.State.IsSealed != (topic.Phase is MirrorPhase.Sealing)) return Outdated;
+
+        var before = image.Mirrors.Partition(topic.Topic, command.Partition);
+        var after = new MirroredPartition(
+            before.IsStarted || command.State.IsStarted, before.IsSealed || command.State.IsSealed, Merge(before.Fault, command.State.Fault));
+        if (after != before) events.Add(new MirroredPartitionChanged(topic.Topic, command.Partition, after));
+
+        var all = partitions.Select(each => each.Index == command.Partition ? after : image.Mirrors.Partition(topic.Topic, each.Index));
+        if (topic.Phase is MirrorPhase.Adopting && all.All(each => each.IsStarted))
+            events.Add(new MirroredTopicChanged(topic with { Phase = MirrorPhase.Mirroring }));
+        else if (topic.Phase is MirrorPhase.Sealing && all.All(each => each.IsSealed))
+            events.Add(new MirroredTopicChanged(topic with { Phase = MirrorPhase.Promoted }));
+        return ApiResult.Ok;
+    }
+
+    /// <summary>Several gaps are recorded as one range that covers them all.</summary>
+    private static MirrorFault? Merge(MirrorFault? known, MirrorFault? reported) => (known, reported) switch
+    {
+        (_, null) or ({ StopsCopying: true }, _) => known,
+        (not null, { StopsCopying: false }) => known with { To = Offset.Max(known.To, reported.To) },
+        _ => reported,
+    };
+}

@@ -1,0 +1,38 @@
+using ActorBroker.Client;
+using ActorBroker.Client.Connections;
+using ActorBroker.Controller;
+using ActorBroker.Core.Controller;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Modules;
+using ActorBroker.Threads;
+using Microsoft.Extensions.Logging;
+
+namespace ActorBroker.Mirroring;
+
+/// <summary>What all mirrors of a broker share.</summary>
+/// <param name="Connector">Returns the function that connects to a source's brokers.</param>
+internal sealed record MirrorEnvironment(BrokerParts Parts, IController Controller, Func<ClientSettings, Connect> Connector, ILogger Log)
+{
+    private static readonly TimeSpan ControllerTimeout = TimeSpan.FromSeconds(15);
+
+    public MirrorProgress Progress { get; } = new();
+
+    public MetadataImage Image => Parts.Metadata.Current;
+
+    /// <summary>The clock for timeouts and retries, which no test stops.</summary>
+    public TimeProvider Time => Parts.Environment.ClientTime;
+
+    public WorkPool Pool => Parts.Environment.Pool;
+
+    /// <summary>The time of day, in milliseconds since 1970.</summary>
+    public long NowMs => Parts.Environment.Time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    /// <summary>When the task ends, <see cref="Image"/> includes the changes.</summary>
+    /// <exception cref="TimeoutException">The controller did not respond. The command may have taken effect.</exception>
+    public async Task<ApiResult> ReportAsync(ControllerCommand.MirrorReport report, CancellationToken cancellation)
+    {
+        cancellation.ThrowIfCancellationRequested();
+        var response = Controller.AskAsync<ControllerCommand.MirrorCommand.Answer>(report, ControllerTimeout);
+        return (await response.WaitAsync(cancellation).ConfigureAwait(false)).Result;
+    }
+}

@@ -1,0 +1,157 @@
+using ActorBroker.Client;
+using ActorBroker.Client.Connections;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+using ActorBroker.Protocol.Records;
+
+namespace ActorBroker.Mirroring.Source;
+
+/// <summary>Combines the reads of many partitions into Fetch requests to one source broker, one request at a time. Thread-safe.</summary>
+/// <remarks>Each broker has two lanes. Reads begin in the busy lane, whose requests return at once. A read that finds nothing moves to the
+/// idle lane, whose requests wait for records, so that idle partitions never delay the others.</remarks>
+/// <param name="idle">The idle lane, or null if this is it.</param>
+internal sealed class FetchLane(KafkaClient client, BrokerId leader, FetchBudget budget, FetchLane? idle)
+{
+    private const int PartitionMaxBytes = 4 << 20;
+    private const int MaxWaitMs = 500;
+
+    /// <summary>Later versions identify topics only by ID.</summary>
+    private const short LastVersionWithTopicNames = 12;
+
+    /// <summary>Keeps the lane from spinning if the source responds at once without anything new.</summary>
+    private static readonly TimeSpan EmptyResponseDelay = TimeSpan.FromMilliseconds(50);
+
+    private readonly Lock _gate = new();
+
+    /// <summary>A source fills a response in the order of the request, so reads that got nothing return to the front.</summary>
+    private readonly List<PendingFetch> _waiting = [];
+    private bool _isRunning;
+
+    public void Add(PendingFetch fetch)
+    {
+        lock (_gate)
+        {
+            _waiting.Add(fetch);
+            if (_isRunning) return;
+            _isRunning = true;
+        }
+        _ = RunAsync(); // It passes every failure to the reads.
+    }
+
+    private async Task RunAsync()
+    {
+        var delay = TimeSpan.Zero;
+        while (HasWaiting())
+        {
+            if (delay > TimeSpan.Zero) await Task.Delay(delay, client.Options.Time).ConfigureAwait(false);
+            delay = budget.Delay;
+            if (delay > TimeSpan.Zero || Take() is not [_, ..] fetches) continue;
+            try
+            {
+                delay = Complete(fetches, await SendAsync(fetches).ConfigureAwait(false));
+            }
+            catch (Exception e)
+            {
+                foreach (var fetch in fetches) fetch.Result.Fail(e);
+            }
+        }
+    }
+
+    /// <summary>Ends the run if no read is waiting.</summary>
+    private bool HasWaiting()
+    {
+        lock (_gate)
+        {
+            _waiting.RemoveAll(static fetch => fetch.Cancellation.IsCancellationRequested);
+            return _isRunning = _waiting.Count > 0;
+        }
+    }
+
+    /// <summary>A request can name a partition only once, so a second read of it stays for the next request.</summary>
+    private List<PendingFetch> Take()
+    {
+        HashSet<TopicPartition> partitions = [];
+        List<PendingFetch> taken = [];
+        lock (_gate)
+        {
+            foreach (var fetch in _waiting)
+                if (partitions.Add(fetch.Partition)) taken.Add(fetch);
+            _waiting.RemoveAll(fetch => partitions.Remove(fetch.Partition));
+        }
+        return taken;
+    }
+
+    private async Task<FetchResponse> SendAsync(List<PendingFetch> fetches)
+    {
+        var topics = fetches.GroupBy(fetch => (fetch.Partition.Topic, fetch.TopicId), fetch => new FetchRequest.Partition
+        {
+            Index = fetch.Partition.Partition,
+            CurrentLeaderEpoch = fetch.LeaderEpoch,
+            FetchOffset = fetch.From,
+            PartitionMaxBytes = PartitionMaxBytes,
+        });
+        var request = new FetchRequest
+        {
+            MaxWaitMs = idle is null ? MaxWaitMs : 0,
+            MinBytes = 1,
+            MaxBytes = budget.ResponseBytes,
+            Topics = [.. topics.Select(topic => new FetchRequest.Topic(topic.Key.Topic, topic.Key.TopicId, [.. topic]))],
+        };
+        // Each purpose has its own connection. Disposing of the client ends these calls.
+        var connection = await client.BrokerAsync(leader, idle is null ? Purpose.Management : Purpose.Fetch, CancellationToken.None)
+            .ConfigureAwait(false);
+        var maxVersion = fetches[0].TopicId.IsNone ? LastVersionWithTopicNames : short.MaxValue;
+        var response = await connection.SendAsync(request, CancellationToken.None, maxVersion).ConfigureAwait(false);
+        KafkaException.ThrowIfError(response.ErrorCode);
+        return response;
+    }
+
+    /// <returns>The time to wait before the next request.</returns>
+    private TimeSpan Complete(List<PendingFetch> fetches, FetchResponse response)
+    {
+        Dictionary<(string Name, TopicId Id, int Index), FetchResponse.Partition> received = [];
+        var bytes = 0L;
+        foreach (var topic in response.Responses)
+        {
+            foreach (var partition in topic.Partitions)
+            {
+                received[(topic.Name, topic.TopicId, partition.Head.Index)] = partition;
+                bytes += partition.Records.Length;
+            }
+        }
+        budget.Received(bytes);
+
+        List<PendingFetch> again = [];
+        foreach (var fetch in fetches)
+        {
+            var (name, index) = fetch.Partition;
+            // A source that enforces a quota responds without any partitions.
+            if (!received.TryGetValue(("", fetch.TopicId, index), out var result) && !received.TryGetValue((name, TopicId.None, index), out result))
+                again.Add(fetch);
+            else if (TryComplete(fetch, result, isCrowdedOut: bytes > 0 && result.Head.HighWatermark > fetch.From)) continue;
+            else if (idle is null || (bytes > 0 && result.Head.HighWatermark > fetch.From)) again.Add(fetch);
+            else idle.Add(fetch);
+        }
+        lock (_gate) _waiting.InsertRange(0, again);
+        var quotaDelay = TimeSpan.FromMilliseconds(Math.Clamp(response.ThrottleTimeMs, 0, 60_000));
+        return again.Count == fetches.Count && quotaDelay < EmptyResponseDelay ? EmptyResponseDelay : quotaDelay;
+    }
+
+    /// <param name="isCrowdedOut">The partition has more batches, but the response may have been full.</param>
+    private static bool TryComplete(PendingFetch fetch, FetchResponse.Partition result, bool isCrowdedOut)
+    {
+        var (head, records) = result;
+        if (records.Length > RecordBatchHeader.MagicAt && records.Span[RecordBatchHeader.MagicAt] != RecordBatchHeader.CurrentMagic)
+        {
+            fetch.Result.Fail(new InvalidDataException(
+                $"The source's records at offset {fetch.From} use a message format from before Kafka 0.11, which can't be mirrored."));
+            return true;
+        }
+        var wholeBytes = 0;
+        foreach (var batch in new RecordBatches(records.Span)) wholeBytes += batch.Bytes.Length;
+        var hasNews = head.ErrorCode is not ErrorCode.None || wholeBytes > 0
+            || (!isCrowdedOut && fetch.Known != (head.LogStartOffset, head.HighWatermark));
+        if (hasNews) fetch.Result.Set(new(head, records[..wholeBytes]));
+        return hasNews;
+    }
+}
