@@ -15,7 +15,7 @@ namespace ActorBroker.Protocol.Records;
 /// <param name="Stored">The value of <c>compression.type</c>. Null stands for <c>producer</c>, with which batches are stored as they
 /// are.</param>
 /// <param name="DeliveryDelayMs">The value of <c>delivery.delay.ms</c>. With -1 records never wait.</param>
-/// <param name="AllowsDeletion"><c>cleanup.policy</c> has <c>delete</c>, so DeleteRecords may remove the oldest records.</param>
+/// <param name="AllowsDeletion"><c>cleanup.policy</c> is not just <c>compact</c>, so DeleteRecords may remove the oldest records.</param>
 /// <param name="HasKeyIndex">The leader checks the <see cref="KeyHeaders"/> of the records (<c>key.index.enable</c>).</param>
 /// <param name="Kind">The topic's kind, which decides who may produce and delete records.</param>
 internal sealed record TopicRecordRules(

@@ -53,6 +53,14 @@ public sealed class OptionsTests : IDisposable
     }
 
     [Fact]
+    public void The_cleanup_policy_may_be_empty_and_booleans_may_have_any_case()
+    {
+        var settings = OptionsLoader.Load(keys: [new("log.cleanup.policy", ""), new("auto.replica.rebalance.enable", "True")]).Settings;
+        Assert.True(TopicSettings.AtStart(settings) is { Delete: false, Compact: false });
+        Assert.True(BrokerConfigs.AutoReplicaRebalanceEnable.Of(settings));
+    }
+
+    [Fact]
     public void Without_a_file_all_options_have_the_defaults_of_reference_conf()
     {
         var options = OptionsLoader.Load();

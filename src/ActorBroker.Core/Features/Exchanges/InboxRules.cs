@@ -39,7 +39,8 @@ internal static class InboxRules
     /// that wait, such as replayed records with old timestamps.</summary>
     private static NewTopic WithDefaults(NewTopic topic)
     {
-        var keepsRouted = topic.Configs.Any(config => config.Key == TopicConfigs.RetentionConsumed && config.Value?.Trim() != "true");
+        var consumed = TopicConfigs.ByName[TopicConfigs.RetentionConsumed].Key;
+        var keepsRouted = topic.Configs.Any(config => config.Key == consumed.Name && consumed.Normalize(config.Value ?? "") != "true");
         KeyValuePair<string, string?>[] defaults = keepsRouted
             ? []
             : [new(TopicConfigs.RetentionConsumed, "true"), new(TopicConfigs.RetentionBytes, "-1"), new(TopicConfigs.RetentionMs, "-1")];

@@ -21,10 +21,14 @@ internal record ConfigKey(string Name, ConfigType Type, ConfigRule Rule, bool Is
 
     private string Shown(string value) => Type == ConfigType.Password ? "" : $" '{value}'";
 
+    /// <summary>Returns a value as it is stored and described. As in Kafka, a boolean is accepted in any case and described in lowercase,
+    /// so code that reads a stored boolean may compare it with "true".</summary>
+    public string Normalize(string value) => Type == ConfigType.Boolean ? value.Trim().ToLowerInvariant() : value.Trim();
+
     /// <summary>Returns null for an allowed value, and otherwise a sentence with the key, the value and the allowed values.</summary>
     public string? Problem(string value)
     {
-        var text = value.Trim();
+        var text = Normalize(value);
         var typed = Type switch
         {
             ConfigType.Boolean => text is "true" or "false",

@@ -25,6 +25,9 @@ internal abstract record ConfigRule
     /// <summary>A list with at least one of these values.</summary>
     public static ConfigRule ListOf(params string[] values) => new Choice(values, true);
 
+    /// <summary>A <see cref="ListOf"/> these values, or the empty string.</summary>
+    public static ConfigRule EmptyOrListOf(params string[] values) => new EmptyOr(ListOf(values));
+
     /// <summary>A list, possibly empty, whose elements all pass a check.</summary>
     public static ConfigRule Each(Predicate<string> isValid, string description) => new CheckedElements(isValid, description);
 
@@ -50,6 +53,13 @@ internal abstract record ConfigRule
         public override string Describe => $"either -1 or {Otherwise.Describe}";
 
         public override bool Allows(string value) => value.Trim() == "-1" || Otherwise.Allows(value);
+    }
+
+    private sealed record EmptyOr(ConfigRule Otherwise) : ConfigRule
+    {
+        public override string Describe => $"either empty or {Otherwise.Describe}";
+
+        public override bool Allows(string value) => value.Length == 0 || Otherwise.Allows(value);
     }
 
     private sealed record CheckedElements(Predicate<string> IsValid, string Description) : ConfigRule

@@ -54,8 +54,9 @@ internal static class TopicConfigs
     /// <summary>The names of the keys above. This field must precede those that add their keys.</summary>
     public static readonly ImmutableArray<string> WithoutEffect = [.. Declared.Select(key => key.Name)];
 
-    public static readonly TopicKey<string[]> CleanupPolicy = new(Items("cleanup.policy", ListOf("delete", "compact")),
-        "Whether old segments are deleted, compacted to the latest record for each key, or both.", "log.cleanup.policy");
+    public static readonly TopicKey<string[]> CleanupPolicy = new(Items("cleanup.policy", EmptyOrListOf("delete", "compact")),
+        "Whether old segments are deleted, compacted to the latest record for each key, or both. If empty, they are neither deleted nor "
+        + "compacted.", "log.cleanup.policy");
     public static readonly OwnTopicKey<string?> CompactionStrategy = new(OptionalText("compaction.strategy", OneOf("offset", "sequence")),
         "Which records compaction retains. 'offset' (the default) keeps the latest record for each key; 'sequence' keeps every record "
         + "until a marker deletes it.");

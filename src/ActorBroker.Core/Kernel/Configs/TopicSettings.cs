@@ -22,7 +22,7 @@ internal sealed class TopicSettings(string topic, MetadataImage image, BrokerId 
         MaxMessageBytes, TopicConfigs.SegmentBytes.Of(this), RequiresKeys: Compact,
         TopicConfigs.MessageTimestampType.Of(this) == "LogAppendTime" ? TimestampType.LogAppendTime : TimestampType.CreateTime,
         TimestampLimit(TopicConfigs.MessageTimestampBeforeMaxMs), TimestampLimit(TopicConfigs.MessageTimestampAfterMaxMs),
-        MaxDecompressedBytes, Compression, DeliveryDelayMs, AllowsDeletion: Delete, HasKeyIndex, Kind);
+        MaxDecompressedBytes, Compression, DeliveryDelayMs, AllowsDeletion: Delete || !Compact, HasKeyIndex, Kind);
 
     private ImmutableSortedDictionary<string, string> Own { get; } = image.ConfigsOf(ConfigResource.Topic(topic));
 

@@ -50,7 +50,7 @@ internal static class ConfigRules
                 return new ApiResult(
                     ErrorCode.InvalidConfig, $"Missing value for '{name}'. Expected {key.Key.Allowed}.");
             if (key.Key.Problem(value) is { } problem) return new ApiResult(ErrorCode.InvalidConfig, problem);
-            configs = configs.SetItem(name, value.Trim());
+            configs = configs.SetItem(name, key.Key.Normalize(value));
         }
         return ApiResult.Ok;
     }
@@ -133,7 +133,7 @@ internal static class ConfigRules
         switch (edit.Operation)
         {
             case ConfigOperation.Set:
-                value = edit.Value.Trim();
+                value = key.Normalize(edit.Value);
                 break;
             case ConfigOperation.Append:
                 value = string.Join(',', elements.Union(given, StringComparer.Ordinal));

@@ -79,6 +79,7 @@ internal static class TopicKindRules
         var cleanup = image.ConfigsOf(ConfigResource.Topic(topic)).GetValueOrDefault(TopicConfigs.CleanupPolicy, "delete");
         var problem = role.Kind != TopicKind.Plain ? $"and its kind is {role.Kind.Name()}. Use another name."
             : !role.IsAutoCreated ? "and was not auto-created. Use another name, or delete the topic."
+            : cleanup.Length == 0 ? "and has an empty cleanup.policy. Use another name, or remove that config."
             : cleanup != "delete" ? $"and has cleanup.policy={cleanup}. Use another name, or remove that config."
             : !mayAdopt ? "and adopting it requires the Alter and Delete permissions."
             : !policy.DeleteTopicEnabled ? "and adopting it requires delete.topic.enable=true, because its records would be deleted."

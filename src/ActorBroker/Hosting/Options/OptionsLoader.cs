@@ -100,7 +100,7 @@ internal sealed class OptionsLoader
             _problems.Add($"{given.Where}: {problem}");
             return;
         }
-        _given[name] = given with { Key = name, Value = given.Value?.Trim() };
+        _given[name] = given with { Key = name, Value = given.Value is null ? null : key.Normalize(given.Value) };
     }
 
     private void Problem(string key, string what) =>

@@ -66,12 +66,40 @@ public class ConfigRulesTests
         Assert.Equal("delete,compact", cluster.Image.ConfigsOf(Topic)["cleanup.policy"]);
         cluster.Configure(Topic, false, new ConfigEdit("cleanup.policy", ConfigOperation.Subtract, "delete"));
         Assert.Equal("compact", cluster.Image.ConfigsOf(Topic)["cleanup.policy"]);
-        Assert.Equal(
-            ErrorCode.InvalidConfig,
-            cluster.Configure(Topic, false, new ConfigEdit("cleanup.policy", ConfigOperation.Subtract, "compact")).Error);
+        cluster.Configure(Topic, false, new ConfigEdit("cleanup.policy", ConfigOperation.Subtract, "compact"));
+        Assert.Equal("", cluster.Image.ConfigsOf(Topic)["cleanup.policy"]);
+        cluster.Configure(Topic, false, new ConfigEdit("cleanup.policy", ConfigOperation.Append, "compact"));
+        Assert.Equal("compact", cluster.Image.ConfigsOf(Topic)["cleanup.policy"]);
         Assert.Equal(
             ErrorCode.InvalidConfig,
             cluster.Configure(Topic, false, new ConfigEdit("retention.ms", ConfigOperation.Append, "1")).Error);
+    }
+
+    [Theory]
+    [InlineData(ConfigResourceType.Topic, "t", "cleanup.policy")]
+    [InlineData(ConfigResourceType.Broker, "", "log.cleanup.policy")]
+    public void An_empty_cleanup_policy_neither_deletes_nor_compacts(ConfigResourceType type, string name, string key)
+    {
+        var cluster = WithTopic();
+        Assert.Equal(ErrorCode.InvalidConfig, cluster.Configure(new(type, name), false, Set(key, ",")).Error);
+        Assert.Equal(ApiResult.Ok, cluster.Configure(new(type, name), false, Set(key, " ")));
+        var topic = new TopicSettings("t", cluster.Image, new(0), cluster.Policy.Settings);
+        Assert.False(topic.Delete);
+        Assert.False(topic.Compact);
+    }
+
+    [Fact]
+    public void Booleans_are_accepted_in_any_case_and_stored_in_lowercase()
+    {
+        var cluster = WithTopic();
+        Assert.Equal(ApiResult.Ok, cluster.Create("new", configs: [new(TopicPolicy.UncleanKey, " TRUE")]).Result);
+        Assert.True(TopicPolicy.Of("new", cluster.Image, cluster.Policy).UncleanElection);
+        Assert.Equal(ApiResult.Ok, cluster.Configure(ConfigResource.AllBrokers, false, Set(TopicPolicy.UncleanKey, "True")));
+        Assert.True(TopicPolicy.Of("t", cluster.Image, cluster.Policy).UncleanElection);
+        Assert.Equal(ApiResult.Ok, cluster.Configure(Topic, false, Set("remote.storage.enable", "False")));
+        Assert.Equal("false", cluster.Image.ConfigsOf(Topic)["remote.storage.enable"]);
+        Assert.Equal(ErrorCode.InvalidConfig, cluster.Configure(Topic, false, Set("remote.storage.enable", "TRUE")).Error);
+        Assert.Equal(ErrorCode.InvalidConfig, cluster.Configure(Topic, false, Set(TopicPolicy.UncleanKey, "yes")).Error);
     }
 
     [Fact]

@@ -159,6 +159,14 @@ public sealed class TopicKindRulesTests
     }
 
     [Fact]
+    public void An_inbox_that_deletes_routed_records_has_no_other_limit_whatever_the_case_of_the_boolean()
+    {
+        var topic = _cluster.New("x", configs: [new("retention.consumed", "TRUE")]);
+        Assert.Equal(ApiResult.Ok, _cluster.Route(Inbox("x") with { Topic = topic }));
+        Assert.Equal("-1", Image.ConfigsOf(ConfigResource.Topic("x"))["retention.ms"]);
+    }
+
+    [Fact]
     public void No_other_topic_is_adopted()
     {
         _cluster.Create("explicit");

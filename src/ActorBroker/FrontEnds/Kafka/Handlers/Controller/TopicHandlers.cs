@@ -62,7 +62,7 @@ internal sealed class CreateTopicsHandler(MetadataCache metadata, IController co
     {
         if (!result.Result.IsOk) return Refused(request.Name, result.Result);
         var overrides = metadata.Current.ConfigsOf(ConfigResource.Topic(request.Name)) // The topic's kind may have added configs.
-            .SetItems(request.Configs.Select(c => KeyValuePair.Create(c.Name, c.Value!.Trim())));
+            .SetItems(request.Configs.Select(c => KeyValuePair.Create(c.Name, TopicConfigs.ByName[c.Name].Key.Normalize(c.Value!))));
         return new CreateTopicsResponse.Topic
         {
             Name = request.Name,
