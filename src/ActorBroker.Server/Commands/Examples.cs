@@ -24,7 +24,8 @@ internal static class Examples
             "topics reassign --reassignment-json-file plan.json --execute",
         ],
         ["topics elect-leaders"] = ["topics elect-leaders", "topics elect-leaders --topic orders:0"],
-        ["topics copy"] = ["topics copy orders orders-wide --by-key", "topics copy orders orders --to-bootstrap-server other:9092"],
+        ["topics copy"] =
+            ["topics copy orders orders-wide --partitions 24 --by-key", "topics copy orders orders --to-bootstrap-server other:9092"],
         ["topics set-kind"] = ["topics set-kind shop-counts-changelog --kind changelog --owner shop-counts"],
         ["topics remove-kind"] = ["topics remove-kind shop-counts-changelog"],
         ["topics delete-records"] =

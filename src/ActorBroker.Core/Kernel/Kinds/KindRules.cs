@@ -26,6 +26,9 @@ internal sealed class KindRules
 
     public required OperationRule CopyTo { get; init; }
 
+    /// <summary>What <c>topics copy</c> may do with the topic as its source.</summary>
+    public required CopyRule CopyFrom { get; init; }
+
     public required OperationRule AddSink { get; init; }
 
     public required OperationRule AddPartitions { get; init; }

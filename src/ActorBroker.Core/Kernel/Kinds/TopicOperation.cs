@@ -30,3 +30,20 @@ internal enum Allowed
 /// <summary>One cell of the table in <see cref="TopicKinds"/>.</summary>
 /// <param name="Advice">A sentence that tells a rejected client the right way.</param>
 internal readonly record struct OperationRule(Allowed Allowed, string Advice);
+
+/// <summary>The copies that can be made of a topic. A copy has new offsets, and its records may be placed in other partitions.</summary>
+internal enum CopyScope
+{
+    /// <summary>The records are meaningless without their offsets or their owner.</summary>
+    None,
+
+    /// <summary>The records can be copied, but the kind can't, so the user must create the target.</summary>
+    ExistingTarget,
+
+    /// <summary>A record's key does not determine its partition, so each record must keep its partition.</summary>
+    SamePartitions,
+    Any,
+}
+
+/// <param name="Advice">A sentence that tells the user what to do instead of a rejected copy.</param>
+internal readonly record struct CopyRule(CopyScope Scope, string Advice = "");

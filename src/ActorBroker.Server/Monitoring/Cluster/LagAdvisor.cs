@@ -145,6 +145,6 @@ internal static class LagAdvisor
         name.StartsWith('-') ? [.. flags, "--", name] : [name, .. flags];
 
     private static Advice Forward(string topic, int partitions) => new(
-        $"Forward the backlog to a topic with more partitions so that more consumers can read it: create '{topic}-wide' with "
-        + $"{4 * partitions} partitions, and run: actorbroker topics copy {Shell.Quote(topic)} {Shell.Quote($"{topic}-wide")} --by-key");
+        "Forward the backlog to a topic with more partitions so that more consumers can read it: actorbroker topics copy "
+        + $"{Shell.Quote(topic)} {Shell.Quote($"{topic}-wide")} --partitions {4 * partitions} --by-key");
 }

@@ -1,5 +1,7 @@
 using System.Text.Json;
 using ActorBroker.Client;
+using ActorBroker.Client.Admin;
+using ActorBroker.Protocol;
 using ActorBroker.Protocol.Partitioning;
 using ActorBroker.Server.Commands;
 using ActorBroker.Tests.Broker.Server.Support;
@@ -85,7 +87,7 @@ public sealed class TopicsCopyTests(RunningBroker broker) : IClassFixture<Runnin
         await broker.RunAsync("topics create compacted --config cleanup.policy=compact");
         Assert.Contains("timestamps", await RefusalAsync("keyless", "stamped"));
         Assert.Contains("same topic", await RefusalAsync("keyless", "keyless"));
-        Assert.Contains("The copy failed after", await broker.FailAsync("topics copy keyless compacted"));
+        Assert.Contains("The copy failed after", await broker.FailAsync("topics copy keyless compacted --force"));
     }
 
     [Fact]
@@ -105,9 +107,108 @@ public sealed class TopicsCopyTests(RunningBroker broker) : IClassFixture<Runnin
         Assert.Contains("compaction.strategy=sequence", (await broker.RunAsync("topics describe saved")).Out);
         Assert.Contains("compaction.strategy=sequence", await RefusalAsync("events", "latest"));
 
-        await broker.RunAsync("topics create shifted --config key.index.enable=true");
+        await broker.RunAsync("topics create shifted --config key.index.enable=true --config retention.ms=-1");
         await broker.RunAsync("produce shifted", "first\n");
         Assert.Contains("Copied 2 records", (await broker.RunAsync("topics copy events shifted")).Out);
+    }
+
+    [Fact]
+    public async Task A_new_target_keeps_records_as_the_source_does_whatever_the_defaults_of_the_two_clusters()
+    {
+        await using var old = await StartAsync(("log.retention.ms", "-1"), ("log.roll.hours", "2"));
+        await using var other = await StartAsync(("log.cleanup.policy", "compact"), ("log.retention.bytes", "1000"));
+        await TestIo.RunAsync("entry\n", "produce", "ledger", "-b", old.BootstrapServers);
+
+        var (exit, io) = await TestIo.RunAsync(
+            "", "topics", "copy", "ledger", "ledger", "-b", old.BootstrapServers, "--to-bootstrap-server", other.BootstrapServers);
+
+        Assert.Equal((0, ""), (exit, io.Error));
+        var (_, described) = await TestIo.RunAsync("", "topics", "describe", "ledger", "-b", other.BootstrapServers);
+        Assert.All(
+            ["retention.ms=-1", "segment.ms=7200000", "cleanup.policy=delete", "retention.bytes=-1"],
+            config => Assert.Contains(config, described.Out));
+
+        static Task<EmbeddedBroker> StartAsync(params (string Key, string? Value)[] configs) =>
+            EmbeddedBroker.StartAsync(new() { Configs = configs.ToDictionary() });
+    }
+
+    [Fact]
+    public async Task A_new_target_can_have_another_partition_count()
+    {
+        await broker.RunAsync("topics create few --config cleanup.policy=compact --config min.compaction.lag.ms=5000");
+        await broker.RunAsync("produce few --key-separator :", "a:1\nb:2\n");
+        Assert.Contains("--by-key", await RefusalAsync("few", "many", "--partitions", "4"));
+        Assert.Contains("Copied 2 records", (await broker.RunAsync("topics copy few many --partitions 4 --by-key")).Out);
+
+        await using var client = broker.Connect();
+        Assert.Equal(4, (await new TopicAdmin(client).RequireAsync("many", default)).Partitions.Length);
+        Assert.Equal("5000", (await ConfigsAsync("many"))["min.compaction.lag.ms"]);
+        Assert.Contains("already exists", await RefusalAsync("few", "many", "--partitions", "4", "--by-key"));
+    }
+
+    [Fact]
+    public async Task Configs_that_would_change_or_reject_the_records_take_effect_after_the_copy()
+    {
+        await broker.RunAsync("topics create aged --config retention.ms=-1");
+        await using var client = await ActorBrokerClient.ConnectAsync($"kafka://{broker.Servers}");
+        await client.CreateProducer<string>().SendAsync(new("aged", "a", "old") { Timestamp = DateTimeOffset.UnixEpoch.AddDays(1) });
+        string[] configs = ["message.timestamp.type=LogAppendTime", "message.timestamp.before.max.ms=1000", "delivery.delay.ms=3600000"];
+        await broker.RunAsync($"topics alter aged --config {string.Join(" --config ", configs)}");
+
+        Assert.Equal("", (await broker.RunAsync("topics copy aged aged-copy")).Error);
+
+        Assert.Equal(
+            (await RecordsAsync(broker, "aged")).Single(), (await RecordsAsync(broker, "aged-copy")).Single().Replace("aged-copy", "aged"));
+        Assert.Equal(await ConfigsAsync("aged"), await ConfigsAsync("aged-copy"));
+    }
+
+    [Fact]
+    public async Task An_existing_target_that_would_delete_records_sooner_needs_force()
+    {
+        await broker.RunAsync("topics create forever --config retention.ms=-1");
+        await broker.RunAsync("produce forever", "a\n");
+        await broker.RunAsync("topics create weekly");
+
+        Assert.Contains("retention.ms=604800000 (source: -1)", await RefusalAsync("forever", "weekly"));
+        Assert.Empty(await RecordsAsync(broker, "weekly"));
+        Assert.Contains("retention.ms=604800000", (await broker.RunAsync("topics copy forever weekly --force")).Error);
+        Assert.Single(await RecordsAsync(broker, "weekly"));
+    }
+
+    [Fact]
+    public async Task An_empty_cleanup_policy_is_described_and_copied_and_allows_explicit_deletion()
+    {
+        await using var client = broker.Connect();
+        var created = await new TopicAdmin(client).CreateAsync(
+            new() { Name = "kept", Configs = [new("cleanup.policy", ""), new("preallocate", "TRUE")] }, default);
+        Assert.Equal("true", created.Configs!.Single(config => config.Name == "preallocate").Value);
+        await broker.RunAsync("produce kept", "a\nb\n");
+        await broker.RunAsync("topics copy kept kept-too");
+
+        var configs = await ConfigsAsync("kept-too");
+        Assert.Equal(("", "true"), (configs["cleanup.policy"], configs["preallocate"]));
+        await broker.DeleteRecordsAsync(new("kept-too", 0), before: 1);
+        Assert.Single(await RecordsAsync(broker, "kept-too"));
+    }
+
+    /// <summary>The parts of a snapshot have their own keys, but must stay in the partition of their entity.</summary>
+    [Fact]
+    public async Task A_snapshot_store_is_never_repartitioned()
+    {
+        await using var client = broker.Connect();
+        await new TopicAdmin(client).CreateAsync(new() { Name = "snapshots", Kind = TopicKind.Snapshots }, default);
+        await broker.RunAsync("topics create plain-wide --partitions 4 --config cleanup.policy=compact");
+
+        Assert.Contains("can't repartition it", await RefusalAsync("snapshots", "plain-wide"));
+        Assert.Contains("can't repartition it", await RefusalAsync("snapshots", "plain-wide", "--by-key", "--force"));
+        Assert.Contains("can't repartition it", await RefusalAsync("snapshots", "absent", "--by-key"));
+        Assert.DoesNotContain("absent", (await broker.RunAsync("topics list")).Out);
+    }
+
+    private async Task<Dictionary<string, string?>> ConfigsAsync(string topic)
+    {
+        await using var client = broker.Connect();
+        return (await TopicLookup.ConfigsOfAsync(client, topic, default))!;
     }
 
     private static async Task<List<string>> RecordsAsync(RunningBroker at, string topic)
@@ -117,9 +218,9 @@ public sealed class TopicsCopyTests(RunningBroker broker) : IClassFixture<Runnin
         return await records.Select(record => JsonSerializer.Serialize(RecordPrinter.ToJson(record))).Order().ToListAsync();
     }
 
-    private async Task<string> RefusalAsync(string source, string target)
+    private async Task<string> RefusalAsync(string source, string target, params string[] flags)
     {
-        var (exit, io) = await TestIo.RunAsync("", "topics", "copy", source, target, "-b", broker.Servers);
+        var (exit, io) = await TestIo.RunAsync("", ["topics", "copy", source, target, "-b", broker.Servers, .. flags]);
         Assert.Equal(2, exit);
         return io.Error;
     }

@@ -33,7 +33,7 @@ public sealed class LagAdvisorTests
         Advise(2, (900, 60, 0, 10), (900, 60, 1, 10), (900, 60, 0, 10), (900, 60, 1, 10)),
         advice => Assert.StartsWith("Add consumers: this group has 2 members, and up to 4", advice.Text),
         advice => Assert.StartsWith("Use more threads", advice.Text),
-        advice => Assert.EndsWith("actorbroker topics copy orders orders-wide --by-key", advice.Text));
+        advice => Assert.EndsWith("actorbroker topics copy orders orders-wide --partitions 16 --by-key", advice.Text));
 
     /// <summary>A slow member reads a batch of one partition after the other.</summary>
     [Fact]
