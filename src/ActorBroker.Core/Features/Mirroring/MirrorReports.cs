@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
+using ActorBroker.Core.Configs;
 using ActorBroker.Core.Controller;
-using ActorBroker.Core.Kinds;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
@@ -76,7 +76,7 @@ internal static class MirrorReports
     {
         var current = image.ConfigsOf(ConfigResource.Topic(source.Name));
         return current.Keys.Union(source.Configs.Keys)
-            .Where(key => !MirroredTopics.IsLocalConfig(key) && current.GetValueOrDefault(key) != source.Configs.GetValueOrDefault(key))
+            .Where(key => !CopiedConfigs.IsLocal(key) && current.GetValueOrDefault(key) != source.Configs.GetValueOrDefault(key))
             .ToImmutableSortedDictionary(key => key, key => source.Configs.GetValueOrDefault(key));
     }
 

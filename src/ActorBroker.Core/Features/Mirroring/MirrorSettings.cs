@@ -124,7 +124,7 @@ internal sealed class MirrorSettings(ImmutableSortedDictionary<string, string> o
         }
     }
 
-    private T Of<T>(ConfigKey<T> key) => key.Parse(options.GetValueOrDefault(key.Name)?.Trim());
+    private T Of<T>(ConfigKey<T> key) => key.Parse(options.TryGetValue(key.Name, out var value) ? key.Normalize(value) : null);
 
     private Func<string, bool> FilterOf(ConfigKey<string?> includedKey, ConfigKey<string?> excludedKey)
     {

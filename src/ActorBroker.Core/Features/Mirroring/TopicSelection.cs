@@ -11,15 +11,6 @@ namespace ActorBroker.Core.Mirroring;
 /// <summary>Decides which of a source's topics a mirror copies, and with which configs.</summary>
 internal static class TopicSelection
 {
-    /// <summary>These configs decide which records a topic keeps and accepts. The copy always sets them, so that no default of this cluster
-    /// applies. For the other configs, this cluster's defaults replace the source's built-in defaults.</summary>
-    private static readonly string[] Pinned =
-    [
-        TopicConfigs.CleanupPolicy, TopicConfigs.RetentionMs, TopicConfigs.RetentionBytes, TopicConfigs.DeleteRetentionMs,
-        TopicConfigs.MinCompactionLagMs, TopicConfigs.MaxCompactionLagMs, TopicConfigs.MessageTimestampType,
-        TopicConfigs.MessageTimestampBeforeMaxMs, TopicConfigs.MessageTimestampAfterMaxMs, TopicConfigs.MaxMessageBytes,
-    ];
-
     /// <summary>Returns the source's topics that the mirror follows or should follow, ordered by name. A topic that no longer matches the
     /// pattern is still followed, because it would otherwise be neither current nor writable.</summary>
     /// <param name="findings">Receives the topics that can't be mirrored.</param>
@@ -66,8 +57,7 @@ internal static class TopicSelection
         foreach (var config in described.Configs)
         {
             var isSet = config.ConfigSource is ConfigSource.TopicConfig;
-            var isWanted = config.ConfigSource is not ConfigSource.DefaultConfig || Pinned.Contains(config.Name);
-            if (config.Value is not { } value || !isWanted || MirroredTopics.IsLocalConfig(config.Name)) continue;
+            if (config.Value is not { } value || !CopiedConfigs.Include(config)) continue;
             if (config is { Name: "remote.storage.enable", Value: "true" })
                 findings.Warn($"Topic '{name}' uses tiered storage on the source. Its copy keeps all records on the brokers' disks.");
             if (TopicConfigs.WithoutEffect.Contains(config.Name)) continue;
@@ -76,7 +66,7 @@ internal static class TopicSelection
                 findings.Add(name, $"Topic '{name}' has a config that is not supported here. {problem}");
                 return null;
             }
-            if (key is not null && rules.AllowsInitially(config.Name, value)) configs[config.Name] = value;
+            if (key is not null && rules.AllowsInitially(config.Name, value)) configs[config.Name] = key.Key.Normalize(value);
             else if (isSet) findings.Warn($"Config '{config.Name}' of topic '{name}' is not supported here, and is not copied.");
         }
         if (configs.TryGetValue(TopicConfigs.DeliveryDelay, out var delay) && delay != "-1")

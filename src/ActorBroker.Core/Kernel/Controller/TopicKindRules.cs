@@ -21,7 +21,7 @@ internal static class TopicKindRules
     /// <param name="changes">A null value deletes the key.</param>
     public static ApiResult CheckChanges(MetadataImage image, string topic, ImmutableSortedDictionary<string, string?> changes)
     {
-        if (!changes.Keys.All(MirroredTopics.IsLocalConfig) && MirroredTopics.Rejection(image, topic, "change its configs") is { } mirrored)
+        if (!changes.Keys.All(CopiedConfigs.IsLocal) && MirroredTopics.Rejection(image, topic, "change its configs") is { } mirrored)
             return new(ErrorCode.InvalidConfig, mirrored);
         var role = image.RoleOf(topic);
         if (role.Kind == TopicKind.Plain)
@@ -82,6 +82,7 @@ internal static class TopicKindRules
         var problem = role.Kind != TopicKind.Plain ? $"and its kind is {role.Kind.Name()}. Use another name."
             : image.MirrorOf(topic) is { } mirror ? $"and belongs to mirror '{mirror}'. Use another name."
             : !role.IsAutoCreated ? "and was not auto-created. Use another name, or delete the topic."
+            : cleanup.Length == 0 ? "and has an empty cleanup.policy. Use another name, or remove that config."
             : cleanup != "delete" ? $"and has cleanup.policy={cleanup}. Use another name, or remove that config."
             : !mayAdopt ? "and adopting it requires the Alter and Delete permissions."
             : !policy.DeleteTopicEnabled ? "and adopting it requires delete.topic.enable=true, because its records would be deleted."

@@ -1,4 +1,3 @@
-using ActorBroker.Core.Configs;
 using ActorBroker.Core.Metadata;
 
 namespace ActorBroker.Core.Kinds;
@@ -6,9 +5,6 @@ namespace ActorBroker.Core.Kinds;
 /// <summary>What a topic rejects while a mirror writes it, in addition to the rules of its kind.</summary>
 internal static class MirroredTopics
 {
-    /// <summary>True for the configs that refer to this cluster's brokers, which a mirror leaves alone.</summary>
-    public static bool IsLocalConfig(string key) => key is ThrottledReplicas.OfLeaders or ThrottledReplicas.OfFollowers;
-
     /// <returns>Why the operation is rejected, or null if it is allowed or the topic is writable.</returns>
     public static string? ProblemWith(MetadataImage image, string topic, TopicOperation operation) =>
         operation is TopicOperation.AddSink or TopicOperation.DeleteTopic or TopicOperation.RemoveKind
