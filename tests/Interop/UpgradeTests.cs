@@ -88,7 +88,7 @@ public sealed class UpgradeTests(ITestOutputHelper output)
     private static async Task FinalizeAsync(string bootstrap)
     {
         foreach (var line in CommandsOf("## Finalize")) await RepeatAsync(line, bootstrap);
-        Assert.EndsWith("metadata.version: 7", await RepeatAsync("actorbroker cluster status -b $B", bootstrap), StringComparison.Ordinal);
+        Assert.EndsWith("metadata.version: 8", await RepeatAsync("actorbroker cluster status -b $B", bootstrap), StringComparison.Ordinal);
     }
 
     private static async Task RestartAsync(BrokerProcess broker, string? executable)

@@ -28,7 +28,8 @@ internal static class CopiedBatches
             var header = batch.Header;
             if (RecordBatchValidator.CheckStored(batch.Bytes, out _) is { IsNone: false } error)
                 throw new InvalidDataException($"The source sent a corrupt batch at or after offset {next}: {error.Message}.");
-            if (header.BaseOffset > MaxOffset) throw new InvalidDataException($"The source sent the implausible offset {header.BaseOffset}.");
+            if (header.BaseOffset > MaxOffset)
+                throw new InvalidDataException($"The source sent the implausible offset {header.BaseOffset}.");
             // An empty batch on the source may cover offsets that have already been copied or filled.
             var isPlaceholder = header.BaseOffset < next && header.RecordCount == 0;
             if (header.BaseOffset < next && !isPlaceholder)

@@ -23,7 +23,8 @@ internal sealed class Findings
     public void Warn(string warning) => _warnings.Add(warning);
 
     /// <summary>Returns the first problem that may concern one of the topics, or null if there is none.</summary>
-    public string? FirstConcerning(Predicate<string> topics) => _problems.Find(problem => problem.Topic is null || topics(problem.Topic)).Text;
+    public string? FirstConcerning(Predicate<string> topics) =>
+        _problems.Find(problem => problem.Topic is null || topics(problem.Topic)).Text;
 
     private static string[] Listed(List<string> all) =>
         all.Count <= MaxListed ? [.. all] : [.. all.Take(MaxListed), $"{all.Count - MaxListed} more are not listed."];

@@ -120,7 +120,8 @@ internal static class MirrorReports
 
         var before = image.Mirrors.Partition(topic.Topic, command.Partition);
         var after = new MirroredPartition(
-            before.IsStarted || command.State.IsStarted, before.IsSealed || command.State.IsSealed, Merge(before.Fault, command.State.Fault));
+            before.IsStarted || command.State.IsStarted, before.IsSealed || command.State.IsSealed,
+            Merge(before.Fault, command.State.Fault));
         if (after != before) events.Add(new MirroredPartitionChanged(topic.Topic, command.Partition, after));
 
         var all = partitions.Select(each => each.Index == command.Partition ? after : image.Mirrors.Partition(topic.Topic, each.Index));

@@ -16,7 +16,8 @@ internal sealed class PromotionGate(TimeSpan quietTime)
     /// <param name="source">The source's high watermarks of all draining partitions, read after this round's group offsets.</param>
     /// <param name="copied">The high watermarks of the copies, at which this round's group offsets were capped.</param>
     /// <returns>What the promotion must still wait for, or null if the topics can be sealed.</returns>
-    public string? Observe(IReadOnlyDictionary<TopicPartition, Offset> source, IReadOnlyDictionary<TopicPartition, Offset> copied, TimeSpan now)
+    public string? Observe(
+        IReadOnlyDictionary<TopicPartition, Offset> source, IReadOnlyDictionary<TopicPartition, Offset> copied, TimeSpan now)
     {
         var before = _ends;
         _ends = source;

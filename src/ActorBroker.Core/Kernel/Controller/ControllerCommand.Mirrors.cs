@@ -47,8 +47,8 @@ internal abstract partial record ControllerCommand
 
     /// <summary>A leader reports progress or a fault. The controller adds it to the earlier reports.</summary>
     [Message("report-mirrored-partition")]
-    public sealed record ReportMirroredPartition(MirrorToken Mirror, TopicId Topic, int Partition, Epoch LeaderEpoch, MirroredPartition State)
-        : MirrorReport(Mirror);
+    public sealed record ReportMirroredPartition(
+        MirrorToken Mirror, TopicId Topic, int Partition, Epoch LeaderEpoch, MirroredPartition State) : MirrorReport(Mirror);
 }
 
 /// <summary>Identifies one revision of a mirror.</summary>

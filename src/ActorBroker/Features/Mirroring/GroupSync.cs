@@ -64,13 +64,15 @@ internal sealed class GroupSync(
 
     /// <summary>The final offsets must include those of a transaction whose records are already marked as committed. Waiting for stable
     /// offsets of other topics would starve a group that is always in a transaction.</summary>
-    private async Task<Dictionary<TopicPartition, (Offset Offset, string? Metadata)>> FetchAsync(string group, CancellationToken cancellation)
+    private async Task<Dictionary<TopicPartition, (Offset Offset, string? Metadata)>> FetchAsync(
+        string group, CancellationToken cancellation)
     {
         var coordinator = new GroupCoordinator(source.Client, group);
         var committed = await GroupOffsets.FetchWithMetadataAsync(coordinator, null, cancellation).ConfigureAwait(false);
         var draining = ends.Keys.Where(partition => topics[partition.Topic].Phase is MirrorPhase.Draining).ToList();
         if (draining.Count == 0) return committed;
-        var stable = await GroupOffsets.FetchWithMetadataAsync(coordinator, draining, cancellation, requireStable: true).ConfigureAwait(false);
+        var stable = await GroupOffsets.FetchWithMetadataAsync(coordinator, draining, cancellation, requireStable: true)
+            .ConfigureAwait(false);
         foreach (var (partition, offset) in stable) committed[partition] = offset;
         return committed;
     }

@@ -31,7 +31,8 @@ internal sealed class MirrorProgress
 
     public long CopiedBytesOf(string mirror) => _copiedBytes.GetValueOrDefault(mirror);
 
-    public void Copied(string mirror, long bytes) => _copiedBytes.AddOrUpdate(mirror, static (_, add) => add, static (_, sum, add) => sum + add, bytes);
+    public void Copied(string mirror, long bytes) =>
+        _copiedBytes.AddOrUpdate(mirror, static (_, add) => add, static (_, sum, add) => sum + add, bytes);
 
     public void RemoveDeleted(MetadataImage image)
     {

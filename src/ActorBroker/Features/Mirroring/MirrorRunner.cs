@@ -96,7 +96,8 @@ internal sealed class MirrorRunner : PartitionRunner
             try
             {
                 if (open is not null)
-                    response = await PartitionVerifier.VerifyAsync(verify.Request, log, () => open(log, stopped), time).ConfigureAwait(false);
+                    response = await PartitionVerifier.VerifyAsync(verify.Request, log, () => open(log, stopped), time)
+                        .ConfigureAwait(false);
                 return true;
             }
             finally

@@ -14,7 +14,8 @@ internal sealed class MirrorStatus(MirrorEnvironment environment)
     public Mirror[] Describe(string? name = null)
     {
         var image = environment.Image;
-        return [.. image.Mirrors.ByName.Values.Where(mirror => name is null || mirror.Name == name).Select(mirror => Describe(image, mirror))];
+        var mirrors = image.Mirrors.ByName.Values.Where(mirror => name is null || mirror.Name == name);
+        return [.. mirrors.Select(mirror => Describe(image, mirror))];
     }
 
     public void AddTo(Meter meter)

@@ -120,7 +120,8 @@ internal sealed class MirrorSync(
 
     private async Task<Dictionary<TopicPartition, Offset>> FindEndsAsync(MetadataImage image, Dictionary<string, MirroredTopic> topics)
     {
-        var logs = topics.Values.SelectMany(topic => image.Topic(topic.Topic)!.Partitions, (topic, p) => new TopicIdPartition(topic.Topic, p.Index));
+        var logs = topics.Values.SelectMany(
+            topic => image.Topic(topic.Topic)!.Partitions, (topic, p) => new TopicIdPartition(topic.Topic, p.Index));
         var ends = await positions.FindLogEndsAsync(logs).ConfigureAwait(false);
         return ends.Where(end => !end.Value.IsNone)
             .ToDictionary(end => new TopicPartition(image.Topic(end.Key.Topic)!.Name, end.Key.Partition), end => end.Value);
@@ -136,7 +137,7 @@ internal sealed class MirrorSync(
             ?? draining.Select(topic => MirrorRules.PromotionProblem(image, topic)).FirstOrDefault(each => each is not null);
         if (problem is not null) return problem;
 
-        var wanted = topics.Values.SelectMany(topic => topic.Partitions, (topic, partition) => new TopicPartition(topic.Name, partition.Index))
+        var wanted = topics.Values.SelectMany(topic => topic.Partitions, (topic, p) => new TopicPartition(topic.Name, p.Index))
             .ToDictionary(partition => partition, _ => OffsetQueries.Latest);
         var sourceEnds = await OffsetQueries.ListAsync(source.Client, wanted, stopped).ConfigureAwait(false);
         if (sourceEnds.Count != wanted.Count) return "The source did not list the offsets of all partitions.";

@@ -1,7 +1,7 @@
-using ActorBroker.Core;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Mirroring;
+using ActorBroker.Core.Replicas;
 using ActorBroker.Mirroring.Source;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
@@ -95,7 +95,8 @@ internal sealed class PartitionMirror(
 
         // If the source was promoted exactly where this log ends, it was a copy of this log.
         var next = await PeekAsync(end).ConfigureAwait(false);
-        return next is { ResetsProducers: true } reset && reset.BaseOffset == end ? null : new(MirrorFaultKind.Unverifiable, last.BaseOffset, end);
+        var wasPromotedHere = next is { ResetsProducers: true } reset && reset.BaseOffset == end;
+        return wasPromotedHere ? null : new(MirrorFaultKind.Unverifiable, last.BaseOffset, end);
     }
 
     /// <summary>Returns the source's first batch at or after an offset, without waiting for one.</summary>

@@ -38,7 +38,7 @@ internal sealed class AlterMirrorHandler(MirrorEnvironment environment) : ApiHan
             if (request.Operation is MirrorOperation.Create)
                 return await CreateAsync(image, request, MirrorSettings.Merge(NoOptions, changes), context).ConfigureAwait(false);
             if (request.Operation is MirrorOperation.Update && image.Mirrors.Mirror(request.Name) is { } mirror)
-                await CheckClientSettingsAsync(mirror with { Options = MirrorSettings.Merge(mirror.Options, changes) }).ConfigureAwait(false);
+                await CheckUpdateAsync(mirror with { Options = MirrorSettings.Merge(mirror.Options, changes) }).ConfigureAwait(false);
             return ResponseOf(await AskAsync(change, context).ConfigureAwait(false));
         }
         catch (Exception e) when (e is ClientConfigException or PatternException)
@@ -59,7 +59,7 @@ internal sealed class AlterMirrorHandler(MirrorEnvironment environment) : ApiHan
     private static AlterMirrorResponse ResponseOf(ApiResult result) => new(result.Error, result.Message);
 
     /// <summary>Doesn't contact the source, because an update may be what makes it reachable again later.</summary>
-    private async Task CheckClientSettingsAsync(MirrorImage mirror)
+    private async Task CheckUpdateAsync(MirrorImage mirror)
     {
         if (MirrorSettings.ProblemWith(mirror.Options) is { } problem) throw new ClientConfigException(problem);
         await new SourceCluster(mirror, environment).DisposeAsync().ConfigureAwait(false);
@@ -80,15 +80,17 @@ internal sealed class AlterMirrorHandler(MirrorEnvironment environment) : ApiHan
         }
         catch (Exception e) when ((SourceCluster.IsFailure(e) && e is not ClientConfigException) || e is OperationCanceledException)
         {
-            var reason = e is OperationCanceledException ? $"It did not respond within {InspectionTimeout.TotalSeconds} seconds." : e.Message;
+            var reason = e is OperationCanceledException ? "It did not respond in time." : e.Message;
             return new(ErrorCode.InvalidConfig, $"Can't inspect the source cluster. {reason}");
         }
         if (mirror.SourceClusterId == image.ClusterId) return new(ErrorCode.InvalidConfig, "A cluster can't mirror itself.");
 
-        var existing = topics.FindAll(topic => image.Topic(topic.Name) is not null && TopicSelection.OwnTopic(image, mirror, topic.Name) is null);
+        var existing = topics.FindAll(
+            topic => image.Topic(topic.Name) is not null && TopicSelection.OwnTopic(image, mirror, topic.Name) is null);
         if (!new MirrorSettings(options).Adopts)
             foreach (var topic in existing)
-                findings.Add(topic.Name, $"Topic '{topic.Name}' already exists on this cluster. Delete it, or adopt it if you are failing back.");
+                findings.Add(
+                    topic.Name, $"Topic '{topic.Name}' already exists on this cluster. Delete it, or adopt it if you are failing back.");
         var result = findings.HasProblems
             ? new(ErrorCode.InvalidRequest, $"Fix or exclude these topics first:\n  {string.Join("\n  ", findings.Problems)}")
             : await AskAsync(new CreateMirror(mirror, [.. existing], request.ValidateOnly), context).ConfigureAwait(false);

@@ -18,7 +18,8 @@ internal sealed class VerifyMirrorHandler(MirrorEnvironment environment, Func<IA
     protected override async ValueTask<VerifyMirrorResponse> HandleAsync(VerifyMirrorRequest request, RequestContext context)
     {
         var image = environment.Image;
-        if (image.Mirrors.Mirror(request.Name) is not { } mirror) return new(ErrorCode.ResourceNotFound, MirrorRules.NotFound(request.Name).Message);
+        if (image.Mirrors.Mirror(request.Name) is not { } mirror)
+            return new(ErrorCode.ResourceNotFound, MirrorRules.NotFound(request.Name).Message);
         var partition = new TopicPartition(request.Topic, request.Partition);
         if (TopicSelection.OwnTopic(image, mirror, request.Topic) is not { } topic || image.Partition(partition) is null)
             return new(ErrorCode.ResourceNotFound, $"Mirror '{mirror.Name}' has no partition '{partition}'.");

@@ -126,10 +126,11 @@ internal sealed class FetchLane(KafkaClient client, BrokerId leader, FetchBudget
         {
             var (name, index) = fetch.Partition;
             // A source that enforces a quota responds without any partitions.
-            if (!received.TryGetValue(("", fetch.TopicId, index), out var result) && !received.TryGetValue((name, TopicId.None, index), out result))
-                again.Add(fetch);
-            else if (TryComplete(fetch, result, isCrowdedOut: bytes > 0 && result.Head.HighWatermark > fetch.From)) continue;
-            else if (idle is null || (bytes > 0 && result.Head.HighWatermark > fetch.From)) again.Add(fetch);
+            var isIncluded = received.TryGetValue(("", fetch.TopicId, index), out var result)
+                || received.TryGetValue((name, TopicId.None, index), out result);
+            var hasMore = !isIncluded || (bytes > 0 && result.Head.HighWatermark > fetch.From);
+            if (isIncluded && TryComplete(fetch, result, isCrowdedOut: hasMore)) continue;
+            if (hasMore || idle is null) again.Add(fetch);
             else idle.Add(fetch);
         }
         lock (_gate) _waiting.InsertRange(0, again);
