@@ -37,14 +37,16 @@ public class ArchitectureTests
     }
 
     /// <summary>So no consumer can skip records silently, or keep its progress where a client reaches it. A coordinator's replay reads a
-    /// compacted log to its end, and has no position.</summary>
+    /// compacted log to its end, and a mirror reads only to compare its log with the source's, so neither has a position. The offsets that
+    /// a mirror commits are those of clients.</summary>
     [Fact]
     public void Consumers_inside_the_broker_have_one_pull_loop_and_one_position_store()
     {
-        Assert.Equal(["JournalReplay", "PullLoop"], CallersOf("ActorBroker.Reading.LogReader", ".ctor"));
+        Assert.Equal(["JournalReplay", "PartitionJob", "PullLoop"], CallersOf("ActorBroker.Reading.LogReader", ".ctor"));
         Assert.Equal(["PositionClient"], CallersOf("ActorBroker.Core.Positions.PositionWriter", ".ctor"));
         Assert.Equal(
-            ["OffsetCommitHandler", "TxnOffsetCommitHandler"], CallersOf("ActorBroker.Core.Groups.GroupInput/CommitOffsets", ".ctor"));
+            ["MirroredOffsets", "OffsetCommitHandler", "TxnOffsetCommitHandler"],
+            CallersOf("ActorBroker.Core.Groups.GroupInput/CommitOffsets", ".ctor"));
     }
 
     /// <summary>Readers and coordinators need a leadership, and only the runner makes one.</summary>
@@ -75,10 +77,11 @@ public class ArchitectureTests
                 && (text.Contains("DeadLetterNames.", StringComparison.Ordinal) || text.Contains("\"__dlq.", StringComparison.Ordinal)))
             .Select(Path.GetFileName).Order(StringComparer.Ordinal));
 
-    /// <summary>Only the gateway has clients, which work for its peers and with their permissions.</summary>
+    /// <summary>Only the gateway has clients, which work for its peers and with their permissions. A mirror's client connects to
+    /// another cluster.</summary>
     [Fact]
     public void The_broker_does_not_use_its_own_client_to_append_or_read() =>
-        Assert.Equal(["PeerClients"], CallersOf("ActorBroker.Client.Connections.KafkaClient", ".ctor"));
+        Assert.Equal(["PeerClients", "SourceCluster"], CallersOf("ActorBroker.Client.Connections.KafkaClient", ".ctor"));
 
     /// <summary>Akka finds the serializer of a received message by its identifier.</summary>
     [Fact]

@@ -73,6 +73,9 @@ public sealed class ApiVersionsTests : AcceptanceTest
         await EachVersionAsync(new CreateExchangeRequest(new() { Name = "t" }, Type: default, Alternate: null, Bindings: []));
         await EachVersionAsync(new DescribeSinksRequest(Name: null));
         await EachVersionAsync(new AlterSinkRequest(SinkOperation.Delete, "s", "t", Options: []));
+        await EachVersionAsync(new AlterMirrorRequest(MirrorOperation.Delete, "m"));
+        await EachVersionAsync(new DescribeMirrorsRequest(Name: null));
+        await EachVersionAsync(new VerifyMirrorRequest("m", "t", 0, Offset.Zero, Offset.None));
         await EachVersionAsync(new AlterTopicKindRequest("t", TopicKind.Plain, Owner: ""));
         await EachVersionAsync(new DescribePositionsRequest(Topic: null));
         await EachVersionAsync(new ResetPositionRequest(OwnerKind.Sink, "s", "t", 0, Offset.Zero));

@@ -43,6 +43,8 @@ public sealed class ManagedTopicTests
         // These write no records, and don't remove any that a healthy replica has.
         ApiKey.InitProducerId, ApiKey.AddPartitionsToTxn, ApiKey.AddOffsetsToTxn, ApiKey.EndTxn, ApiKey.TxnOffsetCommit,
         ApiKey.AlterReplicaLogDirs, ApiKey.AcceptDataLoss, ApiKey.VerifyLog,
+        // A mirror takes over a topic only with the same kind, and only if the source continues its records: see the mirroring tests.
+        ApiKey.AlterMirror, ApiKey.VerifyMirror,
         // These concern brokers and users.
         ApiKey.CreateAcls, ApiKey.DeleteAcls, ApiKey.AlterClientQuotas, ApiKey.AlterUserScramCredentials, ApiKey.UpdateFeatures,
         ApiKey.UnregisterBroker, ApiKey.DecommissionBroker, ApiKey.AddRaftVoter, ApiKey.RemoveRaftVoter, ApiKey.ActForUser,

@@ -88,7 +88,9 @@ internal sealed class MirrorRunner : PartitionRunner
 
     private PartitionJob.Work Verifying(Verify verify)
     {
-        var open = Image.Mirrors.Topic(verify.Topic) is { } topic ? OpenerOf(topic) : null;
+        var topic = Image.Mirrors.Topic(verify.Topic);
+        var open = topic is null ? null : OpenerOf(topic);
+        var isSealed = topic?.Phase >= MirrorPhase.Sealing;
         var time = _environment.Time;
         return async (log, stopped) =>
         {
@@ -96,7 +98,7 @@ internal sealed class MirrorRunner : PartitionRunner
             try
             {
                 if (open is not null)
-                    response = await PartitionVerifier.VerifyAsync(verify.Request, log, () => open(log, stopped), time)
+                    response = await PartitionVerifier.VerifyAsync(verify.Request, log, isSealed, () => open(log, stopped), time)
                         .ConfigureAwait(false);
                 return true;
             }

@@ -15,12 +15,18 @@ internal static class PartitionVerifier
     /// <summary>No further read begins after this time, so that the response arrives before the client's timeout.</summary>
     private static readonly TimeSpan WorkTime = TimeSpan.FromSeconds(2);
 
+    /// <param name="isSealed">The log has batches of its own at the end, so it may be longer than the source.</param>
     /// <param name="openSource">Opens a new reader of the source.</param>
     public static async Task<VerifyMirrorResponse> VerifyAsync(
-        VerifyMirrorRequest request, LocalLog log, Func<ILogSource> openSource, TimeProvider time)
+        VerifyMirrorRequest request, LocalLog log, bool isSealed, Func<ILogSource> openSource, TimeProvider time)
     {
         try
         {
+            if (!isSealed && request.ToOffset.IsNone)
+            {
+                using var probe = openSource();
+                await probe.ReadAsync(Offset.Max(log.HighWatermark, Offset.Zero)).ConfigureAwait(false); // This detects a shorter source.
+            }
             using var source = openSource();
             return await CompareAsync(request, log, source, time).ConfigureAwait(false);
         }

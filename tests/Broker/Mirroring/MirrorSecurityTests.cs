@@ -1,0 +1,92 @@
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+
+namespace ActorBroker.Tests.Broker.Mirroring;
+
+public sealed class MirrorSecurityTests
+{
+    private const string Password = "s3cr3t-of-the-source";
+
+    private static readonly (string, string)[] Acls = [("authorizer.class.name", "acls"), ("super.users", "User:ANONYMOUS;User:mirror")];
+
+    [Fact]
+    public async Task A_mirror_connects_only_to_the_hosts_that_the_operator_allows()
+    {
+        var port = Ports.Free();
+        await using var source = await MirrorBroker.StartAsync(("advertised.listeners", $"PLAINTEXT://localhost:{port}"));
+        await using var target = await MirrorBroker.StartAsync(("mirror.allowed.hosts", source.Address));
+
+        await RejectsAsync($"may not connect to 127.0.0.1:{port}", $"127.0.0.1:{port}");
+        await RejectsAsync($"may not connect to localhost:{port}", source.Address); // The source advertises this address.
+        await RejectsAsync("may not connect to idp:443", source.Address, new MirrorOption(
+            "sasl.oauthbearer.token.endpoint.url", "https://idp/token"));
+        await RejectsAsync("can't read files on the brokers", source.Address, new MirrorOption("ssl.keystore.location", "broker.pem"));
+        await RejectsAsync("must contain PEM text", source.Address, new MirrorOption("ssl.keystore.key", "broker.pem"));
+
+        async Task RejectsAsync(string reason, string from, params MirrorOption[] options)
+        {
+            var response = await target.TryCreateAsync(from, options);
+            Assert.Equal(ErrorCode.InvalidConfig, response.ErrorCode);
+            Assert.Contains(reason, response.ErrorMessage, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public async Task A_cluster_cannot_mirror_itself()
+    {
+        await using var broker = await MirrorBroker.StartAsync();
+        Assert.Equal("A cluster can't mirror itself.", (await broker.TryCreateAsync(broker.Address)).ErrorMessage);
+    }
+
+    [Fact]
+    public async Task A_mirror_authenticates_over_TLS_and_never_shows_its_credentials()
+    {
+        using var certificates = new Certificates();
+        var secure = $"127.0.0.1:{Ports.Free()}";
+        await using var source = await MirrorBroker.StartAsync(
+            ("listeners", $"PLAINTEXT://$ADDRESS,SASL_SSL://{secure}"), ("ssl.keystore.location", certificates.Issue("broker.pem")),
+            ("sasl.enabled.mechanisms", "PLAIN"),
+            ("listener.name.sasl_ssl.plain.sasl.jaas.config",
+                $"org.apache.kafka.common.security.plain.PlainLoginModule required user_mirror=\"{Password}\";"));
+        await using var target = await MirrorBroker.StartAsync();
+        await source.Client.CreateAsync("t", 1);
+        await source.Client.ProduceAsync("t", 0, "a");
+        MirrorOption[] options =
+        [
+            new("security.protocol", "SASL_SSL"), new("sasl.mechanism", "PLAIN"), new("sasl.username", "mirror"),
+            new("ssl.truststore.certificates", await File.ReadAllTextAsync(certificates.Issuer)),
+        ];
+
+        var rejected = await target.TryCreateAsync(secure, [.. options, new("sasl.password", $"not-{Password}")]);
+        await target.CreateAsync(secure, [.. options, new("sasl.password", Password)]);
+        await target.UntilCopiedAsync(source, "t");
+
+        Assert.Contains("SASL_AUTHENTICATION_FAILED", rejected.ErrorMessage, StringComparison.Ordinal);
+        Assert.DoesNotContain(Password, rejected.ErrorMessage, StringComparison.Ordinal);
+        Assert.Equal(
+            ["sasl.password", "sasl.username", "ssl.truststore.certificates"],
+            (await target.StatusAsync()).Options.Where(option => option.Value is null).Select(option => option.Key));
+        Assert.False(target.Log.Has(Password));
+    }
+
+    [Fact]
+    public async Task A_mirror_follows_the_ACLs_of_its_topics_and_leaves_the_others_alone()
+    {
+        await using var source = await MirrorBroker.StartAsync(Acls);
+        await using var target = await MirrorBroker.StartAsync(Acls);
+        await source.Client.CreateAsync("t", 1);
+        var copied = new Acl(AclResourceType.Topic, "t", AclPatternType.Literal, "User:a", "*", AclOperation.Read, AclPermission.Allow);
+        var shared = copied with { Principal = "User:b" };
+        var ofGroup = copied with { ResourceType = AclResourceType.Group, ResourceName = "g" };
+        var ofCluster = copied with { ResourceType = AclResourceType.Cluster, ResourceName = "kafka-cluster" };
+        await source.Client.AskAsync(new CreateAclsRequest([copied, shared, ofGroup, ofCluster, copied with { ResourceName = "other" }]));
+        await target.Client.AskAsync(new CreateAclsRequest([shared]));
+
+        var created = await target.CreateAsync(source.Address, new MirrorOption("sync.acls.enabled", "true"));
+        await UntilAsync(() => target.Image.Acls.All.SetEquals([copied, shared, ofGroup]));
+        Assert.StartsWith("1 ACL(s) for resources other than", Assert.Single(created.Warnings), StringComparison.Ordinal);
+
+        await source.Client.AskAsync(new DeleteAclsRequest([AclFilter.All]));
+        await UntilAsync(() => target.Image.Acls.All.SetEquals([shared]));
+    }
+}

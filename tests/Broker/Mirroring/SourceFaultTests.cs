@@ -1,0 +1,110 @@
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+
+namespace ActorBroker.Tests.Broker.Mirroring;
+
+public sealed class SourceFaultTests : MirrorTest
+{
+    [Fact]
+    public async Task Records_that_expire_before_they_are_copied_leave_a_gap_that_must_be_acknowledged()
+    {
+        var producer = await RawProducer.StartAsync(Source.Client, "t", "tx");
+        await producer.SendAsync("its marker expires");
+        await Target.CreateAsync(Source.Address);
+        await Target.UntilCopiedAsync(Source, "t");
+        await Target.DisposeAsync();
+        await producer.EndAsync(commits: false);
+        await Source.Client.ProduceAsync("t", 0, "expires");
+        await Source.Client.ProduceAsync("t", 0, "kept");
+        await Source.Client.DeleteRecordsAsync("t", 0, before: 3);
+
+        await Target.StartAgainAsync();
+
+        const string Gap = "The source deleted records between offsets 1 and 2 before they were copied";
+        await Target.UntilProblemAsync("t", Gap);
+        await Target.Log.UntilAsync($"Error Mirror 'm', partition t-0: {Gap}");
+        await UntilAsync(async () => await Target.Client.BoundsAsync("t", 0) == (3, 4));
+        Assert.Equal(["kept"], await ConsumeAsync(Target, "g", last: "kept"));
+        Assert.Contains(Gap, (await Target.TryAsync(MirrorOperation.Promote)).ErrorMessage, StringComparison.Ordinal);
+        await Target.DoAsync(MirrorOperation.Resume);
+        await Target.PromoteAsync();
+    }
+
+    [Theory]
+    [InlineData(0, "The source's log ends at offset 1, but the copy ends at 2")]
+    [InlineData(3, "The source has different records at offsets 1 to 1")]
+    public async Task A_source_that_has_lost_records_stops_the_partition(int newRecords, string problem)
+    {
+        await Source.Client.ProduceAsync("t", 0, "a");
+        await Source.DisposeAsync();
+        var backup = Source.CopyDisk();
+        await Source.StartAgainAsync();
+        await Source.Client.ProduceAsync("t", 0, "lost");
+        await Target.CreateAsync(Source.Address);
+        await Target.UntilCopiedAsync(Source, "t");
+        await Target.DisposeAsync();
+
+        await Source.DisposeAsync();
+        Source.Disk = backup;
+        await Source.StartAgainAsync();
+        for (var i = 0; i < newRecords; i++) await Source.Client.ProduceAsync("t", 0, $"new {i}");
+        await Target.StartAgainAsync();
+
+        await Target.UntilProblemAsync("t", problem);
+        Assert.True(MirrorBroker.PartitionOf(await Target.StatusAsync(), "t")!.NeedsOperator);
+        Assert.NotNull((await Target.VerifyAsync("t")).Difference);
+        await Target.DoAsync(MirrorOperation.Resume);
+        await Target.UntilProblemAsync("t", problem);
+        Assert.Equal(["a", "lost"], await Target.Client.ReadValuesAsync("t", 0));
+    }
+
+    [Fact]
+    public async Task A_recreated_topic_does_not_replace_the_copy_or_its_configs_and_offsets()
+    {
+        await Source.Client.ProduceAsync("t", 0, "old");
+        await Target.CreateAsync(Source.Address);
+        await Target.UntilCopiedAsync(Source, "t");
+
+        await Source.Client.DeleteTopicAsync("t");
+        await Target.UntilStatusAsync(mirror => mirror.Sync?.Problems is [var problem] && problem.Contains("deleted on the source"));
+        await Source.Client.CreateAsync("t", 2, ("retention.ms", "1"));
+        await Source.Client.ProduceAsync("t", 0, "new", "newer");
+
+        await Target.UntilProblemAsync("t", "deleted and re-created on the source");
+        await Target.DoAsync(MirrorOperation.Promote);
+        await Target.UntilBlockedAsync("deleted and re-created on the source");
+        Assert.Equal(["old"], await Target.Client.ReadValuesAsync("t", 0));
+        Assert.Equal("-1", (await Target.Client.ConfigAsync(ConfigResourceType.Topic, "t", "retention.ms")).Value);
+    }
+
+    [Fact]
+    public async Task Another_cluster_at_the_same_address_is_not_mirrored()
+    {
+        await Target.CreateAsync(Source.Address);
+        await Target.UntilCopiedAsync(Source, "t");
+
+        await Source.DisposeAsync();
+        Source.Disk = new(TimeProvider.System);
+        await Source.StartAgainAsync();
+        await Source.Client.CreateAsync("foreign", 1);
+
+        await Target.UntilStatusAsync(mirror => mirror.Sync?.Problems is [var problem] && problem.Contains("now belongs to cluster"));
+        Assert.Null(Target.Image.Topic("foreign"));
+    }
+
+    [Fact]
+    public async Task What_cannot_be_mirrored_is_reported_before_anything_is_copied()
+    {
+        await Source.Client.CreateExchangeAsync(new() { Name = "inbox" }, "t");
+        await Source.Client.CreateAsync("delayed", 1, ("delivery.delay.ms", "1000"));
+
+        var rejected = await Target.TryCreateAsync(Source.Address);
+        Assert.Equal(ErrorCode.InvalidRequest, rejected.ErrorCode);
+        Assert.Contains("Topic 'inbox' is an inbox of exchange", rejected.ErrorMessage, StringComparison.Ordinal);
+        Assert.Empty(Target.Image.Mirrors.ByName);
+
+        var created = await Target.CreateAsync(Source.Address, new MirrorOption("topics.exclude", "inbox"));
+        Assert.Equal(["delayed", "t"], created.Topics);
+        Assert.StartsWith("Topic 'delayed' delays records.", Assert.Single(created.Warnings), StringComparison.Ordinal);
+    }
+}

@@ -1,0 +1,155 @@
+using System.Collections.Immutable;
+using ActorBroker.Core.Controller;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+using ActorBroker.Tests.Unit.Core.Controller;
+using static ActorBroker.Core.Controller.ControllerCommand;
+
+namespace ActorBroker.Tests.Unit.Core.Mirroring;
+
+public class MirrorRulesTests
+{
+    private static readonly ImmutableSortedDictionary<string, string> Options =
+        ImmutableSortedDictionary<string, string>.Empty.Add("bootstrap.servers", "h:1").Add("topics", ".*");
+
+    private static readonly MirrorImage Mirror = new(new(900), "m", "source", Revision: 0, MirrorState.Running, Options);
+
+    private readonly Clusters _cluster = Clusters.Of(3);
+    private UInt128 _ids = 1000;
+
+    public MirrorRulesTests()
+    {
+        Assert.True(Do(new CreateMirror(Mirror, [], ValidateOnly: false)).IsOk);
+        Assert.True(Sync("t").IsOk);
+    }
+
+    private MirrorToken Token => MirrorToken.Of(_cluster.Image.Mirrors.Mirror("m")!);
+
+    [Fact]
+    public void A_cluster_whose_upgrade_is_not_finalized_has_no_mirrors()
+    {
+        var cluster = Clusters.Of(1, versions: new(MetadataVersion.V7, MetadataVersion.V7));
+        var answer = (MirrorCommand.Answer)cluster.Do(new CreateMirror(Mirror, [], ValidateOnly: false));
+        Assert.Equal(ErrorCode.UnsupportedVersion, answer.Result.Error);
+    }
+
+    [Theory]
+    [InlineData("topics", "(", "Invalid regular expression")]
+    [InlineData("topic", "t", "Unknown mirror option 'topic'")]
+    [InlineData("throttle.bytes.per.second", "fast", "Invalid value 'fast'")]
+    [InlineData("bootstrap.servers", null, "Missing value")]
+    [InlineData("adopt.existing.topics", "true", "applies only when a mirror is created")]
+    public void An_invalid_update_is_rejected(string key, string? value, string reason)
+    {
+        var changes = ImmutableSortedDictionary<string, string?>.Empty.Add(key, value);
+        Assert.Contains(reason, Do(new ChangeMirror(MirrorOperation.Update, "m", changes, [], false)).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_topic_is_promoted_only_when_each_leader_has_sealed_its_log()
+    {
+        Assert.False(Report(0, MirroredPartition.New with { IsSealed = true }).IsOk);
+        Change(MirrorOperation.Promote);
+        Assert.Equal(MirrorPhase.Draining, PhaseOf("t"));
+        Assert.True(Do(new SealMirroredTopics(Token, [IdOf("t")], EndsMirror: true)).IsOk);
+
+        Assert.True(Report(0, MirroredPartition.New with { IsSealed = true }).IsOk);
+        Assert.False(Report(1, MirroredPartition.New with { IsSealed = true }, epochsBehind: 1).IsOk);
+        Assert.Equal(MirrorPhase.Sealing, PhaseOf("t"));
+        Assert.True(Report(1, MirroredPartition.New with { IsSealed = true }).IsOk);
+
+        Assert.Equal(MirrorPhase.Promoted, PhaseOf("t"));
+        Assert.False(Sync("new").IsOk);
+        Assert.True(Change(MirrorOperation.Delete).IsOk);
+        Assert.NotNull(_cluster.Image.Topic("t"));
+    }
+
+    [Fact]
+    public void A_decision_from_before_a_cancellation_does_not_complete_the_next_promotion()
+    {
+        Change(MirrorOperation.Promote);
+        var stale = new SealMirroredTopics(Token, [IdOf("t")], EndsMirror: true);
+        Change(MirrorOperation.Resume);
+        Change(MirrorOperation.Promote);
+
+        Assert.False(Do(stale).IsOk);
+        Assert.Equal(MirrorPhase.Draining, PhaseOf("t"));
+    }
+
+    [Fact]
+    public void A_mirror_is_not_promoted_without_a_topic_that_has_just_appeared()
+    {
+        Change(MirrorOperation.Promote);
+        Sync("new");
+
+        Assert.False(Do(new SealMirroredTopics(Token, [IdOf("t")], EndsMirror: true)).IsOk);
+        Assert.Equal((MirrorPhase.Draining, MirrorPhase.Draining), (PhaseOf("t"), PhaseOf("new")));
+    }
+
+    [Fact]
+    public void Resuming_does_not_clear_the_divergence_of_a_compacted_topic()
+    {
+        Sync("t", ("cleanup.policy", "compact"));
+        Report(0, MirroredPartition.New with { Fault = new(MirrorFaultKind.Diverged, new(3), new(4)) });
+        Report(1, MirroredPartition.New with { Fault = new(MirrorFaultKind.Expired, new(3), new(4)) });
+
+        Change(MirrorOperation.Resume);
+
+        Assert.Equal([true, false], _cluster.Image.Mirrors.PartitionsOf(IdOf("t")).Values.Select(each => each.Fault is not null));
+        Assert.False(Change(MirrorOperation.Promote).IsOk);
+        Assert.True(Change(MirrorOperation.ForcePromote).IsOk);
+    }
+
+    [Fact]
+    public void A_sync_removes_the_configs_that_the_source_has_removed_but_keeps_a_reassignment_throttle()
+    {
+        Sync("t", ("segment.ms", "5"));
+        var throttle = new ConfigEdit("leader.replication.throttled.replicas", ConfigOperation.Set, "*");
+        Assert.True(_cluster.Configure(ConfigResource.Topic("t"), replace: false, throttle).IsOk);
+
+        Sync("t", ("retention.ms", "7"));
+
+        Assert.Equal([throttle.Key, "retention.ms"], _cluster.Image.ConfigsOf(ConfigResource.Topic("t")).Keys);
+    }
+
+    [Fact]
+    public void A_snapshot_restores_mirrors_with_their_reports_and_ACLs()
+    {
+        var acl = new Acl(AclResourceType.Topic, "t", AclPatternType.Literal, "User:a", "*", AclOperation.Read, AclPermission.Allow);
+        Do(new SyncMirroredAcls(Token, [acl], []));
+        Report(1, new(IsStarted: true, IsSealed: false, new(MirrorFaultKind.Expired, new(3), new(4))));
+
+        var wire = new WireReader(WireWriter.ToBytes(ClusterSnapshot.Of(_cluster.State).Write).AsSpan());
+        var restored = ClusterSnapshot.Read(ref wire).Restore().Image.Mirrors;
+
+        var mirrors = _cluster.Image.Mirrors;
+        Assert.Equal(Options, restored.Mirror("m")!.Options);
+        Assert.Equal(mirrors.TopicsOf("m"), restored.TopicsOf("m"));
+        Assert.Equal(mirrors.Partition(IdOf("t"), 1), restored.Partition(IdOf("t"), 1));
+        Assert.Equal("m", restored.Acls[acl]);
+    }
+
+    private ApiResult Do(MirrorCommand command) => ((MirrorCommand.Answer)_cluster.Do(command)).Result;
+
+    private ApiResult Change(MirrorOperation operation) =>
+        Do(new ChangeMirror(operation, "m", ImmutableSortedDictionary<string, string?>.Empty, [], ValidateOnly: false));
+
+    private ApiResult Sync(string topic, params (string Key, string Value)[] configs)
+    {
+        var source = new SourceTopic(
+            topic, new(77), Partitions: 2, ReplicationFactor: 3, TopicRole.Plain,
+            configs.ToImmutableSortedDictionary(c => c.Key, c => c.Value));
+        return Do(new SyncMirroredTopic(Token, source, new(_ids++)));
+    }
+
+    private ApiResult Report(int partition, MirroredPartition state, int epochsBehind = 0)
+    {
+        var epoch = new Epoch(_cluster.Partition("t", partition).LeaderEpoch.Value - epochsBehind);
+        return Do(new ReportMirroredPartition(Token, IdOf("t"), partition, epoch, state));
+    }
+
+    private TopicId IdOf(string topic) => _cluster.Image.Topic(topic)!.Id;
+
+    private MirrorPhase PhaseOf(string topic) => _cluster.Image.Mirrors.Topic(IdOf(topic))!.Phase;
+}
