@@ -22,6 +22,7 @@ install_programs() {
   [ "$status" -eq 0 ] || abort "apt-get failed."
   npm ci --silent --prefix tests/Interop/Scripts/node || abort "npm ci failed."
   .ci/rabbitmq > /dev/null || abort "micromamba could not install RabbitMQ."
+  .ci/object-stores > /dev/null || abort "Failed to install SeaweedFS or Azurite."
   # The sink tests need DuckDB, which Debian doesn't package. Link only the executable, to keep conda's openssl off the PATH.
   if ! command -v duckdb >/dev/null; then
     local duckdb=$HOME/.cache/actorbroker/duckdb

@@ -62,6 +62,7 @@ public sealed class EmbeddedBroker : IAsyncDisposable
             System = options.ActorSystem,
             ProduceFailure = options.ProduceFailure,
             AmqpListener = options.Amqp?.Bind,
+            Buckets = options.Buckets,
         };
         var broker = await StartAsync(options.Load(), environment, cancellation).ConfigureAwait(false);
         if (options.ActorSystem is { } shared) SharedSystemBroker.Get(shared).Broker = broker;

@@ -2,6 +2,7 @@ using ActorBroker.Configuration;
 using ActorBroker.Hosting;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Kafka;
+using ActorBroker.ObjectStorage;
 using ActorBroker.Protocol;
 using Akka.Actor;
 using Microsoft.Extensions.Logging;
@@ -54,6 +55,9 @@ public sealed class EmbeddedBrokerOptions
 
     /// <summary>Serves the listeners for AMQP. If the configs have no such listener, the broker adds a listener with this port.</summary>
     internal (Func<ListenerParts, IClientListener> Bind, int Port)? Amqp { get; set; }
+
+    /// <inheritdoc cref="BrokerEnvironment.Buckets"/>
+    internal CreateBuckets? Buckets { get; set; }
 
     internal BrokerOptions Load()
     {

@@ -29,9 +29,10 @@ public class ReferenceRuleTests
         ["ActorBroker.Streams"] = [Client, Protocol],
         ["ActorBroker"] = BelowBroker,
         ["ActorBroker.Amqp"] = ["ActorBroker", .. BelowBroker],
+        ["ActorBroker.ObjectStorage"] = ["ActorBroker", .. BelowBroker],
         ["ActorBroker.Hosting"] = ["ActorBroker", .. BelowBroker],
         ["ActorBroker.TestKit"] = ["ActorBroker", "ActorBroker.Amqp", "ActorBroker.Streams", .. BelowBroker],
-        ["ActorBroker.Server"] = ["ActorBroker", "ActorBroker.Amqp", .. BelowBroker],
+        ["ActorBroker.Server"] = ["ActorBroker", "ActorBroker.Amqp", "ActorBroker.ObjectStorage", .. BelowBroker],
     };
 
     public static TheoryData<string> Projects =>
@@ -62,6 +63,13 @@ public class ReferenceRuleTests
         Assert.Contains("Akka", AkkaOf(project));
         Assert.DoesNotContain(AkkaOf(project), name => name == "Akka.Remote" || name.StartsWith("Akka.Cluster", StringComparison.Ordinal));
     }
+
+    [Theory]
+    [InlineData("ActorBroker")]
+    [InlineData("ActorBroker.Hosting")]
+    [InlineData("ActorBroker.TestKit")]
+    public void An_embedded_broker_gets_no_cloud_SDK(string project) =>
+        Assert.DoesNotContain(Restored(project, "package"), name => name.Split('.')[0] is "AWSSDK" or "Azure");
 
     [Fact]
     public void The_messages_of_the_gateway_get_only_Akka_itself() => Assert.Equal(["Akka", "Akka.Analyzers"], AkkaOf(Messages));

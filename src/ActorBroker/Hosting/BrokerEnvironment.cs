@@ -5,6 +5,7 @@ using ActorBroker.Core.Metadata;
 using ActorBroker.Journal.Files;
 using ActorBroker.Kafka;
 using ActorBroker.Modules;
+using ActorBroker.ObjectStorage;
 using ActorBroker.Protocol;
 using Akka.Actor;
 using Microsoft.Extensions.Logging;
@@ -19,6 +20,9 @@ internal sealed record BrokerEnvironment(ILogFileSystem Files, TimeProvider Time
     /// <summary>The disk of sinks. It is the machine's disk even if the logs are in memory, because other programs read these
     /// files.</summary>
     public ILogFileSystem SinkFiles { get; init; } = PhysicalFileSystem.Instance;
+
+    /// <summary>Connects to S3 and Azure Blob Storage. It is null unless the application has the object storage package.</summary>
+    public CreateBuckets? Buckets { get; init; }
 
     /// <summary>Binds the ports for Kafka clients.</summary>
     /// <exception cref="IOException">An address is in use, or does not belong to this machine.</exception>

@@ -128,6 +128,12 @@ internal sealed class BrokerHost : IAsyncDisposable
         if (environment.AmqpListener is null && options.Listeners.FirstOrDefault(listener => listener.IsAmqp) is { } amqp)
             throw new BrokerConfigException(
                 [$"listeners: '{amqp.Name}' requires the ActorBroker.Amqp package and a call to WithAmqp on the broker options."]);
+        if (environment.Buckets is null && BrokerConfigs.SinksFilesAllowedUrls.Of(options.Settings).Length > 0)
+            throw new BrokerConfigException(
+            [
+                $"{BrokerConfigs.SinksFilesAllowedUrls} requires the ActorBroker.ObjectStorage package and a call to WithObjectStorage on "
+                    + "the broker options.",
+            ]);
         while (true)
         {
             cancellation.ThrowIfCancellationRequested();

@@ -2,6 +2,7 @@ using System.Text.Json;
 using ActorBroker.Hosting;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Journal.Files;
+using ActorBroker.ObjectStorage;
 using ActorBroker.Tests.Broker.Acceptance;
 using ActorBroker.Tests.Broker.Hosting;
 using ActorBroker.Tests.Broker.Server.Support;
@@ -27,6 +28,9 @@ public abstract class SinkTest : IAsyncLifetime
 
     /// <summary>The program's actor system for the next start, or null if the broker has its own.</summary>
     internal ActorSystem? SharedSystem { get; set; }
+
+    /// <summary>The object storage package for the next start, or null if the broker lacks it.</summary>
+    internal CreateBuckets? CreateBuckets { get; set; } = Buckets.Create;
 
     internal string Root { get; } = Directory.CreateTempSubdirectory("actorbroker-").FullName;
 
@@ -92,8 +96,8 @@ public abstract class SinkTest : IAsyncLifetime
 
     private async Task StartAsync()
     {
-        Broker = await EmbeddedBroker.StartAsync(
-            OptionsLoader.Load(null, Configs), BrokerEnvironment.Real(LogDisk, Log) with { SinkFiles = Disk, System = SharedSystem });
+        var environment = BrokerEnvironment.Real(LogDisk, Log) with { SinkFiles = Disk, Buckets = CreateBuckets, System = SharedSystem };
+        Broker = await EmbeddedBroker.StartAsync(OptionsLoader.Load(null, Configs), environment);
         Client = await TestKafkaClient.ConnectAsync(Broker);
     }
 }

@@ -31,6 +31,9 @@ internal sealed record Sink(string Name, Uri? Url, string? Format)
     /// <summary>The <see cref="SinkImage.Id"/>, or none if the sink was not read from the metadata.</summary>
     public TopicId Id { get; private init; }
 
+    /// <summary>The bucket folder that receives the files, or null if the sink uses HTTP or the brokers' directory.</summary>
+    public BucketUrl? Bucket { get; private init; }
+
     /// <summary>The topic for the records that the HTTP server refuses, or null if the sink waits at such a record.</summary>
     public string? DeadLetterTopic { get; private init; }
 
@@ -67,12 +70,17 @@ internal sealed record Sink(string Name, Uri? Url, string? Format)
         var options = new Dictionary<string, string>(given, StringComparer.Ordinal);
         options.Remove(UrlKey, out var address);
         options.Remove(FormatKey, out var format);
-        if (address is null == format is null) return $"Sink '{name}' requires either '{UrlKey}' or '{FormatKey}'.";
+        if (address is null && format is null) return $"Sink '{name}' requires either '{UrlKey}' or '{FormatKey}'.";
         if (format is not (null or JsonLines or Parquet)) return $"Sink option '{FormatKey}' must be {JsonLines} or {Parquet}.";
         var url = address is null ? null : HttpTargets.UrlOf(address);
-        if (address is not null && url is null)
+        var bucket = address is null ? null : BucketUrl.Parse(address);
+        if (format is null && bucket is not null) return $"Sink '{name}' writes files to a bucket, so it requires '{FormatKey}'.";
+        if (format is null && url is null)
             return $"Sink option '{UrlKey}' must start with http:// or https://, contain only ASCII characters, and not include "
                 + "credentials.";
+        if (format is not null && address is not null && bucket is null)
+            return $"With '{FormatKey}', sink option '{UrlKey}' must be {BucketUrl.Syntax}. Each name in the prefix must "
+                + $"{ObjectKeys.NameRule}.";
         string? deadLetters = null;
         if (url is not null) options.Remove(DeadLettersKey, out deadLetters);
         if (TakeNumbers(options, isHttp: url is not null, out var numbers) is { } problem) return problem;
@@ -82,6 +90,7 @@ internal sealed record Sink(string Name, Uri? Url, string? Format)
             + "be lost.";
         sink = new(name, url, format)
         {
+            Bucket = bucket,
             DeadLetterTopic = deadLetters,
             BatchRecords = numbers[RecordsKey],
             BatchBytes = numbers[BytesKey],

@@ -101,7 +101,7 @@ internal sealed class SinkDelivery(Sink sink, OrderedPosition position, string? 
     {
         if (State is States.Lingering) Plan(_pass!.Position);
         else if (State is States.BackingOff) State = States.Storing;
-        else if (State is States.Delivering) Report($"writing a batch to disk is taking more than {SlowWrite.TotalSeconds} seconds");
+        else if (State is States.Delivering) Report($"writing a batch is taking more than {SlowWrite.TotalSeconds} seconds");
     }
 
     /// <param name="failure">Null if the target has stored all records.</param>

@@ -11,7 +11,8 @@ internal sealed class SinkFiles(TopicId topic, int partition, string format)
     /// <summary>The first millisecond of the year 2100.</summary>
     private const long LatestMs = 4_102_444_800_000;
 
-    private readonly string _prefix = string.Create(CultureInfo.InvariantCulture, $"part-{partition}-{(uint)topic.Value:x8}-");
+    /// <summary>The start of the names of all files of this partition.</summary>
+    public string Prefix { get; } = string.Create(CultureInfo.InvariantCulture, $"part-{partition}-{(uint)topic.Value:x8}-");
 
     /// <summary>The limits do not depend on the clock, because a repetition must choose the same folder.</summary>
     public static bool IsPlausible(long timestampMs) => timestampMs is >= 0 and < LatestMs;
@@ -23,17 +24,10 @@ internal sealed class SinkFiles(TopicId topic, int partition, string format)
 
     public static string FolderOf(DateOnly date) => string.Create(CultureInfo.InvariantCulture, $"date={date:yyyy-MM-dd}");
 
-    public string NameOf(Offset first) => string.Create(CultureInfo.InvariantCulture, $"{_prefix}{first.Value:D20}.{format}");
-
-    /// <summary>Hadoop ignores a name that begins with a dot, and a pattern such as <c>*.parquet</c> does not match its end.</summary>
-    /// <param name="writer">Distinguishes the writers, because an earlier leader may still write the same file.</param>
-    public string TemporaryNameOf(Offset first, string writer) => $".{NameOf(first)}.{writer}.tmp";
-
-    public bool IsTemporary(string name) =>
-        name.StartsWith($".{_prefix}", StringComparison.Ordinal) && name.EndsWith(".tmp", StringComparison.Ordinal);
+    public string NameOf(Offset first) => string.Create(CultureInfo.InvariantCulture, $"{Prefix}{first.Value:D20}.{format}");
 
     /// <returns>The first offset of the file, or null if the name is not that of a file of this partition.</returns>
-    public Offset? FirstOffsetOf(string name) => name.Length > _prefix.Length + 20
-        && long.TryParse(name.AsSpan(_prefix.Length, 20), NumberStyles.None, CultureInfo.InvariantCulture, out var first)
+    public Offset? FirstOffsetOf(string name) => name.Length > Prefix.Length + 20
+        && long.TryParse(name.AsSpan(Prefix.Length, 20), NumberStyles.None, CultureInfo.InvariantCulture, out var first)
         && name == NameOf(new(first)) ? new Offset(first) : null;
 }

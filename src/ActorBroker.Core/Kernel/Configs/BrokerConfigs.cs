@@ -220,10 +220,22 @@ internal static class BrokerConfigs
 
     // Sinks.
     public static readonly BrokerKey<string?> SinksFilesDir = new(OptionalText("sinks.files.dir"));
+    public static readonly BrokerKey<string[]> SinksFilesAllowedUrls =
+        new(Items("sinks.files.allowed.urls", Each(url => BucketUrl.Parse(url) is not null, $"each in the form {BucketUrl.Syntax}")));
     public static readonly BrokerKey<string[]> SinksHttpAllowedOrigins =
         new(Items("sinks.http.allowed.origins", Each(HttpTargets.IsOrigin, "each in the form http://HOST[:PORT] or https://HOST[:PORT]")));
     public static readonly BrokerKey<string?> SinksHttpAuthorization =
         new(Secret("sinks.http.authorization") with { Rule = Each(HttpTargets.IsAuthorization, "as comma-separated ORIGIN=VALUE pairs") });
+
+    // Object storage.
+    public static readonly BrokerKey<TimeSpan> ObjectStorageTimeout = new(Time("object.storage.timeout.ms", Between(1, 3_600_000)));
+    public static readonly BrokerKey<string?> ObjectStorageS3Endpoint = new(OptionalText(
+        "object.storage.s3.endpoint", Matching(HttpTargets.IsOrigin, "in the form http://HOST[:PORT] or https://HOST[:PORT]")));
+    public static readonly BrokerKey<string> ObjectStorageS3Region = new(Text("object.storage.s3.region"));
+    public static readonly BrokerKey<bool> ObjectStorageS3PathStyleAccess = new(Flag("object.storage.s3.path.style.access"));
+    public static readonly BrokerKey<string?> ObjectStorageS3AccessKeyId = new(Secret("object.storage.s3.access.key.id"));
+    public static readonly BrokerKey<string?> ObjectStorageS3SecretAccessKey = new(Secret("object.storage.s3.secret.access.key"));
+    public static readonly BrokerKey<string?> ObjectStorageAzureConnectionString = new(Secret("object.storage.azure.connection.string"));
 
     // The dashboard and alarms.
     public static readonly BrokerKey<bool> HttpReadOnly = new(Flag("http.read.only"));

@@ -28,6 +28,9 @@ internal abstract record ConfigRule
     /// <summary>A list, possibly empty, whose elements all pass a check.</summary>
     public static ConfigRule Each(Predicate<string> isValid, string description) => new CheckedElements(isValid, description);
 
+    /// <summary>A single value that passes a check.</summary>
+    public static ConfigRule Matching(Predicate<string> isValid, string description) => new CheckedValue(isValid, description);
+
     /// <summary>Replicas in the format of <see cref="ThrottledReplicas"/>.</summary>
     public static readonly ConfigRule ReplicaList = new ReplicaPairs();
 
@@ -57,6 +60,13 @@ internal abstract record ConfigRule
         public override string Describe => Description;
 
         public override bool Allows(string value) => Array.TrueForAll(Elements(value), IsValid);
+    }
+
+    private sealed record CheckedValue(Predicate<string> IsValid, string Description) : ConfigRule
+    {
+        public override string Describe => Description;
+
+        public override bool Allows(string value) => IsValid(value);
     }
 
     private sealed record ReplicaPairs : ConfigRule

@@ -6,6 +6,7 @@ using ActorBroker.Configuration;
 using ActorBroker.Hosting;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Journal.Files;
+using ActorBroker.ObjectStorage;
 using ActorBroker.Server.Monitoring;
 using ActorBroker.Server.Serving;
 using ActorBroker.Server.Web;
@@ -95,7 +96,11 @@ internal static class ServeCommand
             if (amqp is not null)
                 options = OptionsLoader.Load(
                     configFile, [.. keys, new("listeners", $"{options.Settings["listeners"]},AMQP://{amqp}")], io.Variables);
-            var environment = BrokerEnvironment.Real(new PhysicalFileSystem(), logging) with { AmqpListener = AmqpListener.Bind };
+            var environment = BrokerEnvironment.Real(new PhysicalFileSystem(), logging) with
+            {
+                AmqpListener = AmqpListener.Bind,
+                Buckets = Buckets.Create,
+            };
             await using var alone = ZooKeeperAddress.Claim(options);
             await using var broker = await EmbeddedBroker.StartAsync(options, environment, stop);
             using var listing = options.IsOnlyController ? null : AddToLocalBrokers(io, broker, options, logging);

@@ -7,8 +7,12 @@ internal sealed class SinkFlags(Verb command)
 {
     private readonly (string Key, Flag<string?> Flag)[] _options =
     [
-        Option(command, Sink.UrlKey, "Post records to this URL, which must be allowed by the brokers' sinks.http.allowed.origins", "URL"),
-        Option(command, Sink.FormatKey, "Write records to files in this format, under the brokers' sinks.files.dir", "jsonl|parquet"),
+        Option(command, Sink.UrlKey,
+            "Post records to this URL, which must be allowed by the brokers' sinks.http.allowed.origins. With --format, write files to "
+            + "this s3:// or az:// URL, which must be allowed by sinks.files.allowed.urls",
+            "URL"),
+        Option(command, Sink.FormatKey,
+            "Write records to files in this format, under --url or the brokers' sinks.files.dir", "jsonl|parquet"),
         Option(command, Sink.RecordsKey, "Maximum number of records per batch; default: 500 for HTTP, 100000 for files"),
         Option(command, Sink.BytesKey, "Close a batch once it reaches this many bytes; default: 1 MiB for HTTP, 16 MiB for files"),
         Option(command, Sink.LingerKey, "Time in milliseconds to wait for a batch to fill; default: 100 for HTTP, 60000 for files"),

@@ -106,7 +106,7 @@ internal static class SinksCommands
     }
 
     /// <summary>The output has no query, because a query may contain a token.</summary>
-    private static string TargetOf(Sink sink) => sink.Url?.GetLeftPart(UriPartial.Path) ?? sink.Format!;
+    private static string TargetOf(Sink sink) => sink.Url?.GetLeftPart(UriPartial.Path) ?? sink.Bucket?.ToString() ?? sink.Format!;
 
     private static Task ChangeAsync(
         KafkaClient client, SinkOperation operation, string name, string topic, Dictionary<string, string> options,

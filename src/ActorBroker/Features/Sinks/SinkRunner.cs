@@ -6,11 +6,13 @@ using ActorBroker.Core.Sinks;
 using ActorBroker.DeadLetters;
 using ActorBroker.Journal.Files;
 using ActorBroker.Leading;
+using ActorBroker.ObjectStorage;
 using ActorBroker.Positions;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Replicas;
 using Akka.Actor;
+using Akka.Dispatch;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Sinks;
@@ -26,6 +28,9 @@ internal sealed class SinkRunner : PartitionRunner
     /// <summary>The connections of all HTTP sinks. The first such sink creates them, so other brokers do not load the HTTP
     /// client.</summary>
     private HttpConnections? _http;
+
+    /// <summary>The connections of all sinks that write to buckets. The first such sink creates them.</summary>
+    private IBuckets? _buckets;
 
     /// <summary>A partition wants to read a batch into memory. The answer is <see cref="Turn.Begin"/>.</summary>
     public sealed record AskForTurn(string Sink);
@@ -63,7 +68,7 @@ internal sealed class SinkRunner : PartitionRunner
         var sink = Sink.Of(image);
         var partition = leadership.Log.Partition;
         ISinkTarget target = sink.Url is null
-            ? new FileTarget(sink, key.Topic, partition, _environment, Context.System.Dispatchers.Lookup(FileTarget.Dispatcher))
+            ? FileTargetOf(sink, key.Topic, partition)
             : new HttpTarget(sink, partition, _http ??= new(), _environment);
         var position = PositionOwners.KeyOf(image, key.Partition);
         var actor = Context.ActorOf(
@@ -84,7 +89,35 @@ internal sealed class SinkRunner : PartitionRunner
         if (!ReferenceEquals(before.Sinks, Image.Sinks)) _environment.Counts.RemoveDeleted(Image);
     }
 
-    protected override void PostStop() => _http?.Dispose();
+    protected override void PostStop()
+    {
+        _http?.Dispose();
+        _buckets?.Dispose();
+    }
+
+    private FileTarget FileTargetOf(Sink sink, TopicId topic, TopicPartition partition)
+    {
+        var threads = Context.System.Dispatchers.Lookup(FileTarget.Dispatcher);
+        var open = sink.Bucket is { } url ? BucketOpener(url) : DirectoryOpener(threads);
+        return new(sink, topic, partition, open, threads, _environment.Log);
+    }
+
+    /// <summary>Without the package, no URL is allowed. <see cref="SinkPolicy"/> then stops the sink before it opens its store.</summary>
+    private Func<IObjectStore> BucketOpener(BucketUrl url)
+    {
+        _buckets ??= _environment.Buckets?.Invoke(_environment.Settings, _environment.ClientTime);
+        var buckets = _buckets;
+        return () => buckets!.Open(url);
+    }
+
+    private Func<IObjectStore> DirectoryOpener(MessageDispatcher threads)
+    {
+        var files = _environment.Files;
+        var setting = BrokerConfigs.SinksFilesDir;
+        var root = setting.Of(_environment.Settings);
+        var writerId = (uint)_environment.NewId();
+        return () => new DirectoryStore(new(files, root!, setting.Name), writerId, threads);
+    }
 
     private static string RunNameOf(SinkImage sink) => $"{sink.Id}/{sink.Revision}";
 }
@@ -102,4 +135,8 @@ internal interface ISinkTarget
 /// <param name="ClientTime">The clock for the timeouts of HTTP requests.</param>
 internal sealed record SinksEnvironment(
     BrokerId Self, BrokerSettings Settings, LocalReplicas Replicas, DeadLetterEnvironment DeadLetters, PositionStore Positions,
-    SinkMetrics Counts, ILogFileSystem Files, Func<UInt128> NewId, TimeProvider Time, TimeProvider ClientTime, ILogger Log);
+    SinkMetrics Counts, ILogFileSystem Files, Func<UInt128> NewId, TimeProvider Time, TimeProvider ClientTime, ILogger Log)
+{
+    /// <summary>Null unless the application has the object storage package.</summary>
+    public CreateBuckets? Buckets { get; init; }
+}

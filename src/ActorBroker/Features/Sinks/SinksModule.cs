@@ -4,6 +4,7 @@ using ActorBroker.Controller;
 using ActorBroker.DeadLetters;
 using ActorBroker.Journal.Files;
 using ActorBroker.Modules;
+using ActorBroker.ObjectStorage;
 using ActorBroker.Positions;
 using ActorBroker.Sinks.Handlers;
 
@@ -11,9 +12,10 @@ namespace ActorBroker.Sinks;
 
 /// <summary>Sinks, which write the records of a topic to files or post them to HTTP servers.</summary>
 /// <param name="files">The disk for the files of sinks.</param>
+/// <param name="buckets">Null unless the application has the object storage package.</param>
 internal sealed class SinksModule(
-    BrokerParts parts, IController controller, PositionStore positions, DeadLetterEnvironment deadLetters, ILogFileSystem files)
-    : IBrokerModule
+    BrokerParts parts, IController controller, PositionStore positions, DeadLetterEnvironment deadLetters, ILogFileSystem files,
+    CreateBuckets? buckets) : IBrokerModule
 {
     private readonly SinkMetrics _metrics = new();
 
@@ -21,7 +23,10 @@ internal sealed class SinksModule(
     {
         var environment = new SinksEnvironment(
             parts.Options.Id, parts.Options.Settings, parts.Replicas, deadLetters, positions, _metrics,
-            files, parts.Environment.NewId, parts.Environment.Time, parts.Environment.ClientTime, parts.LogOf<SinkRunner>());
+            files, parts.Environment.NewId, parts.Environment.Time, parts.Environment.ClientTime, parts.LogOf<SinkRunner>())
+        {
+            Buckets = buckets,
+        };
         actors.StartWithMetadata(SinkRunner.Props(environment), "sinks");
     }
 

@@ -15,6 +15,7 @@ public sealed class SinkRulesTests
         Settings = Clusters.DefaultPolicy.Settings with
         {
             Given = ImmutableDictionary<string, string>.Empty.Add("sinks.files.dir", "/lake")
+                .Add("sinks.files.allowed.urls", "s3://lake/events, az://archive/")
                 .Add("sinks.http.allowed.origins", "https://api.example.com, http://10.0.0.5:8080"),
         },
     };
@@ -32,6 +33,9 @@ public sealed class SinkRulesTests
     [InlineData("s?url=HTTPS://API.example.com:443")]
     [InlineData("s-1_a?url=http://10.0.0.5:8080&batch.records=1")]
     [InlineData("s?format=parquet&linger.ms=0")]
+    [InlineData("s?format=parquet&url=s3://lake/events")]
+    [InlineData("s?format=parquet&url=s3://lake/events/env=prod/v1.0/")]
+    [InlineData("s?format=jsonl&url=az://archive")]
     public void An_allowed_target_is_accepted(string sink) => Assert.Equal(ApiResult.Ok, Add("a", sink));
 
     [Theory]
@@ -41,6 +45,19 @@ public sealed class SinkRulesTests
     [InlineData("s?url=https://evil.org#@api.example.com", "is not listed in")]
     [InlineData("s?url=https://api.example.com@evil.org", "not include credentials")]
     [InlineData("s?url=file:///etc/passwd", "must start with http")]
+    [InlineData("s?format=jsonl&url=s3://lake", "is not under a URL listed in the broker setting sinks.files.allowed.urls")]
+    [InlineData("s?format=jsonl&url=s3://lake/events-private", "is not under")]
+    [InlineData("s?format=jsonl&url=s3://lake/Events", "is not under")]
+    [InlineData("s?format=jsonl&url=s3://archive", "is not under")]
+    [InlineData("s?format=jsonl&url=az://archive2", "is not under")]
+    [InlineData("s?format=jsonl&url=s3://lake/events/../private", "must be s3://BUCKET")]
+    [InlineData("s?format=jsonl&url=s3://lake/events/%2e%2e/private", "must be s3://BUCKET")]
+    [InlineData("s?format=jsonl&url=s3://lake/events/x\\..\\..\\private", "must be s3://BUCKET")]
+    [InlineData("s?format=jsonl&url=s3://lake/events//x", "must be s3://BUCKET")]
+    [InlineData("s?format=jsonl&url=s3://id:key@lake/events", "must be s3://BUCKET")]
+    [InlineData("s?format=jsonl&url=https://api.example.com", "must be s3://BUCKET")]
+    [InlineData("s?url=s3://lake/events", "requires 'format'")]
+    [InlineData("s?format=jsonl&url=s3://lake/events&dead.letters=b", "does not support option 'dead.letters'")]
     [InlineData("..?format=jsonl", "Sink names must")]
     [InlineData("a/b?format=jsonl", "Sink names must")]
     [InlineData("_s?format=jsonl", "Sink names must")]
@@ -57,6 +74,7 @@ public sealed class SinkRulesTests
     [Theory]
     [InlineData("s?format=jsonl", "sinks.files.dir is not set")]
     [InlineData("s?url=http://127.0.0.1", "is not listed in the broker setting sinks.http.allowed.origins")]
+    [InlineData("s?format=jsonl&url=s3://lake", "sinks.files.allowed.urls is not set")]
     public void By_default_no_target_is_allowed(string sink, string message)
     {
         var cluster = Clusters.Of(1);

@@ -28,6 +28,9 @@ public sealed class SinkTests
     [Theory]
     [InlineData("sinks.http.allowed.origins", "https://a/only/here")]
     [InlineData("sinks.http.allowed.origins", "*")]
+    [InlineData("sinks.files.allowed.urls", "s3://")]
+    [InlineData("sinks.files.allowed.urls", "s3://lake/*")]
+    [InlineData("object.storage.s3.endpoint", "https://a/bucket")]
     [InlineData("sinks.http.authorization", "Bearer secret")]
     [InlineData("sinks.http.authorization", "https://a=secret\r\nHost: b")]
     public void A_wrong_setting_of_the_operator_is_refused_without_its_secret(string key, string value) =>
@@ -100,10 +103,13 @@ public sealed class SinkTests
         var files = new SinkFiles(new(0xabc), 1, Sink.Parquet);
         Assert.Equal("part-1-00000abc-00000000000000000042.parquet", files.NameOf(new(42)));
         Assert.Equal(new Offset(42), files.FirstOffsetOf(files.NameOf(new(42))));
-        Assert.Null(files.FirstOffsetOf(files.TemporaryNameOf(new(42), "w")));
-        Assert.True(files.IsTemporary(files.TemporaryNameOf(new(42), "w")));
+        Assert.Null(files.FirstOffsetOf($".{files.NameOf(new(42))}.w.tmp"));
+        Assert.StartsWith(files.Prefix, files.NameOf(new(42)), StringComparison.Ordinal);
         foreach (var other in (SinkFiles[])[new(new(0xabd), 1, Sink.Parquet), new(new(0xabc), 11, Sink.Parquet)])
-            Assert.True(files.FirstOffsetOf(other.NameOf(new(42))) is null && !files.IsTemporary(other.TemporaryNameOf(new(42), "w")));
+        {
+            Assert.Null(files.FirstOffsetOf(other.NameOf(new(42))));
+            Assert.False(other.NameOf(new(42)).StartsWith(files.Prefix, StringComparison.Ordinal));
+        }
     }
 
     [Theory]
