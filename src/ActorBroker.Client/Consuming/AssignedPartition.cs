@@ -279,7 +279,9 @@ internal sealed class AssignedPartition(TopicPartition id)
         foreach (var batch in new RecordBatches(answer.Records.Span))
         {
             // The header does not say which records a batch has lost, so those before the position count too.
-            if (next >= FailsAtGapsFrom && (batch.Header.BaseOffset > next || batch.Header.RecordCount <= batch.Header.LastOffsetDelta))
+            // The promotion of a mirrored topic appends a batch that never had records.
+            var lacksRecords = batch.Header.RecordCount <= batch.Header.LastOffsetDelta && !batch.Header.ResetsProducers;
+            if (next >= FailsAtGapsFrom && (batch.Header.BaseOffset > next || lacksRecords))
             {
                 Error = new OffsetGapException(Id, next);
                 return;

@@ -25,6 +25,8 @@ internal sealed class MirrorBroker : IAsyncDisposable
             ["mirror.allowed.hosts"] = "127.0.0.1",
             ["offsets.topic.num.partitions"] = "1",
             ["transaction.state.log.num.partitions"] = "1",
+            ["group.consumer.min.heartbeat.interval.ms"] = "100",
+            ["group.consumer.heartbeat.interval.ms"] = "100",
             ["group.initial.rebalance.delay.ms"] = "0",
         };
         foreach (var (key, value) in configs) _configs[key] = value.Replace("$ADDRESS", Address, StringComparison.Ordinal);

@@ -1,5 +1,6 @@
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Tests.Broker.Mirroring;
 
@@ -28,6 +29,30 @@ public sealed class SourceFaultTests : MirrorTest
         Assert.Contains(Gap, (await Target.TryAsync(MirrorOperation.Promote)).ErrorMessage, StringComparison.Ordinal);
         await Target.DoAsync(MirrorOperation.Resume);
         await Target.PromoteAsync();
+    }
+
+    [Fact]
+    public async Task A_compacted_copy_that_may_have_missed_a_tombstone_says_so()
+    {
+        await Source.Client.CreateAsync(
+            "c", 1, ("cleanup.policy", "compact"), ("segment.bytes", "200"), ("min.cleanable.dirty.ratio", "0"),
+            ("delete.retention.ms", "1"));
+        await Source.Client.ProduceAsync("c", 0, BatchOf("deleted"));
+        await Target.CreateAsync(Source.Address);
+        await Target.UntilCopiedAsync(Source, "c");
+        await Target.DisposeAsync();
+        using var tombstone = new RecordBatchBuilder();
+        tombstone.Append(1000, "deleted"u8, (byte[]?)null);
+        await Source.Client.ProduceAsync("c", 0, tombstone.Build());
+        await UntilAsync(async () =>
+        {
+            await Source.Client.ProduceAsync("c", 0, BatchOf("other"));
+            return (await Source.BatchesAsync("c")).TrueForAll(batch => batch.Split(' ')[0] is not ("0" or "1"));
+        });
+
+        await Target.StartAgainAsync();
+
+        await Target.UntilProblemAsync("c", "may lack tombstones or transaction markers between offsets 1 and");
     }
 
     [Theory]

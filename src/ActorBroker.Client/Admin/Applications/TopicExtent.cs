@@ -5,6 +5,7 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Client.Admin.Applications;
 
 /// <summary>The identity of a topic, and the offsets that its partitions hold.</summary>
+/// <param name="Id">Changes when the topic is re-created, but not when it is mirrored to another cluster.</param>
 /// <param name="Starts">The log start offset of each partition.</param>
 /// <param name="Ends">The high watermark of each partition.</param>
 internal sealed record TopicExtent(string Id, long[] Starts, long[] Ends)
@@ -20,7 +21,7 @@ internal sealed record TopicExtent(string Id, long[] Starts, long[] Ends)
         var partitions = Enumerable.Range(0, topic.Partitions.Length).Select(index => new TopicPartition(name, index)).ToArray();
         var starts = await ListAsync(OffsetQueries.Earliest).ConfigureAwait(false);
         var ends = await ListAsync(OffsetQueries.Latest).ConfigureAwait(false);
-        return new(topic.TopicId.ToString(), starts, ends);
+        return new(topic.FirstId().ToString(), starts, ends);
 
         async Task<long[]> ListAsync(long timestamp)
         {

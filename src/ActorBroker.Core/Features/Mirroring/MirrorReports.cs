@@ -29,7 +29,7 @@ internal static class MirrorReports
     /// <summary>Returns whether <see cref="SyncMirroredTopic"/> would change nothing.</summary>
     public static bool IsUpToDate(MetadataImage image, SourceTopic source) =>
         image.Topic(source.Name) is { } topic && topic.Partitions.Length >= source.Partitions && image.RoleOf(topic.Name) == source.Role
-        && ConfigChanges(image, source).IsEmpty;
+        && image.Mirrors.OriginOf(topic.Id) == source.Origin && ConfigChanges(image, source).IsEmpty;
 
     private static ApiResult SyncTopic(
         ClusterState state, MirrorImage mirror, SyncMirroredTopic command, ControllerPolicy policy, List<MetadataEvent> events)
@@ -52,6 +52,7 @@ internal static class MirrorReports
         }
         if (!changes.IsEmpty) events.Add(new ConfigChanged(ConfigResource.Topic(topic.Name), changes));
         if (image.RoleOf(topic.Name) != source.Role) events.Add(new TopicRoleChanged(topic.Id, source.Role));
+        if (image.Mirrors.OriginOf(topic.Id) != source.Origin) events.Add(new TopicOriginChanged(topic.Id, source.Origin));
         return ApiResult.Ok;
     }
 
@@ -68,6 +69,7 @@ internal static class MirrorReports
         events.AddRange(created);
         var phase = mirror.State is MirrorState.Promoting ? MirrorPhase.Draining : MirrorPhase.Mirroring;
         events.Add(new MirroredTopicChanged(new(topic.Id, mirror.Name, source.Id, phase)));
+        events.Add(new TopicOriginChanged(topic.Id, source.Origin));
         return result;
     }
 
@@ -121,7 +123,7 @@ internal static class MirrorReports
         var before = image.Mirrors.Partition(topic.Topic, command.Partition);
         var after = new MirroredPartition(
             before.IsStarted || command.State.IsStarted, before.IsSealed || command.State.IsSealed,
-            Merge(before.Fault, command.State.Fault));
+            Merge(before.Fault, command.State.Fault), Math.Max(before.CurrentAtMs, command.State.CurrentAtMs));
         if (after != before) events.Add(new MirroredPartitionChanged(topic.Topic, command.Partition, after));
 
         var all = partitions.Select(each => each.Index == command.Partition ? after : image.Mirrors.Partition(topic.Topic, each.Index));
@@ -136,7 +138,7 @@ internal static class MirrorReports
     private static MirrorFault? Merge(MirrorFault? known, MirrorFault? reported) => (known, reported) switch
     {
         (_, null) or ({ StopsCopying: true }, _) => known,
-        (not null, { StopsCopying: false }) => known with { To = Offset.Max(known.To, reported.To) },
+        ({ } earlier, { } later) when earlier.Kind == later.Kind => earlier with { To = Offset.Max(earlier.To, later.To) },
         _ => reported,
     };
 }

@@ -73,7 +73,7 @@ internal static class TopicSelection
             findings.Warn($"Topic '{name}' delays records. A record is copied only once the source has delivered it.");
         var role = topic.Kind is TopicKind.Plain ? TopicRole.Plain : new TopicRole(topic.Kind, topic.Owner);
         var replicas = ReplicationFactorOf(image, mirror, topic, findings);
-        return new(name, topic.TopicId, topic.Partitions.Length, replicas, role, configs.ToImmutable());
+        return new(name, topic.TopicId, topic.FirstId(), topic.Partitions.Length, replicas, role, configs.ToImmutable());
     }
 
     /// <summary>Returns why a mirror can't take over an existing topic, or null if it can.</summary>

@@ -62,6 +62,8 @@ internal readonly record struct MirrorToken(string Name, TopicId Id, int Revisio
 
 /// <summary>A topic of a source cluster, as its copy should be.</summary>
 /// <param name="Id">The topic's ID in the source cluster.</param>
+/// <param name="Origin">The topic's ID in the cluster where it was first created.</param>
 /// <param name="ReplicationFactor">The number of replicas if the copy doesn't exist yet.</param>
 internal sealed record SourceTopic(
-    string Name, TopicId Id, int Partitions, int ReplicationFactor, TopicRole Role, ImmutableSortedDictionary<string, string> Configs);
+    string Name, TopicId Id, TopicId Origin, int Partitions, int ReplicationFactor, TopicRole Role,
+    ImmutableSortedDictionary<string, string> Configs);

@@ -170,6 +170,10 @@ internal abstract partial record MetadataEvent
     [Message("mirrored-partition-changed")]
     public sealed record MirroredPartitionChanged(TopicId Topic, int Partition, MirroredPartition State) : MirrorsChanged;
 
+    /// <summary>See <see cref="MirrorTable.OriginOf"/>.</summary>
+    [Message("topic-origin-changed")]
+    public sealed record TopicOriginChanged(TopicId Topic, TopicId Origin) : MirrorsChanged;
+
     /// <summary>The mirror has created this ACL, and deletes it when the source does.</summary>
     [Message("mirrored-acl-created")]
     public sealed record MirroredAclCreated(string Mirror, [Codec(typeof(SecurityCodecs))] Acl Acl) : MirrorsChanged;

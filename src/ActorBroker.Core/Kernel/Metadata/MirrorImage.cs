@@ -30,7 +30,9 @@ internal sealed record MirroredTopic(TopicId Topic, string Mirror, TopicId Sourc
 /// then on.</param>
 /// <param name="IsSealed">The log has no open transactions, and no longer knows the source's producers.</param>
 /// <param name="Fault">Null if there is none.</param>
-internal sealed record MirroredPartition(bool IsStarted, bool IsSealed, MirrorFault? Fault)
+/// <param name="CurrentAtMs">A time at which the copy lacked no tombstone for any of its records, in milliseconds since 1970. It is
+/// renewed only for compacted topics, and only a few times per <c>delete.retention.ms</c>.</param>
+internal sealed record MirroredPartition(bool IsStarted, bool IsSealed, MirrorFault? Fault, long CurrentAtMs = 0)
 {
     public static readonly MirroredPartition New = new(IsStarted: false, IsSealed: false, Fault: null);
 }
@@ -40,13 +42,17 @@ internal sealed record MirroredPartition(bool IsStarted, bool IsSealed, MirrorFa
 /// <param name="To">The exclusive end of the offsets concerned.</param>
 internal sealed record MirrorFault(MirrorFaultKind Kind, Offset From, Offset To)
 {
-    public bool StopsCopying => Kind is not MirrorFaultKind.Expired;
+    public bool StopsCopying => Kind is not (MirrorFaultKind.Expired or MirrorFaultKind.Outdated);
 
     public string Describe(string mirror) => Kind switch
     {
         MirrorFaultKind.Expired =>
             $"The source deleted records between offsets {From} and {To + -1} before they were copied. Mirroring has continued after "
             + $"the gap. To acknowledge it, run: actorbroker mirror resume {mirror}",
+        MirrorFaultKind.Outdated =>
+            $"The copy was behind for longer than delete.retention.ms, so it may lack tombstones or transaction markers between offsets "
+            + $"{From} and {To + -1}, and still contain deleted keys. Delete the topic here to copy it again, or accept the risk by "
+            + $"running: actorbroker mirror resume {mirror}",
         MirrorFaultKind.Truncated => $"The source's log ends at offset {From}, but the copy ends at {To}. {Advice}",
         MirrorFaultKind.Diverged => $"The source has different records at offsets {From} to {To + -1}. {Advice}",
         _ => $"The source no longer has offsets {From} to {To + -1}, so they can't be compared with the existing topic. {Advice}",
@@ -70,4 +76,7 @@ internal enum MirrorFaultKind : sbyte
 
     /// <summary>Nothing shows that the source continues the records of an adopted topic.</summary>
     Unverifiable = 3,
+
+    /// <summary>Compaction on the source may have removed tombstones or markers before they were copied.</summary>
+    Outdated = 4,
 }

@@ -21,6 +21,12 @@ internal sealed record MirrorTable
     private ImmutableDictionary<TopicId, ImmutableSortedDictionary<int, MirroredPartition>> Partitions { get; init; } =
         ImmutableDictionary<TopicId, ImmutableSortedDictionary<int, MirroredPartition>>.Empty;
 
+    private ImmutableDictionary<TopicId, TopicId> Origins { get; init; } = ImmutableDictionary<TopicId, TopicId>.Empty;
+
+    /// <summary>Returns the ID that a topic had in the cluster where it was first created, or none unless a mirror has copied it. It
+    /// outlives the mirror, so that an application that has stored the ID recognizes the topic after any number of promotions.</summary>
+    public TopicId OriginOf(TopicId topic) => Origins.GetValueOrDefault(topic);
+
     public MirrorImage? Mirror(string name) => ByName.GetValueOrDefault(name);
 
     public MirroredTopic? Topic(TopicId id) => Topics.GetValueOrDefault(id);
@@ -30,6 +36,9 @@ internal sealed record MirrorTable
     /// <summary>Returns the topics of a mirror, ordered by ID.</summary>
     public List<MirroredTopic> TopicsOf(string mirror) =>
         [.. Topics.Values.Where(topic => topic.Mirror == mirror).OrderBy(topic => topic.Topic.Value)];
+
+    public int CountTopics(string mirror, MirrorPhase phase) =>
+        Topics.Values.Count(topic => topic.Mirror == mirror && topic.Phase == phase);
 
     /// <summary>Returns the partitions of a topic whose leaders have reported anything.</summary>
     public ImmutableSortedDictionary<int, MirroredPartition> PartitionsOf(TopicId topic) =>
@@ -44,6 +53,7 @@ internal sealed record MirrorTable
         MetadataEvent.MirroredTopicChanged(var topic) => With(topic),
         MetadataEvent.MirroredPartitionChanged(var topic, var index, var partition) =>
             this with { Partitions = Partitions.SetItem(topic, PartitionsOf(topic).SetItem(index, partition)) },
+        MetadataEvent.TopicOriginChanged(var topic, var origin) => this with { Origins = Origins.SetItem(topic, origin) },
         MetadataEvent.MirroredAclCreated(var mirror, var acl) => this with { Acls = Acls.SetItem(acl, mirror) },
         _ => throw new ArgumentOutOfRangeException(nameof(change), change, "Unknown mirror event."),
     };
@@ -57,8 +67,9 @@ internal sealed record MirrorTable
         _ => [],
     };
 
-    public MirrorTable WithoutTopic(TopicId topic) =>
-        Topics.ContainsKey(topic) ? this with { Topics = Topics.Remove(topic), Partitions = Partitions.Remove(topic) } : this;
+    public MirrorTable WithoutTopic(TopicId topic) => Topics.ContainsKey(topic) || Origins.ContainsKey(topic)
+        ? this with { Topics = Topics.Remove(topic), Partitions = Partitions.Remove(topic), Origins = Origins.Remove(topic) }
+        : this;
 
     public MirrorTable WithoutAcl(Acl acl) => Acls.ContainsKey(acl) ? this with { Acls = Acls.Remove(acl) } : this;
 
@@ -73,6 +84,8 @@ internal sealed record MirrorTable
             foreach (var (index, partition) in PartitionsOf(topic.Topic))
                 yield return new MetadataEvent.MirroredPartitionChanged(topic.Topic, index, partition);
         }
+        foreach (var (topic, origin) in Origins.OrderBy(each => each.Key.Value))
+            yield return new MetadataEvent.TopicOriginChanged(topic, origin);
         foreach (var acl in acls.Where(Acls.ContainsKey)) yield return new MetadataEvent.MirroredAclCreated(Acls[acl], acl);
     }
 

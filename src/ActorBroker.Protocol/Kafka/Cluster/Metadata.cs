@@ -66,6 +66,12 @@ internal sealed partial record MetadataResponse
 
         /// <summary>True for a plain topic that a metadata request has created.</summary>
         [Tag(10_002)] public bool IsAutoCreated { get; init; }
+
+        /// <summary>If a mirror has copied the topic, its ID in the cluster where it was first created. Otherwise none.</summary>
+        [Tag(10_003)] public TopicId OriginId { get; init; }
+
+        /// <summary>Returns an ID that a topic shares with its mirrored copies, which have the same records at the same offsets.</summary>
+        public TopicId FirstId() => OriginId.IsNone ? TopicId : OriginId;
     }
 
     public sealed record Partition

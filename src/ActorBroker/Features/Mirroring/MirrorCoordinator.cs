@@ -54,8 +54,7 @@ internal sealed class MirrorCoordinator : ReceiveActor
             return;
         var coordinates = image.ServingBrokers.FirstOrDefault()?.Id == _environment.Parts.Options.Id;
         var wanted = image.Mirrors.ByName.Values.Where(mirror => coordinates && mirror.IsActive).ToDictionary(
-            mirror => mirror.Name,
-            mirror => new RunKey(mirror, image.Mirrors.TopicsOf(mirror.Name).Count(topic => topic.Phase is MirrorPhase.Draining)));
+            mirror => mirror.Name, mirror => new RunKey(mirror, image.Mirrors.CountTopics(mirror.Name, MirrorPhase.Draining)));
         foreach (var name in _runs.Keys.Where(name => wanted.GetValueOrDefault(name) != _runs[name].Key).ToList())
         {
             Stop(name);

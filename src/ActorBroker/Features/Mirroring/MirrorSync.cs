@@ -76,7 +76,7 @@ internal sealed class MirrorSync(
     }
 
     private bool IsPromoting(MetadataImage image) =>
-        mirror.State is MirrorState.Promoting || image.Mirrors.TopicsOf(mirror.Name).Exists(topic => topic.Phase is MirrorPhase.Draining);
+        mirror.State is MirrorState.Promoting || image.Mirrors.CountTopics(mirror.Name, MirrorPhase.Draining) > 0;
 
     /// <returns>False if the topic has been created or changed, so that <paramref name="image"/> no longer describes it.</returns>
     private async Task<bool> SyncTopicAsync(MetadataImage image, SourceTopic copy, Findings findings)

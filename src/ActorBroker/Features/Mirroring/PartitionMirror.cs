@@ -1,3 +1,4 @@
+using ActorBroker.Core.Configs;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Mirroring;
@@ -24,6 +25,7 @@ internal sealed class PartitionMirror(
     private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromSeconds(5);
 
     private readonly MirrorProgress.Partition _progress = new();
+    private readonly TombstoneWatch _tombstones = new(environment.Image.Mirrors.Partition(log.Topic, log.Partition.Partition).CurrentAtMs);
 
     /// <summary>The failed attempts since the last progress.</summary>
     private int _failures;
@@ -57,6 +59,8 @@ internal sealed class PartitionMirror(
         if (phase is MirrorPhase.Adopting && (await log.OpenTransactionsAsync().ConfigureAwait(false)).Count > 0)
             throw new IOException("The existing topic has an open transaction, which must end before the topic is adopted.");
         var (end, last) = await log.ReadTailAsync().ConfigureAwait(false);
+        // The source can't have written any of the missing tombstones before the last record of this log.
+        if (phase is MirrorPhase.Adopting) _tombstones.IsCurrent(Math.Min(last?.MaxTimestampMs ?? 0, environment.NowMs));
         using var source = openSource();
         MirrorFault? fault;
         try
@@ -116,12 +120,31 @@ internal sealed class PartitionMirror(
         // After DeleteRecords, the source's first batch may begin before its log start.
         var start = RecordBatchHeader.TryRead(read.Batches.Span, out var first) ? Offset.Min(read.From, first.BaseOffset) : read.From;
         if (start > end) end = await SkipAsync(end, start).ConfigureAwait(false);
+        var readAtMs = environment.NowMs;
+        if (end <= log.LogStart) _tombstones.IsCurrent(readAtMs);
         if (!Recorded.IsStarted) await ReportAsync(MirroredPartition.New with { IsStarted = true }).ConfigureAwait(false);
+        if (log.IsCompacted) await CheckTombstonesAsync(read, end, readAtMs).ConfigureAwait(false);
         await log.AppendAsync(CopiedBatches.After(end, read.Batches, out end)).ConfigureAwait(false);
+        if (end >= read.Committed) _tombstones.IsCurrent(readAtMs);
         environment.Progress.Copied(mirror.Name, read.Batches.Length);
         await log.DeleteBeforeAsync(Offset.Min(read.LogStart, end)).ConfigureAwait(false);
         Progressed(read);
         return end;
+    }
+
+    /// <summary>Records the risk before the batches are appended, because nothing shows it afterward.</summary>
+    private async Task CheckTombstonesAsync(SourceBatches read, Offset end, long nowMs)
+    {
+        var options = environment.Parts.Options;
+        var topic = new TopicSettings(log.Partition.Topic, environment.Image, options.Id, options.Settings);
+        var retentionMs = TopicConfigs.DeleteRetentionMs.Of(topic);
+        if (_tombstones.MayHaveMissed(end, read.Batches.Span, nowMs, retentionMs))
+        {
+            await ReportAsync(new(IsStarted: true, IsSealed: false, new(MirrorFaultKind.Outdated, end, read.Committed), nowMs))
+                .ConfigureAwait(false);
+            _tombstones.IsCurrent(nowMs);
+        }
+        else if (_tombstones.MustReport(Recorded.CurrentAtMs, retentionMs)) await ReportAsync(MirroredPartition.New).ConfigureAwait(false);
     }
 
     /// <summary>Moves the log to the source's start. A gap is recorded before it is skipped, so that it can't go unnoticed.</summary>
@@ -157,6 +180,7 @@ internal sealed class PartitionMirror(
 
     private async Task ReportAsync(MirroredPartition state)
     {
+        state = state with { CurrentAtMs = Math.Max(state.CurrentAtMs, _tombstones.CurrentAtMs) };
         var report = new ControllerCommand.ReportMirroredPartition(mirror, log.Topic, log.Partition.Partition, log.LeaderEpoch, state);
         var result = await environment.ReportAsync(report, stopped).ConfigureAwait(false);
         if (!result.IsOk) throw new IOException(result.Message);

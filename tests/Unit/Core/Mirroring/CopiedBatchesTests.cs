@@ -91,6 +91,16 @@ public class CopiedBatchesTests
         }
     }
 
+    [Fact]
+    public void Missing_records_are_a_risk_only_after_the_source_may_have_removed_tombstones()
+    {
+        var watch = new TombstoneWatch(currentAtMs: 1000);
+
+        Assert.False(watch.MayHaveMissed(new(3), BatchAt(5, 1), nowMs: 1100, deleteRetentionMs: 100));
+        Assert.False(watch.MayHaveMissed(new(5), BatchAt(5, 1), nowMs: 1101, deleteRetentionMs: 100));
+        Assert.True(watch.MayHaveMissed(new(3), BatchAt(5, 1), nowMs: 1101, deleteRetentionMs: 100));
+    }
+
     private static RecordBatchHeader HeaderOf(Memory<byte> batch)
     {
         Assert.True(RecordBatchValidator.CheckStored(batch.Span, out var header).IsNone);

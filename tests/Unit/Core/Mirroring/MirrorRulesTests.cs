@@ -62,7 +62,7 @@ public class MirrorRulesTests
         Assert.Equal(MirrorPhase.Promoted, PhaseOf("t"));
         Assert.False(Sync("new").IsOk);
         Assert.True(Change(MirrorOperation.Delete).IsOk);
-        Assert.NotNull(_cluster.Image.Topic("t"));
+        Assert.Equal(new(76), ClusterSnapshot.Of(_cluster.State).Restore().Image.Mirrors.OriginOf(IdOf("t")));
     }
 
     [Fact]
@@ -138,7 +138,7 @@ public class MirrorRulesTests
     private ApiResult Sync(string topic, params (string Key, string Value)[] configs)
     {
         var source = new SourceTopic(
-            topic, new(77), Partitions: 2, ReplicationFactor: 3, TopicRole.Plain,
+            topic, new(77), Origin: new(76), Partitions: 2, ReplicationFactor: 3, TopicRole.Plain,
             configs.ToImmutableSortedDictionary(c => c.Key, c => c.Value));
         return Do(new SyncMirroredTopic(Token, source, new(_ids++)));
     }

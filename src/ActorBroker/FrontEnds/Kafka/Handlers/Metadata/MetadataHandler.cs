@@ -151,6 +151,7 @@ internal sealed class MetadataHandler(MetadataCache metadata, IController contro
             Kind = role.Kind,
             Owner = role.Kind is TopicKind.Queue or TopicKind.ExchangeInbox ? image.DisplayNameOf(topic.Name) : role.Owner,
             IsAutoCreated = role.IsAutoCreated,
+            OriginId = request.IncludeKinds ? image.Mirrors.OriginOf(topic.Id) : TopicId.None,
             Partitions = partitions,
             TopicAuthorizedOperations = Operations(request),
         };
