@@ -19,7 +19,7 @@ internal sealed class InputPositions(StepContext context, Progress? progress)
     {
         var (partition, committed, start, end) = offsets;
         var step = context.Step;
-        Offset? stored = progress?.Offsets.TryGetValue(context.IdOf(partition.Topic), out var found) == true ? new(found) : null;
+        Offset? stored = progress?.Offsets.TryGetValue(context.OriginOf(partition.Topic), out var found) == true ? new(found) : null;
         // A transaction commits offsets by topic name, so its retry can reach a re-created topic. The progress of the same transaction
         // has that offset under the old topic id.
         if (stored is null && committed is { } stale && progress?.Offsets.ContainsValue(stale.Value) == true) committed = null;

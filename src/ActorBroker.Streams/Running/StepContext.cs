@@ -20,7 +20,12 @@ internal sealed record StepContext(
 
     public long NowMs => Options.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
+    /// <summary>Identifies a topic in a local checkpoint. After a forced promotion, a copy may have other records at the same
+    /// offsets.</summary>
     public string IdOf(string topic) => Topics.Ids[topic].ToString();
+
+    /// <summary>Identifies a topic in the changelog, which is mirrored together with it.</summary>
+    public string OriginOf(string topic) => Topics.Origins[topic].ToString();
 
     public Stores.Checkpoint CheckpointAt(Protocol.Offset offset) => new(IdOf(Step.Changelog), offset.Value, NowMs);
 }

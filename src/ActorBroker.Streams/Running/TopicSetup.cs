@@ -12,9 +12,11 @@ namespace ActorBroker.Streams.Running;
 
 /// <summary>The topics of a step as they were when it started.</summary>
 /// <param name="Ids">The ids of the inputs and the changelog.</param>
+/// <param name="Origins">The ids that those topics share with their mirrored copies.</param>
 /// <param name="Sources">See <see cref="TaskSettings"/>.</param>
 /// <param name="TombstoneMs">The changelog's <c>delete.retention.ms</c>.</param>
-internal sealed record StepTopics(int Partitions, Dictionary<string, TopicId> Ids, int[] Sources, long TombstoneMs)
+internal sealed record StepTopics(
+    int Partitions, Dictionary<string, TopicId> Ids, Dictionary<string, TopicId> Origins, int[] Sources, long TombstoneMs)
 {
     /// <summary>Returns a topic that has been created again or has more partitions now, or null.</summary>
     public string? ChangedIn(ClusterMetadata metadata)
@@ -93,7 +95,9 @@ internal sealed class TopicSetup(KafkaClient client)
         var sources = await Task.WhenAll(step.Inputs.Select(async input => input.Writer is { Repartitions: true } source
             ? (await InputAsync(source.Inputs[0].Topic, cancellation).ConfigureAwait(false)).Partitions.Length
             : input.IsMixed ? 1 : 0)).ConfigureAwait(false);
-        return new(count, inputs.Append(changelog).ToDictionary(topic => topic.Name!, topic => topic.TopicId), sources, tombstoneMs);
+        var ids = inputs.Append(changelog).ToDictionary(topic => topic.Name!, topic => topic.TopicId);
+        var origins = inputs.Append(changelog).ToDictionary(topic => topic.Name!, topic => topic.FirstId());
+        return new(count, ids, origins, sources, tombstoneMs);
     }
 
     /// <summary>Creates a topic unless it exists. A user who may not create topics can use those that an operator has created.</summary>

@@ -38,6 +38,20 @@ public sealed class SinkRulesTests
     [InlineData("s?format=jsonl&url=az://archive")]
     public void An_allowed_target_is_accepted(string sink) => Assert.Equal(ApiResult.Ok, Add("a", sink));
 
+    [Fact]
+    public void A_bucket_is_rejected_while_a_broker_of_the_previous_release_may_lead()
+    {
+        var cluster = new Clusters { Policy = Allowing, Versions = new(MetadataVersion.V7, MetadataVersion.V7) };
+        cluster.Register(0);
+        cluster.Create("a");
+        var options = ImmutableSortedDictionary<string, string>.Empty.Add("format", "jsonl").Add("url", "az://archive");
+
+        var answer = cluster.Do(new ControllerCommand.ChangeSink(SinkOperation.Create, "s", "a", new(99), options));
+
+        var result = Assert.IsType<ControllerCommand.ChangeSink.Answer>(answer).Result;
+        Assert.Contains("requires metadata.version 8", result.Message, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("s?url=http://api.example.com", "is not listed in the broker setting sinks.http.allowed.origins")]
     [InlineData("s?url=https://api.example.com:444", "is not listed in")]

@@ -73,6 +73,23 @@ public class VersionRulesTests
         Assert.Same(before, cluster.Image);
     }
 
+    [Fact]
+    public void An_upgrade_from_the_last_release_is_finalized_by_raising_the_level()
+    {
+        var cluster = Clusters.Of(2, versions: new(MetadataVersion.V7, MetadataVersion.V7));
+        cluster.Versions = MetadataVersions.Supported;
+        foreach (var id in (int[])[0, 1])
+        {
+            Assert.Equal(ErrorCode.InvalidUpdateVersion, Raise(cluster, MetadataVersion.V8).Error);
+            cluster.Change(id, BrokerChange.Fence);
+            cluster.Register(id);
+        }
+
+        Assert.False(cluster.Image.Allows(MetadataVersion.V8));
+        Assert.True(Raise(cluster, MetadataVersion.V8).IsOk);
+        Assert.True(cluster.Image.Allows(MetadataVersion.V8));
+    }
+
     private static ApiResult Raise(Clusters cluster, MetadataVersion level = MetadataVersion.V7, bool validateOnly = false) =>
         ((ControllerCommand.RaiseMetadataVersion.Answer)cluster.Do(new ControllerCommand.RaiseMetadataVersion(level, validateOnly)))
             .Result;
