@@ -57,6 +57,7 @@
 - name: Work with other systems
   expanded: true
   items:
+    - href: migrate-from-kafka.md
     - href: from-kafka.md
     - href: from-other-brokers.md
     - href: log-shippers.md

@@ -21,6 +21,7 @@
     - href: kafka-apis.md
     - href: permissions.md
     - href: managed-topics.md
+    - href: mirrors.md
     - href: limits.md
     - href: amqp.md
     - href: amqp-arguments.md

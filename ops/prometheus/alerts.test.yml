@@ -297,3 +297,41 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, broker: b1, pool: queues }
             exp_annotations: { summary: "The queues memory pool on broker b1 is 90% full. Increase memory.budget.bytes or add brokers." }
+
+  - name: mirrors
+    interval: 1m
+    input_series:
+      - { series: 'actorbroker_mirror_failing_partitions{broker="b1", mirror="down"}', values: "2x30" }
+      - { series: 'actorbroker_mirror_failing_partitions{broker="b2", mirror="down"}', values: "1x30" }
+      - { series: 'actorbroker_mirror_failing_partitions{broker="b1", mirror="slow"}', values: "0x30" }
+      - { series: 'actorbroker_mirror_sync_problems{broker="b1", mirror="down"}', values: "1x30" }
+      - { series: 'actorbroker_mirror_sync_problems{broker="b1", mirror="slow"}', values: "0x30" }
+      - { series: 'actorbroker_mirror_bytes_total{broker="b1", mirror="down"}', values: "5x30" }
+      - { series: 'actorbroker_mirror_bytes_total{broker="b1", mirror="slow"}', values: "0+5x30" }
+      - { series: 'actorbroker_mirror_lag{broker="b1", mirror="slow"}', values: "20000+1000x30" }
+      - { series: 'actorbroker_mirror_lag{broker="b1", mirror="new"}', values: "900000-1000x30" }
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorPartitionsFailing
+        exp_alerts:
+          - exp_labels: { severity: critical, mirror: down }
+            exp_annotations:
+              summary: >-
+                Mirror down has 3 partition(s) that are stalled, have stopped or have a gap. Run "actorbroker mirror status down" for
+                details.
+      - eval_time: 20m
+        alertname: MirrorSyncFailing
+        exp_alerts:
+          - exp_labels: { severity: warning, mirror: down }
+            exp_annotations:
+              summary: Mirror down can't copy some topics, configs, group offsets or ACLs. Run "actorbroker mirror status down" for details.
+      - eval_time: 20m
+        alertname: MirrorLagGrowing
+        exp_alerts:
+          - exp_labels: { severity: warning, mirror: slow }
+            exp_annotations: { summary: "Mirror slow keeps falling further behind its source. Check its throttle and the network." }
+      - eval_time: 20m
+        alertname: MirrorLagUnknown
+        exp_alerts:
+          - exp_labels: { severity: warning, mirror: down }
+            exp_annotations: { summary: "The lag of mirror down is unknown, because it is paused or can't read its source." }

@@ -257,3 +257,39 @@ groups:
           summary: >-
             The {{ $labels.pool }} memory pool on broker {{ $labels.broker }} is {{ $value | humanizePercentage }} full. Increase
             memory.budget.bytes or add brokers.
+
+      - alert: MirrorPartitionsFailing
+        expr: sum by (instance, mirror) (actorbroker_mirror_failing_partitions) > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: >-
+            Mirror {{ $labels.mirror }} has {{ $value }} partition(s) that are stalled, have stopped or have a gap. Run
+            "actorbroker mirror status {{ $labels.mirror }}" for details.
+
+      - alert: MirrorSyncFailing
+        expr: max by (instance, mirror) (actorbroker_mirror_sync_problems) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            Mirror {{ $labels.mirror }} can't copy some topics, configs, group offsets or ACLs. Run
+            "actorbroker mirror status {{ $labels.mirror }}" for details.
+
+      # A mirror that is catching up doesn't trigger this. Adjust the threshold to the number of records that you can afford to lose.
+      - alert: MirrorLagGrowing
+        expr: >-
+          sum by (instance, mirror) (actorbroker_mirror_lag) > 10000
+          and sum by (instance, mirror) (deriv(actorbroker_mirror_lag[10m])) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: Mirror {{ $labels.mirror }} keeps falling further behind its source. Check its throttle and the network.
+
+      # Every broker reports the byte counter of every mirror, but omits the lag while it is unknown.
+      - alert: MirrorLagUnknown
+        expr: count by (instance, mirror) (actorbroker_mirror_bytes_total unless actorbroker_mirror_lag)
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: The lag of mirror {{ $labels.mirror }} is unknown, because it is paused or can't read its source.

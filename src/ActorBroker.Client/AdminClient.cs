@@ -6,7 +6,7 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Client;
 
-/// <summary>Manages topics, configs, groups, queues, exchanges and ACLs. This class is thread-safe.</summary>
+/// <summary>Manages topics, configs, groups, queues, exchanges, mirrors and ACLs. This class is thread-safe.</summary>
 /// <remarks>
 /// Each method retries its requests for up to <c>default.api.timeout.ms</c>. It throws an <see cref="IOException"/> if no broker responds,
 /// and a <see cref="KafkaException"/> if the broker rejects the request, for example because the user is not authorized.

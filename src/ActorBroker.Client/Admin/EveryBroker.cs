@@ -23,9 +23,19 @@ internal static class EveryBroker
         where TRequest : IRequest<TRequest, TResponse>
         where TResponse : class, IWireValue<TResponse>
     {
-        var brokers = (await new ClusterAdmin(client).DescribeAsync(cancellation)).Brokers.OrderBy(each => each.BrokerId.Value);
+        var brokers = (await new ClusterAdmin(client).DescribeAsync(cancellation)).Brokers.Select(each => each.BrokerId);
+        return await AskAsync(client, brokers, request, itemsOf, cancellation);
+    }
+
+    /// <summary>Asks only these brokers, for a caller that already knows which ones are down.</summary>
+    public static async Task<PartialResult<T>> AskAsync<TRequest, TResponse, T>(
+        KafkaClient client, IEnumerable<BrokerId> brokers, IRequest<TRequest, TResponse> request, Func<TResponse, IEnumerable<T>> itemsOf,
+        CancellationToken cancellation)
+        where TRequest : IRequest<TRequest, TResponse>
+        where TResponse : class, IWireValue<TResponse>
+    {
         await Retry.RunAsync(client.Options, token => client.RefreshAsync([], token), cancellation);
-        var outcomes = await Task.WhenAll(brokers.Select(each => AskOneAsync(each.BrokerId)));
+        var outcomes = await Task.WhenAll(brokers.OrderBy(broker => broker.Value).Select(AskOneAsync));
         if (outcomes is [var first, ..] && Array.TrueForAll(outcomes, each => each.Failure is not null))
             ExceptionDispatchInfo.Throw(first.Failure!);
         var result = new PartialResult<T>([], []);

@@ -126,6 +126,11 @@ internal static class Cli
             SinksCommands.Create(io), SinksCommands.List(io), SinksCommands.Describe(io), SinksCommands.Alter(io),
             SinksCommands.ResetOffsets(io), SinksCommands.Delete(io),
         },
+        new("mirror", "Copy topics from another cluster at their original offsets, for migration or disaster recovery")
+        {
+            MirrorCommands.Create(io), MirrorCommands.Update(io), MirrorStatusCommand.Create(io), MirrorCommands.Pause(io),
+            MirrorCommands.Resume(io), MirrorVerifyCommand.Create(io), MirrorCommands.Promote(io), MirrorCommands.Delete(io),
+        },
         new("streams", "List, describe and reset applications that use ActorBroker.Streams")
         {
             StreamsCommands.List(io), StreamsCommands.Describe(io), StreamsCommands.Reset(io),

@@ -110,6 +110,23 @@ internal static class Examples
         ["sinks reset-offsets"] =
             ["sinks reset-offsets billing --topic orders:0 --shift-by 1 --execute", "sinks reset-offsets archive --to-earliest"],
         ["sinks delete"] = ["sinks delete billing"],
+        ["mirror create"] =
+        [
+            "mirror create kafka --from kafka1:9092 --topics '.*' --dry-run",
+            "mirror create kafka --from kafka1:9093 --from-command-config kafka.properties --topics 'orders|payments' --acls",
+            "mirror create failback --from standby1:9092 --topics '.*' --adopt",
+        ],
+        ["mirror update"] =
+        [
+            "mirror update kafka --throttle 50000000", "mirror update kafka --reset throttle.bytes.per.second",
+            "mirror update kafka --from-command-config new-password.properties",
+        ],
+        ["mirror status"] = ["mirror status", "mirror status kafka --json"],
+        ["mirror pause"] = ["mirror pause kafka"],
+        ["mirror resume"] = ["mirror resume kafka"],
+        ["mirror verify"] = ["mirror verify kafka"],
+        ["mirror promote"] = ["mirror promote kafka", "mirror promote kafka --topic orders --timeout 60", "mirror promote dr --force"],
+        ["mirror delete"] = ["mirror delete kafka"],
         ["streams list"] = ["streams list"],
         ["streams describe"] = ["streams describe shop"],
         ["streams reset"] =

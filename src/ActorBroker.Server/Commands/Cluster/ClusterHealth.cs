@@ -36,6 +36,10 @@ internal sealed record ClusterHealth(
     /// <summary>The partitions with data loss that no operator has acknowledged.</summary>
     public int DataLossPartitions { get; init; }
 
+    /// <summary>The mirrors that the user may describe, or null if they could not be read.</summary>
+    [JsonIgnore]
+    public IReadOnlyList<MirrorInfo>? Mirrors { get; private init; } = [];
+
     /// <inheritdoc cref="Of"/>
     public static async Task<ClusterHealth> ReadAsync(
         ClusterAdmin admin, DescribeClusterResponse cluster, BrokerId[] silent, MetadataResponse.Topic[] topics,
@@ -154,6 +158,11 @@ internal sealed record ClusterHealth(
         ],
     };
 
+    /// <summary>Adds the problems of these mirrors.</summary>
+    /// <param name="mirrors">Null if they could not be read.</param>
+    public ClusterHealth WithMirrors(IReadOnlyList<MirrorInfo>? mirrors) =>
+        this with { Mirrors = mirrors, Findings = [.. Findings, .. (mirrors ?? []).SelectMany(MirrorProblems.Of)] };
+
     public IEnumerable<string> Lines()
     {
         yield return $"Cluster: {ClusterId}  Controller: {(Controller is null ? "none" : $"{Controller}")}";
@@ -168,6 +177,8 @@ internal sealed record ClusterHealth(
         yield return $"Below min.insync.replicas: {UnderMinIsrPartitions}  At min.insync.replicas: {AtMinIsrPartitions}";
         if (FaultyPartitions + DataLossPartitions > 0)
             yield return $"Partitions with faulty replicas: {FaultyPartitions}  With unresolved data loss: {DataLossPartitions}";
+        if (Mirrors is [_, ..])
+            yield return $"Mirrors: {string.Join(", ", Mirrors.Select(each => $"{each.Name} ({MirrorStatusCommand.TextOf(each.State)})"))}";
         if (MetadataVersion is { } version) yield return ClusterFeatures.StatusOf(version);
     }
 

@@ -46,6 +46,7 @@ internal static class ClusterStatus
             var brokers = await admin.Health.BrokersAsync(serving, cancellation);
             var health = await ClusterHealth.ReadAsync(admin, described, silent, topics, minimum, brokers, cancellation);
             health = health.WithFull(await new LogDirsAdmin(client).FullAsync(serving, cancellation));
+            health = health.WithMirrors(await new MirrorAdmin(client).TryListVisibleAsync(serving, cancellation));
             health = health with { MetadataVersion = await new FeatureAdmin(client).MetadataVersionAsync(cancellation) };
             if (output.IsJson) output.Json(health);
             else foreach (var line in health.Lines().Concat(health.Problems)) output.Line(line);

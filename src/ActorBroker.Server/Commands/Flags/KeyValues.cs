@@ -11,8 +11,13 @@ internal static class KeyValues
         if (file is null) return [];
         try
         {
-            var lines = File.ReadLines(file).Select(l => l.Trim()).Where(l => l.Length > 0 && l[0] is not ('#' or '!'));
-            return [.. Parse(file, lines)];
+            var lines = File.ReadLines(file).Select((line, index) => (Text: line.Trim(), Number: index + 1))
+                .Where(line => line.Text is [not ('#' or '!'), ..]).ToList();
+            // The message omits the line itself, which may be part of a password or a key.
+            foreach (var (text, number) in lines)
+                if (text.IndexOf('=', StringComparison.Ordinal) <= 0)
+                    throw new UsageException($"{file}: invalid line {number}. Expected KEY=VALUE");
+            return [.. Parse(file, lines.Select(line => line.Text))];
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

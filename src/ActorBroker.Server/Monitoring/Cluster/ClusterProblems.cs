@@ -51,6 +51,8 @@ internal sealed class ClusterProblems(ClusterHistory history, ProblemRules rules
             LagKind or FailureKind =>
                 history.Consumers.TryGetValue(earlier.Subject, out var consumer) ? HasUnknownLag(consumer) : !history.HasAllConsumers,
             DeadLettersKind => history.Topics.GetValueOrDefault(earlier.Subject) is { DeadLetters: null },
+            MirrorProblems.FaultKind or MirrorProblems.StalledKind or MirrorProblems.SyncKind =>
+                MirrorProblems.IsUndecided(earlier, health.Mirrors),
             _ when health.Controller is null => true,
             UnderReplicatedKind => health.UnreachableBrokers.Length > 0,
             _ => earlier.Broker is { } broker && health.UnreachableBrokers.Contains(broker),
@@ -61,6 +63,7 @@ internal sealed class ClusterProblems(ClusterHistory history, ProblemRules rules
     public IEnumerable<string> Caveats()
     {
         if (!history.IsLoaded) yield break;
+        if (history.Health is { Mirrors: null }) yield return "Mirrors have not been checked, because a request failed.";
         if (!history.HasAllConsumers) yield return "Some consumers may be missing because their coordinator is unavailable.";
         if (history.Consumers.Values.Count(each => !each.Latest.Total.IsAgeExact) is > 0 and var consumers)
             yield return $"The exact lag is unknown for {Count(consumers, "consumer")}.";

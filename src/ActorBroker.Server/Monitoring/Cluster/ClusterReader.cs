@@ -75,7 +75,8 @@ internal sealed class ClusterReader(KafkaClient client, Action<Action<ClusterHis
         var serving = unfenced.Select(broker => broker.BrokerId).Except(_silent).ToList();
         if (needsDetails) await ReadFaultsAsync(serving, cancellation);
         var health = await ClusterHealth.ReadAsync(_cluster, described, _silent, topics, _minInSync, _brokers, cancellation);
-        update(history => history.Add(health.WithFull(_full), described, topics, _minInSync));
+        var mirrors = await new MirrorAdmin(client).TryListVisibleAsync(serving, cancellation);
+        update(history => history.Add(health.WithFull(_full).WithMirrors(mirrors), described, topics, _minInSync));
         hasTopics();
 
         var (stored, isComplete) = await ConsumerReader.ReadAsync(_queries, serving, cancellation);

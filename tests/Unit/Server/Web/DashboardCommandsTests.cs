@@ -26,6 +26,9 @@ public sealed class DashboardCommandsTests
     [InlineData(false, "topics delete-records --offset-json-file /etc/passwd")]
     [InlineData(false, "cluster add-voter --config /etc/passwd")]
     [InlineData(false, "profiles set x --command-config /etc/passwd")]
+    [InlineData(true, "mirror promote dr --topic orders --force")]
+    [InlineData(false, "mirror create dr --from other:9092 --topics orders")]
+    [InlineData(false, "mirror update dr --from-command-config /etc/passwd")]
     public void The_dashboard_only_runs_changes_of_this_cluster(bool isAllowed, string line) =>
         Assert.Equal(isAllowed, ProblemWith(line, isQuery: false) is null);
 

@@ -13,6 +13,7 @@ import * as clients from './page-clients.js';
 import * as cluster from './page-cluster.js';
 import * as consumers from './page-consumers.js';
 import * as deadLetters from './page-dead-letters.js';
+import * as mirrors from './page-mirrors.js';
 import * as overview from './page-overview.js';
 import * as queues from './page-queues.js';
 import * as record from './page-record.js';
@@ -21,7 +22,7 @@ import * as security from './page-security.js';
 import * as services from './page-services.js';
 import * as topics from './page-topics.js';
 
-const modules = [overview, topics, records, record, queues, consumers, deadLetters, services, clients, cluster, security];
+const modules = [overview, topics, records, record, queues, consumers, deadLetters, services, clients, cluster, mirrors, security];
 /** The keys are the first part of the address, with '/*' if a name follows. */
 const pages = new Map(modules.flatMap(module => Object.entries(module.pages)));
 const changes = new Map(modules.flatMap(module => Object.entries(module.changes ?? {})));

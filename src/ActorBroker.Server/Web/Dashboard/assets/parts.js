@@ -123,7 +123,7 @@ export function answer(result, render) {
 
 /** A sentence in which a command is code. */
 export function sentence(text) {
-  const [, before, command, after] = /^(.*?: )(actorbroker (?:topics|groups|cluster|log)(?:[^).]|\.(?=\S))*)(.*)$/s.exec(text) ?? [null, text, null, ''];
+  const [, before, command, after] = /^(.*?: )(actorbroker (?:topics|groups|cluster|log|mirror)(?:[^).]|\.(?=\S))*)(.*)$/s.exec(text) ?? [null, text, null, ''];
   return [before, command && code(command.trim()), after];
 }
 

@@ -45,7 +45,8 @@ public sealed class BrowserFixture : IAsyncLifetime
         ("sasl.users.broker", "between"), ("sasl.inter.broker.username", "broker"), ("authorizer.class.name", "acls"),
         ("sasl.users.scanner", "secret"), ("super.users", "User:admin;User:broker;User:scanner"),
         ("default.replication.factor", "3"), ("offsets.topic.num.partitions", "3"),
-        ("group.initial.rebalance.delay.ms", "0"), ("monitor.interval.ms", "2000"), ("sinks.http.allowed.origins", WebFixture.DeadServer));
+        ("group.initial.rebalance.delay.ms", "0"), ("monitor.interval.ms", "2000"), ("sinks.http.allowed.origins", WebFixture.DeadServer),
+        ("mirror.allowed.hosts", "127.0.0.1"));
 
     public async Task InitializeAsync()
     {

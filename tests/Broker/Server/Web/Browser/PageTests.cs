@@ -45,6 +45,7 @@ public sealed class PageTests(BrowserFixture browser)
         ("#/cluster", ["voting", "No replicas are being moved", "orders"]),
         ("#/cluster/2", ["broker.id"]),
         ("#/cluster/2?view=loggers", ["ActorBroker.Controller", "reset when the broker restarts"]),
+        ("#/mirrors", ["There are no mirrors"]),
         ("#/security?user=bob&operation=Write&type=Topic&resource=orders", ["User:alice", "Denied."]),
         ("#/security?view=acls", ["User:bob"]),
         ("#/security?view=users", ["bob"]),
