@@ -16,7 +16,7 @@ internal enum MetadataVersion : short
     /// <summary>The level of version 0.2.0.</summary>
     V7 = 7,
 
-    /// <summary>Adds mirrors.</summary>
+    /// <summary>Adds mirrors, and sinks that write to object storage.</summary>
     V8 = 8,
 }
 
