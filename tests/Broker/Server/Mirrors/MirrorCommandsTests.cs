@@ -23,7 +23,9 @@ public sealed class MirrorCommandsTests
         Assert.Contains("read-only topics", await target.FailAsync("mirror delete m"), StringComparison.Ordinal);
 
         await target.RunAsync("mirror pause m");
-        await target.UntilAsync("m", status => $"{status["summary"]!["state"]}" == "paused" && status["summary"]!["lag"] is null);
+        await target.UntilAsync("m", status => $"{status["summary"]!["state"]}" == "paused"
+            && status["partitions"]!.AsArray().All(partition => partition!["lag"] is null));
+        Assert.Null((await target.QueryAsync("mirror status"))[0]!["lag"]);
         await source.RunAsync("produce payments", "d\n");
         var verified = await target.RunAsync("mirror verify m");
         Assert.Contains("No differences in 3 partitions.", verified, StringComparison.Ordinal);
