@@ -8,5 +8,6 @@
 - href: groups.md
 - href: queues.md
 - href: storage.md
+- href: mirroring.md
 - href: streams.md
 - href: design-decisions.md

@@ -53,6 +53,7 @@ public sealed class UpgradeTests(ITestOutputHelper output)
             await RestartAsync(broker, next);
         }
         await FinalizeAsync(broker.Bootstrap);
+        await AssertCannotStartAsync(broker, old);
         Assert.Equal(
             ["a", "b", "c"],
             await ChildProcess.RunAsync(
@@ -65,9 +66,14 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         int[] order = [.. cluster.Ids.OrderBy(id => id == cluster.Controller())];
         foreach (var (id, executable) in new[] { (order[0], null), (order[1], null), (order[2], null), (order[2], old) })
             await ReplaceAsync(id, executable);
+        var (code, text) = await RunAsync("actorbroker cluster upgrade -b $B", cluster[order[0]].Address.ToString());
+        Assert.True(code == 1 && text.Contains($"broker {order[2]} supports 7", StringComparison.Ordinal), text);
         await ReplaceAsync(order[2], null);
 
         await FinalizeAsync(cluster.Bootstrap);
+        await load.UntilWrittenAsync();
+        await AssertCannotStartAsync(cluster[order[0]].Process, old);
+        await cluster.HealAsync(_healing);
         await load.UntilWrittenAsync();
 
         async Task ReplaceAsync(int id, string? executable)
@@ -87,8 +93,18 @@ public sealed class UpgradeTests(ITestOutputHelper output)
 
     private static async Task FinalizeAsync(string bootstrap)
     {
+        Assert.Contains("is not finalized", await RepeatAsync("actorbroker cluster status -b $B", bootstrap), StringComparison.Ordinal);
         foreach (var line in CommandsOf("## Finalize")) await RepeatAsync(line, bootstrap);
         Assert.EndsWith("metadata.version: 8", await RepeatAsync("actorbroker cluster status -b $B", bootstrap), StringComparison.Ordinal);
+    }
+
+    /// <summary>Starts the broker with the old executable, which must exit, and then with the new one again.</summary>
+    private static async Task AssertCannotStartAsync(BrokerProcess broker, string old)
+    {
+        var failure = await Assert.ThrowsAsync<ProcessFailedException>(() => RestartAsync(broker, old));
+        Assert.Contains("metadata.version 8", failure.Message, StringComparison.Ordinal);
+        broker.Executable = null;
+        await broker.StartAgainAsync();
     }
 
     private static async Task RestartAsync(BrokerProcess broker, string? executable)
