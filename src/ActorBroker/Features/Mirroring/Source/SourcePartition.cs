@@ -57,6 +57,8 @@ internal sealed class SourcePartition(
     private async Task<MetadataResponse.Partition> FindLeaderAsync()
     {
         var metadata = await cluster.DescribeAsync(partition.Topic, cancellation).ConfigureAwait(false);
+        if (metadata.Topic(partition.Topic) is null or { ErrorCode: ErrorCode.UnknownTopicOrPartition })
+            throw new IOException($"Topic '{partition.Topic}' does not exist on the source.");
         if (metadata.RequireTopic(partition.Topic).TopicId != topicId)
             throw new IOException(TopicSelection.RecreatedProblem(partition.Topic));
         return metadata.Partition(partition) is { LeaderId.IsNone: false } found
