@@ -5,6 +5,7 @@ using ActorBroker.Protocol.Kafka;
 using ActorBroker.Tests.Simulation.Simulator.Brokers;
 using ActorBroker.Tests.Simulation.Simulator.Clients;
 using ActorBroker.Tests.Simulation.Simulator.Faults;
+using ActorBroker.Tests.Simulation.Simulator.Mirrors;
 
 namespace ActorBroker.Tests.Simulation.Simulator;
 
@@ -21,6 +22,7 @@ internal sealed partial class ClusterRun
 
     private void StartClients()
     {
+        _mirror?.StartSource();
         for (var i = 0; i < ClientHosts.Length; i++)
         {
             var number = i;
@@ -39,6 +41,7 @@ internal sealed partial class ClusterRun
             for (var i = number; i < _features.Members; i += ClientHosts.Length) StartMember(client, i);
             var partitions = Enumerable.Range(0, Partitions).Select(i => new TopicPartition(Topic, i)).ToArray();
             foreach (var partition in partitions) StartProducer(client, number, partition);
+            if (number == 1) _mirror?.StartTarget(client);
             if (_features.Delays)
             {
                 await CreateTopicAsync(client, DelayedTopic, 1, ("delivery.delay.ms", "2000"));
@@ -166,6 +169,7 @@ internal sealed partial class ClusterRun
         if (_features.Exchanges) others.AddRange([ExchangeTopic, BoundTopics[0]]);
         if (_features.Sinks) others.Add(ArchivedTopic);
         if (_features.Amqp) others.AddRange([AmqpClient.Work, AmqpClient.Copy]);
+        if (_features.Mirror) others.AddRange(MirroredTopics.Names);
         var view = new AdministratorView(ConsumedByAll, MadePartition, _features.Flushes, others)
         {
             IsBalanced = _features.Balancing,
@@ -215,21 +219,8 @@ internal sealed partial class ClusterRun
         ? UntilCreatedAsync(client, async link => (await link.AskAsync(SinkDisk.SinkOf(topic), 0, CreateTimeout)).ErrorCode)
         : Task.CompletedTask;
 
-    private CreateTopicsRequest.Topic NewTopic(string name, int partitions, params (string Key, string Value)[] configs)
-    {
-        configs =
-        [
-            .. configs, .. _features.ConfigsOf(name, Seed),
-            ("retention.ms", "-1"), ("message.timestamp.after.max.ms", "9223372036854775807"),
-        ];
-        return new()
-        {
-            Name = name,
-            NumPartitions = partitions,
-            ReplicationFactor = BrokerCount,
-            Configs = [.. configs.DistinctBy(each => each.Key).Select(each => new CreateTopicsRequest.Config(each.Key, each.Value))],
-        };
-    }
+    private CreateTopicsRequest.Topic NewTopic(string name, int partitions, params (string Key, string Value)[] configs) =>
+        _features.NewTopic(name, partitions, BrokerCount, Seed, configs);
 
     /// <summary>Repeats a request until its topic, exchange or sink exists.</summary>
     private static async Task UntilCreatedAsync(ClusterClient client, Func<Link, Task<ErrorCode>> create)

@@ -3,6 +3,7 @@ using ActorBroker.Core.Routing;
 using ActorBroker.Protocol;
 using ActorBroker.Tests.Simulation.Simulator.Brokers;
 using ActorBroker.Tests.Simulation.Simulator.Clients;
+using ActorBroker.Tests.Simulation.Simulator.Mirrors;
 using ActorBroker.Tests.Simulation.Simulator.Storage;
 using ActorBroker.Tests.Support.Checker;
 
@@ -14,7 +15,10 @@ internal sealed partial class ClusterRun
     private static readonly string[] BoundTopics = ["bound-a", "bound-b"];
     private static readonly string[] TopicsWithSinks = [ArchivedTopic, Teller.Topic, DelayedTopic];
     private static readonly string[] CheckedInOtherWays =
-        [Teller.Topic, SimulatedOptions.DeadLetterTopic, KeyValueTable.Topic, EventWriter.Topic, ProbeTopic, .. BoundTopics];
+    [
+        Teller.Topic, SimulatedOptions.DeadLetterTopic, KeyValueTable.Topic, EventWriter.Topic, ProbeTopic, .. BoundTopics,
+        .. MirroredTopics.Names,
+    ];
 
     /// <summary>Describes a replica with a corrupt or unreadable file. Returns null if there is none.</summary>
     private string? Defect() => (
@@ -129,6 +133,12 @@ internal sealed partial class ClusterRun
         return null;
     }
 
+    /// <summary>Describes a promoted replica or a group that differs from the mirror's source. Returns null if there is none.</summary>
+    private string? NotMirrored() => _mirror?.Difference(partition =>
+        from replica in ReplicasOf(Brokers[0].Metadata.Topic(partition.Topic)!)
+        where replica.Partition == partition
+        select (replica.Broker.Host, replica.Committed()));
+
     /// <summary>Waits for the delayed messages, and then for their expiry. Returns the failure, or null.</summary>
     private string? DrainQueues()
     {
@@ -141,7 +151,8 @@ internal sealed partial class ClusterRun
             .Select(replica => _amqp.History.Unflagged(AmqpClient.Copy, replica.Committed().Values)).FirstOrDefault(why => why is not null);
     }
 
-    private static string? Difference(List<string> expected, List<string> found)
+    /// <summary>Describes missing, surplus and repeated values. Returns null if there are none.</summary>
+    public static string? Difference(List<string> expected, List<string> found)
     {
         var surplus = found.Except(expected)
             .Concat(found.CountBy(row => row).Where(row => row.Value > 1).Select(row => $"{row.Key} again"));

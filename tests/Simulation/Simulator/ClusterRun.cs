@@ -6,6 +6,7 @@ using ActorBroker.Protocol;
 using ActorBroker.Tests.Simulation.Simulator.Brokers;
 using ActorBroker.Tests.Simulation.Simulator.Clients;
 using ActorBroker.Tests.Simulation.Simulator.Faults;
+using ActorBroker.Tests.Simulation.Simulator.Mirrors;
 using ActorBroker.Tests.Simulation.Simulator.Storage;
 using ActorBroker.Tests.Simulation.Simulator.World;
 using ActorBroker.Tests.Support.Checker;
@@ -51,6 +52,7 @@ internal sealed partial class ClusterRun : IDisposable
     private readonly SinkDisk _sinkDisk;
     private readonly AmqpWorkload _amqp;
     private readonly BackupTool _backup;
+    private readonly MirrorRun? _mirror;
     private Auditor? _auditor;
     private Administrator? _administrator;
     private VoterChanger? _voterChanger;
@@ -71,6 +73,7 @@ internal sealed partial class ClusterRun : IDisposable
         _features = features ?? Features.Of(seed);
         _amqp = new(_recorder, Watch);
         _sinkDisk = new(World);
+        _mirror = _features.Mirror ? new(World, _recorder, _features, NewestMetadata, Watch) : null;
         Brokers =
         [
             .. Enumerable.Range(1, BrokerCount)
@@ -108,12 +111,14 @@ internal sealed partial class ClusterRun : IDisposable
         + $"{_events.Values.Count} events ({_events.Refused.Count} refused), {_amqp.History.Confirmed.Count} confirms, "
         + $"{_recorder.GenerationCount} generations, {_voterChanger?.Changes ?? 0} voter changes, "
         + $"{Brokers.Sum(broker => broker.WindowsFiles?.Violations)} sharing violations, "
+        + $"{(_mirror is null ? "" : $"{_mirror}, ")}"
         + $"{Damages.Count} damages, {_leaders.Count} leader epochs{_features}, hashes {World.TraceHash:x} {_recorder.Hash:x}");
 
     public void Dispose()
     {
         World.Dispose();
         foreach (var broker in Brokers) broker.Dispose();
+        _mirror?.Dispose();
     }
 
     /// <returns>The failure, also for an exception of the simulation itself; null: none.</returns>
@@ -159,9 +164,9 @@ internal sealed partial class ClusterRun : IDisposable
         if (_features.Sinks) RunUntil(() => IsHealthy() && NotArchived() is null, SettleLimit);
         Run(Quiet);
         // Leaders may be moving back to their preferred replicas now, and followers may be copying the newest offsets of a group.
-        RunUntil(() => IsHealthy() && (Defect() ?? Unequal() ?? Diverged() ?? NotForwarded()) is null, Look * 40);
+        RunUntil(() => IsHealthy() && (Defect() ?? Unequal() ?? Diverged() ?? NotForwarded() ?? NotMirrored()) is null, Look * 40);
         if ((Violation() ?? Unhealthy() ?? Undeleted() ?? Defect() ?? Unequal() ?? Shortened()) is { } bad) return Failed(bad);
-        if ((Diverged() ?? NotForwarded() ?? NotArchived()) is { } late) return Failed(late);
+        if ((Diverged() ?? NotForwarded() ?? NotArchived() ?? NotMirrored()) is { } late) return Failed(late);
         if (_leaders.Count == 0) return Failed("the brokers' logs had no entry about a leader, so leaders were not checked");
         var anomalies = HistoryChecker.Check(History());
         return anomalies.IsEmpty ? null : Failed(string.Join("\n  ", anomalies.Take(5)) + Count(anomalies.Length));
@@ -234,9 +239,10 @@ internal sealed partial class ClusterRun : IDisposable
         : _eventWriters.Exists(writer => !writer.IsDone) ? "a key lacks events that were acknowledged"
         : _features.Amqp && _amqp.History.FinishedPublishers < ClientHosts.Length ? "a publisher waits for its confirms"
         : _administrator is { IsDone: false } ? "the last reassignments are not done"
-        : NotForwarded();
+        : _mirror?.Undone() ?? NotForwarded();
 
     private string? Violation() => _recorder.Violations.FirstOrDefault() ?? _leaders.Violation ?? ReportedLoss()
+        ?? _mirror?.Violation() ?? Brokers.SelectMany(b => b.MirrorErrors, (b, error) => $"{b.Host} logged: {error}").FirstOrDefault()
         ?? Brokers.Where(b => b.EndedByItself > 0).Select(b => $"the process of {b.Host} has ended by itself").FirstOrDefault();
 
     /// <summary>The faults always leave a copy of each committed record, so the controller must record no data loss.</summary>

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Collections.Immutable;
 using System.Security.Cryptography;
 using System.Text;
+using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Tests.Simulation.Simulator;
 
@@ -62,6 +63,9 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
     /// rely on a boot ID and on equal directory names on all brokers.</summary>
     public bool Windows { get; init; }
 
+    /// <summary>The cluster mirrors the topics of a second cluster, and the mirror is promoted.</summary>
+    public bool Mirror { get; init; }
+
     /// <summary>Disks know what they have flushed, which takes long with very many files.</summary>
     public bool PowerMayFail { get; init; } = true;
 
@@ -86,6 +90,7 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
             Balancing = Has(nameof(Balancing), percent: 35),
             VoterChanges = Has(nameof(VoterChanges), percent: 40) && !Has(nameof(Disks), percent: 30),
             TopicConfigs = Has(nameof(TopicConfigs), percent: 50),
+            Mirror = Has(nameof(Mirror), percent: 25),
             LyingDisks = Has(nameof(LyingDisks), percent: 40),
             Windows = Has(nameof(Windows), percent: 30) && !Has(nameof(LyingDisks), percent: 40),
             WrongClock = Has(nameof(LyingDisks), percent: 40) && Has(nameof(WrongClock), percent: 60)
@@ -97,6 +102,20 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
 
     /// <summary>A generator that is independent of the world's, for the faults of one feature.</summary>
     public static Random RandomOf(int seed, string feature) => new(Draw(seed, $"{feature} faults", int.MaxValue));
+
+    /// <summary>Describes a topic that keeps its records whatever the clocks say.</summary>
+    /// <param name="configs">The configs that the topic's clients need.</param>
+    public CreateTopicsRequest.Topic NewTopic(string name, int partitions, short replicas, int seed, (string Key, string Value)[] configs)
+    {
+        configs = [.. configs, .. ConfigsOf(name, seed), ("retention.ms", "-1"), ("message.timestamp.after.max.ms", "9223372036854775807")];
+        return new()
+        {
+            Name = name,
+            NumPartitions = partitions,
+            ReplicationFactor = replicas,
+            Configs = [.. configs.DistinctBy(each => each.Key).Select(each => new CreateTopicsRequest.Config(each.Key, each.Value))],
+        };
+    }
 
     /// <summary>The configs that a topic has in the run of a seed, besides those that its clients need.</summary>
     public IEnumerable<(string Key, string Value)> ConfigsOf(string topic, int seed)
@@ -132,6 +151,7 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
         if (Amqp) all.Add("AMQP");
         if (Sinks) all.Add("sinks");
         if (Conditions) all.Add("conditional appends");
+        if (Mirror) all.Add("a mirror");
         if (TopicConfigs) all.Add("topic configs");
         if (Balancing) all.Add("balancing");
         if (VoterChanges) all.Add("voter changes");

@@ -6,8 +6,8 @@ namespace ActorBroker.Tests.Simulation.Simulator;
 
 /// <summary>
 /// Runs simulations. A command is <c>17</c> (one seed), <c>17 FILE</c> (with a trace in a file), <c>300-999</c> (a range of
-/// seeds), <c>lying-disks 300-999</c> or <c>windows 300-999</c> (only the seeds with that feature), <c>partitions 100000</c>
-/// (<see cref="ManyPartitions"/>) or <c>regressions [PART OF A NAME]</c>. The last line of the output is
+/// seeds), <c>lying-disks 300-999</c>, <c>windows 300-999</c> or <c>mirrors 300-999</c> (only the seeds with that feature),
+/// <c>partitions 100000</c> (<see cref="ManyPartitions"/>) or <c>regressions [PART OF A NAME]</c>. The last line of the output is
 /// <see cref="Passed"/>, or starts with <see cref="Failed"/> and names the failed seeds.
 /// </summary>
 /// <remarks>The command is on the command line, and the exit code is 0 or 1. Without arguments, commands are read from standard
@@ -33,6 +33,7 @@ internal static class Program
             ["regressions", var part] => RunRegressions(part),
             ["lying-disks", var seeds] => RunSeeds([.. seeds.Split('-').Select(Number)], seed => Features.Of(seed).LyingDisks),
             ["windows", var seeds] => RunSeeds([.. seeds.Split('-').Select(Number)], seed => Features.Of(seed).Windows),
+            ["mirrors", var seeds] => RunSeeds([.. seeds.Split('-').Select(Number)], seed => Features.Of(seed).Mirror),
             ["partitions", var count] => ManyPartitions.Run(Number(count)) ? [] : [count],
             [var seed, var trace] => RunSeed(Number(seed), trace) ? [] : [seed],
             [var seeds] => RunSeeds([.. seeds.Split('-').Select(Number)], _ => true),

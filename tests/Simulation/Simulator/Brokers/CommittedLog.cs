@@ -32,6 +32,9 @@ internal sealed class CommittedLog
     /// <summary>The headers of all batches, for the trace of a failure.</summary>
     public List<string> Batches { get; } = [];
 
+    /// <summary>All batches, with the type of each control batch.</summary>
+    public List<(RecordBatchHeader Header, ControlRecordType? Marker)> Stored { get; } = [];
+
     /// <summary>The offset after the last batch, or zero if there is none.</summary>
     public Offset End { get; private set; }
 
@@ -52,6 +55,7 @@ internal sealed class CommittedLog
     private void Add(RecordBatchHeader header, byte[] batch)
     {
         End = header.NextOffset;
+        Stored.Add((header, header.Attributes.IsControl ? ControlRecord.Of(batch)?.Type : null));
         Batches.Add(FormattableString.Invariant($"{header.BaseOffset}-{header.LastOffset} of {header.ProducerId}/{header.ProducerEpoch}: ")
             + (header.Attributes.IsControl
                 ? $"{ControlRecord.Of(batch)?.Type}" : FormattableString.Invariant($"{header.RecordCount} records")));

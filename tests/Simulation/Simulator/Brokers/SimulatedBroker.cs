@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Collections.Immutable;
 using System.Diagnostics.Metrics;
 using System.Globalization;
+using ActorBroker.Configuration;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Hosting;
 using ActorBroker.Journal.Files;
@@ -36,13 +37,20 @@ internal sealed class SimulatedBroker : IDisposable
         _features = features;
         _leaders = leaders;
         Id = new BrokerId(id);
+        Host = HostOf(id);
         var clock = new WorldTime(world);
         Disk = features.PowerMayFail ? new FaultyFileSystem(clock) : new FaultyFileSystem(new InMemoryFileSystem(clock));
         DiskDelay = new(world, Disk);
     }
 
     public BrokerId Id { get; }
-    public string Host => HostOf(Id.Value);
+    public string Host { get; init; }
+
+    /// <summary>Replaces the options of the run's cluster, for a broker of another cluster.</summary>
+    public BrokerOptions? Options { get; init; }
+
+    /// <summary>The errors that the broker's mirrors have logged. The faults of a run must cause none.</summary>
+    public List<string> MirrorErrors { get; } = [];
 
     /// <summary>All disks of the broker: each has a folder of <see cref="Folders"/>.</summary>
     public FaultyFileSystem Disk { get; }
@@ -191,17 +199,19 @@ internal sealed class SimulatedBroker : IDisposable
         {
             var time = node.Time;
             var files = (ILogFileSystem?)WindowsFiles ?? Disk;
-            var environment = new BrokerEnvironment(files, time, new SimulatedLogging(node, _leaders, Voter), () => NewId(node.Random))
+            var logging = new SimulatedLogging(node, _leaders, Voter, MirrorErrors);
+            var environment = new BrokerEnvironment(files, time, logging, () => NewId(node.Random))
             {
                 FetchSources = (options, clock) => new SocketFetchSources(options, clock, async (host, port, cancellation) =>
                     new SimulatedSocket(node, await node.ConnectAsync(host, port, cancellation).ConfigureAwait(false))),
                 Listeners = parts => new SimulatedListeners(node, parts.Broker, parts.Handlers, parts.Queues, _features.Amqp),
                 IsRefused = (host, port) => IsRefusedAsync(node, host, port),
+                MirrorConnector = _ => SimulatedStream.ConnectorOf(node),
                 Pool = new SimulatedPool(node),
                 NewMeter = NewMeter,
                 SinkFiles = SinkDisk?.Files ?? Disk,
             };
-            var options = SimulatedOptions.Of(Id.Value, _brokers, _features);
+            var options = Options ?? SimulatedOptions.Of(Id.Value, _brokers, _features);
             var config = (_world.Seed % 2 == 0 ? Config.Empty : SimulatedOptions.OfPlainDispatchers)
                 .WithFallback(node.DefaultConfig).WithFallback(options.Config);
             HasSystem = true;

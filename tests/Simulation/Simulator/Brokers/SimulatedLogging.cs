@@ -3,16 +3,19 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Tests.Simulation.Simulator.Brokers;
 
-/// <summary>Writes the broker's log to the world's trace, and passes entries about leaders and voters to the checks.</summary>
-internal sealed class SimulatedLogging(SimulatedNode node, LeaderLog leaders, VoterLog voter) : ILoggerFactory
+/// <summary>Writes the broker's log to the world's trace, and passes entries about leaders, voters and mirrors to the checks.</summary>
+internal sealed class SimulatedLogging(SimulatedNode node, LeaderLog leaders, VoterLog voter, List<string> mirrorErrors) : ILoggerFactory
 {
     private const string ReplicaCategory = "ReplicaActor";
     private const string VoterCategory = "QuorumVoterActor";
+    private const string MirrorCategory = "MirrorRunner";
 
     public ILogger CreateLogger(string categoryName)
     {
         var name = categoryName[(categoryName.LastIndexOf('.') + 1)..];
-        return new Entry(node, name, name == ReplicaCategory ? leaders : null, name == VoterCategory ? voter : null);
+        return new Entry(
+            node, name, name == ReplicaCategory ? leaders : null, name == VoterCategory ? voter : null,
+            name == MirrorCategory ? mirrorErrors : null);
     }
 
     public void AddProvider(ILoggerProvider provider)
@@ -23,13 +26,15 @@ internal sealed class SimulatedLogging(SimulatedNode node, LeaderLog leaders, Vo
     {
     }
 
-    private sealed class Entry(SimulatedNode node, string name, LeaderLog? leaders, VoterLog? voter) : ILogger
+    private sealed class Entry(SimulatedNode node, string name, LeaderLog? leaders, VoterLog? voter, List<string>? errors) : ILogger
     {
+        private bool IsChecked => leaders is not null || voter is not null || errors is not null;
+
         public IDisposable? BeginScope<TState>(TState state)
             where TState : notnull => null;
 
         public bool IsEnabled(LogLevel logLevel) =>
-            logLevel >= (node.World.Trace is not null || leaders is not null || voter is not null ? LogLevel.Debug : LogLevel.None);
+            logLevel >= (node.World.Trace is not null || IsChecked ? LogLevel.Debug : LogLevel.None);
 
         public void Log<TState>(
             LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
@@ -37,6 +42,7 @@ internal sealed class SimulatedLogging(SimulatedNode node, LeaderLog leaders, Vo
             if (leaders is not null && eventId.Name == LeaderLog.LeadsEntry && state is IReadOnlyList<KeyValuePair<string, object?>> values)
                 leaders.Leads(node, values);
             voter?.Logs(eventId.Name);
+            if (logLevel >= LogLevel.Error || exception is not null) errors?.Add($"{formatter(state, exception)} {exception}");
             if (node.World.Trace is { } trace)
                 trace($"{node.World.Now.TotalSeconds,12:F6} {node.Name} {logLevel} {name}: {formatter(state, exception)} {exception}");
         }

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using ActorBroker.Configuration;
 using ActorBroker.Hosting.Options;
+using ActorBroker.Tests.Simulation.Simulator.Mirrors;
 using ActorBroker.Tests.Simulation.Simulator.World;
 using Akka.Configuration;
 
@@ -17,8 +18,18 @@ internal static class SimulatedOptions
     private static readonly ConcurrentDictionary<(int Id, int Brokers, bool Flushes, int Disks, bool Racks, bool Balancing), BrokerOptions>
         Known = new();
 
+    private static readonly ConcurrentDictionary<(string Host, bool Flushes), BrokerOptions> KnownSingle = new();
+
     public static BrokerOptions Of(int id, int brokers, Features features) => Known.GetOrAdd(
         (id, brokers, features.Flushes, features.Disks, features.Racks, features.Balancing), key => Load(key.Id, key.Brokers, features));
+
+    /// <summary>Returns the options of a cluster with one broker.</summary>
+    public static BrokerOptions OfSingleBroker(string host, bool flushes) => KnownSingle.GetOrAdd((host, flushes), static key =>
+    {
+        var keys = KeysOf(1, [key.Host], Features.None with { Flushes = key.Flushes });
+        keys.Remove("min.insync.replicas"); // A mirror would copy any explicit value to its topics.
+        return Load(keys);
+    });
 
     public static string RackOf(int id) => string.Create(CultureInfo.InvariantCulture, $"rack{id}");
 
@@ -27,12 +38,17 @@ internal static class SimulatedOptions
     public static Config OfPlainDispatchers { get; } =
         ConfigurationFactory.ParseString($"partition-dispatcher.type = \"{SimulatedNode.DispatcherType}\"");
 
-    private static BrokerOptions Load(int id, int brokers, Features features)
+    private static BrokerOptions Load(int id, int brokers, Features features) =>
+        Load(KeysOf(id, [.. Enumerable.Range(1, brokers).Select(SimulatedBroker.HostOf)], features));
+
+    private static BrokerOptions Load(Dictionary<string, string?> keys) =>
+        OptionsLoader.Load(Path.Combine(AppContext.BaseDirectory, "cluster.conf"), keys);
+
+    /// <param name="hosts">The hosts of all brokers, in the order of their IDs.</param>
+    private static Dictionary<string, string?> KeysOf(int id, string[] hosts, Features features)
     {
-        var host = SimulatedBroker.HostOf(id);
-        var voters = string.Join(
-            ",",
-            Enumerable.Range(1, brokers).Select(i => string.Create(CultureInfo.InvariantCulture, $"{i}@{SimulatedBroker.HostOf(i)}:4053")));
+        var host = hosts[id - 1];
+        var voters = string.Join(",", hosts.Select((voter, i) => string.Create(CultureInfo.InvariantCulture, $"{i + 1}@{voter}:4053")));
         Dictionary<string, string?> keys = new()
         {
             ["broker.id"] = id.ToString(CultureInfo.InvariantCulture),
@@ -60,6 +76,7 @@ internal static class SimulatedOptions
             ["share.coordinator.state.topic.num.partitions"] = "2",
             ["share.coordinator.state.topic.segment.bytes"] = "4096",
             ["sinks.files.dir"] = SinkDisk.Root,
+            ["mirror.allowed.hosts"] = SourceBroker.Host,
             ["leader.imbalance.check.interval.seconds"] = "20",
             ["log.flush.offset.checkpoint.interval.ms"] = "10000",
             ["log.scrub.interval.ms"] = "10000",
@@ -82,6 +99,6 @@ internal static class SimulatedOptions
             keys["replica.rebalance.throttled.rate"] = "50000";
         }
         if (features.Flushes) keys["log.flush.interval.messages"] = "1";
-        return OptionsLoader.Load(Path.Combine(AppContext.BaseDirectory, "cluster.conf"), keys);
+        return keys;
     }
 }

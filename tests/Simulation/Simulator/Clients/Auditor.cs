@@ -12,13 +12,16 @@ internal sealed class Auditor(ClusterClient cluster, Recorder recorder, IReadOnl
 {
     private const short FetchVersion = 12;
 
+    /// <summary>The topic of the accounts.</summary>
+    public string Bank { get; init; } = Teller.Topic;
+
     public bool IsDone { get; private set; }
 
     public async Task RunAsync()
     {
         while (!recorder.IsEnding || tellers.Any(teller => !teller.IsDone)) await cluster.PauseAsync(1);
         var transfers = new List<string>();
-        for (var account = 0; account < Teller.Accounts; account++) await ReadAsync(new(Teller.Topic, account), transfers);
+        for (var account = 0; account < Teller.Accounts; account++) await ReadAsync(new(Bank, account), transfers);
         foreach (var teller in tellers)
         {
             var found = transfers.Where(each => each.StartsWith($"{teller.Name} ", StringComparison.Ordinal)).Order(StringComparer.Ordinal);

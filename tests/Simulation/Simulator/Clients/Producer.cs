@@ -40,6 +40,15 @@ internal sealed class Producer(ClusterClient cluster, Recorder recorder, string 
     /// <summary>If it is set, the table chooses and checks the records instead of the recorder, because compaction removes some.</summary>
     public KeyValueTable? Table { get; init; }
 
+    /// <summary>Returns the ID of each successive producer, counting from 0. If it is null, the cluster assigns the IDs.</summary>
+    public Func<int, long>? IdOf { get; init; }
+
+    /// <summary>The topic has just been promoted, so a leader with older metadata may still reject writes.</summary>
+    public bool FollowsPromotion { get; init; }
+
+    /// <summary>The IDs of the producers so far.</summary>
+    public List<long> UsedIds { get; } = [];
+
     /// <summary>A leader recognizes only a producer's last five batches as duplicates. So acknowledged batches count too, if they follow
     /// one without an answer.</summary>
     private bool HasRoom => _unacknowledged is not [var oldest, ..] || oldest.Later - _batchesLeft + 1 < MaxInFlight;
@@ -67,6 +76,11 @@ internal sealed class Producer(ClusterClient cluster, Recorder recorder, string 
 
     private async Task InitAsync()
     {
+        if (IdOf is not null)
+        {
+            Begin(IdOf(_lives), epoch: 0);
+            return;
+        }
         while (true)
         {
             try
@@ -75,11 +89,7 @@ internal sealed class Producer(ClusterClient cluster, Recorder recorder, string 
                 var answer = await link.AskAsync(new InitProducerIdRequest(null, int.MaxValue), InitVersion, TimeSpan.FromSeconds(20));
                 if (answer.ErrorCode == ErrorCode.None)
                 {
-                    _id = answer.ProducerId;
-                    _epoch = answer.ProducerEpoch;
-                    _nextSequence = 0;
-                    _batchesLeft = Batches;
-                    _lives++;
+                    Begin(answer.ProducerId, answer.ProducerEpoch);
                     return;
                 }
             }
@@ -89,6 +99,16 @@ internal sealed class Producer(ClusterClient cluster, Recorder recorder, string 
             }
             await cluster.PauseAsync(0.3);
         }
+    }
+
+    private void Begin(long id, short epoch)
+    {
+        _id = id;
+        _epoch = epoch;
+        _nextSequence = 0;
+        _batchesLeft = Batches;
+        _lives++;
+        UsedIds.Add(id);
     }
 
     private Batch Next()
@@ -187,6 +207,7 @@ internal sealed class Producer(ClusterClient cluster, Recorder recorder, string 
                 _unacknowledged.Remove(batch);
                 return true;
             case ErrorCode.OutOfOrderSequenceNumber when !isOldest:
+            case ErrorCode.InvalidTopicException when FollowsPromotion:
             case ErrorCode.NotLeaderOrFollower or ErrorCode.NotEnoughReplicas or ErrorCode.NotEnoughReplicasAfterAppend
                 or ErrorCode.RequestTimedOut or ErrorCode.UnknownTopicOrPartition or ErrorCode.KafkaStorageError
                 or ErrorCode.LeaderNotAvailable:

@@ -129,6 +129,9 @@ internal sealed class Recorder(SimulatedWorld world)
     public IEnumerable<string> AcknowledgedValues(string topic) =>
         _produced.Where(attempt => attempt.Acknowledged?.Partition.Topic == topic).Select(attempt => attempt.Value);
 
+    public IEnumerable<string> AcknowledgedValues(TopicPartition partition) =>
+        _produced.Where(attempt => attempt.Acknowledged?.Partition == partition).Select(attempt => attempt.Value);
+
     public void Deleting(TopicPartition partition, Offset before) =>
         _deleted[partition] = Protocol.Offset.Max(DeletedBefore(partition), before);
 

@@ -28,6 +28,9 @@ internal sealed class Teller(ClusterClient cluster, Recorder recorder, string na
 
     public string Name => name;
 
+    /// <summary>The topic of the accounts.</summary>
+    public string Bank { get; init; } = Topic;
+
     /// <summary>The number of the last committed transfer.</summary>
     public long Committed { get; private set; }
 
@@ -67,7 +70,7 @@ internal sealed class Teller(ClusterClient cluster, Recorder recorder, string na
         Array.Clear(_sequences);
 
         if (await _group.LinkAsync(name) is not { } group) return false;
-        var found = await group.AskAsync(new OffsetFetchRequest([new(name, [new(Topic, [0])])], RequireStable: true), 8, LongRequest);
+        var found = await group.AskAsync(new OffsetFetchRequest([new(name, [new(Bank, [0])])], RequireStable: true), 8, LongRequest);
         if (found.Groups[0].ErrorCode != ErrorCode.None) return Dropped(_group);
         var offset = found.Groups[0].Topics[0].Partitions[0];
         if (offset.ErrorCode != ErrorCode.None) return false; // The marker of the last transaction is on its way.
@@ -99,7 +102,7 @@ internal sealed class Teller(ClusterClient cluster, Recorder recorder, string na
     {
         if (await _transactions.LinkAsync(name) is not { } link) return false;
         var added = await link.AskAsync(
-            new AddPartitionsToTxnRequest([new(name, _id, _epoch, [new(Topic, accounts)])]), 3, LongRequest);
+            new AddPartitionsToTxnRequest([new(name, _id, _epoch, [new(Bank, accounts)])]), 3, LongRequest);
         if (added.Results[0].Topics[0].Partitions.Any(each => each.ErrorCode != ErrorCode.None)) return Dropped(_transactions);
         var offsets = await link.AskAsync(new AddOffsetsToTxnRequest(name, _id, _epoch, name), 3, LongRequest);
         return offsets.ErrorCode == ErrorCode.None;
@@ -118,7 +121,7 @@ internal sealed class Teller(ClusterClient cluster, Recorder recorder, string na
         var value = string.Create(CultureInfo.InvariantCulture, $"{name} {number} {amount}");
         var text = Encoding.UTF8.GetBytes(value); // The value is also the key, so compaction keeps all committed transfers.
         builder.Append(cluster.Node.Time.GetUtcNow().ToUnixTimeMilliseconds(), text, text);
-        var partition = new TopicPartition(Topic, account);
+        var partition = new TopicPartition(Bank, account);
         var batch = builder.Build();
         for (var attempt = 0; attempt < 5; attempt++)
         {
@@ -133,7 +136,7 @@ internal sealed class Teller(ClusterClient cluster, Recorder recorder, string na
                             TransactionalId = name,
                             Acks = -1,
                             TimeoutMs = TimeoutMs,
-                            TopicData = [new(Topic, default, [new(account, batch.ToArray())])],
+                            TopicData = [new(Bank, default, [new(account, batch.ToArray())])],
                         },
                         (short)(hasEpochs ? 12 : 11), TimeSpan.FromMilliseconds(TimeoutMs) + ClusterClient.Timeout);
                     var error = answer.Responses[0].PartitionResponses[0].ErrorCode;
@@ -152,7 +155,7 @@ internal sealed class Teller(ClusterClient cluster, Recorder recorder, string na
                     // The leader may have the record. Another attempt with the same sequence is a duplicate then.
                 }
             }
-            await cluster.RefreshAsync(Topic);
+            await cluster.RefreshAsync(Bank);
         }
         return false;
     }
@@ -161,7 +164,7 @@ internal sealed class Teller(ClusterClient cluster, Recorder recorder, string na
     {
         if (await _group.LinkAsync(name) is not { } link) return false;
         var committed = await link.AskAsync(
-            new TxnOffsetCommitRequest(name, name, _id, _epoch, [new(Topic, [new(0, new(number), Epoch.None, "")])]),
+            new TxnOffsetCommitRequest(name, name, _id, _epoch, [new(Bank, [new(0, new(number), Epoch.None, "")])]),
             (short)(hasEpochs ? 5 : 4), LongRequest);
         var error = committed.Topics[0].Partitions[0].ErrorCode;
         cluster.Say($"{name}: {error} for offset {number}");

@@ -1,0 +1,142 @@
+using ActorBroker.Core.Metadata;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+using ActorBroker.Tests.Simulation.Simulator.Brokers;
+using ActorBroker.Tests.Simulation.Simulator.Clients;
+using ActorBroker.Tests.Simulation.Simulator.World;
+
+namespace ActorBroker.Tests.Simulation.Simulator.Mirrors;
+
+/// <summary>The part of a run with <see cref="Features.Mirror"/>: the run's cluster mirrors a source cluster, and is promoted.</summary>
+internal sealed class MirrorRun : IDisposable
+{
+    private readonly Recorder _recorder;
+    private readonly Features _features;
+    private readonly Func<MetadataImage> _newest;
+    private readonly Action<Task> _watch;
+    private readonly SimulatedWorld _world;
+    private readonly SourceBroker _broker;
+
+    /// <summary>Null until the process of the source's clients has started.</summary>
+    private SourceWorkload? _source;
+
+    /// <summary>Null until <see cref="StartTarget"/>, as is <see cref="_operator"/>.</summary>
+    private TargetWorkload? _target;
+    private MirrorOperator? _operator;
+
+    /// <summary>When the target was first seen to have stopped copying, or null.</summary>
+    private TimeSpan? _promotedAt;
+
+    /// <param name="newest">Returns the newest metadata that any broker of the target has had.</param>
+    /// <param name="watch">Reports the failure of a client.</param>
+    public MirrorRun(SimulatedWorld world, Recorder recorder, Features features, Func<MetadataImage> newest, Action<Task> watch)
+    {
+        _world = world;
+        _recorder = recorder;
+        _features = features;
+        _newest = newest;
+        _watch = watch;
+        _broker = new(world, features);
+    }
+
+    public void StartSource()
+    {
+        _broker.Start();
+        _world.StartProcess("source-client", node => _watch(RunSourceAsync(new(node, [SourceBroker.Host]))));
+    }
+
+    /// <param name="client">A client of the target, which suffers the network's faults.</param>
+    public void StartTarget(ClusterClient client)
+    {
+        _operator = new(client, _recorder, _source!);
+        _target = new(client, _recorder, _source!, _newest, _watch);
+        _watch(_target.RunAsync(_operator));
+    }
+
+    public void Dispose() => _broker.Dispose();
+
+    public override string ToString() => FormattableString.Invariant(
+        $"{_source?.Recorder.AcknowledgedCount} records mirrored, promoted at {_promotedAt?.TotalSeconds:F1} s");
+
+    /// <summary>Returns what the clients are waiting for, or null if they are done.</summary>
+    public string? Undone() =>
+        _source is not { IsIdle: true } || _target is null ? "the source's clients are not done"
+        : _target.Undone is { } undone ? $"{undone} ({_operator!.Status})"
+        : _broker.IsRunning ? "the source has not stopped"
+        : null;
+
+    /// <summary>The source loses no records and deletes only copied ones, so the mirror must record no fault.</summary>
+    public string? Violation()
+    {
+        var image = _newest();
+        var faults =
+            from topic in image.Mirrors.TopicsOf(MirrorOperator.Name)
+            from partition in image.Mirrors.PartitionsOf(topic.Topic)
+            where partition.Value.Fault is not null
+            select $"the mirror reports {partition.Value.Fault} in {image.Topic(topic.Topic)!.Name}-{partition.Key}";
+        return _broker.Violation ?? _source?.Recorder.Violations.FirstOrDefault() ?? _target?.Recorder.Violations.FirstOrDefault()
+            ?? faults.FirstOrDefault();
+    }
+
+    /// <summary>Describes how a promoted replica or a group differs from the source. Returns null if none does.</summary>
+    /// <param name="replicasOf">Returns the target's replicas of a partition.</param>
+    public string? Difference(Func<TopicPartition, IEnumerable<(string Host, CommittedLog Log)>> replicasOf)
+    {
+        foreach (var partition in MirroredTopics.Partitions)
+        {
+            if (_newest().Partition(partition) is null) return $"{partition} was not mirrored";
+            var source = _broker.LogOf(partition);
+            var isCompacted = partition == MirroredTopics.OfTable || (partition.Topic == MirroredTopics.Bank && _features.Compaction);
+            foreach (var (host, copy) in replicasOf(partition))
+            {
+                var log = new PromotedLog(copy, source, _recorder.DeletedBefore(partition), isCompacted);
+                if (log.Difference() is { } copied) return $"{partition} on {host} differs from its source: {copied}";
+                if (LaterDifference(partition, log) is { } later) return $"{partition} on {host} differs after its promotion: {later}";
+            }
+            if (OffsetDifference(partition, source.End) is { } offsets) return offsets;
+        }
+        return null;
+    }
+
+    /// <summary>The source is shut down after the promotion, because the target must no longer depend on it.</summary>
+    private async Task RunSourceAsync(ClusterClient client)
+    {
+        _source = new(client, _recorder, _features, _watch);
+        _watch(_source.RunAsync());
+        await client.WaitUntilAsync(() => _recorder.HasBegun);
+        var faults = _broker.InjectFaultsAsync(client.Node.Time);
+        await client.WaitUntilAsync(() => _newest().Mirrors.Mirror(MirrorOperator.Name)?.State is MirrorState.Promoted);
+        _promotedAt = _world.Now;
+        _broker.EndFaults();
+        await faults;
+        _broker.Stop();
+    }
+
+    /// <summary>Each acknowledged record must be stored exactly once. The auditor has checked the transfers.</summary>
+    private string? LaterDifference(TopicPartition partition, PromotedLog log)
+    {
+        if (partition == MirroredTopics.OfTable)
+        {
+            var rows = log.Later.GroupBy(entry => entry.Key).Select(versions => versions.Last()).Where(entry => entry.Value is not null);
+            return ClusterRun.Difference(
+                [.. _target!.Rows.Expected.Select(row => $"{row.Key}={row.Value}")], [.. rows.Select(row => $"{row.Key}={row.Value}")]);
+        }
+        List<string> expected =
+        [
+            .. _target!.AcknowledgedEarly.Where(early => early.Partition == partition).Select(early => early.Value),
+            .. _target.Recorder.AcknowledgedValues(partition),
+        ];
+        var found = log.Later.Select(entry => entry.Value!).Where(value => expected.Contains(value)
+            || (partition.Topic == MirroredTopics.Events && !value.StartsWith(TargetWorkload.Early, StringComparison.Ordinal)));
+        return ClusterRun.Difference(expected, [.. found]);
+    }
+
+    /// <summary>A teller commits the number of its transfer, which may be beyond the partition's end. The mirror caps that.</summary>
+    private string? OffsetDifference(TopicPartition partition, Offset end) => (
+        from original in _source!.Offsets
+        where original.Partition == partition
+        let expected = original with { Offset = Offset.Min(original.Offset, end), Epoch = Epoch.None }
+        from found in _target!.Offsets
+        where found.Group == original.Group && found.Partition == partition && found != expected
+        select $"expected {expected} after the promotion, but found {found}").FirstOrDefault();
+}

@@ -1,0 +1,26 @@
+using ActorBroker.Protocol;
+using ActorBroker.Tests.Simulation.Simulator.Clients;
+
+namespace ActorBroker.Tests.Simulation.Simulator.Mirrors;
+
+/// <summary>The topics of the source, all of which are mirrored.</summary>
+internal static class MirroredTopics
+{
+    /// <summary>Has idempotent producers and a consumer group. Its oldest records are deleted, and its last partition is added during the
+    /// run.</summary>
+    public const string Events = "mirrored-events";
+
+    /// <summary>Has transactional producers. It is compacted in runs with <see cref="Features.Compaction"/>.</summary>
+    public const string Bank = "mirrored-bank";
+
+    /// <summary>A compacted topic with tombstones.</summary>
+    public const string Table = "mirrored-table";
+
+    public const string Pattern = "mirrored-.*";
+
+    public static readonly string[] Names = [Events, Bank, Table];
+    public static readonly TopicPartition[] OfEvents = [new(Events, 0), new(Events, 1)];
+    public static readonly TopicPartition[] OfBank = [.. Enumerable.Range(0, Teller.Accounts).Select(i => new TopicPartition(Bank, i))];
+    public static readonly TopicPartition OfTable = new(Table, 0);
+    public static readonly TopicPartition[] Partitions = [.. OfEvents, .. OfBank, OfTable];
+}
