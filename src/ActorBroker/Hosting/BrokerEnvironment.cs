@@ -7,6 +7,7 @@ using ActorBroker.Core.Metadata;
 using ActorBroker.Journal.Files;
 using ActorBroker.Kafka;
 using ActorBroker.Modules;
+using ActorBroker.ObjectStorage;
 using ActorBroker.Protocol;
 using Akka.Actor;
 using Microsoft.Extensions.Logging;
@@ -24,6 +25,9 @@ internal sealed record BrokerEnvironment(ILogFileSystem Files, TimeProvider Time
 
     /// <summary>Returns the function with which a mirror connects to the brokers of its source.</summary>
     public Func<ClientSettings, Connect> MirrorConnector { get; init; } = TlsTransport.ConnectorOf;
+
+    /// <summary>Connects to S3 and Azure Blob Storage. It is null unless the application has the object storage package.</summary>
+    public CreateBuckets? Buckets { get; init; }
 
     /// <summary>Binds the ports for Kafka clients.</summary>
     /// <exception cref="IOException">An address is in use, or does not belong to this machine.</exception>
