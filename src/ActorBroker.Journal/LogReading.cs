@@ -275,7 +275,7 @@ internal static class LogReading
 
     /// <summary>Returns whether the range has no records and reaches this offset. Otherwise the reader must receive it, and find any damage
     /// in it or after it.</summary>
-    private static bool IsEmptyUpTo(LogRange range, Offset end)
+    public static bool IsEmptyUpTo(LogRange range, Offset end)
     {
         if (range.LengthBytes % RecordBatchHeader.SizeBytes != 0) return false; // A batch without records is only a header.
         try

@@ -3,6 +3,7 @@ using ActorBroker.Client;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
+using ActorBroker.Tests.Broker.Acceptance;
 
 namespace ActorBroker.Tests.Broker.Mirroring;
 
@@ -25,6 +26,23 @@ public sealed class PromotionTests : MirrorTest
         Assert.Equal(["c", "d", "e"], await ConsumeAsync(Target, "g", last: "e"));
         await Target.DoAsync(MirrorOperation.Delete);
         Assert.Equal(["a", "b", "c", "d", "e"], await Target.Client.ReadValuesAsync("t", 0));
+    }
+
+    [Fact]
+    public async Task A_client_of_the_oldest_Fetch_version_gets_the_final_empty_batch_only_together_with_a_record()
+    {
+        await Target.CreateAsync(Source.Address);
+        await Target.PromoteAsync();
+        var fetch = TestKafkaClient.ToFetch("t", new() { Index = 0, PartitionMaxBytes = 1 << 20 });
+
+        Assert.Equal(0, await BytesAsync(version: 4));
+        Assert.Equal(RecordBatchHeader.SizeBytes, await BytesAsync(version: 5));
+        var batch = BatchOf("new");
+        await Target.Client.ProduceAsync("t", 0, batch);
+        Assert.Equal(RecordBatchHeader.SizeBytes + batch.Length, await BytesAsync(version: 4));
+
+        async Task<int> BytesAsync(short version) =>
+            (await Target.Client.AskAsync(fetch, version)).Responses[0].Partitions[0].Records.Length;
     }
 
     [Theory]

@@ -42,7 +42,10 @@ internal sealed class GroupSync(
         }
         catch (Exception e) when (SourceCluster.IsFailure(e))
         {
-            return [(null, $"Can't read the offsets of group '{group}' on the source: {e.Message}")];
+            var reason = e is KafkaException { Code: ErrorCode.UnstableOffsetCommit }
+                ? "an open transaction has yet to commit them. Wait until it times out, or restart its producer to abort it."
+                : e.Message;
+            return [(null, $"Can't read the offsets of group '{group}' on the source: {reason}")];
         }
         List<(string?, string)> problems = [];
         foreach (var ofTopic in committed.Where(each => ends.ContainsKey(each.Key)).GroupBy(each => each.Key.Topic))

@@ -50,6 +50,9 @@ internal abstract class ReadRequest
     /// <summary>True for the isolation level read_committed, which reads up to the last stable offset.</summary>
     public bool OnlyCommitted { get; set; }
 
+    /// <summary>True if the reader can't handle a response that has only batches without records. It waits for a record instead.</summary>
+    public bool NeedsRecords { get; set; }
+
     /// <summary>True if a follower may serve this consumer (KIP-392).</summary>
     public bool MayReadFollower { get; set; }
 

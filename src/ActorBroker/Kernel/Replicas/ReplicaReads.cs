@@ -282,6 +282,11 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
         var isFound = read.OnlyCommitted
             ? log.TryReadCommitted(from, upTo, read.MaxBytes, read.MinOneBatch, out var range, out aborted)
             : log.TryRead(from, upTo, read.MaxBytes, read.MinOneBatch, out range, skipsEmpty: !read.ReadsToLogEnd);
+        if (isFound && read.NeedsRecords && !range.IsEmpty && LogReading.IsEmptyUpTo(range, upTo))
+        {
+            range.Dispose();
+            range = LogRange.Empty(from);
+        }
         return isFound ? (from, range, aborted) : null;
     }
 }

@@ -15,6 +15,9 @@ internal sealed class FetchLane(KafkaClient client, BrokerId leader, FetchBudget
     private const int PartitionMaxBytes = 4 << 20;
     private const int MaxWaitMs = 500;
 
+    /// <summary>Under a quota, requests shrink to this size, so that only a single large batch can exceed it.</summary>
+    private const int MinResponseBytes = 128 << 10;
+
     /// <summary>Later versions identify topics only by ID.</summary>
     private const short LastVersionWithTopicNames = 12;
 
@@ -26,6 +29,9 @@ internal sealed class FetchLane(KafkaClient client, BrokerId leader, FetchBudget
     /// <summary>A source fills a response in the order of the request, so reads that got nothing return to the front.</summary>
     private readonly List<PendingFetch> _waiting = [];
     private bool _isRunning;
+
+    /// <summary>The most bytes that the source's quota is thought to allow in one response. Only the running loop uses it.</summary>
+    private int _quotaBytes = int.MaxValue;
 
     public void Add(PendingFetch fetch)
     {
@@ -94,7 +100,7 @@ internal sealed class FetchLane(KafkaClient client, BrokerId leader, FetchBudget
         {
             MaxWaitMs = idle is null ? MaxWaitMs : 0,
             MinBytes = 1,
-            MaxBytes = budget.ResponseBytes,
+            MaxBytes = Math.Min(budget.ResponseBytes, _quotaBytes),
             Topics = [.. topics.Select(topic => new FetchRequest.Topic(topic.Key.Topic, topic.Key.TopicId, [.. topic]))],
         };
         // Each purpose has its own connection. Disposing of the client ends these calls.
@@ -120,6 +126,7 @@ internal sealed class FetchLane(KafkaClient client, BrokerId leader, FetchBudget
             }
         }
         budget.Received(bytes);
+        AdaptToQuota(fetches, response);
 
         List<PendingFetch> again = [];
         foreach (var fetch in fetches)
@@ -136,6 +143,22 @@ internal sealed class FetchLane(KafkaClient client, BrokerId leader, FetchBudget
         lock (_gate) _waiting.InsertRange(0, again);
         var quotaDelay = TimeSpan.FromMilliseconds(Math.Clamp(response.ThrottleTimeMs, 0, 60_000));
         return again.Count == fetches.Count && quotaDelay < EmptyResponseDelay ? EmptyResponseDelay : quotaDelay;
+    }
+
+    /// <summary>Kafka withholds a whole response that exceeds the client's quota, so a response that is too large never arrives. If
+    /// smaller requests don't help, the reads fail, and the status shows why. They then retry separately.</summary>
+    private void AdaptToQuota(List<PendingFetch> fetches, FetchResponse response)
+    {
+        var requested = Math.Min(budget.ResponseBytes, _quotaBytes);
+        if (response.ThrottleTimeMs <= 0) _quotaBytes = Math.Min(2 * requested, budget.ResponseBytes);
+        else if (response.Responses.Length > 0) return;
+        else if (requested > MinResponseBytes) _quotaBytes = Math.Max(requested / 8, MinResponseBytes);
+        else
+        {
+            var failure = new IOException("The source's quota for the mirror's user is withholding records. Raise its consumer_byte_rate.");
+            foreach (var fetch in fetches) fetch.Result.Fail(failure);
+            fetches.Clear();
+        }
     }
 
     /// <param name="isCrowdedOut">The partition has more batches, but the response may have been full.</param>

@@ -53,6 +53,8 @@ internal readonly record struct FetchTerms(
             FollowerEpoch = FollowerEpoch,
             FollowerLogStart = asked.LogStartOffset,
             FollowerCleanedUpTo = asked.CleanedUpTo,
+            // kafka-python 2.0 uses this version. It crashes at the empty batch with which a promoted mirror's log ends.
+            NeedsRecords = Version <= 4 && Follower.IsNone,
             MayReadFollower = Version >= FirstVersionWithRack && Follower.IsNone,
             Rack = Rack,
             OnlyCommitted = Isolation == IsolationLevel.ReadCommitted,
