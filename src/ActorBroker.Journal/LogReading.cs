@@ -27,11 +27,14 @@ internal static class LogReading
     /// <param name="range">The caller disposes the range. It is empty if there are no records yet.</param>
     /// <param name="skipsEmpty">If compaction has left only batches without records in the rest of a segment, the range is of a later
     /// one. Some consumers fail if they receive no record, for example kafka-python 2.0. Followers need those batches.</param>
+    /// <param name="skipsResets">Whether the skipped batches may include a producer reset. Streams and mirrors must see that batch, or
+    /// they would mistake its offset for a lost record.</param>
     /// <returns>False if the offset is before the log's start or after its end.</returns>
     /// <exception cref="IOException">The disk can't be read.</exception>
     /// <exception cref="LogStorageException">The offset is corrupt or missing.</exception>
     public static bool TryRead(
-        this PartitionLog log, Offset from, Offset upTo, int maxBytes, bool minOneBatch, out LogRange range, bool skipsEmpty = false)
+        this PartitionLog log, Offset from, Offset upTo, int maxBytes, bool minOneBatch, out LogRange range, bool skipsEmpty = false,
+        bool skipsResets = false)
     {
         while (true)
         {
@@ -47,7 +50,7 @@ internal static class LogReading
             var corrupt = log.Damage.FirstFrom(from);
             if (corrupt?.From <= from && from < upTo) throw Corrupt(log, corrupt.Value);
             var bound = corrupt?.From <= upTo ? new Bound(corrupt.Value.From, IsCorruption: true) : new Bound(upTo, IsCorruption: false);
-            var lost = Find(log, segments, activeBytes, logEnd, from, bound, maxBytes, minOneBatch, skipsEmpty, out var found);
+            var lost = Find(log, segments, activeBytes, logEnd, from, bound, maxBytes, minOneBatch, skipsEmpty, skipsResets, out var found);
             if (lost is null)
             {
                 range = found ?? LogRange.Empty(from);
@@ -64,14 +67,14 @@ internal static class LogReading
     /// <inheritdoc cref="TryRead"/>
     public static bool TryReadCommitted(
         this PartitionLog log, Offset from, Offset upTo, int maxBytes, bool minOneBatch, out LogRange range,
-        out IReadOnlyList<AbortedTransaction> aborted)
+        out IReadOnlyList<AbortedTransaction> aborted, bool skipsResets = false)
     {
         while (true)
         {
             var segments = log.Segments;
             var isStale = log.Damage.IsStale;
             aborted = [];
-            if (!log.TryRead(from, upTo, maxBytes, minOneBatch, out range, skipsEmpty: true)) return false;
+            if (!log.TryRead(from, upTo, maxBytes, minOneBatch, out range, skipsEmpty: true, skipsResets)) return false;
             try
             {
                 if (!range.IsEmpty && !isStale) isStale = !TryFindAborted(log, segments, range, out aborted);
@@ -230,7 +233,7 @@ internal static class LogReading
     /// <returns>An error that names lost records, unless the segment list is outdated. Null means that no records are lost.</returns>
     private static LogStorageException? Find(
         PartitionLog log, SegmentList segments, long activeBytes, Offset logEnd, Offset from, Bound end, int maxBytes, bool minOneBatch,
-        bool skipsEmpty, out LogRange? range)
+        bool skipsEmpty, bool skipsResets, out LogRange? range)
     {
         range = null;
         var upTo = end.Offset;
@@ -250,7 +253,7 @@ internal static class LogReading
                     if (range is null && minOneBatch && bound is { IsCorruption: true })
                         return Lost(log, LogStorageFailure.Corrupt, from, upTo + 1, "no intact batch precedes the corrupt offsets");
                     if (range is null || !skipsEmpty || segmentEnd >= upTo || segmentEnd >= logEnd) return null;
-                    if (range.Position + range.LengthBytes < endPosition || !IsEmptyUpTo(range, segmentEnd)) return null;
+                    if (range.Position + range.LengthBytes < endPosition || !IsEmptyUpTo(range, segmentEnd, skipsResets)) return null;
                     range.Dispose();
                     range = null;
                     continue;
@@ -275,7 +278,8 @@ internal static class LogReading
 
     /// <summary>Returns whether the range has no records and reaches this offset. Otherwise the reader must receive it, and find any damage
     /// in it or after it.</summary>
-    public static bool IsEmptyUpTo(LogRange range, Offset end)
+    /// <param name="ignoresResets">False if a producer reset counts as a record.</param>
+    public static bool IsEmptyUpTo(LogRange range, Offset end, bool ignoresResets)
     {
         if (range.LengthBytes % RecordBatchHeader.SizeBytes != 0) return false; // A batch without records is only a header.
         try
@@ -283,7 +287,10 @@ internal static class LogReading
             var batches = new BatchCursor(
                 range.File, range.Position, range.Position + range.LengthBytes, stackalloc byte[BatchCursor.BufferBytes]);
             while (batches.MoveNext())
+            {
                 if (batches.Header.TotalBytes > RecordBatchHeader.SizeBytes) return false;
+                if (batches.Header.ResetsProducers && !ignoresResets) return false;
+            }
             return !batches.IsBroken && batches.Header.NextOffset == end;
         }
         catch // The caller receives no range, so this method must release the file.

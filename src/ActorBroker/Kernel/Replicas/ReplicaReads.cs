@@ -280,9 +280,10 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
         IReadOnlyList<AbortedTransaction> aborted = [];
         if (from >= upTo) return (from, LogRange.Empty(from), aborted);
         var isFound = read.OnlyCommitted
-            ? log.TryReadCommitted(from, upTo, read.MaxBytes, read.MinOneBatch, out var range, out aborted)
-            : log.TryRead(from, upTo, read.MaxBytes, read.MinOneBatch, out range, skipsEmpty: !read.ReadsToLogEnd);
-        if (isFound && read.NeedsRecords && !range.IsEmpty && LogReading.IsEmptyUpTo(range, upTo))
+            ? log.TryReadCommitted(from, upTo, read.MaxBytes, read.MinOneBatch, out var range, out aborted, skipsResets: read.NeedsRecords)
+            : log.TryRead(
+                from, upTo, read.MaxBytes, read.MinOneBatch, out range, skipsEmpty: !read.ReadsToLogEnd, skipsResets: read.NeedsRecords);
+        if (isFound && read.NeedsRecords && !range.IsEmpty && LogReading.IsEmptyUpTo(range, upTo, ignoresResets: true))
         {
             range.Dispose();
             range = LogRange.Empty(from);
