@@ -27,9 +27,11 @@ internal static class ShareBatches
         foreach (var batch in reader.Batches)
         {
             var header = batch.Header;
+            // A member can't acknowledge what it never receives, so the offsets of an empty batch would stay locked until they time out.
+            var hasRecords = !header.Attributes.IsControl && header.RecordCount > 0;
             // Compaction, retention, damage and aborted transactions leave gaps.
-            partition.Skip(cursor, header.Attributes.IsControl ? header.NextOffset : header.BaseOffset);
-            if (!header.Attributes.IsControl)
+            partition.Skip(cursor, hasRecords ? header.BaseOffset : header.NextOffset);
+            if (hasRecords)
             {
                 timeToLive.Check(batch, cursor, clock.Corrected(time.GetUtcNow()));
                 var taken = partition.Acquire(
