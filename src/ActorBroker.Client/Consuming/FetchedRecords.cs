@@ -71,6 +71,16 @@ internal sealed class FetchedRecords(
     /// <summary>The newest timestamp of the last batch, even if its records are damaged.</summary>
     public long MaxTimestampMs => _header.MaxTimestampMs;
 
+    /// <summary>Returns the offset of the last producer reset among the batches, or null. A mirror appends one when it is
+    /// promoted.</summary>
+    public Offset? FindLastProducerReset()
+    {
+        Offset? last = null;
+        foreach (var batch in new RecordBatches(bytes.Span))
+            if (batch.Header.ResetsProducers) last = batch.Header.BaseOffset;
+        return last;
+    }
+
     /// <summary>Moves to the next record, or stays at the current record if it was not accepted.</summary>
     /// <returns>False if there are no more records, or the reader must stop.</returns>
     /// <exception cref="CorruptRecordException">The records are damaged.</exception>

@@ -1,5 +1,7 @@
 using ActorBroker.Client.Admin.Applications;
+using ActorBroker.Client.Consuming;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 using ActorBroker.Streams.Stores;
 
 namespace ActorBroker.Streams.Running;
@@ -14,12 +16,63 @@ internal readonly record struct InputOffsets(TopicPartition Partition, Offset? C
 /// <param name="progress">The progress of the task's last commit, or null.</param>
 internal sealed class InputPositions(StepContext context, Progress? progress)
 {
+    /// <summary>Whether the changelog is a mirrored copy to which the task has not committed yet. A mirror copies the changelog, the
+    /// inputs and the group's offsets independently, so after a forced promotion any of them can be behind the others.</summary>
+    public bool PredatesPromotion =>
+        (progress?.ChangelogId ?? context.OriginOf(context.Step.Changelog)) != context.IdOf(context.Step.Changelog);
+
     /// <exception cref="TopologyException">The task would miss records, or process them again.</exception>
-    public Offset Choose(InputRecord input, InputOffsets offsets)
+    public async Task<Offset> ChooseAsync(InputRecord input, InputOffsets offsets, CancellationToken cancellation)
+    {
+        var partition = offsets.Partition;
+        Offset? stored = progress?.Offsets.TryGetValue(context.OriginOf(partition.Topic), out var found) == true ? new(found) : null;
+        if (!PredatesPromotion) return Choose(input, offsets, stored);
+
+        // Only the stored offset matches the state. The mirror caps the group's offset at the end of the copy, so a stored offset that is
+        // not beyond it needs no search.
+        var withoutGroup = offsets with { Committed = null };
+        if (stored is not { } processed || processed <= offsets.Committed) return Choose(input, withoutGroup, stored);
+        if (await FindPromotionAsync(offsets, processed, cancellation).ConfigureAwait(false) is not { } promotedAt)
+            return Choose(input, offsets, stored);
+        if (promotedAt < processed)
+            Log.DeploymentNote(
+                context.Log, context.Step.Topology.ApplicationId,
+                $"The state of step '{context.Step.Name}' includes offsets {promotedAt} to {processed.Value - 1} of {partition}, which "
+                + $"were not mirrored before the promotion. The step is continuing with the new records from offset {promotedAt}.");
+        return Choose(input, withoutGroup, Offset.Min(processed, promotedAt));
+    }
+
+    /// <summary>Finds the producer reset that the promotion has appended to an input. The offsets after it were assigned by this cluster.
+    /// An earlier promotion may have left a reset too, so the search ends early only at one that the task has not passed.</summary>
+    /// <returns>The offset of the reset, or null if there is none from the group's offset on.</returns>
+    private async Task<Offset?> FindPromotionAsync(InputOffsets offsets, Offset processed, CancellationToken cancellation)
+    {
+        var (partition, committed, start, end) = offsets;
+        var from = Offset.Max(committed ?? start, start);
+        var range = new ReadRange(partition.Topic, new Dictionary<TopicPartition, Offset> { [partition] = from })
+        {
+            Ends = new Dictionary<TopicPartition, Offset> { [partition] = end },
+        };
+        // The search uses no records, so it need not wait for open transactions.
+        var client = context.Client.Options;
+        var options = CommittedReader.OptionsOf(client.Settings, group: null) with { IsolationLevel = IsolationLevel.ReadUncommitted };
+        var reader = await PartitionReader.OpenAsync(client, options, range, cancellation).ConfigureAwait(false);
+        await using var closing = reader.ConfigureAwait(false);
+        Offset? last = null;
+        while (await reader.NextAsync(cancellation).ConfigureAwait(false) is { } records)
+        {
+            last = records.FindLastProducerReset() ?? last;
+            if (last >= processed) break;
+            while (records.MoveNext()) records.Accept(records.Current.Offset);
+        }
+        return last;
+    }
+
+    /// <param name="stored">The offset up to which the state reflects the input, or null.</param>
+    private Offset Choose(InputRecord input, InputOffsets offsets, Offset? stored)
     {
         var (partition, committed, start, end) = offsets;
         var step = context.Step;
-        Offset? stored = progress?.Offsets.TryGetValue(context.OriginOf(partition.Topic), out var found) == true ? new(found) : null;
         // A transaction commits offsets by topic name, so its retry can reach a re-created topic. The progress of the same transaction
         // has that offset under the old topic id.
         if (stored is null && committed is { } stale && progress?.Offsets.ContainsValue(stale.Value) == true) committed = null;

@@ -104,7 +104,8 @@ internal sealed class OwnedTask : IAsyncDisposable
         var inputs = Task!.Inputs;
         for (var i = 0; i < inputs.Length; i++) offsets[_assigned[i]] = _committed[i] = inputs[i].Next;
         _waitsSince = _context.Time.GetTimestamp();
-        return Task.TakeChanges(inputs.ToDictionary(input => _context.OriginOf(input.Partition.Topic), input => input.Next.Value));
+        var byOrigin = inputs.ToDictionary(input => _context.OriginOf(input.Partition.Topic), input => input.Next.Value);
+        return Task.TakeChanges(byOrigin, _context.IdOf(_context.Step.Changelog));
     }
 
     /// <summary>Logs why the task makes no progress.</summary>

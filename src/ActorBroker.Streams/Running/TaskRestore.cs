@@ -33,7 +33,8 @@ internal sealed class TaskRestore(StepContext context, RecordConsumer member, in
             await ReadAsync(state, FirstMissing(store, state, starts[_changelog], end), end, cancellation).ConfigureAwait(false);
 
             var progress = state.Progress;
-            if (progress is null && committed.Count > 0 && !context.Step.Repartitions)
+            var positions = new InputPositions(context, progress);
+            if (progress is null && committed.Count > 0 && !context.Step.Repartitions && !positions.PredatesPromotion)
                 Log.NoState(context.Log, context.Step.Group, _changelog);
             var settings = new TaskSettings(
                 context.Options, context.Topics.Partitions, context.Topics.Sources, context.Producing.MaxRequestBytes)
@@ -44,11 +45,11 @@ internal sealed class TaskRestore(StepContext context, RecordConsumer member, in
             // The offsets were requested by topic name, so they may be those of a re-created topic.
             if (context.Topics.ChangedIn(context.Client.Metadata) is { } changed)
                 throw new IOException($"Topic '{changed}' has gained partitions or was re-created.");
-            var positions = new InputPositions(context, progress);
             foreach (var (input, recorded) in task.Inputs.Zip(context.Record.Inputs))
             {
                 var id = input.Partition;
-                input.Next = positions.Choose(recorded, new(id, committed.TryGetValue(id, out var at) ? at : null, starts[id], ends[id]));
+                var offsets = new InputOffsets(id, committed.TryGetValue(id, out var at) ? at : null, starts[id], ends[id]);
+                input.Next = await positions.ChooseAsync(recorded, offsets, cancellation).ConfigureAwait(false);
             }
             return (task, store);
         }

@@ -18,9 +18,11 @@ internal readonly record struct Cell(byte[] Value, long TimerMs)
 /// <param name="LatestMs">The newest timestamp of all records.</param>
 /// <param name="SilentSinceMs">The clock's time at the last record, or null before the first record.</param>
 /// <param name="Versions">The state versions of consecutive key ranges, or null if all keys have version 0.</param>
+/// <param name="ChangelogId">The id of the topic to which this progress was committed, which a mirrored copy does not share. It is null
+/// in the progress of releases that predate mirroring.</param>
 internal sealed record Progress(
     long TimeMs, long[] NewestMs, Dictionary<string, long> Offsets, long LatestMs = 0, long? SilentSinceMs = null,
-    VersionRange[]? Versions = null);
+    VersionRange[]? Versions = null, string? ChangelogId = null);
 
 /// <summary>The keys after the previous range have this version of the state.</summary>
 /// <param name="Through">The last store key of the range, or null for the last range.</param>

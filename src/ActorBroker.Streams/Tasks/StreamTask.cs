@@ -137,11 +137,13 @@ internal sealed class StreamTask
     /// <summary>Returns the records for the changelog, of which the last has the progress. The caller commits them with
     /// <see cref="Results"/>, writes them to <see cref="State"/>, and clears the results, or else drops the task.</summary>
     /// <param name="offsets">The next offset of each input, by the id of its topic.</param>
-    public StateChanges TakeChanges(Dictionary<string, long> offsets)
+    /// <param name="changelogId">See <see cref="Progress.ChangelogId"/>.</param>
+    public StateChanges TakeChanges(Dictionary<string, long> offsets, string? changelogId = null)
     {
         var changes = _cache.TakeChanges();
-        changes.Records.Add(StateLayout.ChangeOf(
-            new Progress(_clock.TimeMs, [.. _clock.NewestMs], offsets, _clock.LatestMs, _clock.SilentSinceMs, _migration.Position)));
+        var progress = new Progress(
+            _clock.TimeMs, [.. _clock.NewestMs], offsets, _clock.LatestMs, _clock.SilentSinceMs, _migration.Position, changelogId);
+        changes.Records.Add(StateLayout.ChangeOf(progress));
         IsMigrated = _migration.IsDone;
         return changes;
     }
