@@ -77,7 +77,8 @@ public sealed partial class AdminClient
     public Task PromoteMirrorAsync(string mirror, PromotionOptions? options = null, CancellationToken cancellation = default) =>
         new MirrorPromotion(_client, mirror, options ?? new()).RunAsync(cancellation);
 
-    /// <summary>Deletes a mirror and its credentials for the source. Promoted topics are kept.</summary>
+    /// <summary>Deletes a mirror and its credentials for the source. Promoted topics are kept. Deleting a restore that is
+    /// incomplete cancels it, and deletes its topics.</summary>
     /// <returns>False if the mirror does not exist.</returns>
     /// <exception cref="KafkaException">The mirror still has read-only topics (<see cref="ErrorCode.InvalidRequest"/>).</exception>
     public async Task<bool> DeleteMirrorAsync(string mirror, CancellationToken cancellation = default)

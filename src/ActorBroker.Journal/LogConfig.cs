@@ -90,6 +90,10 @@ internal sealed record LogConfig
     /// segments are deleted.</summary>
     public bool IsMirrored { get; init; }
 
+    /// <summary>When the topic was restored from a backup, in milliseconds since 1970, or 0. Time-based retention treats older records as
+    /// if they had been written then.</summary>
+    public long RestoredAtMs { get; init; }
+
     /// <summary>A mirror is taking over the log, so its open transactions still belong to this cluster.</summary>
     public bool IsBeingAdopted { get; init; }
 

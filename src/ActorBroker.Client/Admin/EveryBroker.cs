@@ -27,6 +27,37 @@ internal static class EveryBroker
         return await AskAsync(client, brokers, request, itemsOf, cancellation);
     }
 
+    /// <summary>Lists mirrors or backups for a health check, which any user may run against any cluster. It sends no request that the
+    /// broker would deny, because periodic checks would fill the audit log.</summary>
+    /// <param name="serving">The brokers to ask, if the first one lists anything.</param>
+    /// <returns>Nothing if the broker lacks the API or the user may not describe the cluster's configs, and null if no broker has
+    /// responded.</returns>
+    public static async Task<PartialResult<T[]>?> TryAskIfAnyAsync<TRequest, TResponse, T>(
+        KafkaClient client, IEnumerable<BrokerId> serving, IRequest<TRequest, TResponse> request, Func<TResponse, IEnumerable<T[]>> itemsOf,
+        CancellationToken cancellation)
+        where TRequest : IRequest<TRequest, TResponse>
+        where TResponse : class, IWireValue<TResponse>
+    {
+        try
+        {
+            var nothing = new PartialResult<T[]>([], []);
+            var connection = await client.AnyAsync(cancellation);
+            if (!connection.Versions.Supports(TRequest.Key)) return nothing;
+            var cluster = await connection.SendAsync(
+                new DescribeClusterRequest { IncludeClusterAuthorizedOperations = true }, cancellation);
+            KafkaException.ThrowIfError(cluster.ErrorCode, cluster.ErrorMessage);
+            if ((cluster.ClusterAuthorizedOperations & (1 << (int)AclOperation.DescribeConfigs)) == 0) return nothing;
+
+            if (itemsOf(await connection.SendAsync(request, cancellation)).All(items => items.Length == 0)) return nothing;
+            var reports = await AskAsync(client, serving, request, itemsOf, cancellation);
+            return reports.Items.Count == 0 ? null : reports;
+        }
+        catch (Exception e) when (e is IOException or TimeoutException or KafkaException)
+        {
+            return null; // The rest of the health check reports unreachable brokers.
+        }
+    }
+
     /// <summary>Asks only these brokers, for a caller that already knows which ones are down.</summary>
     public static async Task<PartialResult<T>> AskAsync<TRequest, TResponse, T>(
         KafkaClient client, IEnumerable<BrokerId> brokers, IRequest<TRequest, TResponse> request, Func<TResponse, IEnumerable<T>> itemsOf,

@@ -59,7 +59,7 @@ internal static class RetentionPolicy
         var reason = belowStart > 0 ? RetentionReason.BelowLogStart : RetentionReason.None;
         if (!config.CleanupDelete || config.IsMirrored) return (count, reason);
 
-        if (config.RetentionMs >= 0)
+        if (config.RetentionMs >= 0 && (config.RestoredAtMs == 0 || nowMs - config.RestoredAtMs > config.RetentionMs))
         {
             var old = 0;
             while (old < deletable && nowMs - segments[old].AgeTimestampMs > config.RetentionMs) old++;

@@ -126,6 +126,11 @@ internal static class Cli
             SinksCommands.Create(io), SinksCommands.List(io), SinksCommands.Describe(io), SinksCommands.Alter(io),
             SinksCommands.ResetOffsets(io), SinksCommands.Delete(io),
         },
+        new("backup", "Back up the cluster continuously, and restore topics or the whole cluster to a point in time")
+        {
+            BackupCommands.Create(io), BackupCommands.Update(io), BackupCommands.Status(io), RecoveryCommands.List(io),
+            RecoveryCommands.Verify(io), RecoveryCommands.Restore(io), BackupCommands.Delete(io),
+        },
         new("mirror", "Copy topics from another cluster at their original offsets, for migration or disaster recovery")
         {
             MirrorCommands.Create(io), MirrorCommands.Update(io), MirrorStatusCommand.Create(io), MirrorCommands.Pause(io),

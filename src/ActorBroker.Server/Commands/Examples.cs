@@ -110,6 +110,21 @@ internal static class Examples
         ["sinks reset-offsets"] =
             ["sinks reset-offsets billing --topic orders:0 --shift-by 1 --execute", "sinks reset-offsets archive --to-earliest"],
         ["sinks delete"] = ["sinks delete billing"],
+        ["backup create"] =
+        [
+            "backup create main --to s3://backups/prod",
+            "backup create local --to file:///mnt/backups/prod --interval-ms 300000 --retention-ms 2592000000",
+        ],
+        ["backup update"] = ["backup update main --throttle 50000000"],
+        ["backup status"] = ["backup status", "backup status main --wait"],
+        ["backup list"] = ["backup list main", "backup list s3://backups/prod --until 2026-01-31T12:00:00"],
+        ["backup verify"] = ["backup verify main"],
+        ["backup restore"] =
+        [
+            "backup restore s3://backups/prod", "backup restore main --topic orders --until 2026-01-31T12:00:00",
+            "backup restore main --topic orders --as orders-before --until 2026-01-31T12:00:00",
+        ],
+        ["backup delete"] = ["backup delete main"],
         ["mirror create"] =
         [
             "mirror create kafka --from kafka1:9092 --topics '.*' --dry-run",

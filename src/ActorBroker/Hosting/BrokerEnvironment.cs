@@ -23,6 +23,9 @@ internal sealed record BrokerEnvironment(ILogFileSystem Files, TimeProvider Time
     /// files.</summary>
     public ILogFileSystem SinkFiles { get; init; } = PhysicalFileSystem.Instance;
 
+    /// <summary>The disk for backups to directories.</summary>
+    public ILogFileSystem BackupFiles { get; init; } = PhysicalFileSystem.Instance;
+
     /// <summary>Returns the function with which a mirror connects to the brokers of its source.</summary>
     public Func<ClientSettings, Connect> MirrorConnector { get; init; } = TlsTransport.ConnectorOf;
 

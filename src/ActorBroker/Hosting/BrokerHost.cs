@@ -128,12 +128,11 @@ internal sealed class BrokerHost : IAsyncDisposable
         if (environment.AmqpListener is null && options.Listeners.FirstOrDefault(listener => listener.IsAmqp) is { } amqp)
             throw new BrokerConfigException(
                 [$"listeners: '{amqp.Name}' requires the ActorBroker.Amqp package and a call to WithAmqp on the broker options."]);
-        if (environment.Buckets is null && BrokerConfigs.SinksFilesAllowedUrls.Of(options.Settings).Length > 0)
+        BrokerKey<string[]>[] targets = [BrokerConfigs.SinksFilesAllowedUrls, BrokerConfigs.BackupAllowedUrls];
+        var buckets = Array.Find(targets, key => key.Of(options.Settings).Any(url => BucketUrl.Parse(url) is not null));
+        if (environment.Buckets is null && buckets is not null)
             throw new BrokerConfigException(
-            [
-                $"{BrokerConfigs.SinksFilesAllowedUrls} requires the ActorBroker.ObjectStorage package and a call to WithObjectStorage on "
-                    + "the broker options.",
-            ]);
+                [$"{buckets} requires the ActorBroker.ObjectStorage package and a call to WithObjectStorage on the broker options."]);
         while (true)
         {
             cancellation.ThrowIfCancellationRequested();

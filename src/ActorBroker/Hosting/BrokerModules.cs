@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
+using ActorBroker.Backups;
 using ActorBroker.Controller;
+using ActorBroker.Core.Backups;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Exchanges;
 using ActorBroker.Core.Mirroring;
@@ -26,7 +28,7 @@ internal sealed class BrokerModules
 {
     /// <summary>The rules of the features that take part in the controller's decisions. The controller starts before the modules.</summary>
     public static readonly ImmutableArray<IControllerRules> ControllerRules =
-        [new QueueRules(), new ExchangeRules(), new SinkRules(), new MirrorRules(), new ScheduledTopicRules()];
+        [new QueueRules(), new ExchangeRules(), new SinkRules(), new ScheduledTopicRules(), new MirrorRules(), new BackupRules()];
 
     private readonly List<IBrokerModule> _all = [];
 
@@ -44,7 +46,8 @@ internal sealed class BrokerModules
 
         // Features
         Add(new RetentionModule(parts));
-        Add(new MirroringModule(parts, controller, internalTopics, Groups, Positions, environment.MirrorConnector));
+        var backups = Add(new BackupsModule(parts, controller, Transactions.Holds, environment.BackupFiles, environment.Buckets));
+        Add(new MirroringModule(parts, controller, internalTopics, Groups, Positions, backups.Environment, environment.MirrorConnector));
         Add(new SchedulingModule(parts, waiting, Positions.Skipped));
         Queues = Add(new QueuesModule(parts, controller, internalTopics, Positions, deadLetters)).Queues;
         Add(new ExchangesModule(parts, controller, Transactions.Gateways, Positions, Queues));

@@ -1,5 +1,6 @@
 using System.Runtime.Serialization;
 using ActorBroker.Appending;
+using ActorBroker.Backups;
 using ActorBroker.Controller;
 using ActorBroker.Coordinators;
 using ActorBroker.Core.Controller.Quorum;
@@ -70,3 +71,6 @@ internal sealed class QueueSerializer(ExtendedActorSystem system)
 
 internal sealed class MirrorSerializer(ExtendedActorSystem system)
     : PeerSerializer<IMirrorMessage>(system, 9213, IMirrorMessage.Codec);
+
+internal sealed class BackupSerializer(ExtendedActorSystem system)
+    : PeerSerializer<IBackupMessage>(system, 9214, IBackupMessage.Codec);

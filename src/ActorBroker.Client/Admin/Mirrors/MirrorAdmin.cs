@@ -22,31 +22,11 @@ internal sealed class MirrorAdmin(KafkaClient client)
     public Task<PartialResult<Mirror[]>> AskAllAsync(string? name, CancellationToken cancellation) => Retry.RunAsync(
         client.Options, token => EveryBroker.AskAsync(client, new DescribeMirrorsRequest(name), MirrorsOf, token), cancellation);
 
-    /// <summary>Lists the mirrors for a health check, which any user may run against any cluster. It sends no request that the broker would
-    /// deny, because periodic checks would fill the audit log.</summary>
-    /// <param name="serving">The brokers to ask, if there are any mirrors.</param>
-    /// <returns>No mirrors if the broker lacks the API or the user may not describe them, and null if no broker has responded.</returns>
-    public async Task<List<MirrorInfo>?> TryListVisibleAsync(IEnumerable<BrokerId> serving, CancellationToken cancellation)
-    {
-        try
-        {
-            var connection = await client.AnyAsync(cancellation);
-            if (!connection.Versions.Supports(ApiKey.DescribeMirrors)) return [];
-            var cluster = await connection.SendAsync(
-                new DescribeClusterRequest { IncludeClusterAuthorizedOperations = true }, cancellation);
-            KafkaException.ThrowIfError(cluster.ErrorCode, cluster.ErrorMessage);
-            if ((cluster.ClusterAuthorizedOperations & (1 << (int)AclOperation.DescribeConfigs)) == 0) return [];
-
-            var request = new DescribeMirrorsRequest(Name: null);
-            if ((await connection.SendAsync(request, cancellation)).Mirrors.Length == 0) return [];
-            var reports = await EveryBroker.AskAsync(client, serving, request, MirrorsOf, cancellation);
-            return reports.Items.Count == 0 ? null : MirrorMerge.Of(reports);
-        }
-        catch (Exception e) when (e is IOException or TimeoutException or KafkaException)
-        {
-            return null; // The rest of the health check reports unreachable brokers.
-        }
-    }
+    /// <inheritdoc cref="EveryBroker.TryAskIfAnyAsync"/>
+    public async Task<List<MirrorInfo>?> TryListVisibleAsync(IEnumerable<BrokerId> serving, CancellationToken cancellation) =>
+        await EveryBroker.TryAskIfAnyAsync(client, serving, new DescribeMirrorsRequest(Name: null), MirrorsOf, cancellation) is { } reports
+            ? MirrorMerge.Of(reports)
+            : null;
 
     private static IEnumerable<Mirror[]> MirrorsOf(DescribeMirrorsResponse response)
     {

@@ -64,7 +64,7 @@ internal sealed class MirrorPromotion(KafkaClient client, string name, Promotion
             select $"Partition '{topic.Name}-{partition.Partition}': {partition.Problem}";
         if (problems.FirstOrDefault() is { } problem) return problem;
         return IsWaitingForSource(mirror)
-            ? mirror.Sync?.PromotionBlocker ?? "Waiting until the source is idle and everything has been copied."
+            ? mirror.Sync?.PromotionBlocker ?? "Waiting until everything has been copied."
             : "Waiting for the leaders to abort open transactions and make the topics writable.";
     }
 

@@ -44,7 +44,13 @@ internal sealed class ExchangeRules : IControllerRules
         if (target.Contains('/', StringComparison.Ordinal))
             return Refuse($"'{target}' is not a topic. To deliver records to actors, bind a topic and consume it with workers.");
         if (image.Topic(target) is null) return Refuse($"Can't bind exchange '{exchange}' to '{target}': the topic does not exist.");
-        if (TopicKinds.ProblemWith(image, target, TopicOperation.RouteTo) is { } problem) return Refuse(problem);
+        // A read-only target would stall a running forwarder. Other publishers simply get its error.
+        var mayBeReadOnly = image.IsBeingRestored(target) || image.Exchange(exchange) is { HasOwnTopic: false }
+            || image.MirrorOf(exchange) is not null;
+        var problem = mayBeReadOnly
+            ? TopicKinds.ProblemWith(target, image.RoleOf(target), TopicOperation.RouteTo)
+            : TopicKinds.ProblemWith(image, target, TopicOperation.RouteTo);
+        if (problem is not null) return Refuse(problem);
         return Delays(image.ConfigsOf(ConfigResource.Topic(target)))
             ? Refuse($"Topic '{target}' uses delayed delivery, so it can't receive records from an exchange. Set "
                 + $"{TopicConfigs.DeliveryDelay} on exchange '{exchange}' instead.")

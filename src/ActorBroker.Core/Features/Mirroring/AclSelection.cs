@@ -14,8 +14,11 @@ internal static class AclSelection
         MetadataImage image, MirrorImage mirror, IReadOnlySet<string> topics, IReadOnlyList<Acl> source, Findings findings)
     {
         var groups = new MirrorSettings(mirror.Options).GroupFilter();
+        var foreign = image.Topics.Values.Where(topic => !topic.IsInternal && !topics.Contains(topic.Name))
+            .Where(topic => image.Mirrors.Topic(topic.Id)?.Mirror != mirror.Name).Select(topic => topic.Name).ToList();
+        var wanted = source.Where(acl => !image.Acls.All.Contains(acl) && IsSelected(acl)).SelectMany(Narrowed).Distinct().ToList();
         List<Acl> created = [];
-        foreach (var acl in source.Where(acl => !image.Acls.All.Contains(acl) && IsSelected(acl)))
+        foreach (var acl in wanted.Where(acl => !image.Acls.All.Contains(acl)))
         {
             if (AclRules.ProblemWith(acl) is not { } problem) created.Add(acl);
             else findings.Warn($"An ACL for {acl.Principal} on {acl.ResourceType} '{acl.ResourceName}' is not copied. {problem}");
@@ -27,9 +30,17 @@ internal static class AclSelection
         // A promoted topic keeps its ACLs when they are removed on the source.
         var kept = image.Mirrors.TopicsOf(mirror.Name).Where(topic => topic.Phase >= MirrorPhase.Sealing)
             .Select(topic => image.Topic(topic.Topic)!.Name).ToHashSet();
-        var present = source.ToHashSet();
+        var present = source.Concat(wanted).ToHashSet();
         var removed = image.Acls.All.Where(acl => image.Mirrors.Acls.GetValueOrDefault(acl) == mirror.Name && !present.Contains(acl));
         return (created, [.. removed.Where(acl => !IsForOnly(acl, kept))]);
+
+        // A wildcard or a prefix must not grant access to this cluster's own topics.
+        IEnumerable<Acl> Narrowed(Acl acl) =>
+            acl is { ResourceType: AclResourceType.Topic, PermissionType: AclPermission.Allow }
+            && foreign.Exists(name => acl.MatchesName(name))
+                ? topics.Where(name => acl.MatchesName(name)).Order(StringComparer.Ordinal)
+                    .Select(name => acl with { PatternType = AclPatternType.Literal, ResourceName = name })
+                : [acl];
 
         bool IsSelected(Acl acl) => acl.ResourceType switch
         {

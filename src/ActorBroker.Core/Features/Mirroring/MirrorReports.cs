@@ -63,13 +63,21 @@ internal static class MirrorReports
         var topic = NewTopic.Named(
             source.Name, command.NewId, source.Partitions, source.ReplicationFactor,
             [.. source.Configs.Select(config => KeyValuePair.Create(config.Key, (string?)config.Value))]);
-        var result = TopicKindRules.CheckDeclared(source.Name, source.Role);
+        var edit = new RouteEdit(state.Image);
+        var result = ConfigRules.ForNewTopic(topic.Configs, out _);
+        if (result.IsOk) result = CopiedOwners.Create(edit, topic, source, policy, state.FirstEpoch);
         if (!result.IsOk) return result;
-        result = TopicRules.CreateOne(state.Image, topic, source.Role, policy, state.FirstEpoch, out var created);
-        events.AddRange(created);
+        var changes = ConfigChanges(edit.Image, source);
+        if (!source.Owner.IsEmpty && !changes.IsEmpty)
+        {
+            result = TopicKindRules.CheckFits(edit.Image, topic.Name, source.Role.Kind, changes);
+            edit.Add(new ConfigChanged(ConfigResource.Topic(topic.Name), changes));
+        }
+        events.AddRange(edit.Finish());
         var phase = mirror.State is MirrorState.Promoting ? MirrorPhase.Draining : MirrorPhase.Mirroring;
         events.Add(new MirroredTopicChanged(new(topic.Id, mirror.Name, source.Id, phase)));
         events.Add(new TopicOriginChanged(topic.Id, source.Origin));
+        if (mirror.IsRestore) events.Add(new TopicRestored(topic.Id, command.NowMs));
         return result;
     }
 
@@ -77,8 +85,11 @@ internal static class MirrorReports
     private static ImmutableSortedDictionary<string, string?> ConfigChanges(MetadataImage image, SourceTopic source)
     {
         var current = image.ConfigsOf(ConfigResource.Topic(source.Name));
+        // The controller adapts the replication of queues to the size of this cluster.
+        var local = source.Role.Kind is TopicKind.Queue or TopicKind.DelayLog ? TopicConfigs.MinInSyncReplicas.Name : null;
         return current.Keys.Union(source.Configs.Keys)
-            .Where(key => !CopiedConfigs.IsLocal(key) && current.GetValueOrDefault(key) != source.Configs.GetValueOrDefault(key))
+            .Where(key => !CopiedConfigs.IsLocal(key) && key != local)
+            .Where(key => current.GetValueOrDefault(key) != source.Configs.GetValueOrDefault(key))
             .ToImmutableSortedDictionary(key => key, key => source.Configs.GetValueOrDefault(key));
     }
 
@@ -107,6 +118,7 @@ internal static class MirrorReports
             if (!sealedIds.Contains(topic.Topic) || topic.Phase is not MirrorPhase.Draining) return Outdated;
             if (MirrorRules.PromotionProblem(image, topic) is { } problem) return new(ErrorCode.InvalidRequest, problem);
             events.Add(new MirroredTopicChanged(topic with { Phase = MirrorPhase.Sealing }));
+            if (mirror.IsRestore && !image.Topic(topic.Topic)!.IsInternal) events.Add(new TopicRestored(topic.Topic, command.NowMs));
         }
         if (command.Topics.Any(id => image.Mirrors.Topic(id) is null)) return Outdated;
         if (command.EndsMirror) events.Add(new MirrorChanged(mirror with { State = MirrorState.Promoted }));

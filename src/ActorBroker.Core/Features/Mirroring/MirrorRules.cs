@@ -28,8 +28,6 @@ internal sealed class MirrorRules : IControllerRules
     /// <summary>Bounds the connections and the memory that mirrors need on a broker.</summary>
     public const int MaxInCluster = 16;
 
-    private const int MaxNameLength = 64;
-
     public Decision? Decide(ClusterState state, ControllerCommand command, ControllerPolicy policy)
     {
         if (command is not MirrorCommand) return null;
@@ -44,15 +42,26 @@ internal sealed class MirrorRules : IControllerRules
         return ElectionRules.AfterConfigs(state.Image, new(applies ? [.. events] : [], new MirrorCommand.Answer(result)), policy);
     }
 
+    /// <summary>A new log of delayed records belongs to the mirror of its topic.</summary>
+    public Decision After(ClusterState state, Decision decision, ControllerPolicy policy)
+    {
+        var created = decision.Events.OfType<TopicCreated>().Where(each => ScheduledTopic.Is(each.Topic.Name)).ToList();
+        if (created.Count == 0) return decision;
+        var image = decision.Events.Aggregate(state.Image, (before, change) => before.Apply(change));
+        var mirrored =
+            from log in created
+            let topic = image.Mirrors.Topic(ScheduledTopic.IdOf(log.Topic.Id))
+            where topic is { IsFollowing: true }
+            select new MirroredTopicChanged(topic with { Topic = log.Topic.Id, SourceId = ScheduledTopic.IdOf(topic.SourceId) });
+        return decision with { Events = [.. decision.Events, .. mirrored] };
+    }
+
     /// <summary>Checks a new mirror, except for what depends on its source.</summary>
     public static ApiResult CheckNew(MetadataImage image, string name, ImmutableSortedDictionary<string, string> options)
     {
-        if (name is not [not ('-' or '_' or '.'), ..] || name.Length > MaxNameLength || TopicNames.Problem(name) is not null)
-            return new(
-                ErrorCode.InvalidRequest,
-                $"Mirror names must be 1 to {MaxNameLength} characters long, contain only letters, digits, '.', '-' and '_', and start "
-                + "with a letter or digit.");
-        if (MirrorSettings.ProblemWith(options) is { } problem) return new(ErrorCode.InvalidConfig, problem);
+        if (JobNames.Problem("Mirror", name) is { } invalid) return new(ErrorCode.InvalidRequest, invalid);
+        if (!options.ContainsKey(MirrorImage.BackupUrlKey) && MirrorSettings.ProblemWith(options) is { } problem)
+            return new(ErrorCode.InvalidConfig, problem);
         if (image.Mirrors.Mirror(name) is { } existing)
             return existing.State is not MirrorState.Promoted && options.SequenceEqual(existing.Options)
                 ? ApiResult.Ok
@@ -78,13 +87,18 @@ internal sealed class MirrorRules : IControllerRules
         var mirror = command.Mirror;
         var result = CheckNew(image, mirror.Name, mirror.Options);
         if (!result.IsOk || image.Mirrors.Mirror(mirror.Name) is not null) return result;
-        if (mirror.SourceClusterId == image.ClusterId) return new(ErrorCode.InvalidConfig, "A cluster can't mirror itself.");
+        if (mirror.SourceClusterId == image.ClusterId && !mirror.IsRestore)
+            return new(ErrorCode.InvalidConfig, "A cluster can't mirror itself.");
         events.Add(new MirrorChanged(mirror));
+        var adopted = command.Adopted.Select(source => source.Name).ToHashSet();
         foreach (var source in command.Adopted)
         {
             if (image.Topic(source.Name) is not { } topic) continue; // It has just been deleted, so the mirror will create it.
-            if (TopicSelection.AdoptionProblem(image, topic, source) is { } problem) return new(ErrorCode.TopicAlreadyExists, problem);
+            if (TopicSelection.AdoptionProblem(image, topic, source, adopted) is { } problem)
+                return new(ErrorCode.TopicAlreadyExists, problem);
             events.Add(new MirroredTopicChanged(new(topic.Id, mirror.Name, source.Id, MirrorPhase.Adopting)));
+            if (image.Topic(ScheduledTopic.NameOf(topic.Id)) is { } delayed)
+                events.Add(new MirroredTopicChanged(new(delayed.Id, mirror.Name, ScheduledTopic.IdOf(source.Id), MirrorPhase.Adopting)));
         }
         return ApiResult.Ok;
     }
@@ -95,6 +109,12 @@ internal sealed class MirrorRules : IControllerRules
             return command.Operation is MirrorOperation.Delete ? ApiResult.Ok : NotFound(command.Name);
         return command.Operation switch
         {
+            MirrorOperation.Update when mirror.IsRestore =>
+                new(ErrorCode.InvalidRequest, $"Mirror '{mirror.Name}' is a restore, which can't be changed. Delete it, and start another."),
+            MirrorOperation.Promote or MirrorOperation.ForcePromote when mirror.IsRestore && !command.Topics.IsEmpty =>
+                new(ErrorCode.InvalidRequest, $"Mirror '{mirror.Name}' is a restore, whose topics can be promoted only together."),
+            MirrorOperation.Update when MirrorSettings.ProblemWithRedirection(mirror.Options, command.Options) is { } problem =>
+                new(ErrorCode.InvalidConfig, problem),
             MirrorOperation.Update => Update(mirror, MirrorSettings.Merge(mirror.Options, command.Options), events),
             MirrorOperation.Pause => Restart(image, mirror, MirrorState.Paused, events),
             MirrorOperation.Resume => Restart(image, mirror, MirrorState.Running, events),
@@ -120,20 +140,22 @@ internal sealed class MirrorRules : IControllerRules
         if (mirror.State is MirrorState.Promoted) return new(ErrorCode.InvalidRequest, $"Mirror '{mirror.Name}' has been promoted.");
         foreach (var topic in image.Mirrors.TopicsOf(mirror.Name))
         {
-            if (topic.Phase is MirrorPhase.Draining) events.Add(new MirroredTopicChanged(topic with { Phase = MirrorPhase.Mirroring }));
+            if (topic.Phase is MirrorPhase.Draining && !mirror.IsRestore)
+                events.Add(new MirroredTopicChanged(topic with { Phase = MirrorPhase.Mirroring }));
             // Compaction on the source may since have removed the records that differ, so such a fault is never cleared.
             foreach (var (index, partition) in image.Mirrors.PartitionsOf(topic.Topic))
                 if (state is MirrorState.Running && partition.Fault is { } fault && (!fault.StopsCopying || !IsCompacted(image, topic)))
                     events.Add(new MirroredPartitionChanged(topic.Topic, index, partition with { Fault = null }));
         }
-        events.Add(new MirrorChanged(mirror with { Revision = mirror.Revision + 1, State = state }));
+        var next = state is MirrorState.Running && mirror.IsRestore ? MirrorState.Promoting : state;
+        events.Add(new MirrorChanged(mirror with { Revision = mirror.Revision + 1, State = next }));
         return ApiResult.Ok;
     }
 
     /// <summary>A mirror always sets the policy on the topic itself.</summary>
-    private static bool IsCompacted(MetadataImage image, MirroredTopic topic) => image
-        .ConfigsOf(ConfigResource.Topic(image.Topic(topic.Topic)!.Name)).GetValueOrDefault(TopicConfigs.CleanupPolicy, "")
-        .Contains("compact", StringComparison.Ordinal);
+    private static bool IsCompacted(MetadataImage image, MirroredTopic topic) => image.Topic(topic.Topic)!.Name is var name
+        && (image.RoleOf(name).Kind is TopicKind.Queue || image.ConfigsOf(ConfigResource.Topic(name))
+            .GetValueOrDefault(TopicConfigs.CleanupPolicy, "").Contains("compact", StringComparison.Ordinal));
 
     private static ApiResult Promote(MetadataImage image, MirrorImage mirror, ChangeMirror command, List<MetadataEvent> events)
     {
@@ -144,8 +166,9 @@ internal sealed class MirrorRules : IControllerRules
             if (image.Topic(name) is not { } found || image.Mirrors.Topic(found.Id) is not { } topic || topic.Mirror != mirror.Name)
                 return new(ErrorCode.ResourceNotFound, $"Mirror '{mirror.Name}' has no topic '{name}'.");
             topics.Add(topic);
+            if (image.Mirrors.Topic(ScheduledTopic.IdOf(found.Id)) is { } delayed) topics.Add(delayed);
         }
-        topics.RemoveAll(topic => topic.Phase >= MirrorPhase.Sealing);
+        topics = [.. topics.Distinct().Where(topic => topic.Phase < MirrorPhase.Sealing)];
         if (!isForced && mirror.State is MirrorState.Paused)
             return new(ErrorCode.InvalidRequest, $"Mirror '{mirror.Name}' is paused. Resume it first, or force the promotion.");
         foreach (var topic in topics)
@@ -161,7 +184,14 @@ internal sealed class MirrorRules : IControllerRules
 
     private static ApiResult Delete(MetadataImage image, MirrorImage mirror, List<MetadataEvent> events)
     {
-        if (image.Mirrors.TopicsOf(mirror.Name).Find(topic => topic.IsReadOnly) is { } readOnly)
+        if (mirror is { IsRestore: true, State: not MirrorState.Promoted })
+        {
+            // The topics of an incomplete restore hold nothing that isn't in the backup.
+            var edit = new RouteEdit(image);
+            foreach (var topic in image.Mirrors.TopicsOf(mirror.Name)) CopiedOwners.Delete(edit, topic.Topic);
+            events.AddRange(edit.Finish());
+        }
+        else if (image.Mirrors.TopicsOf(mirror.Name).Find(topic => topic.IsReadOnly) is { } readOnly)
             return new(
                 ErrorCode.InvalidRequest,
                 $"Mirror '{mirror.Name}' still has read-only topics, such as '{image.Topic(readOnly.Topic)!.Name}'. To keep them, "

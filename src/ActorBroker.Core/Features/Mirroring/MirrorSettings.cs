@@ -44,6 +44,17 @@ internal sealed class MirrorSettings(ImmutableSortedDictionary<string, string> o
     /// <summary>The client would also accept a path here, with which a user could make the broker use its own keys.</summary>
     private static readonly string[] PemKeys = ["ssl.truststore.certificates", "ssl.keystore.certificate.chain", "ssl.keystore.key"];
 
+    /// <summary>These secrets are sent to the source or to its token endpoint.</summary>
+    private static readonly string[] SentSecretKeys =
+        ["sasl.jaas.config", "sasl.password", "sasl.oauthbearer.client.credentials.client.secret"];
+
+    /// <summary>These settings decide who can read the <see cref="SentSecretKeys"/>.</summary>
+    private static readonly string[] RecipientKeys =
+    [
+        BootstrapServersKey, TokenEndpointKey, "security.protocol", "sasl.mechanism", "ssl.endpoint.identification.algorithm",
+        "ssl.truststore.certificates",
+    ];
+
     /// <summary>The client settings that a mirror accepts.</summary>
     public static readonly FrozenSet<string> ClientKeys = FrozenSet.Create(
         StringComparer.Ordinal,
@@ -75,7 +86,7 @@ internal sealed class MirrorSettings(ImmutableSortedDictionary<string, string> o
     public MirrorOption[] Describe() =>
     [
         .. options.Select(option => new MirrorOption(
-            option.Key, OwnKeys.ContainsKey(option.Key) || VisibleClientKeys.Contains(option.Key) ? option.Value : null)),
+            option.Key, !ClientKeys.Contains(option.Key) || VisibleClientKeys.Contains(option.Key) ? option.Value : null)),
     ];
 
     /// <summary>Returns a filter for one pass over the source's topics. It is not thread-safe, and may throw a
@@ -89,6 +100,16 @@ internal sealed class MirrorSettings(ImmutableSortedDictionary<string, string> o
     public static ImmutableSortedDictionary<string, string> Merge(
         ImmutableSortedDictionary<string, string> options, ImmutableSortedDictionary<string, string?> changes) => changes.Aggregate(
         options, (all, change) => change.Value is { } value ? all.SetItem(change.Key, value) : all.Remove(change.Key));
+
+    /// <summary>Checks that an update doesn't send stored secrets elsewhere, which would reveal them to a user who never had them.</summary>
+    /// <returns>Null if the update is acceptable.</returns>
+    public static string? ProblemWithRedirection(
+        ImmutableSortedDictionary<string, string> options, ImmutableSortedDictionary<string, string?> changes)
+    {
+        var changed = Array.Find(RecipientKeys, key => changes.TryGetValue(key, out var value) && value != options.GetValueOrDefault(key));
+        var kept = Array.Find(SentSecretKeys, key => options.ContainsKey(key) && !changes.ContainsKey(key));
+        return changed is null || kept is null ? null : $"To change '{changed}', specify '{kept}' again in the same update.";
+    }
 
     /// <summary>Checks everything except the values of client settings, which the client itself checks.</summary>
     /// <returns>A sentence without confidential values, or null if the options are valid.</returns>

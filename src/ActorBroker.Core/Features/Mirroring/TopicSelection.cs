@@ -24,7 +24,7 @@ internal static class TopicSelection
             var name = topic.Name!;
             var own = OwnTopic(image, mirror, name);
             var isWanted = own is null
-                ? !topic.IsInternal && !name.StartsWith("__", StringComparison.Ordinal) && matches(name)
+                ? !IsReserved(topic) && matches(name)
                 : own.Phase < MirrorPhase.Sealing;
             if (!isWanted) continue;
             if (ProblemWith(topic, own) is { } problem) findings.Add(name, problem);
@@ -32,7 +32,7 @@ internal static class TopicSelection
         }
         var names = listed.Select(topic => topic.Name).ToHashSet();
         foreach (var topic in image.Mirrors.TopicsOf(mirror.Name).Where(topic => topic.Phase < MirrorPhase.Sealing))
-            if (image.Topic(topic.Topic)!.Name is var name && !names.Contains(name))
+            if (image.Topic(topic.Topic)!.Name is var name && !names.Contains(name) && !ScheduledTopic.Is(name))
                 findings.Add(name, $"Topic '{name}' has been deleted on the source, or the mirror may no longer describe it.");
         return selected;
     }
@@ -40,6 +40,15 @@ internal static class TopicSelection
     /// <returns>Null if no such topic exists here, or if it does not belong to this mirror.</returns>
     public static MirroredTopic? OwnTopic(MetadataImage image, MirrorImage mirror, string name) =>
         image.Topic(name) is { } topic && image.Mirrors.Topic(topic.Id) is { } mirrored && mirrored.Mirror == mirror.Name ? mirrored : null;
+
+    /// <summary>Returns the name that a mirrored topic has in its source. That of a log of delayed records contains a topic ID.</summary>
+    public static string SourceNameOf(MetadataImage image, MirroredTopic topic) =>
+        image.Topic(topic.Topic)!.Name is var name && ScheduledTopic.Is(name)
+            ? ScheduledTopic.NameOf(ScheduledTopic.IdOf(topic.SourceId))
+            : name;
+
+    /// <summary>True if a queue or an exchange owns the topic.</summary>
+    public static bool HasOwner(TopicKind kind) => kind is TopicKind.Queue or TopicKind.ExchangeInbox or TopicKind.DelayLog;
 
     /// <summary>Returns the copy that a selected topic should have, or null if there can be none.</summary>
     /// <param name="described">The source's response to DescribeConfigs for the topic.</param>
@@ -69,33 +78,35 @@ internal static class TopicSelection
             if (key is not null && rules.AllowsInitially(config.Name, value)) configs[config.Name] = key.Key.Normalize(value);
             else if (isSet) findings.Warn($"Config '{config.Name}' of topic '{name}' is not supported here, and is not copied.");
         }
-        if (configs.TryGetValue(TopicConfigs.DeliveryDelay, out var delay) && delay != "-1")
-            findings.Warn($"Topic '{name}' delays records. A record is copied only once the source has delivered it.");
         var role = topic.Kind is TopicKind.Plain ? TopicRole.Plain : new TopicRole(topic.Kind, topic.Owner);
         var replicas = ReplicationFactorOf(image, mirror, topic, findings);
         return new(name, topic.TopicId, topic.FirstId(), topic.Partitions.Length, replicas, role, configs.ToImmutable());
     }
 
     /// <summary>Returns why a mirror can't take over an existing topic, or null if it can.</summary>
-    public static string? AdoptionProblem(MetadataImage image, TopicImage topic, SourceTopic source)
+    /// <param name="adopted">The names of all topics that the mirror takes over.</param>
+    public static string? AdoptionProblem(MetadataImage image, TopicImage topic, SourceTopic source, IReadOnlySet<string> adopted)
     {
         var kind = image.RoleOf(topic.Name).Kind;
         var reason = image.MirrorOf(topic.Name) is { } other ? $"it belongs to mirror '{other}'"
             : kind != source.Role.Kind ? $"its kind is {kind.Name()} here, but {source.Role.Kind.Name()} on the source"
             : topic.Partitions.Length > source.Partitions ? "it has more partitions here than on the source"
-            : image.Routes.To(new(TargetKind.Topic, topic.Name)).Any() ? "an exchange routes records to it"
+            : image.Routes.To(new(TargetKind.Topic, topic.Name)).Any(IsForwarded) ? "an exchange routes records to it"
             : null;
         return reason is null ? null : $"Can't adopt topic '{topic.Name}' because {reason}.";
+
+        bool IsForwarded(RouteTable.Route route) => image.Exchange(route.Exchange)!.HasOwnTopic && !adopted.Contains(route.Exchange);
     }
+
+    /// <summary>An exchange's delay topic has a reserved name too, but its records must be copied.</summary>
+    private static bool IsReserved(MetadataResponse.Topic topic) =>
+        topic.IsInternal || (topic.Name!.StartsWith("__", StringComparison.Ordinal) && topic.Kind is not TopicKind.DelayLog);
 
     private static string? ProblemWith(MetadataResponse.Topic topic, MirroredTopic? own) =>
         topic.ErrorCode is not ErrorCode.None || topic.Partitions.Length == 0
             ? $"The source can't describe topic '{topic.Name}': {topic.ErrorCode}."
         : own is not null && own.SourceId != topic.TopicId ? RecreatedProblem(topic.Name!)
         : !Enum.IsDefined(topic.Kind) ? $"Topic '{topic.Name}' has a kind that this release doesn't know."
-        : !TopicKinds.Of(topic.Kind).IsDeclaredByClients
-            ? $"Topic '{topic.Name}' is {TopicKinds.Of(topic.Kind).Description} of {TopicKinds.Of(topic.Kind).OwnerNoun} "
-                + $"'{topic.Owner}', which can't be mirrored."
         : null;
 
     public static string RecreatedProblem(string topic) =>

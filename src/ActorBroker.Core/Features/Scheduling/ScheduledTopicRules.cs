@@ -77,8 +77,7 @@ internal sealed class ScheduledTopicRules : IControllerRules
         var first = existing?.Partitions.Length ?? 0;
         ImmutableArray<PartitionImage> missing =
             [.. topic.Partitions.Skip(first).Select(p => New(image, p.Index, p.Replicas, firstEpoch))];
-        // The id must be new, and follow from the event alone. Ids of topics are random, so no other topic has this id.
-        if (existing is null) yield return new MetadataEvent.TopicCreated(new TopicImage(name, new TopicId(topic.Id.Value ^ 1), missing));
+        if (existing is null) yield return new MetadataEvent.TopicCreated(new TopicImage(name, ScheduledTopic.IdOf(topic.Id), missing));
         else if (missing.Length > 0) yield return new MetadataEvent.PartitionsAdded(existing.Id, missing);
 
         var resource = ConfigResource.Topic(name);

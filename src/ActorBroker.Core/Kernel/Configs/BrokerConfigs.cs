@@ -222,6 +222,10 @@ internal static class BrokerConfigs
     public static readonly BrokerKey<string[]> MirrorAllowedHosts = new(Items(
         "mirror.allowed.hosts", Each(HostPatterns.IsValid, "each in the form HOST[:PORT], *.DOMAIN[:PORT] or *[:PORT]")));
 
+    // Backups.
+    public static readonly BrokerKey<string[]> BackupAllowedUrls =
+        new(Items("backup.allowed.urls", Each(url => BackupUrl.Parse(url) is not null, $"each in the form {BackupUrl.Syntax}")));
+
     // Sinks.
     public static readonly BrokerKey<string?> SinksFilesDir = new(OptionalText("sinks.files.dir"));
     public static readonly BrokerKey<string[]> SinksFilesAllowedUrls =

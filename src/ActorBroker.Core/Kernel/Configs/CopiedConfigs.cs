@@ -15,8 +15,11 @@ internal static class CopiedConfigs
     ];
 
     /// <param name="config">A config of the source, as DescribeConfigs returns it.</param>
-    public static bool Include(DescribeConfigsResponse.Config config) =>
-        !IsLocal(config.Name) && (config.ConfigSource is not ConfigSource.DefaultConfig || AlwaysSet.Contains(config.Name));
+    public static bool Include(DescribeConfigsResponse.Config config) => Include(config.Name, config.ConfigSource);
+
+    /// <param name="source">Where the effective value comes from.</param>
+    public static bool Include(string key, ConfigSource source) =>
+        !IsLocal(key) && (source is not ConfigSource.DefaultConfig || AlwaysSet.Contains(key));
 
     /// <summary>True for the configs that name a cluster's own brokers, and last only as long as a reassignment.</summary>
     public static bool IsLocal(string key) => key is ThrottledReplicas.OfLeaders or ThrottledReplicas.OfFollowers;

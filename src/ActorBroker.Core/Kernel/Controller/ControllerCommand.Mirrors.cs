@@ -31,8 +31,9 @@ internal abstract partial record ControllerCommand
 
     /// <summary>Creates a mirrored topic, or gives it the source's partitions, configs and kind.</summary>
     /// <param name="NewId">The ID of the topic if it doesn't exist yet.</param>
+    /// <param name="NowMs">The time from which retention counts if a restore is promoted by force, in milliseconds since 1970.</param>
     [Message("sync-mirrored-topic")]
-    public sealed record SyncMirroredTopic(MirrorToken Mirror, SourceTopic Topic, TopicId NewId) : MirrorReport(Mirror);
+    public sealed record SyncMirroredTopic(MirrorToken Mirror, SourceTopic Topic, TopicId NewId, long NowMs) : MirrorReport(Mirror);
 
     /// <summary>Creates ACLs on behalf of a mirror, and deletes some that it has created.</summary>
     [Message("sync-mirrored-acls")]
@@ -42,8 +43,10 @@ internal abstract partial record ControllerCommand
 
     /// <summary>Ends the copying of draining topics, because their records and group offsets are complete.</summary>
     /// <param name="EndsMirror">True if the promotion of the whole mirror is complete with these topics.</param>
+    /// <param name="NowMs">The time from which a restored topic's retention counts, in milliseconds since 1970.</param>
     [Message("seal-mirrored-topics")]
-    public sealed record SealMirroredTopics(MirrorToken Mirror, ImmutableArray<TopicId> Topics, bool EndsMirror) : MirrorReport(Mirror);
+    public sealed record SealMirroredTopics(MirrorToken Mirror, ImmutableArray<TopicId> Topics, bool EndsMirror, long NowMs)
+        : MirrorReport(Mirror);
 
     /// <summary>A leader reports progress or a fault. The controller adds it to the earlier reports.</summary>
     [Message("report-mirrored-partition")]
@@ -66,4 +69,8 @@ internal readonly record struct MirrorToken(string Name, TopicId Id, int Revisio
 /// <param name="ReplicationFactor">The number of replicas if the copy doesn't exist yet.</param>
 internal sealed record SourceTopic(
     string Name, TopicId Id, TopicId Origin, int Partitions, int ReplicationFactor, TopicRole Role,
-    ImmutableSortedDictionary<string, string> Configs);
+    ImmutableSortedDictionary<string, string> Configs)
+{
+    /// <summary>The event that declares the queue or exchange to which the topic belongs. It is empty for other topics.</summary>
+    public ImmutableArray<MetadataEvent> Owner { get; init; } = [];
+}

@@ -25,6 +25,7 @@ internal static class Rejections
         ControllerCommand.ChangeTopicKind.Answer a => [("topic kind change", a.Result)],
         ControllerCommand.ChangeSink.Answer a => [("sink update", a.Result)],
         ControllerCommand.MirrorCommand.Answer a => [("mirror update", a.Result)],
+        ControllerCommand.BackupCommand.Answer a => [("backup update", a.Result)],
         ControllerCommand.AlterCredentials.Answer a => a.Users.Select(u => ($"credential change for {u.User}", u.Result)),
         ControllerCommand.CreateAcls.Answer a => a.Results.Select(v => ("creation of an ACL", v)),
         ControllerCommand.DeleteAcls.Answer a => a.Results.Select(r => ("deletion of ACLs", r.Result)),

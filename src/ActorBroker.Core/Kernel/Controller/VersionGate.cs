@@ -18,7 +18,7 @@ internal static class VersionGate
             or UncleanElection or RecordsLost or TopicDeleted or ConfigChanged or CredentialChanged or AclCreated or AclDeleted
             or ProducerIdsAllocated or MetadataVersionRaised or VotersRecorded or TopicRoleChanged or SinkChanged or SinkDeleted
             or RoutesChanged => MetadataVersion.V7,
-        MirrorsChanged => MetadataVersion.V8,
+        MirrorsChanged or BackupChanged or BackupDeleted => MetadataVersion.V8,
         _ => throw new ArgumentOutOfRangeException(nameof(change), change, "No metadata.version is defined for this event."),
     };
 
@@ -32,6 +32,7 @@ internal static class VersionGate
             or AlterReassignments or AllocateProducerIds or AcceptDataLoss or EndLogComparisons or Balance or ReportSizes
             or RecordVoters or DescribeQuorum or ChangeTopicKind or ChangeSink or ChangeRoutes or AddVoter or RemoveVoter => null,
         MirrorCommand => image.Allows(MetadataVersion.V8) ? null : new MirrorCommand.Answer(Requires(MetadataVersion.V8, "Mirroring")),
+        BackupCommand => image.Allows(MetadataVersion.V8) ? null : new BackupCommand.Answer(Requires(MetadataVersion.V8, "A backup")),
         RaiseMetadataVersion c => VersionRules.Check(image, c.Level) is { IsOk: false } no ? new RaiseMetadataVersion.Answer(no) : null,
         _ => throw new ArgumentOutOfRangeException(nameof(command), command, "No metadata.version is defined for this command."),
     };

@@ -9,7 +9,8 @@ internal static class DeadLetterTopic
     /// <returns>Why the topic can't be used, or null if it can.</returns>
     public static string? ProblemWith(string topic, MetadataImage image) =>
         image.Topic(topic) is null ? "the topic does not exist"
-            : image.MirrorOf(topic) is { } mirror ? $"the topic is a read-only copy that belongs to mirror '{mirror}'"
+            : image.MirrorOf(topic) is { } mirror && !image.IsBeingRestored(topic)
+                ? $"the topic is a read-only copy that belongs to mirror '{mirror}'"
             : image.RoleOf(topic).Kind is var kind && !TopicKinds.Of(kind).Allows(TopicOperation.RouteTo)
                 ? $"the topic is {TopicKinds.Of(kind).Description}"
             : !TopicConfigs.AcceptsDeadLetters.Of(image, topic)

@@ -1,4 +1,5 @@
 using ActorBroker.Core.Metadata;
+using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Kinds;
 
@@ -13,8 +14,16 @@ internal static class MirroredTopics
 
     /// <param name="action">Completes the phrase "you can't".</param>
     /// <returns>Null if the topic is writable.</returns>
-    public static string? Rejection(MetadataImage image, string topic, string action) => image.MirrorOf(topic) is { } mirror
-        ? $"Topic '{topic}' is a read-only copy that belongs to mirror '{mirror}', so you can't {action}. Use the source cluster, or "
-            + $"run: actorbroker mirror promote {mirror} --topic {topic}"
-        : null;
+    public static string? Rejection(MetadataImage image, string topic, string action) => image.MirrorOf(topic) switch
+    {
+        null => null,
+        var restore when image.IsBeingRestored(topic) =>
+            $"Topic '{topic}' is being restored from a backup, so you can't {action} yet. See: actorbroker mirror status {restore}",
+        var mirror => $"Topic '{topic}' is a read-only copy that belongs to mirror '{mirror}', so you can't {action}. Use the source "
+            + $"cluster, or run: actorbroker mirror promote {mirror} --topic {topic}",
+    };
+
+    /// <summary>True if a read-only topic will become writable without an operator, so that its writers should retry.</summary>
+    public static bool IsAboutToOpen(MetadataImage image, string topic) => image.MirrorOf(topic) is null || image.IsBeingRestored(topic)
+        || image.Mirrors.Topic(image.Topic(topic)!.Id)!.Phase is MirrorPhase.Sealing;
 }

@@ -178,6 +178,17 @@ internal abstract partial record MetadataEvent
     [Message("mirrored-acl-created")]
     public sealed record MirroredAclCreated(string Mirror, [Codec(typeof(SecurityCodecs))] Acl Acl) : MirrorsChanged;
 
+    /// <summary>See <see cref="MirrorTable.RestoredAtMs"/>.</summary>
+    [Message("topic-restored")]
+    public sealed record TopicRestored(TopicId Topic, long AtMs) : MirrorsChanged;
+
+    /// <summary>A backup is created, or has other settings.</summary>
+    [Message("backup-changed")]
+    public sealed record BackupChanged(BackupImage Backup) : MetadataEvent;
+
+    [Message("backup-deleted")]
+    public sealed record BackupDeleted(string Name) : MetadataEvent;
+
     /// <summary>A change of the <see cref="RouteTable"/>.</summary>
     public abstract record RoutesChanged : MetadataEvent;
 

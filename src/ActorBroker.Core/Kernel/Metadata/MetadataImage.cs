@@ -65,6 +65,10 @@ internal sealed record MetadataImage
     /// <summary>The reference stays the same while no mirror or mirrored topic changes.</summary>
     public MirrorTable Mirrors { get; private init; } = MirrorTable.Empty;
 
+    /// <summary>The reference stays the same while no backup changes.</summary>
+    public ImmutableSortedDictionary<string, BackupImage> Backups { get; private init; } =
+        ImmutableSortedDictionary.Create<string, BackupImage>(StringComparer.Ordinal);
+
     /// <summary>The roles that events have set. <see cref="RoleOf"/> also knows those that a name or a config implies.</summary>
     public ImmutableDictionary<TopicId, TopicRole> StoredRoles { get; private init; } = ImmutableDictionary<TopicId, TopicRole>.Empty;
 
@@ -93,6 +97,9 @@ internal sealed record MetadataImage
     /// <summary>Returns the name of the mirror that writes a topic, or null if the topic is writable or does not exist.</summary>
     public string? MirrorOf(string topic) =>
         Topic(topic) is { } found && Mirrors.Topic(found.Id) is { IsReadOnly: true } mirrored ? mirrored.Mirror : null;
+
+    /// <summary>True if the topic is read-only until a restore from a backup has completed.</summary>
+    public bool IsBeingRestored(string topic) => MirrorOf(topic) is { } mirror && Mirrors.ByName[mirror].IsRestore;
 
     /// <summary>Returns the kind and the owner of a topic. A missing topic is plain, unless it has the name of an internal topic.</summary>
     public TopicRole RoleOf(string topic)
@@ -215,6 +222,8 @@ internal sealed record MetadataImage
             Mirrors = Mirrors.Apply(e),
             Trail = Mirrors.TopicsAffectedBy(e).Aggregate(Trail, static (trail, topic) => trail.Add(topic)),
         },
+        MetadataEvent.BackupChanged(var backup) => this with { Backups = Backups.SetItem(backup.Name, backup) },
+        MetadataEvent.BackupDeleted(var name) => this with { Backups = Backups.Remove(name) },
         MetadataEvent.AclCreated e => this with { Acls = Acls.Add(e.Acl) },
         MetadataEvent.AclDeleted e => this with { Acls = Acls.Remove(e.Acl), Mirrors = Mirrors.WithoutAcl(e.Acl) },
         MetadataEvent.UncleanElection or MetadataEvent.RecordsLost => this, // These events only record what has happened.
@@ -258,7 +267,8 @@ internal sealed record MetadataImage
         var resource = ConfigResource.Topic(topic.Name);
         return ConfigsOf(resource) != other.ConfigsOf(resource) || SinksOf(topic.Id) != other.SinksOf(topic.Id)
             || StoredRoles.GetValueOrDefault(topic.Id) != other.StoredRoles.GetValueOrDefault(topic.Id)
-            || Mirrors.Topic(topic.Id) != other.Mirrors.Topic(topic.Id) || Mirrors.MirrorOf(topic.Id) != other.Mirrors.MirrorOf(topic.Id);
+            || Mirrors.Topic(topic.Id) != other.Mirrors.Topic(topic.Id) || Mirrors.MirrorOf(topic.Id) != other.Mirrors.MirrorOf(topic.Id)
+            || Mirrors.RestoredAtMs(topic.Id) != other.Mirrors.RestoredAtMs(topic.Id);
     }
 
     private static bool HaveSameLeaders(TopicImage a, TopicImage b)

@@ -11,6 +11,12 @@ namespace ActorBroker.Core.Metadata;
 internal sealed record MirrorImage(
     TopicId Id, string Name, string SourceClusterId, int Revision, MirrorState State, ImmutableSortedDictionary<string, string> Options)
 {
+    /// <summary>The option that names the source of a restore.</summary>
+    public const string BackupUrlKey = "backup.url";
+
+    /// <summary>True if the source is a recovery point in a backup. Such a mirror promotes itself once it has copied everything.</summary>
+    public bool IsRestore => Options.ContainsKey(BackupUrlKey);
+
     /// <summary>True if the mirror follows its source.</summary>
     public bool IsActive => State is MirrorState.Running or MirrorState.Promoting;
 }

@@ -23,6 +23,12 @@ internal sealed record MirrorTable
 
     private ImmutableDictionary<TopicId, TopicId> Origins { get; init; } = ImmutableDictionary<TopicId, TopicId>.Empty;
 
+    private ImmutableDictionary<TopicId, long> Restored { get; init; } = ImmutableDictionary<TopicId, long>.Empty;
+
+    /// <summary>Returns when a topic was restored from a backup, in milliseconds since 1970, or 0 if it wasn't. Its records count as no
+    /// older than this for <c>retention.ms</c>.</summary>
+    public long RestoredAtMs(TopicId topic) => Restored.GetValueOrDefault(topic);
+
     /// <summary>Returns the ID that a topic had in the cluster where it was first created, or none unless a mirror has copied it. It
     /// outlives the mirror, so that an application that has stored the ID recognizes the topic after any number of promotions.</summary>
     public TopicId OriginOf(TopicId topic) => Origins.GetValueOrDefault(topic);
@@ -54,6 +60,7 @@ internal sealed record MirrorTable
         MetadataEvent.MirroredPartitionChanged(var topic, var index, var partition) =>
             this with { Partitions = Partitions.SetItem(topic, PartitionsOf(topic).SetItem(index, partition)) },
         MetadataEvent.TopicOriginChanged(var topic, var origin) => this with { Origins = Origins.SetItem(topic, origin) },
+        MetadataEvent.TopicRestored(var topic, var atMs) => this with { Restored = Restored.SetItem(topic, atMs) },
         MetadataEvent.MirroredAclCreated(var mirror, var acl) => this with { Acls = Acls.SetItem(acl, mirror) },
         _ => throw new ArgumentOutOfRangeException(nameof(change), change, "Unknown mirror event."),
     };
@@ -64,11 +71,18 @@ internal sealed record MirrorTable
         MetadataEvent.MirrorChanged(var mirror) => TopicsOf(mirror.Name).Select(topic => topic.Topic),
         MetadataEvent.MirrorDeleted(var name) => TopicsOf(name).Select(topic => topic.Topic),
         MetadataEvent.MirroredTopicChanged(var topic) => [topic.Topic],
+        MetadataEvent.TopicRestored(var topic, _) => [topic],
         _ => [],
     };
 
     public MirrorTable WithoutTopic(TopicId topic) => Topics.ContainsKey(topic) || Origins.ContainsKey(topic)
-        ? this with { Topics = Topics.Remove(topic), Partitions = Partitions.Remove(topic), Origins = Origins.Remove(topic) }
+        ? this with
+        {
+            Topics = Topics.Remove(topic),
+            Partitions = Partitions.Remove(topic),
+            Origins = Origins.Remove(topic),
+            Restored = Restored.Remove(topic),
+        }
         : this;
 
     public MirrorTable WithoutAcl(Acl acl) => Acls.ContainsKey(acl) ? this with { Acls = Acls.Remove(acl) } : this;
@@ -86,6 +100,7 @@ internal sealed record MirrorTable
         }
         foreach (var (topic, origin) in Origins.OrderBy(each => each.Key.Value))
             yield return new MetadataEvent.TopicOriginChanged(topic, origin);
+        foreach (var (topic, atMs) in Restored.OrderBy(each => each.Key.Value)) yield return new MetadataEvent.TopicRestored(topic, atMs);
         foreach (var acl in acls.Where(Acls.ContainsKey)) yield return new MetadataEvent.MirroredAclCreated(Acls[acl], acl);
     }
 

@@ -14,6 +14,9 @@ internal static class ScheduledTopic
     /// topic.</summary>
     public static string NameOf(TopicId topic) => Prefix + topic;
 
+    /// <summary>The id must be new, and follow from the topic alone. Ids of topics are random, so no other topic has this id.</summary>
+    public static TopicId IdOf(TopicId topic) => new(topic.Value ^ 1);
+
     public static bool Is(string name) => TryParse(name, out _);
 
     /// <param name="topic">The topic whose records wait there.</param>

@@ -50,7 +50,8 @@ internal sealed class TransactionalProducer(TransactionSettings settings)
     /// <summary>True if no producer uses the transactional id, and the log does not have it.</summary>
     public bool IsUnused => State is null && _append is null && _waiting.Count == 0;
 
-    private bool IsBusy => _append is not null || State is { IsEnding: true };
+    /// <summary>True while a state is being appended, or a transaction is ending. Otherwise no request is waiting either.</summary>
+    public bool IsBusy => _append is not null || State is { IsEnding: true };
 
     /// <summary>Continues from the state in the log.</summary>
     public static (TransactionalProducer Producer, ImmutableArray<TransactionEffect> Effects) Restore(

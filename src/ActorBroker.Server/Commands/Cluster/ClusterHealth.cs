@@ -36,6 +36,10 @@ internal sealed record ClusterHealth(
     /// <summary>The partitions with data loss that no operator has acknowledged.</summary>
     public int DataLossPartitions { get; init; }
 
+    /// <summary>The backups that the user may describe, or null if they could not be read.</summary>
+    [JsonIgnore]
+    public IReadOnlyList<BackupInfo>? Backups { get; private init; } = [];
+
     /// <summary>The mirrors that the user may describe, or null if they could not be read.</summary>
     [JsonIgnore]
     public IReadOnlyList<MirrorInfo>? Mirrors { get; private init; } = [];
@@ -158,6 +162,11 @@ internal sealed record ClusterHealth(
         ],
     };
 
+    /// <summary>Adds the problems of these backups.</summary>
+    /// <param name="backups">Null if they could not be read.</param>
+    public ClusterHealth WithBackups(IReadOnlyList<BackupInfo>? backups) =>
+        this with { Backups = backups, Findings = [.. Findings, .. (backups ?? []).SelectMany(BackupProblems.Of)] };
+
     /// <summary>Adds the problems of these mirrors.</summary>
     /// <param name="mirrors">Null if they could not be read.</param>
     public ClusterHealth WithMirrors(IReadOnlyList<MirrorInfo>? mirrors) =>
@@ -177,6 +186,11 @@ internal sealed record ClusterHealth(
         yield return $"Below min.insync.replicas: {UnderMinIsrPartitions}  At min.insync.replicas: {AtMinIsrPartitions}";
         if (FaultyPartitions + DataLossPartitions > 0)
             yield return $"Partitions with faulty replicas: {FaultyPartitions}  With unresolved data loss: {DataLossPartitions}";
+        foreach (var backup in Backups ?? [])
+        {
+            var latest = backup.Progress?.LastPoint is { } point ? BackupCommands.TextOf(point) : "unknown";
+            yield return $"Backup '{backup.Name}': latest recovery point {latest}";
+        }
         if (Mirrors is [_, ..])
             yield return $"Mirrors: {string.Join(", ", Mirrors.Select(each => $"{each.Name} ({MirrorStatusCommand.TextOf(each.State)})"))}";
         if (MetadataVersion is { } version) yield return ClusterFeatures.StatusOf(version);

@@ -47,6 +47,7 @@ internal static class ClusterStatus
             var health = await ClusterHealth.ReadAsync(admin, described, silent, topics, minimum, brokers, cancellation);
             health = health.WithFull(await new LogDirsAdmin(client).FullAsync(serving, cancellation));
             health = health.WithMirrors(await new MirrorAdmin(client).TryListVisibleAsync(serving, cancellation));
+            health = health.WithBackups(await new BackupAdmin(client).TryListVisibleAsync(serving, cancellation));
             health = health with { MetadataVersion = await new FeatureAdmin(client).MetadataVersionAsync(cancellation) };
             if (output.IsJson) output.Json(health);
             else foreach (var line in health.Lines().Concat(health.Problems)) output.Line(line);

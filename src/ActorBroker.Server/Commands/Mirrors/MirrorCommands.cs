@@ -129,7 +129,7 @@ internal static class MirrorCommands
 
     public static Command Delete(CommandIo io)
     {
-        var command = new ClusterVerb(io, "delete", "Delete a mirror whose topics have all been promoted or deleted");
+        var command = new ClusterVerb(io, "delete", "Delete a mirror whose topics have all been promoted or deleted, or cancel a restore");
         var name = NameOf(command);
         return command.Runs(async (client, output, cancellation) =>
         {

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using ActorBroker.Client;
+using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Mirroring;
 
 namespace ActorBroker.Server.Commands;
@@ -67,9 +68,11 @@ internal static class MirrorStatusCommand
     {
         var failing = mirror.Topics.Sum(topic => topic.Partitions.Count(partition => partition.Problem is not null));
         long? syncAge = mirror.Sync?.SucceededAt is { } synced ? Math.Max((long)(now - synced).TotalSeconds, 0) : null;
+        var source = mirror.Options.GetValueOrDefault(MirrorSettings.BootstrapServersKey)
+            ?? mirror.Options.GetValueOrDefault(MirrorImage.BackupUrlKey);
         return new(
-            mirror.Name, TextOf(mirror.State), mirror.Options.GetValueOrDefault(MirrorSettings.BootstrapServersKey), mirror.Topics.Count,
-            mirror.Lag, syncAge, failing + (mirror.Sync?.Problems.Count ?? 0));
+            mirror.Name, TextOf(mirror.State), source, mirror.Topics.Count, mirror.Lag, syncAge,
+            failing + (mirror.Sync?.Problems.Count ?? 0));
     }
 
     private sealed record Summary(string Mirror, string State, string? Source, int Topics, long? Lag, long? SyncedSecondsAgo, int Problems);

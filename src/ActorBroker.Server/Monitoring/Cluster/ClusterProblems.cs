@@ -53,6 +53,7 @@ internal sealed class ClusterProblems(ClusterHistory history, ProblemRules rules
             DeadLettersKind => history.Topics.GetValueOrDefault(earlier.Subject) is { DeadLetters: null },
             MirrorProblems.FaultKind or MirrorProblems.StalledKind or MirrorProblems.SyncKind =>
                 MirrorProblems.IsUndecided(earlier, health.Mirrors),
+            BackupProblems.StalledKind or BackupProblems.LossKind => BackupProblems.IsUndecided(earlier, health.Backups),
             _ when health.Controller is null => true,
             UnderReplicatedKind => health.UnreachableBrokers.Length > 0,
             _ => earlier.Broker is { } broker && health.UnreachableBrokers.Contains(broker),
@@ -63,6 +64,7 @@ internal sealed class ClusterProblems(ClusterHistory history, ProblemRules rules
     public IEnumerable<string> Caveats()
     {
         if (!history.IsLoaded) yield break;
+        if (history.Health is { Backups: null }) yield return "Backups have not been checked, because a request failed.";
         if (history.Health is { Mirrors: null }) yield return "Mirrors have not been checked, because a request failed.";
         if (!history.HasAllConsumers) yield return "Some consumers may be missing because their coordinator is unavailable.";
         if (history.Consumers.Values.Count(each => !each.Latest.Total.IsAgeExact) is > 0 and var consumers)

@@ -76,7 +76,8 @@ internal sealed class ClusterReader(KafkaClient client, Action<Action<ClusterHis
         if (needsDetails) await ReadFaultsAsync(serving, cancellation);
         var health = await ClusterHealth.ReadAsync(_cluster, described, _silent, topics, _minInSync, _brokers, cancellation);
         var mirrors = await new MirrorAdmin(client).TryListVisibleAsync(serving, cancellation);
-        update(history => history.Add(health.WithFull(_full).WithMirrors(mirrors), described, topics, _minInSync));
+        var backups = await new BackupAdmin(client).TryListVisibleAsync(serving, cancellation);
+        update(history => history.Add(health.WithFull(_full).WithMirrors(mirrors).WithBackups(backups), described, topics, _minInSync));
         hasTopics();
 
         var (stored, isComplete) = await ConsumerReader.ReadAsync(_queries, serving, cancellation);

@@ -20,6 +20,7 @@ internal static class DashboardCommands
         ["acls check"] = $"{AclResources} --principal --operation --host",
         ["acls denials"] = "--principal",
         ["acls list"] = "",
+        ["backup status"] = "",
         ["cluster voters"] = "",
         ["configs describe"] = "--all",
         ["connections list"] = "--protocol --user",

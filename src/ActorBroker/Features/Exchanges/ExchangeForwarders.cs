@@ -20,7 +20,7 @@ internal sealed class ExchangeForwarders(ExchangesEnvironment environment)
 
     protected override TimeSpan Pause => TimeSpan.FromSeconds(1);
 
-    protected override bool Selects(TopicImage topic) => Image.Routes.OfInbox(topic.Name) is not null;
+    protected override bool Selects(TopicImage topic) => Image.Routes.OfInbox(topic.Name) is not null && Image.MirrorOf(topic.Name) is null;
 
     protected override IActorRef Begin(RunKey key, Leadership leadership) =>
         Context.ActorOf(ExchangeForwarder.Props(leadership, environment));

@@ -20,9 +20,6 @@ internal sealed class GroupSync(
 {
     private const int ConcurrentGroups = 16;
 
-    /// <summary>With 4 KiB of metadata each, these offsets still fit into a message between brokers.</summary>
-    private const int OffsetsPerMessage = 200;
-
     public async Task RunAsync(List<string> groups, Findings findings, CancellationToken cancellation)
     {
         foreach (var some in groups.Chunk(ConcurrentGroups))
@@ -48,7 +45,8 @@ internal sealed class GroupSync(
             return [(null, $"Can't read the offsets of group '{group}' on the source: {reason}")];
         }
         List<(string?, string)> problems = [];
-        foreach (var ofTopic in committed.Where(each => ends.ContainsKey(each.Key)).GroupBy(each => each.Key.Topic))
+        var copied = committed.Where(each => ends.ContainsKey(each.Key) && topics.ContainsKey(each.Key.Topic));
+        foreach (var ofTopic in copied.GroupBy(each => each.Key.Topic))
         {
             var topic = topics[ofTopic.Key];
             var capped = ofTopic.Select(each => new MirroredOffset(
@@ -72,7 +70,7 @@ internal sealed class GroupSync(
     {
         var coordinator = new GroupCoordinator(source.Client, group);
         var committed = await GroupOffsets.FetchWithMetadataAsync(coordinator, null, cancellation).ConfigureAwait(false);
-        var draining = ends.Keys.Where(partition => topics[partition.Topic].Phase is MirrorPhase.Draining).ToList();
+        var draining = ends.Keys.Where(partition => topics.GetValueOrDefault(partition.Topic)?.Phase is MirrorPhase.Draining).ToList();
         if (draining.Count == 0) return committed;
         var stable = await GroupOffsets.FetchWithMetadataAsync(coordinator, draining, cancellation, requireStable: true)
             .ConfigureAwait(false);

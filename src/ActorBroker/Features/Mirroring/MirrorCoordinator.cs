@@ -1,4 +1,5 @@
 using ActorBroker.Core.Metadata;
+using ActorBroker.Mirroring.Restoring;
 using ActorBroker.Positions;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
@@ -7,8 +8,8 @@ using static ActorBroker.Mirroring.MirrorMessages;
 
 namespace ActorBroker.Mirroring;
 
-/// <summary><c>/user/broker/mirrors</c>: on the serving broker with the lowest ID, runs a <see cref="MirrorSync"/> for each active mirror.
-/// On every broker, it stores the offsets that those send for the groups there. The actor must subscribe to the metadata.</summary>
+/// <summary><c>/user/broker/mirrors</c>: on the serving broker with the lowest ID, runs the <see cref="MirrorRounds"/> of each active
+/// mirror. On every broker, it stores the offsets that those send for the groups there. It must subscribe to the metadata.</summary>
 internal sealed class MirrorCoordinator : ReceiveActor
 {
     public const string Name = "mirrors";
@@ -54,7 +55,8 @@ internal sealed class MirrorCoordinator : ReceiveActor
             return;
         var coordinates = image.ServingBrokers.FirstOrDefault()?.Id == _environment.Parts.Options.Id;
         var wanted = image.Mirrors.ByName.Values.Where(mirror => coordinates && mirror.IsActive).ToDictionary(
-            mirror => mirror.Name, mirror => new RunKey(mirror, image.Mirrors.CountTopics(mirror.Name, MirrorPhase.Draining)));
+            mirror => mirror.Name,
+            mirror => new RunKey(mirror, mirror.IsRestore ? 0 : image.Mirrors.CountTopics(mirror.Name, MirrorPhase.Draining)));
         foreach (var name in _runs.Keys.Where(name => wanted.GetValueOrDefault(name) != _runs[name].Key).ToList())
         {
             Stop(name);
@@ -82,7 +84,10 @@ internal sealed class MirrorCoordinator : ReceiveActor
         {
             try
             {
-                await new MirrorSync(mirror, _environment, _offsets, _positions, stopped).RunAsync().ConfigureAwait(false);
+                using MirrorRounds rounds = mirror.IsRestore
+                    ? new RestoreSync(mirror, _environment, _offsets, _positions, stopped)
+                    : new MirrorSync(mirror, _environment, _offsets, _positions, stopped);
+                await rounds.RunAsync().ConfigureAwait(false);
             }
             catch (Exception e)
             {

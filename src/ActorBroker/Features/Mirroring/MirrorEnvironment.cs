@@ -1,3 +1,4 @@
+using ActorBroker.Backups;
 using ActorBroker.Client;
 using ActorBroker.Client.Connections;
 using ActorBroker.Controller;
@@ -11,11 +12,14 @@ namespace ActorBroker.Mirroring;
 
 /// <summary>What all mirrors of a broker share.</summary>
 /// <param name="Connector">Returns the function that connects to a source's brokers.</param>
-internal sealed record MirrorEnvironment(BrokerParts Parts, IController Controller, Func<ClientSettings, Connect> Connector, ILogger Log)
+internal sealed record MirrorEnvironment(
+    BrokerParts Parts, IController Controller, BackupEnvironment Backups, Func<ClientSettings, Connect> Connector, ILogger Log)
 {
     private static readonly TimeSpan ControllerTimeout = TimeSpan.FromSeconds(15);
 
     public MirrorProgress Progress { get; } = new();
+
+    public TopicIds Ids { get; } = new(Parts.Environment.NewId);
 
     public MetadataImage Image => Parts.Metadata.Current;
 
@@ -29,10 +33,13 @@ internal sealed record MirrorEnvironment(BrokerParts Parts, IController Controll
 
     /// <summary>When the task ends, <see cref="Image"/> includes the changes.</summary>
     /// <exception cref="TimeoutException">The controller did not respond. The command may have taken effect.</exception>
-    public async Task<ApiResult> ReportAsync(ControllerCommand.MirrorReport report, CancellationToken cancellation)
+    public Task<ControllerResponse> AskAsync(ControllerCommand command, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
-        var response = Controller.AskAsync<ControllerCommand.MirrorCommand.Answer>(report, ControllerTimeout);
-        return (await response.WaitAsync(cancellation).ConfigureAwait(false)).Result;
+        return Controller.AskAsync(command, ControllerTimeout).WaitAsync(cancellation);
     }
+
+    /// <inheritdoc cref="AskAsync"/>
+    public async Task<ApiResult> ReportAsync(ControllerCommand.MirrorReport report, CancellationToken cancellation) =>
+        ((ControllerCommand.MirrorCommand.Answer)await AskAsync(report, cancellation).ConfigureAwait(false)).Result;
 }

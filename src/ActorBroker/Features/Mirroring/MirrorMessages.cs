@@ -11,6 +11,9 @@ internal partial interface IMirrorMessage;
 
 internal static class MirrorMessages
 {
+    /// <summary>With 4 KiB of metadata each, these offsets still fit into a message between brokers.</summary>
+    public const int OffsetsPerMessage = 200;
+
     /// <summary>Asks a group's coordinator to store offsets from the source. The response is <see cref="OffsetsStored"/>.</summary>
     [Message("store-offsets")]
     public sealed record StoreOffsets(MirrorToken Mirror, string Group, ImmutableArray<MirroredOffset> Offsets) : IMirrorMessage;

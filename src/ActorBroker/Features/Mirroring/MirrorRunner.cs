@@ -1,7 +1,10 @@
 using System.Collections.Immutable;
+using ActorBroker.Copying;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Mirroring;
 using ActorBroker.Leading;
+using ActorBroker.Mirroring.Restoring;
 using ActorBroker.Mirroring.Source;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
@@ -18,7 +21,7 @@ internal sealed class MirrorRunner : PartitionRunner
     private readonly MirrorEnvironment _environment;
 
     /// <summary>The connections that the partitions of each mirror share. A failed attempt to create them is repeated.</summary>
-    private readonly Dictionary<MirrorToken, SharedSource> _sources = [];
+    private readonly Dictionary<MirrorToken, IPartitionSources> _sources = [];
 
     /// <summary>The request for which a run is about to begin.</summary>
     private Verify? _verify;
@@ -53,7 +56,7 @@ internal sealed class MirrorRunner : PartitionRunner
     protected override IActorRef Begin(RunKey key, Leadership leadership)
     {
         var work = key.Group.StartsWith("verify/", StringComparison.Ordinal) ? Verifying(_verify!) : Mirroring(key.Topic);
-        return Context.ActorOf(PartitionJob.Props(leadership, _environment, work));
+        return Context.ActorOf(PartitionJob.Props(leadership, _environment.Parts, _environment.Log, work));
     }
 
     protected override void Updated(MetadataImage before, ImmutableArray<TopicChange> changes)
@@ -113,8 +116,14 @@ internal sealed class MirrorRunner : PartitionRunner
     {
         var mirror = Image.Mirrors.MirrorOf(topic.Topic)!;
         var token = MirrorToken.Of(mirror);
-        if (!_sources.TryGetValue(token, out var source)) _sources.Add(token, source = new(mirror, _environment));
-        var pool = _environment.Pool;
-        return (log, stopped) => new SourcePartition(source.Cluster, log.Partition, topic.SourceId, pool, stopped);
+        if (!_sources.TryGetValue(token, out var source))
+        {
+            source = mirror.IsRestore
+                ? new RestoreSource(RestoreSettings.Of(mirror), _environment)
+                : new SharedSource(mirror, _environment);
+            _sources.Add(token, source);
+        }
+        var name = TopicSelection.SourceNameOf(Image, topic);
+        return (log, stopped) => source.Open(log.Partition with { Topic = name }, topic.SourceId, stopped);
     }
 }

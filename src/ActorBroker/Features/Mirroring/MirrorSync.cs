@@ -1,9 +1,7 @@
 using ActorBroker.Client.Consuming;
-using ActorBroker.Controller;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Mirroring;
-using ActorBroker.Core.Patterns;
 using ActorBroker.Mirroring.Source;
 using ActorBroker.Positions;
 using ActorBroker.Protocol;
@@ -13,86 +11,74 @@ using static ActorBroker.Core.Controller.ControllerCommand;
 
 namespace ActorBroker.Mirroring;
 
-/// <summary>Copies everything but the records for one mirror, in rounds: topics with their partitions and configs, ACLs, and group offsets.
-/// It also decides when a promotion can complete. Each step is idempotent and fenced, so two brokers may briefly run it at once.</summary>
-/// <param name="positions">Finds the high watermarks of partitions on any broker.</param>
-internal sealed class MirrorSync(
-    MirrorImage mirror, MirrorEnvironment environment, MirroredOffsets offsets, PositionStore positions, CancellationToken stopped)
+/// <summary>The rounds of a mirror of another cluster. Each copies the ACLs, the topics with their partitions and configs, the queues and
+/// exchanges, and the offsets and positions of their consumers.</summary>
+internal sealed class MirrorSync : MirrorRounds
 {
     private const int AclsPerCommand = 1000;
 
-    /// <summary>A promotion has an operator waiting for it.</summary>
-    private static readonly TimeSpan PromotionInterval = TimeSpan.FromSeconds(1);
+    private readonly SharedSource _source;
+    private readonly MirroredOffsets _offsets;
+    private readonly PositionStore _positions;
+    private readonly PromotionGate _gate;
 
-    private readonly MirrorToken _token = MirrorToken.Of(mirror);
-    private readonly TimeSpan _interval = new MirrorSettings(mirror.Options).RefreshInterval;
-    private readonly PromotionGate _gate = new(quietTime: new MirrorSettings(mirror.Options).RefreshInterval);
-
-    /// <summary>Runs until it is stopped.</summary>
-    public async Task RunAsync()
+    public MirrorSync(
+        MirrorImage mirror, MirrorEnvironment environment, MirroredOffsets offsets, PositionStore positions, CancellationToken stopped)
+        : base(mirror, environment, new MirrorSettings(mirror.Options).RefreshInterval, stopped)
     {
-        using var source = new SharedSource(mirror, environment);
-        while (true)
-        {
-            var findings = new Findings();
-            string? blocker = null;
-            try
-            {
-                blocker = await RunRoundAsync(source.Cluster, findings).ConfigureAwait(false);
-            }
-            catch (Exception e) when (SourceCluster.IsFailure(e) || e is PatternException)
-            {
-                findings.Add(topic: null, e.Message);
-                if (IsPromoting(environment.Image)) blocker = e.Message;
-            }
-            stopped.ThrowIfCancellationRequested();
-            Publish(findings, blocker);
-            var delay = blocker is not null && PromotionInterval < _interval ? PromotionInterval : _interval;
-            await Task.Delay(delay, environment.Time, stopped).ConfigureAwait(false);
-        }
+        _source = new(mirror, environment);
+        _offsets = offsets;
+        _positions = positions;
+        _gate = new(quietTime: new MirrorSettings(mirror.Options).RefreshInterval);
     }
 
-    /// <returns>What a promotion is waiting for, or null.</returns>
-    private async Task<string?> RunRoundAsync(SourceCluster source, Findings findings)
+    public override void Dispose() => _source.Dispose();
+
+    protected override async Task<string?> RunRoundAsync(Findings findings)
     {
         // The phases are read before the source, so that a promotion only relies on what the source said after it was requested.
-        var image = environment.Image;
-        var catalog = new SourceCatalog(source, image, mirror, findings);
-        var copies = await catalog.TopicsAsync(await source.ListAsync(stopped).ConfigureAwait(false), stopped).ConfigureAwait(false);
-        var isSettled = true;
-        foreach (var copy in copies) isSettled &= await SyncTopicAsync(image, copy, findings).ConfigureAwait(false);
+        var image = Environment.Image;
+        var source = _source.Cluster;
+        var catalog = new SourceCatalog(source, image, Mirror, findings);
+        var metadata = await source.ListAsync(Stopped).ConfigureAwait(false);
+        var copies = await catalog.TopicsAsync(metadata, Stopped).ConfigureAwait(false);
+        var isSettled = await SyncDefinitionsAsync(image, catalog, copies, findings).ConfigureAwait(false);
 
-        var topics = copies.Select(copy => (copy.Name, Own: TopicSelection.OwnTopic(image, mirror, copy.Name)))
+        var topics = copies.Select(copy => (copy.Name, Own: TopicSelection.OwnTopic(image, Mirror, copy.Name)))
             .Where(each => each.Own is { IsFollowing: true }).ToDictionary(each => each.Name, each => each.Own!);
-        await SyncAclsAsync(catalog, copies.FindAll(copy => topics.ContainsKey(copy.Name)), findings).ConfigureAwait(false);
-        var ends = await FindEndsAsync(image, topics).ConfigureAwait(false);
-        var groups = await catalog.GroupsAsync(stopped).ConfigureAwait(false);
-        await new GroupSync(_token, source, offsets, topics, ends).RunAsync(groups, findings, stopped).ConfigureAwait(false);
+        var ends = await FindEndsAsync(image, topics.Values).ConfigureAwait(false);
+        var (groups, shareGroups) = await catalog.GroupsAsync(Stopped).ConfigureAwait(false);
+        await new GroupSync(Token, source, _offsets, topics, ends).RunAsync(groups, findings, Stopped).ConfigureAwait(false);
+        var store = new MirroredPositions(_positions, catalog.Routes ?? MetadataImage.Empty, image);
+        await new PositionSync(catalog.Exports, store, topics, ends)
+            .RunAsync(copies.Where(copy => !copy.Owner.IsEmpty).Select(copy => copy.Name), shareGroups, findings, Stopped)
+            .ConfigureAwait(false);
 
         if (!IsPromoting(image)) return null;
+        // The source lists no groups for a coordinator that has no leader, and reports no error either.
+        if (metadata.Topics.Any(topic => topic.Name == TopicImage.ConsumerOffsets && topic.Partitions.Any(p => p.LeaderId.IsNone)))
+            return $"A partition of '{TopicImage.ConsumerOffsets}' has no leader on the source.";
         return isSettled
             ? await TryPromoteAsync(source, image, ends, findings).ConfigureAwait(false)
             : "The source's topics have just changed.";
     }
 
-    private bool IsPromoting(MetadataImage image) =>
-        mirror.State is MirrorState.Promoting || image.Mirrors.CountTopics(mirror.Name, MirrorPhase.Draining) > 0;
-
-    /// <returns>False if the topic has been created or changed, so that <paramref name="image"/> no longer describes it.</returns>
-    private async Task<bool> SyncTopicAsync(MetadataImage image, SourceTopic copy, Findings findings)
+    /// <returns>False if a topic has been created or changed, so that <paramref name="image"/> no longer describes it.</returns>
+    private async Task<bool> SyncDefinitionsAsync(MetadataImage image, SourceCatalog catalog, List<SourceTopic> copies, Findings findings)
     {
-        var own = TopicSelection.OwnTopic(image, mirror, copy.Name);
-        if (own is null && image.Topic(copy.Name) is not null)
-        {
-            findings.Add(copy.Name, $"Topic '{copy.Name}' already exists on this cluster. Delete it, or exclude it from the mirror.");
-            return true;
-        }
-        if (own is { IsFollowing: false } || MirrorReports.IsUpToDate(image, copy)) return true;
-        var command = new SyncMirroredTopic(_token, copy, new TopicIds(environment.Parts.Environment.NewId).Next());
-        var result = await environment.ReportAsync(command, stopped).ConfigureAwait(false);
-        if (result.IsOk) Log.TopicSynced(environment.Log, mirror.Name, own is null ? "created" : "updated", copy.Name);
-        else findings.Add(copy.Name, $"Can't mirror topic '{copy.Name}': {result.Message}");
-        return !result.IsOk;
+        var following = copies.FindAll(
+            copy => image.Topic(copy.Name) is null || TopicSelection.OwnTopic(image, Mirror, copy.Name) is { IsFollowing: true });
+        var names = following.Select(copy => copy.Name).ToHashSet();
+        // A new topic's denials must exist before its records can be read.
+        await SyncAclsAsync(catalog, following, findings).ConfigureAwait(false);
+        if (catalog.Routes is { } routes)
+            await DefineAsync(new MirroredDefinitions(routes, image, names).BeforeTopics(findings), findings).ConfigureAwait(false);
+        var isSettled = true;
+        foreach (var copy in copies) isSettled &= await SyncTopicAsync(image, copy, findings).ConfigureAwait(false);
+        if (catalog.Routes is null) return isSettled;
+        var bindings = new MirroredDefinitions(catalog.Routes, Environment.Image, names).AfterTopics(findings);
+        await DefineAsync(bindings, findings).ConfigureAwait(false);
+        return isSettled;
     }
 
     /// <summary>A failure must not keep the round from copying the group offsets.</summary>
@@ -100,16 +86,16 @@ internal sealed class MirrorSync(
     {
         try
         {
-            var (created, deleted) = await catalog.AclChangesAsync(topics, stopped).ConfigureAwait(false);
+            var (created, deleted) = await catalog.AclChangesAsync(topics, Stopped).ConfigureAwait(false);
             // Denials come first and go last, so that no user briefly has more access than on the source.
             var creations = created.OrderBy(acl => acl.PermissionType is AclPermission.Allow).Chunk(AclsPerCommand);
             var deletions = deleted.OrderBy(acl => acl.PermissionType is AclPermission.Deny).Chunk(AclsPerCommand);
-            foreach (var command in creations.Select(some => new SyncMirroredAcls(_token, [.. some], []))
-                .Concat(deletions.Select(some => new SyncMirroredAcls(_token, [], [.. some]))))
+            foreach (var command in creations.Select(some => new SyncMirroredAcls(Token, [.. some], []))
+                .Concat(deletions.Select(some => new SyncMirroredAcls(Token, [], [.. some]))))
             {
-                var result = await environment.ReportAsync(command, stopped).ConfigureAwait(false);
+                var result = await Environment.ReportAsync(command, Stopped).ConfigureAwait(false);
                 if (!result.IsOk) throw new IOException(result.Message);
-                Log.AclsSynced(environment.Log, mirror.Name, command.Created.Length, command.Deleted.Length);
+                Log.AclsSynced(Environment.Log, Mirror.Name, command.Created.Length, command.Deleted.Length);
             }
         }
         catch (Exception e) when (SourceCluster.IsFailure(e))
@@ -118,41 +104,35 @@ internal sealed class MirrorSync(
         }
     }
 
-    private async Task<Dictionary<TopicPartition, Offset>> FindEndsAsync(MetadataImage image, Dictionary<string, MirroredTopic> topics)
+    /// <summary>Returns the high watermarks of some topics and of their delayed records, by their names in the source.</summary>
+    private async Task<Dictionary<TopicPartition, Offset>> FindEndsAsync(MetadataImage image, IEnumerable<MirroredTopic> topics)
     {
-        var logs = topics.Values.SelectMany(
-            topic => image.Topic(topic.Topic)!.Partitions, (topic, p) => new TopicIdPartition(topic.Topic, p.Index));
-        var ends = await positions.FindLogEndsAsync(logs).ConfigureAwait(false);
-        return ends.Where(end => !end.Value.IsNone)
-            .ToDictionary(end => new TopicPartition(image.Topic(end.Key.Topic)!.Name, end.Key.Partition), end => end.Value);
+        var logs =
+            from topic in topics
+            from id in (TopicId[])[topic.Topic, ScheduledTopic.IdOf(topic.Topic)]
+            where image.Mirrors.Topic(id) is not null
+            from partition in image.Topic(id)!.Partitions
+            select new TopicIdPartition(id, partition.Index);
+        var ends = await _positions.FindLogEndsAsync(logs).ConfigureAwait(false);
+        return ends.Where(end => !end.Value.IsNone).ToDictionary(
+            end => new TopicPartition(TopicSelection.SourceNameOf(image, image.Mirrors.Topic(end.Key.Topic)!), end.Key.Partition),
+            end => end.Value);
     }
 
     private async Task<string?> TryPromoteAsync(
         SourceCluster source, MetadataImage image, Dictionary<TopicPartition, Offset> ends, Findings findings)
     {
-        var endsMirror = mirror.State is MirrorState.Promoting;
-        var draining = image.Mirrors.TopicsOf(mirror.Name).FindAll(topic => topic.Phase is MirrorPhase.Draining);
-        var topics = draining.Select(topic => image.Topic(topic.Topic)!).ToDictionary(topic => topic.Name);
-        var problem = findings.FirstConcerning(topic => endsMirror || topics.ContainsKey(topic))
+        var draining = image.Mirrors.TopicsOf(Mirror.Name).FindAll(topic => topic.Phase is MirrorPhase.Draining);
+        var topics = draining.ToDictionary(topic => TopicSelection.SourceNameOf(image, topic), topic => image.Topic(topic.Topic)!);
+        var problem = findings.FirstConcerning(topic => Mirror.State is MirrorState.Promoting || topics.ContainsKey(topic))
             ?? draining.Select(topic => MirrorRules.PromotionProblem(image, topic)).FirstOrDefault(each => each is not null);
         if (problem is not null) return problem;
 
-        var wanted = topics.Values.SelectMany(topic => topic.Partitions, (topic, p) => new TopicPartition(topic.Name, p.Index))
+        var wanted = topics.SelectMany(topic => topic.Value.Partitions, (topic, p) => new TopicPartition(topic.Key, p.Index))
             .ToDictionary(partition => partition, _ => OffsetQueries.Latest);
-        var sourceEnds = await OffsetQueries.ListAsync(source.Client, wanted, stopped).ConfigureAwait(false);
+        var sourceEnds = await OffsetQueries.ListAsync(source.Client, wanted, Stopped).ConfigureAwait(false);
         if (sourceEnds.Count != wanted.Count) return "The source did not list the offsets of all partitions.";
-        if (_gate.Observe(sourceEnds, ends, environment.Time.MonotonicNow()) is { } blocker) return blocker;
-
-        var seal = new SealMirroredTopics(_token, [.. draining.Select(topic => topic.Topic)], endsMirror);
-        return (await environment.ReportAsync(seal, stopped).ConfigureAwait(false)).Message;
-    }
-
-    private void Publish(Findings findings, string? blocker)
-    {
-        var before = environment.Progress.SyncOf(mirror.Name);
-        foreach (var problem in findings.Problems.Except(before?.Problems ?? [])) Log.SyncProblem(environment.Log, mirror.Name, problem);
-        foreach (var warning in findings.Warnings.Except(before?.Warnings ?? [])) Log.SyncProblem(environment.Log, mirror.Name, warning);
-        var succeededAtMs = findings.HasProblems ? before?.SucceededAtMs ?? -1 : environment.NowMs;
-        environment.Progress.SetSync(mirror.Name, new(succeededAtMs, findings.Problems, findings.Warnings, blocker));
+        return _gate.Observe(sourceEnds, ends, Environment.Time.MonotonicNow())
+            ?? await SealAsync(draining.Select(topic => topic.Topic)).ConfigureAwait(false);
     }
 }

@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using ActorBroker.Apis;
+using ActorBroker.Backups;
 using ActorBroker.Client;
 using ActorBroker.Client.Connections;
 using ActorBroker.Controller;
@@ -11,13 +12,13 @@ using Akka.Actor;
 
 namespace ActorBroker.Mirroring;
 
-/// <summary>Mirrors, which copy the topics of another cluster with their offsets.</summary>
+/// <summary>Mirrors, which copy the topics of another cluster or of a backup with their offsets.</summary>
 /// <param name="connector">Returns the function that connects to a source's brokers.</param>
 internal sealed class MirroringModule(
     BrokerParts parts, IController controller, InternalTopicCreation internalTopics, GroupGateway groups, PositionStore positions,
-    Func<ClientSettings, Connect> connector) : IBrokerModule
+    BackupEnvironment backups, Func<ClientSettings, Connect> connector) : IBrokerModule
 {
-    private readonly MirrorEnvironment _environment = new(parts, controller, connector, parts.LogOf<MirrorRunner>());
+    private readonly MirrorEnvironment _environment = new(parts, controller, backups, connector, parts.LogOf<MirrorRunner>());
     private volatile IActorRef _runner = ActorRefs.Nobody;
 
     public void Start(IBrokerActors actors)
@@ -30,7 +31,8 @@ internal sealed class MirroringModule(
     public IEnumerable<IApiHandler> CreateHandlers() =>
     [
         new AlterMirrorHandler(_environment), new DescribeMirrorsHandler(new(_environment)),
-        new VerifyMirrorHandler(_environment, () => _runner),
+        new VerifyMirrorHandler(_environment, () => _runner), new RestoreBackupHandler(_environment),
+        new ExportRoutesHandler(_environment.Parts.Metadata), new ExportPositionsHandler(positions),
     ];
 
     public void AddMetrics(Meter meter) => new MirrorStatus(_environment).AddTo(meter);

@@ -1,3 +1,5 @@
+using ActorBroker.Copying;
+using ActorBroker.Core.Backups;
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Metadata;
@@ -31,6 +33,9 @@ internal sealed class PartitionMirror(
     private int _failures;
 
     private MirroredPartition Recorded => environment.Image.Mirrors.Partition(log.Topic, log.Partition.Partition);
+
+    /// <summary>A recovery point never changes, so no tombstone can disappear from it.</summary>
+    private bool IsRestore => environment.Image.IsBeingRestored(log.Partition.Topic);
 
     /// <summary>Ends when the phase has no more work for this partition. Copying ends only with a fault.</summary>
     public async Task RunAsync()
@@ -81,12 +86,15 @@ internal sealed class PartitionMirror(
     {
         if (lastBatch is not { } last)
         {
-            if (phase is MirrorPhase.Adopting) await PeekAsync(end).ConfigureAwait(false); // This detects a shorter source.
-            return null;
+            if (phase is not MirrorPhase.Adopting) return null;
+            // Retention has emptied this log, so the source must not have other records before its end either.
+            var (start, first) = await PeekAsync(end).ConfigureAwait(false);
+            return start >= end || IsResetAt(first, end) ? null : new(MirrorFaultKind.Unverifiable, start, end);
         }
         var read = await source.ReadAsync(last.LastOffset).ConfigureAwait(false);
         if (read?.Committed < end)
         {
+            source.Dispose();
             await PeekAsync(end).ConfigureAwait(false);
             throw new IOException($"The source's high watermark is {read.Committed}, which is below the end of the copy ({end}).");
         }
@@ -97,18 +105,22 @@ internal sealed class PartitionMirror(
         if (read?.Committed == end) Progressed(read); // The next read waits until the source has more.
         if (match is TailMatch.Same || phase is not MirrorPhase.Adopting) return null;
 
-        // If the source was promoted exactly where this log ends, it was a copy of this log.
-        var next = await PeekAsync(end).ConfigureAwait(false);
-        var wasPromotedHere = next is { ResetsProducers: true } reset && reset.BaseOffset == end;
-        return wasPromotedHere ? null : new(MirrorFaultKind.Unverifiable, last.BaseOffset, end);
+        source.Dispose(); // Otherwise the reads of many partitions could use up the memory that their next reads wait for.
+        var (_, next) = await PeekAsync(end).ConfigureAwait(false);
+        return IsResetAt(next, end) ? null : new(MirrorFaultKind.Unverifiable, last.BaseOffset, end);
     }
 
-    /// <summary>Returns the source's first batch at or after an offset, without waiting for one.</summary>
-    private async Task<RecordBatchHeader?> PeekAsync(Offset from)
+    /// <summary>If the source was promoted exactly where this log ends, it was a copy of this log.</summary>
+    private static bool IsResetAt(RecordBatchHeader? batch, Offset end) =>
+        batch is { ResetsProducers: true } reset && reset.BaseOffset == end;
+
+    /// <summary>Returns the source's log start, and its first batch at or after an offset, without waiting for one.</summary>
+    /// <exception cref="SourceTruncatedException">The source's log ends before the offset.</exception>
+    private async Task<(Offset Start, RecordBatchHeader? First)> PeekAsync(Offset from)
     {
         using var source = openSource();
-        var read = await source.ReadAsync(from).ConfigureAwait(false);
-        return read is not null && RecordBatchHeader.TryRead(read.Batches.Span, out var first) ? first : null;
+        var read = (await source.ReadAsync(from).ConfigureAwait(false))!;
+        return (read.LogStart, RecordBatchHeader.TryRead(read.Batches.Span, out var first) ? first : null);
     }
 
     /// <summary>Copies the source's next batches, and follows its log start.</summary>
@@ -123,7 +135,7 @@ internal sealed class PartitionMirror(
         var readAtMs = environment.NowMs;
         if (end <= log.LogStart) _tombstones.IsCurrent(readAtMs);
         if (!Recorded.IsStarted) await ReportAsync(MirroredPartition.New with { IsStarted = true }).ConfigureAwait(false);
-        if (log.IsCompacted) await CheckTombstonesAsync(read, end, readAtMs).ConfigureAwait(false);
+        if (log.HasTombstones && !IsRestore) await CheckTombstonesAsync(read, end, readAtMs).ConfigureAwait(false);
         await log.AppendAsync(CopiedBatches.After(end, read.Batches, out end)).ConfigureAwait(false);
         if (end >= read.Committed) _tombstones.IsCurrent(readAtMs);
         environment.Progress.Copied(mirror.Name, read.Batches.Length);
@@ -147,10 +159,11 @@ internal sealed class PartitionMirror(
         else if (_tombstones.MustReport(Recorded.CurrentAtMs, retentionMs)) await ReportAsync(MirroredPartition.New).ConfigureAwait(false);
     }
 
-    /// <summary>Moves the log to the source's start. A gap is recorded before it is skipped, so that it can't go unnoticed.</summary>
+    /// <summary>Moves the log to the source's start. A gap is recorded before it is skipped, so that it can't go unnoticed, unless the
+    /// source deletes only records that have been processed.</summary>
     private async Task<Offset> SkipAsync(Offset end, Offset start)
     {
-        if (Recorded.IsStarted)
+        if (Recorded.IsStarted && !CutRules.IsTransient(environment.Image, log.Partition.Topic))
             await ReportAsync(MirroredPartition.New with { Fault = new(MirrorFaultKind.Expired, end, start) }).ConfigureAwait(false);
         // The old records go first, because skipping would make those of open transactions visible.
         await log.DeleteBeforeAsync(end).ConfigureAwait(false);

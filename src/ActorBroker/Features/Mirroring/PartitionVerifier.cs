@@ -1,3 +1,4 @@
+using ActorBroker.Copying;
 using ActorBroker.Core.Mirroring;
 using ActorBroker.Mirroring.Source;
 using ActorBroker.Protocol;

@@ -29,7 +29,7 @@ internal sealed class DurableQueues : PartitionRunner
         });
     }
 
-    protected override bool Selects(TopicImage topic) => Image.Queue(topic.Name)?.Id == topic.Id;
+    protected override bool Selects(TopicImage topic) => Image.Queue(topic.Name)?.Id == topic.Id && Image.MirrorOf(topic.Name) is null;
 
     protected override void Updated(MetadataImage before, ImmutableArray<TopicChange> changes)
     {

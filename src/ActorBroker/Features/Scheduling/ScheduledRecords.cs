@@ -18,7 +18,7 @@ internal sealed class ScheduledRecords(SchedulingEnvironment environment)
     public static Props Props(SchedulingEnvironment environment) => Akka.Actor.Props.Create(() => new ScheduledRecords(environment));
 
     /// <summary>The controller creates the target before its internal topic, so the answer does not become true later.</summary>
-    protected override bool Selects(TopicImage topic) => TargetOf(topic.Name) is not null;
+    protected override bool Selects(TopicImage topic) => TargetOf(topic.Name) is not null && Image.MirrorOf(topic.Name) is null;
 
     /// <summary>A log of delayed records may be deleted later than its topic, but must stop delivering at once.</summary>
     protected override TopicId TopicAffectedBy(TopicChange change) =>

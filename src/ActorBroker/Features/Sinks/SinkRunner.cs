@@ -58,7 +58,8 @@ internal sealed class SinkRunner : PartitionRunner
 
     protected override TimeSpan Pause => TimeSpan.FromSeconds(1);
 
-    protected override bool Selects(TopicImage topic) => !Image.SinksOf(topic.Id).IsEmpty;
+    /// <summary>A restored sink waits for its position.</summary>
+    protected override bool Selects(TopicImage topic) => !Image.SinksOf(topic.Id).IsEmpty && !Image.IsBeingRestored(topic.Name);
 
     protected override string[] GroupsOf(TopicImage topic) => [.. Image.SinksOf(topic.Id).Select(RunNameOf)];
 

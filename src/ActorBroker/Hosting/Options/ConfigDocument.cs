@@ -15,7 +15,8 @@ internal sealed record ConfigDocument(IReadOnlyList<GivenValue> Values, Config A
 
     /// <summary>The dispatchers and plugins that the broker's actors need, also in a program's own actor system.</summary>
     public static readonly IReadOnlyList<string> ActorRoots =
-        ["partition-dispatcher", "log-dispatcher", "voter-dispatcher", "sink-dispatcher", "sink-read-dispatcher", "coordinator-journal"];
+        ["partition-dispatcher", "log-dispatcher", "voter-dispatcher", "sink-dispatcher", "sink-read-dispatcher", "backup-dispatcher",
+            "coordinator-journal"];
 
     /// <summary>The roots of the actor system's settings.</summary>
     private static readonly string[] AkkaRoots = ["akka", "akka-gateway", .. ActorRoots];

@@ -90,15 +90,21 @@ internal sealed class LogAppender(BrokerId self, LocalReplicas replicas, IDelaye
         }
     }
 
+    /// <summary>Topics become writable one by one, so a promoted exchange or queue may have to retry a read-only target.</summary>
+    private BatchError RejectReadOnly(string topic)
+    {
+        var image = replicas.Metadata.Newest;
+        return new(
+            MirroredTopics.IsAboutToOpen(image, topic) ? ErrorCode.NotEnoughReplicas : ErrorCode.InvalidTopicException,
+            MirroredTopics.ProblemWith(image, topic, TopicOperation.Produce));
+    }
+
     private BatchError CheckProducer(AppendRequest request, LocalReplica replica, TopicRecordRules rules, ClientPermissions? permissions)
     {
         var error = CheckPermission(permissions, replica.Partition.Topic);
         if (!error.IsNone) return error;
         if (replica.IsInternal) return new(ErrorCode.InvalidTopicException, "Clients can't write to internal topics.");
-        if (rules.IsMirrored)
-            return new(
-                ErrorCode.InvalidTopicException,
-                MirroredTopics.ProblemWith(replicas.Metadata.Newest, replica.Partition.Topic, TopicOperation.Produce));
+        if (rules.IsMirrored) return RejectReadOnly(replica.Partition.Topic);
         error = RecordBatchValidator.CheckProduce(request.Batch.Span, out var header);
         if (!error.IsNone) return error;
         request.Header = header;

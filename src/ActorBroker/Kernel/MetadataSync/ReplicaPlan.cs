@@ -52,6 +52,7 @@ internal sealed class ReplicaPlan(BrokerId broker, BrokerSettings settings)
             CompactsFinished = rules.Kind == TopicKind.Queue,
             IsMirrored = rules.IsMirrored,
             IsBeingAdopted = image.Mirrors.Topic(topic.Id)?.Phase is MirrorPhase.Adopting,
+            RestoredAtMs = image.Mirrors.RestoredAtMs(topic.Id),
             QuarantineMs = BrokerConfigs.LogQuarantineRetentionMs.Of(settings),
         };
         var replicated = log with { IsReplicated = true };

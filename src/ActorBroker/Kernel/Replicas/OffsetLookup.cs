@@ -52,6 +52,13 @@ internal sealed class OffsetLookup(ReplicaEnvironment environment, LocalReplica 
         return new(error, error == ErrorCode.None ? PartitionLog.EndOffsetForEpoch(find.Epoch) : EpochEnd.Unknown);
     }
 
+    public Replica.LogDescribed Describe(ReplicaState state, Replica.DescribeLog describe)
+    {
+        var error = state.CheckRead(describe.KnownEpoch);
+        if (error != ErrorCode.None) return new(error);
+        return new(error, PartitionLog.LogStartOffset, PartitionLog.LogEndOffset, PartitionLog.SizeBytes);
+    }
+
     /// <param name="latestError">The error if there is no such record before <paramref name="upTo"/>.</param>
     private Replica.OffsetFound Search(PartitionLog log, long timestamp, Offset upTo, ErrorCode latestError)
     {

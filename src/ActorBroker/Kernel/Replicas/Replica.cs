@@ -104,6 +104,12 @@ internal static class Replica
 
     public sealed record RecordsDeleted(ErrorCode Error, Offset LogStart);
 
+    /// <summary>Asks a leader for the extent of its log. The answer is <see cref="LogDescribed"/>.</summary>
+    public sealed record DescribeLog(Epoch KnownEpoch);
+
+    /// <param name="End">The log end, which may not be committed yet.</param>
+    public sealed record LogDescribed(ErrorCode Error, Offset Start = default, Offset End = default, long SizeBytes = 0);
+
     /// <summary>Asks for the producers of the log. The answer is <see cref="ProducersDescribed"/>.</summary>
     public sealed record DescribeProducers
     {

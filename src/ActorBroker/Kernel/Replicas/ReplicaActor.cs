@@ -152,6 +152,9 @@ internal sealed partial class ReplicaActor : UntypedActor, IWithTimers
             case Replica.FindEpochEnd find:
                 _asker.Tell(_offsets?.Find(_state!, find) ?? Replica.EpochEndFound.NotOpen, Self);
                 break;
+            case Replica.DescribeLog describe:
+                _asker.Tell(_offsets?.Describe(_state!, describe) ?? new(ErrorCode.KafkaStorageError), Self);
+                break;
             case Replica.DescribeProducers:
                 var error = _state?.CheckRead(Epoch.None) ?? ErrorCode.KafkaStorageError;
                 _asker.Tell(

@@ -37,6 +37,7 @@ internal sealed class UndeliveredRequests : ReceiveActor
             case FetchedPartition fetched: fetched.Refuse(); break;
             case IAwaitedRequest request: request.RefuseUndelivered(error, sender); break;
             case Replica.DescribeProducers: sender.Tell(new Replica.ProducersDescribed(error, []), ActorRefs.NoSender); break;
+            case Replica.DescribeLog: sender.Tell(new Replica.LogDescribed(error), ActorRefs.NoSender); break;
             case Replica.FindOffset: sender.Tell(Replica.OffsetFound.Refused(error), ActorRefs.NoSender); break;
             case ReadKeyRequest: sender.Tell(new ReadKeyResponse(error), ActorRefs.NoSender); break;
             case Replica.FindEpochEnd: sender.Tell(new Replica.EpochEndFound(error, EpochEnd.Unknown), ActorRefs.NoSender); break;

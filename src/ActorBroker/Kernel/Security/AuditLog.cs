@@ -102,6 +102,8 @@ internal static partial class AuditLog
                 [($"{MirrorOperation.Create} of mirror {c.Mirror.Name}", a.Result)],
             (ControllerCommand.ChangeMirror c, ControllerCommand.MirrorCommand.Answer a) =>
                 [($"{c.Operation} of mirror {c.Name} {string.Join(", ", c.Topics)}".TrimEnd(), a.Result)],
+            (ControllerCommand.ChangeBackup c, ControllerCommand.BackupCommand.Answer a) =>
+                [($"{c.Operation} of backup {c.Backup.Name} {c.Backup.Url}".TrimEnd(), a.Result)],
             (ControllerCommand.ChangeTopicKind c, ControllerCommand.ChangeTopicKind.Answer a) =>
                 [($"change of the kind of topic {c.Topic} to {c.Kind.Name()}", a.Result)],
             _ => Rejections.All(answer),

@@ -71,6 +71,7 @@ internal sealed class PositionCoordinator(Leadership leadership, PositionsEnviro
         switch (message)
         {
             case ListGroupPositions list: Sender.Tell(PositionsOf(list.Group)); break;
+            case ExportPositions export: Sender.Tell(Export(export)); break;
             case IRequest or DeleteOrphan: Handle(message, Sender); break;
             case PositionsQuery query: query.Complete(_table.Positions); break;
             case GroupInput.TransactionEnded ended: _table.EndTransaction(ended.ProducerId, ended.Commits); break;
@@ -101,6 +102,13 @@ internal sealed class PositionCoordinator(Leadership leadership, PositionsEnviro
         var own = _table.Positions.Where(each => each.Key.Kind is OwnerKind.ShareGroup && each.Key.Owner == groupId).ToList();
         var positions = own.Select(each => new GroupPosition(each.Key.Topic, each.Key.Partition, each.Value.Start, each.Value.LeaderEpoch));
         return new(ErrorCode.None, [.. positions]) { Finished = [.. own.Select(each => each.Value.CountFinished())] };
+    }
+
+    private PositionsExported Export(ExportPositions export)
+    {
+        var pages = PositionExport.Read(_table, export.Group, new(export.Topic, export.Partition), export.From, NowMs, out var hasMore);
+        var records = pages.Select(PositionRecordCodec.Write).Select(record => new ExportedPage(record.Key, record.Value));
+        return new(ErrorCode.None, [.. records], hasMore);
     }
 
     private ConsumedFound Find(FindConsumed find)
@@ -200,11 +208,17 @@ internal sealed class PositionCoordinator(Leadership leadership, PositionsEnviro
                 new PositionWritten(default, update.Update.Sequence)),
             CreateGroupPosition create => (_table.Create(key, create.Position), new PositionWritten(default)),
             ResetPosition reset => (_table.Reset(key, reset.Start, reset.LeaderEpoch), new PositionWritten(default)),
+            ImportPosition import => (Import(import), new PositionWritten(default)),
             _ => throw new InvalidOperationException($"Unexpected request type {request.GetType().Name}."),
         };
         if (decision.Error is not ErrorCode.None) request.Refuse(decision.Error, sender);
         else Store(decision.Record is null ? [] : [decision.Record], request, sender, response);
     }
+
+    private PositionDecision Import(ImportPosition import) =>
+        environment.Metadata.Newest.Mirrors.Topic(import.Key.Topic) is { IsFollowing: true } topic && topic.Phase == import.Phase
+            ? _table.Import(import.Key, import.Page(), import.IsFirst, NowMs)
+            : new(ErrorCode.InvalidUpdateVersion);
 
     private (PositionDecision, IPositionMessage) Read(ReadPosition read)
     {

@@ -23,6 +23,7 @@ internal static class PositionMessages
         void ICoordinatorRequest.Refuse(ErrorCode error, IActorRef sender) => sender.Tell(this switch
         {
             ReadPosition => new PositionRead(error, null),
+            ExportPositions => new PositionsExported(error, [], HasMore: false),
             ListGroupPositions => new GroupPositionsListed(error, []),
             UpdatePosition update => new PositionWritten(error, update.Update.Sequence),
             _ => new PositionWritten(error),
@@ -107,6 +108,34 @@ internal static class PositionMessages
     {
         public PositionKey KeyOf() => Key;
     }
+
+    /// <summary>A mirror or a restore stores a page of a position in a read-only topic. The response is
+    /// <see cref="PositionWritten"/>.</summary>
+    /// <param name="Phase">The topic's phase when the position was read. If it has changed since, the page is rejected, so that a delayed
+    /// message can't replace the final position.</param>
+    [Message("import")]
+    public sealed record ImportPosition(
+        PositionKey Key, MirrorPhase Phase, Offset Start, ImmutableArray<StoredRange> Ranges, LaggingTarget[]? Lagging, bool IsFirst)
+        : IKeyedRequest
+    {
+        public PositionDelta Page() => new(Start, Ranges) { Lagging = Lagging };
+
+        public PositionKey KeyOf() => Key;
+    }
+
+    /// <summary>Reads positions for the mirror of another cluster, without fencing their owners. The fields are those of
+    /// <see cref="ExportPositionsRequest"/>. The response is <see cref="PositionsExported"/>.</summary>
+    [Message("export")]
+    public sealed record ExportPositions(string? Group, TopicId Topic, int Partition, Offset From) : IRequest
+    {
+        public string CoordinatorKey() => Group ?? Topic.ToString();
+    }
+
+    [Message("exported")]
+    public sealed record PositionsExported(ErrorCode Error, ImmutableArray<ExportedPage> Pages, bool HasMore) : IPositionMessage;
+
+    /// <summary>A snapshot record, as <see cref="PositionRecordCodec"/> writes it.</summary>
+    public sealed record ExportedPage(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value);
 
     /// <summary>Lists the positions of a share group. The response is <see cref="GroupPositionsListed"/>.</summary>
     [Message("list")]

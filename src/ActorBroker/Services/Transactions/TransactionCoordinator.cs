@@ -22,10 +22,19 @@ internal sealed class TransactionCoordinator(Leadership leadership, Transactions
     /// <summary>How long a request waits for the end of another request or of a transaction, which usually takes milliseconds.</summary>
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(2);
 
+    /// <summary>Ends a hold whose backup has failed. A hold usually takes milliseconds.</summary>
+    private static readonly TimeSpan LongestHold = TimeSpan.FromSeconds(3);
+
     private readonly Dictionary<string, TransactionalProducer> _producers = [];
     private readonly Dictionary<Ticket, Action<TransactionReply>> _callers = [];
     private readonly Dictionary<string, TransactionState> _recovered = [];
     private long _lastTicket;
+
+    /// <summary>Null unless a backup holds the commits.</summary>
+    private CommitGate? _gate;
+
+    /// <summary>The backup, while it waits for the commits in progress. Otherwise null.</summary>
+    private IActorRef? _holder;
 
     /// <summary>The parent asks to look for transactions that are open for too long.</summary>
     public sealed record CheckTimeouts
@@ -41,6 +50,9 @@ internal sealed class TransactionCoordinator(Leadership leadership, Transactions
 
     /// <inheritdoc cref="RetryMarkers"/>
     private sealed record StopWaiting(string TransactionalId);
+
+    /// <inheritdoc cref="RetryMarkers"/>
+    private sealed record EndHold;
 
     /// <summary>The event of a record. A tombstone has no state.</summary>
     private sealed record StateStored(string TransactionalId, TransactionState? State);
@@ -83,6 +95,8 @@ internal sealed class TransactionCoordinator(Leadership leadership, Transactions
             case MetadataChanged change: RetryAtNewLeaders(change); break;
             case RetryMarkers(var id): Step(id, new TransactionInput.Retry()); break;
             case StopWaiting(var id): Step(id, new TransactionInput.StopWaiting()); break;
+            case HoldCommits hold: Hold(hold); break;
+            case EndHold: OpenGate(); break;
             case CheckTimeouts:
                 var check = new TransactionInput.CheckTimeouts(environment.Metadata.Clock.ExpiryTime(Now));
                 foreach (var id in _producers.Keys.ToList()) Step(id, check);
@@ -108,6 +122,40 @@ internal sealed class TransactionCoordinator(Leadership leadership, Transactions
             : new TransactionInput.Verify(ticket, verify.Producer, [verify.Partition]));
     }
 
+    private void Hold(HoldCommits hold)
+    {
+        if (hold.Releases)
+        {
+            var isOwn = _gate?.Id == hold.Id;
+            Sender.Tell(new CommitsHeld(isOwn && _gate!.IsDrained));
+            if (isOwn) OpenGate();
+        }
+        else if (_gate is not null || hold.Epoch != Leadership.Epoch) hold.Refuse(ErrorCode.NotCoordinator, Sender);
+        else
+        {
+            _gate = new(hold.Id, _producers.Where(each => each.Value.IsBusy).Select(each => each.Key));
+            _holder = Sender;
+            Timers.StartSingleTimer(new EndHold(), new EndHold(), LongestHold);
+            ReportDrained();
+        }
+    }
+
+    private void ReportDrained()
+    {
+        if (_gate is not { IsDrained: true }) return;
+        _holder?.Tell(new CommitsHeld(true));
+        _holder = null;
+    }
+
+    private void OpenGate()
+    {
+        var deferred = _gate?.Deferred ?? [];
+        _gate = null;
+        _holder = null;
+        Timers.Cancel(new EndHold());
+        foreach (var (id, input) in deferred) Step(id, input);
+    }
+
     /// <summary>Retries markers at once at a new leader, because the next regular attempt may be 20 seconds away.</summary>
     private void RetryAtNewLeaders(MetadataChanged change)
     {
@@ -130,9 +178,13 @@ internal sealed class TransactionCoordinator(Leadership leadership, Transactions
 
     private void Step(string id, TransactionInput input)
     {
+        if (_gate?.TryDefer(id, input) is true) return;
         if (!_producers.TryGetValue(id, out var producer)) _producers.Add(id, producer = new TransactionalProducer(environment.Settings));
         Run(id, producer.Step(input, Now));
         if (producer.IsUnused) _producers.Remove(id);
+        if (_gate is null || producer.IsBusy) return;
+        _gate.BecameIdle(id);
+        ReportDrained();
     }
 
     private void Run(string id, ImmutableArray<TransactionEffect> effects)

@@ -33,6 +33,11 @@ internal sealed class TransactionCoordinators : CoordinatorRunner
         _markers = markers;
         Receive<VerifyPartition>(Verify);
         Receive<WriteMarkers>(write => WriteAsync(write).PipeTo(Sender, Self));
+        Receive<HoldCommits>(hold =>
+        {
+            if (coordinators.TryFind(hold.Partition, out var coordinator)) coordinator.Forward(hold);
+            else hold.Refuse(ErrorCode.NotCoordinator, Sender);
+        });
         Receive<TransactionCoordinator.CheckTimeouts>(TellAll);
     }
 

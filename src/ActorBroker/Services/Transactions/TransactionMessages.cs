@@ -39,6 +39,21 @@ internal static class TransactionMessages
     public sealed record MarkersWritten(MarkerRequest Request, ImmutableArray<TopicPartition> Partitions, bool HasRefused)
         : ITransactionMessage;
 
+    /// <summary>A backup asks a coordinator to delay new commits, or to let them proceed again. See
+    /// <see cref="Core.Transactions.CommitGate"/>. The answer is <see cref="CommitsHeld"/>.</summary>
+    /// <param name="Partition">The coordinator's partition of <c>__transaction_state</c>.</param>
+    /// <param name="Epoch">The leader epoch of that partition.</param>
+    /// <param name="Id">Identifies the hold.</param>
+    [Message("hold-commits")]
+    public sealed record HoldCommits(int Partition, Epoch Epoch, long Id, bool Releases) : ITransactionMessage, ICoordinatorRequest
+    {
+        public void Refuse(ErrorCode error, IActorRef sender) => sender.Tell(new CommitsHeld(false));
+    }
+
+    /// <param name="IsHeld">True if no commit is in progress. After a release, true if that has been so all the time.</param>
+    [Message("commits-held")]
+    public sealed record CommitsHeld(bool IsHeld) : ITransactionMessage;
+
     /// <summary>Identifies an attempt to write the markers of a transaction.</summary>
     /// <param name="CoordinatorEpoch">The leader epoch of the coordinator's partition.</param>
     public sealed record MarkerRequest(string TransactionalId, Epoch CoordinatorEpoch, int Attempt);

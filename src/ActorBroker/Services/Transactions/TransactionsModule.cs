@@ -26,6 +26,7 @@ internal sealed class TransactionsModule : IBrokerModule
     {
         var pool = parts.Environment.Pool;
         _parts = parts;
+        Holds = new(parts.Environment.NewId);
         _markers = new(parts.Replicas, parts.Appender, [groups.Coordinators, positions], parts.Environment.Time, pool);
         Gateways = new(
             new(parts.Options.Id, parts.Metadata, _coordinators, pool), groups, new(controller, parts.Options.Id, pool), internalTopics,
@@ -33,6 +34,8 @@ internal sealed class TransactionsModule : IBrokerModule
     }
 
     public CoordinatorGateways Gateways { get; }
+
+    public CommitHolds Holds { get; }
 
     /// <summary>Verifies the first batch of each transaction for the replicas.</summary>
     public ITransactionCheck Check => _check;
@@ -46,8 +49,9 @@ internal sealed class TransactionsModule : IBrokerModule
             BrokerConfigs.OffsetsCommitTimeout.Of(settings), BrokerConfigs.TransactionStateLogLoadBufferSize.Of(settings),
             BrokerConfigs.TransactionAbortTimedOutTransactionCleanupInterval.Of(settings), _parts.Metadata, _parts.Appender,
             actors.PeersOf(ActorName), _parts.Environment.Time, _parts.LogOf<TransactionCoordinators>());
-        _check.Coordinators = actors.StartWithMetadata(
-            TransactionCoordinators.Props(environment, _parts.Replicas, _coordinators, _markers), ActorName);
+        var own = actors.StartWithMetadata(TransactionCoordinators.Props(environment, _parts.Replicas, _coordinators, _markers), ActorName);
+        _check.Coordinators = own;
+        Holds.BrokerAt = broker => broker == _parts.Options.Id ? own : environment.BrokerAt(broker);
     }
 
     public IEnumerable<IApiHandler> CreateHandlers() => TransactionApis.All(_parts, Gateways, _markers);

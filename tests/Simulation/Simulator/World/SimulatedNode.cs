@@ -23,7 +23,7 @@ internal sealed class SimulatedNode
     [
         "akka.actor.default-dispatcher", "akka.actor.internal-dispatcher", "akka.actor.default-blocking-io-dispatcher",
         "akka.remote.default-remote-dispatcher", "akka.remote.backoff-remote-dispatcher",
-        "log-dispatcher", "voter-dispatcher", "sink-dispatcher", "sink-read-dispatcher",
+        "log-dispatcher", "voter-dispatcher", "sink-dispatcher", "sink-read-dispatcher", "backup-dispatcher",
     ];
 
     private static readonly Config Defaults = ConfigurationFactory.ParseString($$"""

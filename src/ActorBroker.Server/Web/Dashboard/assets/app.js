@@ -9,6 +9,7 @@ import './chart.js';
 import { openDialog } from './dialog.js';
 import { el, morph } from './dom.js';
 import { anchor, note, notice, rowsPerPage } from './parts.js';
+import * as backups from './page-backups.js';
 import * as clients from './page-clients.js';
 import * as cluster from './page-cluster.js';
 import * as consumers from './page-consumers.js';
@@ -22,7 +23,9 @@ import * as security from './page-security.js';
 import * as services from './page-services.js';
 import * as topics from './page-topics.js';
 
-const modules = [overview, topics, records, record, queues, consumers, deadLetters, services, clients, cluster, mirrors, security];
+const modules = [
+  overview, topics, records, record, queues, consumers, deadLetters, services, clients, cluster, mirrors, backups, security,
+];
 /** The keys are the first part of the address, with '/*' if a name follows. */
 const pages = new Map(modules.flatMap(module => Object.entries(module.pages)));
 const changes = new Map(modules.flatMap(module => Object.entries(module.changes ?? {})));

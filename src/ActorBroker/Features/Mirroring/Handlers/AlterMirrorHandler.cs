@@ -37,7 +37,7 @@ internal sealed class AlterMirrorHandler(MirrorEnvironment environment) : ApiHan
         {
             if (request.Operation is MirrorOperation.Create)
                 return await CreateAsync(image, request, MirrorSettings.Merge(NoOptions, changes), context).ConfigureAwait(false);
-            if (request.Operation is MirrorOperation.Update && image.Mirrors.Mirror(request.Name) is { } mirror)
+            if (request.Operation is MirrorOperation.Update && image.Mirrors.Mirror(request.Name) is { IsRestore: false } mirror)
                 await CheckUpdateAsync(mirror with { Options = MirrorSettings.Merge(mirror.Options, changes) }).ConfigureAwait(false);
             return ResponseOf(await AskAsync(change, context).ConfigureAwait(false));
         }
@@ -68,9 +68,9 @@ internal sealed class AlterMirrorHandler(MirrorEnvironment environment) : ApiHan
     private async Task<AlterMirrorResponse> CreateAsync(
         MetadataImage image, AlterMirrorRequest request, ImmutableSortedDictionary<string, string> options, RequestContext context)
     {
+        if (MirrorSettings.ProblemWith(options) is { } problem) return new(ErrorCode.InvalidConfig, problem);
         if (MirrorRules.CheckNew(image, request.Name, options) is { IsOk: false } invalid) return ResponseOf(invalid);
-        var id = new TopicIds(environment.Parts.Environment.NewId).Next();
-        var mirror = new MirrorImage(id, request.Name, SourceClusterId: "", Revision: 0, MirrorState.Running, options);
+        var mirror = new MirrorImage(environment.Ids.Next(), request.Name, SourceClusterId: "", Revision: 0, MirrorState.Running, options);
         var findings = new Findings();
         List<SourceTopic> topics;
         using var timeout = new CancellationTokenSource(InspectionTimeout, environment.Time);
@@ -107,6 +107,9 @@ internal sealed class AlterMirrorHandler(MirrorEnvironment environment) : ApiHan
         var topics = await catalog.TopicsAsync(metadata, timeout).ConfigureAwait(false);
         await catalog.GroupsAsync(timeout).ConfigureAwait(false); // This also reaches each of the source's brokers.
         await catalog.AclChangesAsync(topics, timeout).ConfigureAwait(false);
+        var names = topics.Select(topic => topic.Name).ToHashSet();
+        foreach (var topic in topics.Where(topic => !topic.Owner.IsEmpty && image.Topic(topic.Name) is null))
+            if (CopiedOwners.ProblemWith(catalog.Routes!, topic.Name, image, names) is { } problem) findings.Add(topic.Name, problem);
 
         var settings = new MirrorSettings(mirror.Options);
         if (topics.Count == 0 && !findings.HasProblems) findings.Warn("No topic on the source matches the pattern yet.");

@@ -20,6 +20,8 @@ internal sealed class VerifyMirrorHandler(MirrorEnvironment environment, Func<IA
         var image = environment.Image;
         if (image.Mirrors.Mirror(request.Name) is not { } mirror)
             return new(ErrorCode.ResourceNotFound, MirrorRules.NotFound(request.Name).Message);
+        if (mirror.IsRestore)
+            return new(ErrorCode.InvalidRequest, $"Mirror '{mirror.Name}' is a restore, which verifies each object as it reads it.");
         var partition = new TopicPartition(request.Topic, request.Partition);
         if (TopicSelection.OwnTopic(image, mirror, request.Topic) is not { } topic || image.Partition(partition) is null)
             return new(ErrorCode.ResourceNotFound, $"Mirror '{mirror.Name}' has no partition '{partition}'.");

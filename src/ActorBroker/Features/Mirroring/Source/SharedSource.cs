@@ -1,10 +1,12 @@
 using ActorBroker.Core.Metadata;
+using ActorBroker.Protocol;
+using ActorBroker.Repair;
 
 namespace ActorBroker.Mirroring.Source;
 
 /// <summary>Creates a <see cref="SourceCluster"/> on first use. Its settings may be invalid on this broker alone, and that must show as a
 /// problem of the mirror instead of failing an actor. Thread-safe.</summary>
-internal sealed class SharedSource(MirrorImage mirror, MirrorEnvironment environment) : IDisposable
+internal sealed class SharedSource(MirrorImage mirror, MirrorEnvironment environment) : IPartitionSources
 {
     private readonly Lock _gate = new();
     private SourceCluster? _cluster;
@@ -20,6 +22,9 @@ internal sealed class SharedSource(MirrorImage mirror, MirrorEnvironment environ
                 return _isDisposed ? throw new IOException($"Mirror '{mirror.Name}' has changed.") : _cluster ??= new(mirror, environment);
         }
     }
+
+    public ILogSource Open(TopicPartition partition, TopicId topic, CancellationToken cancellation) =>
+        new SourcePartition(Cluster, partition, topic, environment.Pool, cancellation);
 
     /// <summary>Starts closing the connections, which can't fail.</summary>
     public void Dispose()

@@ -1,3 +1,4 @@
+using ActorBroker.Client;
 using ActorBroker.Client.Admin;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Metadata;
@@ -13,7 +14,12 @@ internal sealed class SourceCatalog(SourceCluster source, MetadataImage image, M
 {
     private const int TopicsPerRequest = 500;
 
-    /// <summary>Returns the copies that the mirror should have.</summary>
+    public SourceExports Exports { get; } = new(source.Client);
+
+    /// <summary>The source's queues and exchanges. It is null unless <see cref="TopicsAsync"/> has selected a topic of one.</summary>
+    public MetadataImage? Routes { get; private set; }
+
+    /// <summary>Returns the copies that the mirror should have, in the order in which they must be created.</summary>
     public async Task<List<SourceTopic>> TopicsAsync(MetadataResponse metadata, CancellationToken cancellation)
     {
         List<SourceTopic> copies = [];
@@ -29,21 +35,22 @@ internal sealed class SourceCatalog(SourceCluster source, MetadataImage image, M
                 if (TopicSelection.CopyOf(image, mirror, topic, configs, findings) is { } copy) copies.Add(copy);
             }
         }
-        return copies;
+        return copies.Exists(copy => TopicSelection.HasOwner(copy.Role.Kind))
+            ? await WithOwnersAsync(copies, cancellation).ConfigureAwait(false)
+            : copies;
     }
 
-    /// <summary>Returns the IDs of the groups whose offsets the mirror copies.</summary>
-    public async Task<List<string>> GroupsAsync(CancellationToken cancellation)
+    /// <summary>Returns the IDs of the groups whose offsets or positions the mirror copies.</summary>
+    public async Task<(List<string> Consumers, List<string> Shares)> GroupsAsync(CancellationToken cancellation)
     {
         var matches = new MirrorSettings(mirror.Options).GroupFilter();
         var listed = await new GroupAdmin(source.Client).ListAsync(cancellation).ConfigureAwait(false);
-        List<string> groups = [];
-        foreach (var group in listed.DistinctBy(group => group.GroupId).Where(group => matches(group.GroupId)))
-        {
-            if (!"share".Equals(group.GroupType, StringComparison.OrdinalIgnoreCase)) groups.Add(group.GroupId);
-            else findings.Warn($"Group '{group.GroupId}' is a share group, whose positions are not copied.");
-        }
-        return groups;
+        var isShare = listed.DistinctBy(group => group.GroupId).Where(group => matches(group.GroupId))
+            .ToLookup(group => "share".Equals(group.GroupType, StringComparison.OrdinalIgnoreCase), group => group.GroupId);
+        if (!isShare.Contains(true) || await Exports.IsSupportedAsync(cancellation).ConfigureAwait(false))
+            return ([.. isShare[false]], [.. isShare[true]]);
+        foreach (var group in isShare[true]) findings.Warn($"Group '{group}' is a share group, whose positions this source can't export.");
+        return ([.. isShare[false]], []);
     }
 
     /// <summary>Returns the ACLs to create and to delete here. Both lists are empty unless the mirror copies ACLs.</summary>
@@ -52,5 +59,29 @@ internal sealed class SourceCatalog(SourceCluster source, MetadataImage image, M
         if (!new MirrorSettings(mirror.Options).SyncsAcls) return ([], []);
         var acls = await new AclAdmin(source.Client).ListAsync(AclFilter.All, cancellation).ConfigureAwait(false);
         return AclSelection.Changes(image, mirror, topics.Select(topic => topic.Name).ToHashSet(), acls, findings);
+    }
+
+    private async Task<List<SourceTopic>> WithOwnersAsync(List<SourceTopic> copies, CancellationToken cancellation)
+    {
+        var reason = "the source has just deleted it";
+        try
+        {
+            if (!await Exports.IsSupportedAsync(cancellation).ConfigureAwait(false)) reason = "the source's release can't export it";
+            else Routes = await Exports.RoutesAsync(cancellation).ConfigureAwait(false);
+        }
+        catch (KafkaException e)
+        {
+            reason = $"it can't be read. {e.Message.TrimEnd('.')}";
+        }
+        var routes = Routes ?? MetadataImage.Empty;
+        List<SourceTopic> complete = [];
+        foreach (var copy in copies.OrderBy(copy => CopiedOwners.RankOf(routes, copy.Name)))
+        {
+            var owner = CopiedOwners.DeclarationOf(routes, copy.Name);
+            if (!TopicSelection.HasOwner(copy.Role.Kind)) complete.Add(copy);
+            else if (!owner.IsEmpty) complete.Add(copy with { Owner = owner });
+            else findings.Add(copy.Name, $"Topic '{copy.Name}' can't be mirrored without its queue or exchange, but {reason}.");
+        }
+        return complete;
     }
 }

@@ -61,6 +61,7 @@ internal sealed class SourceCluster : IAsyncDisposable
     /// <summary>Returns whether an exception is a failure of the source or of the way to it, after which a retry may succeed.</summary>
     public static bool IsFailure(Exception error) =>
         error is IOException or TimeoutException or KafkaException or InvalidDataException or ClientConfigException
+            or UnauthorizedAccessException
             or ObjectDisposedException { ObjectName: nameof(ActorBrokerClient) }; // The mirror has changed, and its work is about to stop.
 
     /// <summary>Returns the source's metadata for all topics.</summary>

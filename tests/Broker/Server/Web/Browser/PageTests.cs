@@ -46,6 +46,7 @@ public sealed class PageTests(BrowserFixture browser)
         ("#/cluster/2", ["broker.id"]),
         ("#/cluster/2?view=loggers", ["ActorBroker.Controller", "reset when the broker restarts"]),
         ("#/mirrors", ["There are no mirrors"]),
+        ("#/backups", ["There are no backups"]),
         ("#/security?user=bob&operation=Write&type=Topic&resource=orders", ["User:alice", "Denied."]),
         ("#/security?view=acls", ["User:bob"]),
         ("#/security?view=users", ["bob"]),

@@ -1,19 +1,22 @@
 using System.Buffers;
 using System.Runtime.ExceptionServices;
 using ActorBroker.Leading;
+using ActorBroker.Modules;
 using ActorBroker.Protocol;
 using ActorBroker.Reading;
+using ActorBroker.Replicas;
 using ActorBroker.Threads;
 using Akka.Actor;
+using Microsoft.Extensions.Logging;
 
-namespace ActorBroker.Mirroring;
+namespace ActorBroker.Copying;
 
 /// <summary>Runs sequential work on a partition for as long as this broker leads it, and reads the log for that work. The actor fails if
 /// the work throws, and cancels the work when it stops.</summary>
 internal sealed class PartitionJob : ReceiveActor
 {
     private readonly Leadership _leadership;
-    private readonly MirrorEnvironment _environment;
+    private readonly BrokerParts _parts;
     private readonly Work _work;
     private readonly LogReader _reader;
     private readonly CancellationTokenSource _stopped = new();
@@ -29,15 +32,16 @@ internal sealed class PartitionJob : ReceiveActor
 
     private sealed record Ended(bool Stops, Exception? Failure = null) : INoSerializationVerificationNeeded;
 
-    public static Props Props(Leadership leadership, MirrorEnvironment environment, Work work) =>
-        Akka.Actor.Props.Create(() => new PartitionJob(leadership, environment, work));
+    /// <summary>Reads may wait for the disk, so the actor runs on <c>log-dispatcher</c>.</summary>
+    public static Props Props(Leadership leadership, BrokerParts parts, ILogger log, Work work) =>
+        Akka.Actor.Props.Create(() => new PartitionJob(leadership, parts, log, work)).WithDispatcher(ReplicaDispatchers.Log);
 
-    public PartitionJob(Leadership leadership, MirrorEnvironment environment, Work work)
+    public PartitionJob(Leadership leadership, BrokerParts parts, ILogger log, Work work)
     {
         _leadership = leadership;
-        _environment = environment;
+        _parts = parts;
         _work = work;
-        _reader = new(leadership, Self, environment.Log) { MaxBytes = 0, ToLogEnd = true };
+        _reader = new(leadership, Self, log) { MaxBytes = 0, ToLogEnd = true };
         Receive<Read>(read =>
         {
             _read = read;
@@ -58,7 +62,7 @@ internal sealed class PartitionJob : ReceiveActor
     protected override void PreStart()
     {
         var stopped = _stopped.Token;
-        var log = new LocalLog(_leadership, Self, _environment.Parts.Appender, _environment.Pool, stopped);
+        var log = new LocalLog(_leadership, Self, _parts.Appender, _parts.Environment.Pool, stopped);
         _ = RunAsync(Self, log, stopped); // It reports its failure to this actor.
     }
 

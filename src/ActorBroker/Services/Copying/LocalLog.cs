@@ -7,7 +7,7 @@ using ActorBroker.Replicas;
 using ActorBroker.Threads;
 using Akka.Actor;
 
-namespace ActorBroker.Mirroring;
+namespace ActorBroker.Copying;
 
 /// <summary>The log of a partition that this broker leads, as a <see cref="PartitionJob"/> sees it. One call at a time. Each method throws
 /// an <see cref="IOException"/> or a <see cref="TimeoutException"/> if the replica can't serve it now.</summary>
@@ -26,7 +26,11 @@ internal sealed class LocalLog(Leadership leadership, IActorRef job, LogAppender
 
     public Offset HighWatermark => leadership.Log.HighWatermark;
 
-    public bool IsCompacted => leadership.Log.Rules.RequiresKeys;
+    /// <summary>True if compaction keeps only the last record for each key.</summary>
+    public bool HasTombstones => leadership.Log.Rules.RequiresKeys;
+
+    /// <summary>True if records may disappear from the middle of the log. A queue's finished messages do so too.</summary>
+    public bool IsCompacted => HasTombstones || leadership.Log.Rules.Kind is TopicKind.Queue;
 
     /// <summary>Reads up to the log end, including aborted batches and markers.</summary>
     /// <param name="maxBytes">The first batch may be larger.</param>

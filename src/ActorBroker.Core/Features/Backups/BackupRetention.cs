@@ -1,0 +1,36 @@
+using ActorBroker.Core.Metadata;
+using ActorBroker.Protocol;
+
+namespace ActorBroker.Core.Backups;
+
+/// <summary>Decides which objects of a backup are no longer needed.</summary>
+/// <remarks>From one point to the next, a partition's generation and start never go back. The oldest retained points therefore show what
+/// all later ones need, however many there are.</remarks>
+/// <param name="retained">The oldest retained points and the latest one, in order. Several old points are used, because a coordinator that
+/// was being replaced may have written one that its successor didn't build on.</param>
+internal sealed class BackupRetention(IReadOnlyList<RecoveryPoint> retained)
+{
+    /// <summary>The number of old points to pass to the constructor.</summary>
+    public const int OldestPoints = 3;
+
+    private readonly ILookup<TopicIdPartition, SegmentChain> _chains =
+        retained.SelectMany(point => point.Logs).ToLookup(log => log.Log, log => log.Chain);
+
+    /// <summary>Returns how many of the first points have expired. A point expires only once enough newer ones have replaced it, so neither
+    /// a wrong clock nor a long outage can wipe out the history.</summary>
+    /// <param name="points">All points, in order.</param>
+    public static int CountExpired(IReadOnlyList<PointName> points, BackupImage backup, long nowMs)
+    {
+        var kept = Math.Max(backup.RetentionMs / backup.IntervalMs, 1);
+        var count = 0;
+        while (count + kept < points.Count && nowMs - points[count + 1].TimeMs >= backup.RetentionMs) count++;
+        return count;
+    }
+
+    /// <summary>True if one of the given points has the partition.</summary>
+    public bool Contains(TopicIdPartition log) => _chains.Contains(log);
+
+    public bool IsNeeded(TopicIdPartition log, StoredSegment segment) => segment.Generation > retained[0].Name.Round
+        || _chains[log].Any(
+            chain => segment.Generation > chain.Generation || (segment.Generation == chain.Generation && segment.To > chain.Start));
+}

@@ -1,0 +1,40 @@
+using ActorBroker.Core.Configs;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Protocol;
+
+namespace ActorBroker.Core.Backups;
+
+/// <summary>Decides in which order the log ends of a recovery point are read, and whether they fit together.</summary>
+/// <remarks>Whoever moves records stores the output first and its position afterward. Reading the ends in the opposite order therefore
+/// yields positions that may repeat some work, but never skip any.</remarks>
+internal static class CutRules
+{
+    /// <summary>Returns the topics to back up, in groups whose ends must be read one after the other: positions, delayed records, and
+    /// everything else.</summary>
+    /// <remarks>The state of transactions isn't needed, because a restore aborts those that are open.</remarks>
+    public static IEnumerable<IEnumerable<TopicImage>> Stages(MetadataImage image) => image.Topics.Values
+        .Where(topic => topic.Name is not TopicImage.TransactionState && !image.IsBeingRestored(topic.Name))
+        .OrderBy(topic => topic.Name, StringComparer.Ordinal)
+        .GroupBy(topic => ScheduledTopic.Is(topic.Name) ? 1 : topic.IsInternal ? 0 : 2).OrderBy(stage => stage.Key);
+
+    /// <summary>Returns why the ends that were read with some metadata may be inconsistent, or null if they aren't. A new leader or a new
+    /// partition could have accepted records that the ends don't include.</summary>
+    /// <param name="after">The controller's metadata after the last end was read.</param>
+    public static string? ProblemWith(MetadataImage before, MetadataImage after)
+    {
+        foreach (var (_, old, now) in after.TopicsChangedSince(before))
+        {
+            if (now is null || after.IsBeingRestored(now.Name)) continue;
+            if (old is null || before.IsBeingRestored(now.Name)) return $"Topic '{now.Name}' has just been created.";
+            if (!old.Partitions.Select(p => p.LeaderEpoch).SequenceEqual(now.Partitions.Select(p => p.LeaderEpoch)))
+                return $"The partitions or leaders of topic '{now.Name}' have just changed.";
+        }
+        return null;
+    }
+
+    /// <summary>True if the broker deletes the topic's records as soon as they have been processed. It is then normal that no recovery
+    /// point contains them.</summary>
+    public static bool IsTransient(MetadataImage image, string topic) =>
+        image.RoleOf(topic).Kind is TopicKind.Internal or TopicKind.DelayLog or TopicKind.Repartition
+        || TopicConfigs.RetentionConsumed.Of(image, topic);
+}

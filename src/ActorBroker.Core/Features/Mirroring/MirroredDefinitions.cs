@@ -1,0 +1,44 @@
+using ActorBroker.Core.Controller;
+using ActorBroker.Core.Metadata;
+
+namespace ActorBroker.Core.Mirroring;
+
+/// <summary>Selects the exchanges, bindings and policies that a mirror of queues copies. The bindings of a read-only topic or queue follow
+/// the source. Exchanges and policies may also serve this cluster's own queues, so they are never changed or deleted.</summary>
+/// <param name="source">The source's queues and exchanges.</param>
+/// <param name="topics">The names of the topics that follow the source, or are about to.</param>
+internal sealed class MirroredDefinitions(MetadataImage source, MetadataImage image, IReadOnlySet<string> topics)
+{
+    private readonly CopiedDefinitions _missing = new(source, image);
+
+    /// <summary>Returns the exchanges, and the policies that apply to them or to the mirrored queues.</summary>
+    public List<Definition> BeforeTopics(Findings findings)
+    {
+        var applied = source.Routes.Exchanges.Values.Select(exchange => (exchange.VirtualHost, exchange.Policy?.Name))
+            .Concat(topics.Select(source.Queue).OfType<QueueImage>().Select(queue => (queue.VirtualHost, queue.Policy?.Name)))
+            .ToHashSet();
+        foreach (var (key, policy) in source.Routes.Policies.Where(each => applied.Contains(each.Key)))
+            if (image.Routes.Policies.TryGetValue(key, out var own) && own != policy)
+                findings.Warn($"Policy '{key.Name}' differs from the source's. A mirror never changes a policy, so update it here.");
+        return [.. _missing.Policies(key => applied.Contains(key)), .. _missing.Exchanges(_ => true)];
+    }
+
+    /// <summary>Returns the bindings to add, and then those to remove. The topics must exist.</summary>
+    public List<Definition> AfterTopics(Findings findings) =>
+    [
+        .. _missing.Bindings(IsWanted, _missing.Exists, findings),
+        .. from exchange in image.Routes.Exchanges.Values.OrderBy(each => each.Name, StringComparer.Ordinal)
+           from binding in exchange.Bindings
+           where IsFollowing(exchange, binding.Target) && source.Exchange(exchange.Name)?.Bindings.Contains(binding) is not true
+           select new Definition(
+               $"the removal of a binding from exchange '{exchange.DisplayName()}'", new ControllerCommand.Unbind(exchange.Name, binding)),
+    ];
+
+    /// <summary>The bindings of an inbox that is writable here belong to this cluster.</summary>
+    private bool IsWanted(ExchangeImage exchange, Target target) =>
+        (image.Exchange(exchange.Name) is { HasOwnTopic: false } || topics.Contains(exchange.Name))
+        && (target.Kind is TargetKind.Exchange || IsFollowing(exchange, target));
+
+    private bool IsFollowing(ExchangeImage exchange, Target target) => (exchange.HasOwnTopic && topics.Contains(exchange.Name))
+        || (target.Kind is not TargetKind.Exchange && topics.Contains(target.Name));
+}

@@ -1,0 +1,147 @@
+using ActorBroker.Core.Backups;
+using ActorBroker.Core.Configs;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Replicas;
+using ActorBroker.Protocol;
+using ActorBroker.Threads;
+
+namespace ActorBroker.Backups;
+
+/// <summary>Adds recovery points to one backup, in rounds. Its only state is in the target, so any broker can take over.</summary>
+internal sealed class BackupRun(BackupImage backup, BackupEnvironment environment, CancellationToken stopped)
+{
+    /// <summary>A change of leaders fails a round or two, which is not worth an operator's attention.</summary>
+    private const int FailuresBeforeReport = 4;
+
+    /// <summary>A cleanup lists the objects of all partitions, so it runs only this often.</summary>
+    private const int PointsPerCleanup = 60;
+
+    private static readonly TimeSpan FirstRetryDelay = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromSeconds(15);
+
+    private readonly TimeSpan _interval = TimeSpan.FromMilliseconds(backup.IntervalMs);
+    private BackupChains _chains = new(latest: null);
+
+    /// <summary>The point on which <see cref="_chains"/> are based, or null.</summary>
+    private PointName? _latest;
+
+    /// <summary>The latest round, whether or not it has produced a point.</summary>
+    private long _round;
+
+    /// <summary>The rounds that have failed since the last point.</summary>
+    private int _failures;
+    private int _pointsUntilCleanup;
+
+    /// <summary>Why the last cleanup failed, or null.</summary>
+    private string? _cleanupProblem;
+
+    /// <summary>Runs until it is stopped.</summary>
+    public async Task RunAsync()
+    {
+        while (true)
+        {
+            var due = environment.Time.MonotonicNow() + _interval;
+            try
+            {
+                await RunRoundAsync(due).ConfigureAwait(false);
+            }
+            catch (Exception e) when (BackupStore.IsFailure(e) && !stopped.IsCancellationRequested)
+            {
+                if (++_failures == FailuresBeforeReport) Log.Stalled(environment.Log, backup.Name, e.Message);
+                Publish(_failures >= FailuresBeforeReport ? e.Message : _cleanupProblem);
+                due = environment.Time.MonotonicNow() + Backoff.After(_failures - 1, FirstRetryDelay, MaxRetryDelay);
+            }
+            var rest = due - environment.Time.MonotonicNow();
+            await Task.Delay(rest > TimeSpan.Zero ? rest : TimeSpan.FromMilliseconds(1), environment.Time, stopped).ConfigureAwait(false);
+        }
+    }
+
+    /// <param name="due">When the next round should begin.</param>
+    private async Task RunRoundAsync(TimeSpan due)
+    {
+        var store = await environment.Stores.OpenAsync(backup.Url).ConfigureAwait(false);
+        await store.ClaimAsync(environment.Image.ClusterId, stopped).ConfigureAwait(false);
+        var points = await store.ListPointsAsync(stopped).ConfigureAwait(false);
+        await ContinueFromAsync(store, points).ConfigureAwait(false);
+
+        var cut = await ClusterCut.TakeAsync(backup, environment, isRetry: _failures > 0, stopped).ConfigureAwait(false);
+        _round = Math.Max(cut.TimeMs, _round + 1);
+        var logs = _chains.BeginRound(cut.Image, cut.Logs, _round, cut.TimeMs);
+        await Uploads(cut, isRenewal: false, TimeSpan.MaxValue).RunAsync(logs, stopped).ConfigureAwait(false);
+        if (logs.Find(log => !_chains.Of(log.Log)!.IsCompleteAt(log)) is { } incomplete)
+            throw new IOException(
+                $"Retention or compaction removed records of topic '{cut.Image.Topic(incomplete.Log.Topic)!.Name}' during the upload.");
+
+        var options = environment.Parts.Options;
+        var metadata = CopiedMetadata.Of(cut.Image, options.Id, options.Settings);
+        var point = new RecoveryPoint(new(_round, cut.TimeMs), metadata, _chains.Complete(logs, cut.TimeMs), _chains.Losses);
+        await ClusterCut.ConfirmAsync(backup, environment, stopped).ConfigureAwait(false);
+        await store.PutPointAsync(point, stopped).ConfigureAwait(false);
+        _latest = point.Name;
+        if (_failures >= FailuresBeforeReport) Log.Recovered(environment.Log, backup.Name);
+        _failures = 0;
+        Publish(_cleanupProblem);
+        environment.Status.Update(backup, status => status with { CoveredMs = cut.StartedMs });
+
+        if (--_pointsUntilCleanup <= 0) await CleanUpAsync(store, [.. points, point.Name], point, cut.Image).ConfigureAwait(false);
+        _round++;
+        var renewals = _chains.Renewals(logs, IsCompacted, backup.RetentionMs, _round, cut.TimeMs);
+        await Uploads(cut, isRenewal: true, due).RunAsync(renewals, stopped).ConfigureAwait(false);
+
+        bool IsCompacted(TopicId topic) => new TopicSettings(cut.Image.Topic(topic)!.Name, cut.Image, options.Id, options.Settings).Compact;
+    }
+
+    private RoundUploads Uploads(ClusterCut cut, bool isRenewal, TimeSpan deadline) =>
+        new(backup, environment, _chains, cut.Image, _round, isRenewal, deadline);
+
+    /// <summary>Loads the latest point, unless this run has written it. It may be from the previous coordinator, or the target may
+    /// have been emptied.</summary>
+    private async Task ContinueFromAsync(BackupStore store, List<PointName> points)
+    {
+        PointName? latest = points.Count > 0 ? points[^1] : null;
+        if (latest == _latest) return;
+        try
+        {
+            _chains = new(latest is { } name ? await store.GetPointAsync(name, stopped).ConfigureAwait(false) : null);
+        }
+        catch (InvalidDataException e)
+        {
+            _chains = new(latest: null);
+            _chains.AddLoss($"{e.Message} Everything was uploaded again.", environment.NowMs);
+        }
+        if (_latest is { } own && !points.Contains(own))
+            _chains.AddLoss($"The recovery point of {PointName.TextOf(own.TimeMs)} has disappeared from the target.", environment.NowMs);
+        _latest = latest;
+        _round = Math.Max(_round, latest?.Round + 1 ?? 0);
+        _pointsUntilCleanup = 0;
+        Publish(_cleanupProblem);
+    }
+
+    /// <summary>A failure doesn't delay the next point, which matters more.</summary>
+    private async Task CleanUpAsync(BackupStore store, List<PointName> points, RecoveryPoint latest, MetadataImage image)
+    {
+        try
+        {
+            var cleanup = new BackupCleanup(backup, store, _chains, environment.NowMs, stopped);
+            await cleanup.RunAsync(points, latest, image).ConfigureAwait(false);
+            _cleanupProblem = null;
+            _pointsUntilCleanup = PointsPerCleanup;
+        }
+        catch (Exception e) when (BackupStore.IsFailure(e))
+        {
+            if (_cleanupProblem is null) Log.CleanupFailed(environment.Log, backup.Name, e.Message);
+            _cleanupProblem = $"Can't check the target or delete expired objects. {e.Message}";
+        }
+        Publish(_cleanupProblem);
+    }
+
+    private void Publish(string? problem)
+    {
+        stopped.ThrowIfCancellationRequested();
+        string[] losses = [.. _chains.Losses.Select(loss => loss.Text)];
+        var shown = environment.Status.Of(backup)?.Losses ?? [];
+        foreach (var loss in losses.Except(shown)) Log.Loss(environment.Log, backup.Name, loss);
+        var lastPointMs = _latest?.TimeMs ?? -1;
+        environment.Status.Update(backup, status => status with { LastPointMs = lastPointMs, Problem = problem, Losses = losses });
+    }
+}
