@@ -84,9 +84,9 @@ public sealed class DayTwoTests(ITestOutputHelper output) : IAsyncLifetime
     public async Task A_broker_and_a_whole_cluster_are_restored_from_backups()
     {
         await StartThreeAsync();
-        await _cluster.FollowAsync("backup.md", "## Back up a broker", 2);
+        await _cluster.FollowAsync("copy-data-directories.md", "## Back up a broker", 2);
         await ProduceAsync("b");
-        await _cluster.FollowAsync("backup.md", "## Restore a broker in a running cluster", 2);
+        await _cluster.FollowAsync("copy-data-directories.md", "## Restore a broker in a running cluster", 2);
         await _cluster.StopAsync(3, "KILL"); // The restored voter and its replica are needed now.
         await ProduceAsync("c");
         Directory.Delete(_cluster.DataOf(3), recursive: true);
@@ -94,7 +94,7 @@ public sealed class DayTwoTests(ITestOutputHelper output) : IAsyncLifetime
 
         foreach (var id in (int[])[1, 2, 3]) await _cluster.StopAsync(id);
         foreach (var id in (int[])[1, 2, 3]) await _cluster.RunAsync("tar -C $DATA -czf $BACKUP .", id);
-        foreach (var id in (int[])[1, 2, 3]) await _cluster.FollowAsync("backup.md", "## Restore a single broker or a whole cluster", id);
+        foreach (var id in (int[])[1, 2, 3]) await _cluster.FollowAsync("copy-data-directories.md", "## Restore a single broker or a whole cluster", id);
         await _cluster.RepeatAsync(Healthy);
         Assert.Equal(["a", "b", "c"], await StoredAsync());
     }

@@ -76,6 +76,13 @@ public sealed class ApiVersionsTests : AcceptanceTest
         await EachVersionAsync(new AlterMirrorRequest(MirrorOperation.Delete, "m"));
         await EachVersionAsync(new DescribeMirrorsRequest(Name: null));
         await EachVersionAsync(new VerifyMirrorRequest("m", "t", 0, Offset.Zero, Offset.None));
+        await EachVersionAsync(new AlterBackupRequest(BackupOperation.Delete, "b"));
+        await EachVersionAsync(new DescribeBackupsRequest(Name: null));
+        await EachVersionAsync(new ListRecoveryPointsRequest("s3://bucket", UntilMs: -1));
+        await EachVersionAsync(new VerifyBackupRequest("s3://bucket", "", 0, Offset.Zero));
+        await EachVersionAsync(new RestoreBackupRequest("r", "s3://bucket", UntilMs: -1));
+        await EachVersionAsync(new ExportRoutesRequest());
+        await EachVersionAsync(new ExportPositionsRequest("g", TopicId.None, 0, Offset.None));
         await EachVersionAsync(new AlterTopicKindRequest("t", TopicKind.Plain, Owner: ""));
         await EachVersionAsync(new DescribePositionsRequest(Topic: null));
         await EachVersionAsync(new ResetPositionRequest(OwnerKind.Sink, "s", "t", 0, Offset.Zero));

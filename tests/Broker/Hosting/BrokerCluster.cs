@@ -4,6 +4,7 @@ using ActorBroker.Core.Metadata;
 using ActorBroker.Hosting;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Journal.Files;
+using ActorBroker.ObjectStorage;
 using ActorBroker.Replicas.Fetching;
 using Akka.Actor;
 
@@ -181,6 +182,7 @@ internal sealed class BrokerCluster : IAsyncDisposable
         {
             Time = _times[id],
             AmqpListener = AmqpListener.Bind,
+            Buckets = Buckets.Create,
             ResolveOwnHost = ResolveOwnHost,
             FetchSources = (options, time) =>
                 new FirewalledSources(new SocketFetchSources(options, time), leader => BlocksFetch(id, leader.Port)),

@@ -45,6 +45,8 @@ public sealed class ManagedTopicTests
         ApiKey.AlterReplicaLogDirs, ApiKey.AcceptDataLoss, ApiKey.VerifyLog,
         // A mirror takes over a topic only with the same kind, and only if the source continues its records: see the mirroring tests.
         ApiKey.AlterMirror, ApiKey.VerifyMirror,
+        // A backup only reads topics, and a restore only creates new ones.
+        ApiKey.AlterBackup, ApiKey.ListRecoveryPoints, ApiKey.VerifyBackup, ApiKey.RestoreBackup,
         // These concern brokers and users.
         ApiKey.CreateAcls, ApiKey.DeleteAcls, ApiKey.AlterClientQuotas, ApiKey.AlterUserScramCredentials, ApiKey.UpdateFeatures,
         ApiKey.UnregisterBroker, ApiKey.DecommissionBroker, ApiKey.AddRaftVoter, ApiKey.RemoveRaftVoter, ApiKey.ActForUser,

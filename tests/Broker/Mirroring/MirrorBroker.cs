@@ -2,6 +2,7 @@ using ActorBroker.Core.Metadata;
 using ActorBroker.Hosting;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Journal.Files;
+using ActorBroker.ObjectStorage;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
@@ -27,6 +28,8 @@ internal sealed class MirrorBroker : IAsyncDisposable
             ["transaction.state.log.num.partitions"] = "1",
             ["group.consumer.min.heartbeat.interval.ms"] = "100",
             ["group.consumer.heartbeat.interval.ms"] = "100",
+            ["share.coordinator.state.topic.num.partitions"] = "1",
+            ["group.share.auto.offset.reset"] = "earliest",
             ["group.initial.rebalance.delay.ms"] = "0",
         };
         foreach (var (key, value) in configs) _configs[key] = value.Replace("$ADDRESS", Address, StringComparison.Ordinal);
@@ -52,7 +55,8 @@ internal sealed class MirrorBroker : IAsyncDisposable
 
     public async Task StartAgainAsync()
     {
-        _broker = await EmbeddedBroker.StartAsync(OptionsLoader.Load(null, _configs), BrokerEnvironment.Real(Disk, Log));
+        var environment = BrokerEnvironment.Real(Disk, Log) with { Buckets = Buckets.Create };
+        _broker = await EmbeddedBroker.StartAsync(OptionsLoader.Load(null, _configs), environment);
         Client = await TestKafkaClient.ConnectAsync(Address);
     }
 
@@ -160,11 +164,14 @@ internal sealed class MirrorBroker : IAsyncDisposable
         Client.AskAsync(new VerifyMirrorRequest("m", topic, 0, Offset.Zero, Offset.None));
 
     /// <summary>Returns the batches of a partition that have records, as text without their leader epochs.</summary>
-    public async Task<List<string>> BatchesAsync(string topic, int partition = 0)
+    public Task<List<string>> BatchesAsync(string topic, int partition = 0) => BatchesAsync(Client, topic, partition);
+
+    /// <inheritdoc cref="BatchesAsync(string, int)"/>
+    public static async Task<List<string>> BatchesAsync(TestKafkaClient client, string topic, int partition)
     {
         List<string> batches = [];
-        for (var (from, end) = await Client.BoundsAsync(topic, partition); from < end;)
-            from = Add((await Client.FetchAsync(topic, partition, from)).Records.Span);
+        for (var (from, end) = await client.BoundsAsync(topic, partition); from < end;)
+            from = Add((await client.FetchAsync(topic, partition, from)).Records.Span);
         return batches;
 
         long Add(ReadOnlySpan<byte> bytes)

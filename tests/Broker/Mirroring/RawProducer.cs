@@ -18,11 +18,17 @@ internal sealed class RawProducer(TestKafkaClient client, string topic, string? 
 
     public static async Task<RawProducer> StartAsync(TestKafkaClient client, string topic, string? transactionalId = null)
     {
+        // A request that finds its coordinator still loading uses up a producer ID, which would make the IDs unpredictable.
+        if (transactionalId is not null)
+            await UntilAsync(async () =>
+            {
+                await client.AskAsync(new FindCoordinatorRequest(CoordinatorType.Transaction, [transactionalId]));
+                var described = await client.AskAsync(new DescribeTransactionsRequest([transactionalId]));
+                return described.Transactions[0].ErrorCode is ErrorCode.None or ErrorCode.TransactionalIdNotFound;
+            });
         InitProducerIdResponse? response = null;
         await UntilAsync(async () =>
         {
-            if (transactionalId is not null)
-                await client.AskAsync(new FindCoordinatorRequest(CoordinatorType.Transaction, [transactionalId]));
             response = await client.AskAsync(new InitProducerIdRequest(transactionalId, TransactionTimeoutMs: 600_000));
             return response.ErrorCode is ErrorCode.None;
         });

@@ -1,6 +1,7 @@
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
+using ActorBroker.Tests.Broker.Server.Mirrors;
 
 namespace ActorBroker.Tests.Broker.Mirroring;
 
@@ -120,16 +121,29 @@ public sealed class SourceFaultTests : MirrorTest
     [Fact]
     public async Task What_cannot_be_mirrored_is_reported_before_anything_is_copied()
     {
-        await Source.Client.CreateExchangeAsync(new() { Name = "inbox" }, "t");
-        await Source.Client.CreateAsync("delayed", 1, ("delivery.delay.ms", "1000"));
+        await new Site(Source.Address).RunAsync("exchanges create inbox --type fanout --alternate t");
 
-        var rejected = await Target.TryCreateAsync(Source.Address);
+        var rejected = await Target.TryCreateAsync(Source.Address, new MirrorOption("topics", "inbox"));
         Assert.Equal(ErrorCode.InvalidRequest, rejected.ErrorCode);
-        Assert.Contains("Topic 'inbox' is an inbox of exchange", rejected.ErrorMessage, StringComparison.Ordinal);
+        Assert.Contains("Exchange 'inbox' also needs topic 't'", rejected.ErrorMessage, StringComparison.Ordinal);
         Assert.Empty(Target.Image.Mirrors.ByName);
 
-        var created = await Target.CreateAsync(Source.Address, new MirrorOption("topics.exclude", "inbox"));
-        Assert.Equal(["delayed", "t"], created.Topics);
-        Assert.StartsWith("Topic 'delayed' delays records.", Assert.Single(created.Warnings), StringComparison.Ordinal);
+        var created = await Target.CreateAsync(Source.Address);
+        Assert.Equal(["t", "inbox"], created.Topics);
+        await UntilAsync(() => Target.Image.Exchange("inbox")?.Alternate?.Name == "t");
+    }
+
+    [Fact]
+    public async Task An_emptied_topic_is_not_adopted_if_the_source_has_other_records_before_its_end()
+    {
+        await Target.Client.CreateAsync("t", 1);
+        await Target.Client.ProduceAsync("t", 0, "own-0", "own-1");
+        await Target.Client.DeleteRecordsAsync("t", 0, before: 2);
+        await Target.Client.AlterAsync("t", "retention.ms", "1");
+        foreach (var value in (string[])["a", "b", "c"]) await Source.Client.ProduceAsync("t", 0, value);
+
+        await Target.CreateAsync(Source.Address, new MirrorOption("adopt.existing.topics", "true"));
+
+        await Target.UntilProblemAsync("t", "Mirroring has stopped");
     }
 }

@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using ActorBroker.ObjectStorage;
 using ActorBroker.Tests.Broker.Acceptance;
+using ActorBroker.Tests.Broker.Backups;
 using ActorBroker.Tests.Broker.Sinks;
 
 namespace ActorBroker.Tests.Broker.ObjectStorage;
@@ -15,6 +16,15 @@ public sealed class AzureBlobTests(AzuriteServer server) : BucketContract(server
 /// <summary>The contract of a store, and a sink, against a real server.</summary>
 public abstract class BucketContract(BucketServer server) : ObjectStoreContract
 {
+    [SkippableFact]
+    public async Task A_cluster_that_is_destroyed_under_load_is_restored_from_the_bucket()
+    {
+        var folder = $"{BucketServer.Bucket}/backups";
+        Assert.Empty(await server.Open(folder).ListAsync("points/", default));
+        var url = $"{server.Scheme}://{folder}";
+        await new DisasterDrill(url, [("backup.allowed.urls", url), .. server.Configs.Select(each => (each.Key, each.Value!))]).RunAsync();
+    }
+
     [SkippableFact]
     public async Task A_sink_waits_for_its_bucket_and_writes_each_record_once()
     {

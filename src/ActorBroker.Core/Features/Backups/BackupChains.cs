@@ -69,7 +69,7 @@ internal sealed class BackupChains(RecoveryPoint? latest)
     }
 
     /// <summary>Returns the logs of a recovery point. Each chain must be complete at its bounds.</summary>
-    public ImmutableArray<BackedUpLog> Complete(List<LogBounds> cut, long timeMs)
+    public ImmutableArray<BackedUpLog> Complete(MetadataImage image, List<LogBounds> cut, long timeMs)
     {
         foreach (var bounds in cut)
         {
@@ -77,7 +77,11 @@ internal sealed class BackupChains(RecoveryPoint? latest)
             _current[bounds.Log] = _current[bounds.Log] with { Start = bounds.Start, CurrentAtMs = timeMs };
         }
         _lastPointMs = timeMs;
-        return [.. cut.Select(bounds => new BackedUpLog(bounds.Log, _current[bounds.Log]))];
+        return
+        [
+            .. cut.Select(bounds => bounds.Log)
+                .Select(log => new BackedUpLog(log, _current[log], IsMirrored: image.Mirrors.Topic(log.Topic) is { IsReadOnly: true })),
+        ];
     }
 
     /// <summary>Starts the renewals that are due, and returns the bounds of all that are in progress.</summary>

@@ -1,5 +1,6 @@
 using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Backups;
 
@@ -19,11 +20,16 @@ internal sealed class BackupRetention(IReadOnlyList<RecoveryPoint> retained)
     /// <summary>Returns how many of the first points have expired. A point expires only once enough newer ones have replaced it, so neither
     /// a wrong clock nor a long outage can wipe out the history.</summary>
     /// <param name="points">All points, in order.</param>
-    public static int CountExpired(IReadOnlyList<PointName> points, BackupImage backup, long nowMs)
+    /// <param name="image">Has the restores in this cluster, whose points don't expire while they run.</param>
+    public static int CountExpired(IReadOnlyList<PointName> points, BackupImage backup, MetadataImage image, long nowMs)
     {
+        var inUse = image.Mirrors.ByName.Values.Where(mirror => mirror is { IsRestore: true, State: not MirrorState.Promoted })
+            .Select(mirror => PointName.Parse(mirror.Options[MirrorImage.BackupPointKey])).ToHashSet();
         var kept = Math.Max(backup.RetentionMs / backup.IntervalMs, 1);
         var count = 0;
-        while (count + kept < points.Count && nowMs - points[count + 1].TimeMs >= backup.RetentionMs) count++;
+        while (count + kept < points.Count && nowMs - points[count + 1].TimeMs >= backup.RetentionMs
+            && !inUse.Contains(points[count]))
+            count++;
         return count;
     }
 

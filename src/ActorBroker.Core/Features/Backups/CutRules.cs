@@ -9,13 +9,13 @@ namespace ActorBroker.Core.Backups;
 /// yields positions that may repeat some work, but never skip any.</remarks>
 internal static class CutRules
 {
-    /// <summary>Returns the topics to back up, in groups whose ends must be read one after the other: positions, delayed records, and
-    /// everything else.</summary>
+    /// <summary>Returns the topics to back up, in groups whose ends must be read one after the other: positions, then delayed
+    /// records and snapshots, and then everything else.</summary>
     /// <remarks>The state of transactions isn't needed, because a restore aborts those that are open.</remarks>
     public static IEnumerable<IEnumerable<TopicImage>> Stages(MetadataImage image) => image.Topics.Values
         .Where(topic => topic.Name is not TopicImage.TransactionState && !image.IsBeingRestored(topic.Name))
         .OrderBy(topic => topic.Name, StringComparer.Ordinal)
-        .GroupBy(topic => ScheduledTopic.Is(topic.Name) ? 1 : topic.IsInternal ? 0 : 2).OrderBy(stage => stage.Key);
+        .GroupBy(topic => StageOf(image, topic)).OrderBy(stage => stage.Key);
 
     /// <summary>Returns why the ends that were read with some metadata may be inconsistent, or null if they aren't. A new leader or a new
     /// partition could have accepted records that the ends don't include.</summary>
@@ -37,4 +37,8 @@ internal static class CutRules
     public static bool IsTransient(MetadataImage image, string topic) =>
         image.RoleOf(topic).Kind is TopicKind.Internal or TopicKind.DelayLog or TopicKind.Repartition
         || TopicConfigs.RetentionConsumed.Of(image, topic);
+
+    /// <summary>A delayed record is marked as delivered after it is in its topic, and a snapshot is saved after its events.</summary>
+    private static int StageOf(MetadataImage image, TopicImage topic) =>
+        ScheduledTopic.Is(topic.Name) || image.RoleOf(topic.Name).Kind is TopicKind.Snapshots ? 1 : topic.IsInternal ? 0 : 2;
 }

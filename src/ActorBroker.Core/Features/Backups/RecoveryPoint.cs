@@ -28,7 +28,9 @@ internal readonly record struct PointName(long Round, long TimeMs)
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Round:D13}-{TimeMs:D13}.point");
 }
 
-internal sealed record BackedUpLog(TopicIdPartition Log, SegmentChain Chain);
+/// <param name="IsMirrored">True if a mirror was writing the partition. Its transactions commit in another cluster, so the point may have
+/// only a part of one.</param>
+internal sealed record BackedUpLog(TopicIdPartition Log, SegmentChain Chain, bool IsMirrored);
 
 /// <summary>Records that some recovery points lack.</summary>
 /// <param name="AtMs">When that was noticed, in milliseconds since 1970.</param>

@@ -86,13 +86,15 @@ internal static class CopiedOwners
         }
     }
 
-    /// <summary>Adds the events that delete a topic together with its owner and its delayed records.</summary>
-    public static void Delete(RouteEdit edit, TopicId id)
+    /// <summary>Adds the events that delete topics together with their owners.</summary>
+    /// <param name="topics">Includes their logs of delayed records, which must go first so that no other rule deletes them too.</param>
+    public static void Delete(RouteEdit edit, List<TopicImage> topics)
     {
-        if (edit.Image.Topic(id) is not { } topic) return;
-        if (edit.Image.Topic(ScheduledTopic.IdOf(id)) is { } delayed && ScheduledTopic.Is(delayed.Name)) edit.Delete(delayed);
-        if (edit.Image.Routes.OfDelayTopic(topic.Name) is { } exchange) edit.Delete(exchange);
-        else edit.Delete(topic);
+        foreach (var topic in topics.OrderByDescending(topic => topic.IsInternal).Where(topic => edit.Image.Topic(topic.Id) is not null))
+        {
+            if (edit.Image.Routes.OfDelayTopic(topic.Name) is { } exchange) edit.Delete(exchange);
+            else edit.Delete(topic);
+        }
     }
 
     private static string? AlternateTopicOf(ExchangeImage exchange) => exchange.IsDeclared ? null : exchange.Alternate?.Name;

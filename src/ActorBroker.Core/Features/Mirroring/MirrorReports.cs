@@ -40,6 +40,11 @@ internal static class MirrorReports
         if (image.Mirrors.Topic(topic.Id) is not { IsFollowing: true } mirrored || mirrored.Mirror != mirror.Name) return Outdated;
         if (mirrored.SourceId != source.Id) return Outdated;
 
+        var kind = image.RoleOf(topic.Name).Kind;
+        if (kind != source.Role.Kind && (TopicSelection.HasOwner(kind) || TopicSelection.HasOwner(source.Role.Kind)))
+            return new(
+                ErrorCode.InvalidRequest,
+                $"Its kind has changed from {kind.Name()} to {source.Role.Kind.Name()} on the source. Delete it here to copy it again.");
         var changes = ConfigChanges(image, source);
         var result = TopicKindRules.CheckFits(image, topic.Name, source.Role.Kind, changes);
         if (result.IsOk) result = ConfigRules.CheckTopic(image, topic.Name, changes, policy);

@@ -165,6 +165,10 @@ internal sealed class MirrorRules : IControllerRules
         {
             if (image.Topic(name) is not { } found || image.Mirrors.Topic(found.Id) is not { } topic || topic.Mirror != mirror.Name)
                 return new(ErrorCode.ResourceNotFound, $"Mirror '{mirror.Name}' has no topic '{name}'.");
+            if (TopicSelection.HasOwner(image.RoleOf(name).Kind) && topic.Phase < MirrorPhase.Sealing)
+                return new(
+                    ErrorCode.InvalidRequest,
+                    $"Topic '{name}' belongs to a queue or an exchange, whose targets must be writable too. Promote the whole mirror.");
             topics.Add(topic);
             if (image.Mirrors.Topic(ScheduledTopic.IdOf(found.Id)) is { } delayed) topics.Add(delayed);
         }
@@ -188,7 +192,7 @@ internal sealed class MirrorRules : IControllerRules
         {
             // The topics of an incomplete restore hold nothing that isn't in the backup.
             var edit = new RouteEdit(image);
-            foreach (var topic in image.Mirrors.TopicsOf(mirror.Name)) CopiedOwners.Delete(edit, topic.Topic);
+            CopiedOwners.Delete(edit, image.Mirrors.TopicsOf(mirror.Name).ConvertAll(topic => image.Topic(topic.Topic)!));
             events.AddRange(edit.Finish());
         }
         else if (image.Mirrors.TopicsOf(mirror.Name).Find(topic => topic.IsReadOnly) is { } readOnly)

@@ -1,5 +1,6 @@
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Routing;
 
 namespace ActorBroker.Core.Mirroring;
 
@@ -18,8 +19,17 @@ internal sealed class MirroredDefinitions(MetadataImage source, MetadataImage im
             .Concat(topics.Select(source.Queue).OfType<QueueImage>().Select(queue => (queue.VirtualHost, queue.Policy?.Name)))
             .ToHashSet();
         foreach (var (key, policy) in source.Routes.Policies.Where(each => applied.Contains(each.Key)))
-            if (image.Routes.Policies.TryGetValue(key, out var own) && own != policy)
+        {
+            var own = image.Routes.Policies.GetValueOrDefault(key);
+            if (own is not null && own != policy)
                 findings.Warn($"Policy '{key.Name}' differs from the source's. A mirror never changes a policy, so update it here.");
+            if (own is not null || LocalQueueOf(policy) is not { } queue) continue;
+            applied.Remove(key);
+            findings.Add(
+                topic: null,
+                $"The source's policy '{key.Name}' would also apply to queue '{queue.DisplayName()}', which is not mirrored. Create a "
+                + "policy with that name here.");
+        }
         return [.. _missing.Policies(key => applied.Contains(key)), .. _missing.Exchanges(_ => true)];
     }
 
@@ -33,6 +43,15 @@ internal sealed class MirroredDefinitions(MetadataImage source, MetadataImage im
            select new Definition(
                $"the removal of a binding from exchange '{exchange.DisplayName()}'", new ControllerCommand.Unbind(exchange.Name, binding)),
     ];
+
+    /// <summary>Returns one of this cluster's own queues that the policy matches, whose messages its limits could drop.</summary>
+    private QueueImage? LocalQueueOf(PolicyImage policy)
+    {
+        var matcher = new PolicyMatcher([policy]);
+        return image.Queues.Values.Where(queue => queue.VirtualHost == policy.VirtualHost && !topics.Contains(queue.Name))
+            .OrderBy(queue => queue.Name, StringComparer.Ordinal)
+            .FirstOrDefault(queue => matcher.Select(image.Routes, new(TargetKind.Queue, queue.Name)) is not null);
+    }
 
     /// <summary>The bindings of an inbox that is writable here belong to this cluster.</summary>
     private bool IsWanted(ExchangeImage exchange, Target target) =>

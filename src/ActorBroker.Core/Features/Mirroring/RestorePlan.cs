@@ -14,6 +14,7 @@ internal sealed class RestorePlan
 
     private readonly RestoreSettings _settings;
     private readonly Dictionary<TopicIdPartition, SegmentChain> _chains;
+    private readonly HashSet<TopicId> _mirrored;
 
     /// <exception cref="InvalidDataException">The point is inconsistent, or lacks a requested topic.</exception>
     public RestorePlan(RecoveryPoint point, RestoreSettings settings)
@@ -21,6 +22,7 @@ internal sealed class RestorePlan
         _settings = settings;
         TimeMs = point.Name.TimeMs;
         _chains = point.Logs.ToDictionary(log => log.Log, log => log.Chain);
+        _mirrored = [.. point.Logs.Where(log => log.IsMirrored).Select(log => log.Log.Topic)];
         Source = CopiedMetadata.ToImage(point.Metadata);
         var available = Source.Topics.Values.Where(topic => !topic.IsInternal && IsComplete(topic)).ToDictionary(topic => topic.Name);
         if (Array.Find(settings.Topics, name => !available.ContainsKey(name)) is { } missing)
@@ -90,12 +92,19 @@ internal sealed class RestorePlan
         var brokers = image.DataBrokers.Count();
         if (Topics.Count(topic => topic.ReplicationFactor > brokers) is > 0 and var reduced)
             yield return $"{reduced} topic(s) had more replicas than this cluster has brokers, and get only {brokers}.";
+        if (Topics.Count(topic => _mirrored.Contains(topic.Id)) is > 0 and var mirrored)
+            yield return $"{mirrored} topic(s) were read-only mirrors at the time. As after a forced promotion, a transaction that spans "
+                + "their partitions may be restored only in part.";
+        var omitted = Source.Topics.Values.Where(topic => _settings.IsWholeCluster && !topic.IsInternal && !IsComplete(topic));
+        foreach (var name in omitted.Select(topic => topic.Name).Order(StringComparer.Ordinal))
+            yield return $"Skipping topic '{name}', which was being restored or deleted at the time.";
         foreach (var topic in Topics.Where(_ => _settings.NewName is null))
             if (Source.Queue(topic.Name) is { Settings.MessageTtlMs: >= 0 } queue)
                 yield return $"Queue '{queue.DisplayName()}' has a message TTL, so its older messages expire as soon as they are restored. "
                     + "To read them, restore the queue's topic under another name.";
     }
 
-    /// <summary>A topic that was itself being restored has no logs in the point.</summary>
-    private bool IsComplete(TopicImage topic) => topic.Partitions.All(partition => _chains.ContainsKey(new(topic.Id, partition.Index)));
+    /// <summary>A topic that was being restored or deleted lacks some of its logs in the point.</summary>
+    private bool IsComplete(TopicImage topic) => topic.Partitions.All(partition => _chains.ContainsKey(new(topic.Id, partition.Index)))
+        && (Source.Topic(ScheduledTopic.NameOf(topic.Id)) is not { } delayed || IsComplete(delayed));
 }

@@ -9,7 +9,6 @@ namespace ActorBroker.Core.Mirroring;
 /// <param name="NewName">The name that the only topic gets, or null.</param>
 internal sealed record RestoreSettings(string Url, PointName Point, string[] Topics, string? NewName, bool SkipsGroups)
 {
-    private const string PointKey = "backup.point";
     private const string TopicsKey = "topics";
     private const string NewNameKey = "new.name";
     private const string SkipsGroupsKey = "skip.groups";
@@ -21,7 +20,7 @@ internal sealed record RestoreSettings(string Url, PointName Point, string[] Top
 
     /// <param name="mirror">A restore.</param>
     public static RestoreSettings Of(MirrorImage mirror) => new(
-        mirror.Options[MirrorImage.BackupUrlKey], PointName.Parse(mirror.Options[PointKey])!.Value,
+        mirror.Options[MirrorImage.BackupUrlKey], PointName.Parse(mirror.Options[MirrorImage.BackupPointKey])!.Value,
         mirror.Options.GetValueOrDefault(TopicsKey)?.Split(',') ?? [], mirror.Options.GetValueOrDefault(NewNameKey),
         mirror.Options.ContainsKey(SkipsGroupsKey));
 
@@ -29,7 +28,7 @@ internal sealed record RestoreSettings(string Url, PointName Point, string[] Top
     {
         var options = ImmutableSortedDictionary.CreateBuilder<string, string>(StringComparer.Ordinal);
         options[MirrorImage.BackupUrlKey] = Url;
-        options[PointKey] = Point.ToString();
+        options[MirrorImage.BackupPointKey] = Point.ToString();
         if (!IsWholeCluster) options[TopicsKey] = string.Join(',', Topics);
         if (NewName is not null) options[NewNameKey] = NewName;
         if (SkipsGroups) options[SkipsGroupsKey] = "true";

@@ -25,13 +25,23 @@ internal sealed class RestoredDefinitions(RestorePlan plan, RestoreSettings sett
         .. _missing.Exchanges(IsRestored),
     ];
 
-    /// <summary>Returns what is created only once the records are complete, because it would stall a running exchange until then.</summary>
+    /// <summary>Returns the bindings that should exist as soon as the topics do. Without them, a publisher's messages would be dropped as
+    /// unroutable, instead of being rejected until the restore is complete.</summary>
+    public IEnumerable<Definition> AfterTopics() => _missing.Bindings(
+        (exchange, target) => IsWanted(exchange, target) && !HasRunningInbox(exchange.Name), _missing.Exists, new());
+
+    /// <summary>Returns the sinks, and the bindings that would stall a running exchange until the records are complete.</summary>
     /// <param name="findings">Receives what can't be restored on this cluster. The result is the same before the topics exist.</param>
     public List<Definition> AfterRecords(BrokerSettings broker, Func<TopicId> newId, Findings findings) =>
     [
-        .. _missing.Bindings((exchange, target) => IsRestored(exchange) || IsRestored(target), WillExist, findings),
+        .. _missing.Bindings(IsWanted, WillExist, findings),
         .. Sinks(broker, newId, findings),
     ];
+
+    private bool IsWanted(ExchangeImage exchange, Target target) => IsRestored(exchange) || IsRestored(target);
+
+    private bool HasRunningInbox(string name) => image.Exchange(name) is { } exchange
+        && ((exchange.HasOwnTopic && image.MirrorOf(name) is null) || (exchange.DelayTopic is { } inbox && image.MirrorOf(inbox) is null));
 
     private bool IsRestored(ExchangeImage exchange) =>
         settings.IsWholeCluster || (exchange.HasOwnTopic && _topics.Contains(exchange.Name)) || _topics.Contains(exchange.DelayTopic ?? "");

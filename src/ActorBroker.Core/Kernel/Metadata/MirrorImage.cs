@@ -14,6 +14,9 @@ internal sealed record MirrorImage(
     /// <summary>The option that names the source of a restore.</summary>
     public const string BackupUrlKey = "backup.url";
 
+    /// <summary>The option that names the recovery point of a restore.</summary>
+    public const string BackupPointKey = "backup.point";
+
     /// <summary>True if the source is a recovery point in a backup. Such a mirror promotes itself once it has copied everything.</summary>
     public bool IsRestore => Options.ContainsKey(BackupUrlKey);
 

@@ -13,9 +13,10 @@ internal sealed class BackupCleanup(BackupImage backup, BackupStore store, Backu
     /// <param name="points">All points, oldest first.</param>
     /// <param name="latest">The last of them.</param>
     /// <param name="image">The metadata of that point.</param>
-    public async Task RunAsync(List<PointName> points, RecoveryPoint latest, MetadataImage image)
+    /// <param name="current">The current metadata.</param>
+    public async Task RunAsync(List<PointName> points, RecoveryPoint latest, MetadataImage image, MetadataImage current)
     {
-        var expired = BackupRetention.CountExpired(points, backup, nowMs);
+        var expired = BackupRetention.CountExpired(points, backup, current, nowMs);
         var retention = new BackupRetention([.. await ReadOldestAsync(points[expired..^1]).ConfigureAwait(false), latest]);
         // The points go first, so that an interrupted cleanup leaves none without its segments.
         await ForEachAsync(points[..expired], point => store.DeletePointAsync(point, stopped)).ConfigureAwait(false);

@@ -68,13 +68,15 @@ internal sealed class BackupRun(BackupImage backup, BackupEnvironment environmen
         _round = Math.Max(cut.TimeMs, _round + 1);
         var logs = _chains.BeginRound(cut.Image, cut.Logs, _round, cut.TimeMs);
         await Uploads(cut, isRenewal: false, TimeSpan.MaxValue).RunAsync(logs, stopped).ConfigureAwait(false);
+        // Short-lived queues must not keep every round from completing.
+        logs.RemoveAll(log => !_chains.Of(log.Log)!.IsCompleteAt(log) && environment.Image.Topic(log.Log.Topic) is null);
         if (logs.Find(log => !_chains.Of(log.Log)!.IsCompleteAt(log)) is { } incomplete)
             throw new IOException(
                 $"Retention or compaction removed records of topic '{cut.Image.Topic(incomplete.Log.Topic)!.Name}' during the upload.");
 
         var options = environment.Parts.Options;
         var metadata = CopiedMetadata.Of(cut.Image, options.Id, options.Settings);
-        var point = new RecoveryPoint(new(_round, cut.TimeMs), metadata, _chains.Complete(logs, cut.TimeMs), _chains.Losses);
+        var point = new RecoveryPoint(new(_round, cut.TimeMs), metadata, _chains.Complete(cut.Image, logs, cut.TimeMs), _chains.Losses);
         await ClusterCut.ConfirmAsync(backup, environment, stopped).ConfigureAwait(false);
         await store.PutPointAsync(point, stopped).ConfigureAwait(false);
         _latest = point.Name;
@@ -123,7 +125,7 @@ internal sealed class BackupRun(BackupImage backup, BackupEnvironment environmen
         try
         {
             var cleanup = new BackupCleanup(backup, store, _chains, environment.NowMs, stopped);
-            await cleanup.RunAsync(points, latest, image).ConfigureAwait(false);
+            await cleanup.RunAsync(points, latest, image, environment.Image).ConfigureAwait(false);
             _cleanupProblem = null;
             _pointsUntilCleanup = PointsPerCleanup;
         }

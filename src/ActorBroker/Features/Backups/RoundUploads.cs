@@ -35,6 +35,8 @@ internal sealed class RoundUploads(
         var lanes =
             from bounds in cut
             where !IsDone(bounds)
+            // A queue deletes its records within seconds, which would fail every round that takes longer to reach it.
+            orderby CutRules.IsTransient(image, image.Topic(bounds.Log.Topic)!.Name) descending
             group bounds by PartitionOf(bounds).Leader into ofLeader
             let queue = new Queue<LogBounds>(ofLeader)
             from lane in Enumerable.Range(0, IsThrottled || isRenewal ? 1 : Math.Min(LanesPerBroker, queue.Count))
@@ -66,7 +68,7 @@ internal sealed class RoundUploads(
             lock (_gate)
             {
                 chains.Uploaded(image, bounds, response.Chain, isRenewal, environment.NowMs);
-                if (!IsDone(bounds) && response.Chain.End < bounds.End) queue.Enqueue(bounds);
+                if (response.Problem is null && !IsDone(bounds) && response.Chain.End < bounds.End) queue.Enqueue(bounds);
             }
             environment.Status.Uploaded(backup, response.Bytes);
             var rest = IsThrottled
@@ -80,8 +82,12 @@ internal sealed class RoundUploads(
     private async Task<LogUploaded> UploadAsync(BrokerId leader, UploadLog request, CancellationToken cancellation)
     {
         var response = await AskAsync(leader, request, cancellation).ConfigureAwait(false);
-        var partition = new TopicPartition(image.Topic(request.Bounds.Log.Topic)!.Name, request.Bounds.Log.Partition);
-        if (response.Problem is { } problem) _problem ??= $"Broker {leader} can't upload partition '{partition}'. {problem}";
+        if (response.Problem is not { } problem) return response;
+        var (topic, index) = request.Bounds.Log;
+        // The leader may have learned before this broker that the topic has been deleted, which is no failure.
+        var current = await ClusterCut.ConfirmAsync(backup, environment, cancellation).ConfigureAwait(false);
+        if (current.Topic(topic) is not null)
+            _problem ??= $"Broker {leader} can't upload partition '{new TopicPartition(image.Topic(topic)!.Name, index)}'. {problem}";
         return response;
     }
 

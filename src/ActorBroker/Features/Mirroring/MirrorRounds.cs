@@ -1,3 +1,4 @@
+using ActorBroker.Core.Configs;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Mirroring;
@@ -58,7 +59,8 @@ internal abstract class MirrorRounds(MirrorImage mirror, MirrorEnvironment envir
         mirror.State is MirrorState.Promoting || image.Mirrors.CountTopics(mirror.Name, MirrorPhase.Draining) > 0;
 
     /// <returns>False if the topic has been created or changed, so that <paramref name="image"/> no longer describes it.</returns>
-    protected async Task<bool> SyncTopicAsync(MetadataImage image, SourceTopic copy, Findings findings)
+    /// <param name="hasDelayLog">True if the source has a log of the topic's delayed records.</param>
+    protected async Task<bool> SyncTopicAsync(MetadataImage image, SourceTopic copy, bool hasDelayLog, Findings findings)
     {
         var own = TopicSelection.OwnTopic(image, mirror, copy.Name);
         if (own is null && image.Topic(copy.Name) is not null)
@@ -67,6 +69,11 @@ internal abstract class MirrorRounds(MirrorImage mirror, MirrorEnvironment envir
             findings.Add(copy.Name, $"Topic '{copy.Name}' already exists on this cluster. {advice}");
             return true;
         }
+        // A topic that no longer delays records may still have some waiting. Only that config creates their log, and the next round
+        // removes it again.
+        var lacksDelayLog = hasDelayLog && (own is null || image.Topic(ScheduledTopic.NameOf(own.Topic)) is null);
+        if (lacksDelayLog && copy.Configs.GetValueOrDefault(TopicConfigs.DeliveryDelay, "-1") == "-1")
+            copy = copy with { Configs = copy.Configs.SetItem(TopicConfigs.DeliveryDelay, "0") };
         if (own is { IsFollowing: false } || MirrorReports.IsUpToDate(image, copy)) return true;
         var command = new SyncMirroredTopic(Token, copy, environment.Ids.Next(), environment.NowMs);
         var result = await environment.ReportAsync(command, stopped).ConfigureAwait(false);

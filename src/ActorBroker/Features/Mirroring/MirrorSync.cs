@@ -42,7 +42,7 @@ internal sealed class MirrorSync : MirrorRounds
         var catalog = new SourceCatalog(source, image, Mirror, findings);
         var metadata = await source.ListAsync(Stopped).ConfigureAwait(false);
         var copies = await catalog.TopicsAsync(metadata, Stopped).ConfigureAwait(false);
-        var isSettled = await SyncDefinitionsAsync(image, catalog, copies, findings).ConfigureAwait(false);
+        var isSettled = await SyncDefinitionsAsync(image, metadata, catalog, copies, findings).ConfigureAwait(false);
 
         var topics = copies.Select(copy => (copy.Name, Own: TopicSelection.OwnTopic(image, Mirror, copy.Name)))
             .Where(each => each.Own is { IsFollowing: true }).ToDictionary(each => each.Name, each => each.Own!);
@@ -64,7 +64,8 @@ internal sealed class MirrorSync : MirrorRounds
     }
 
     /// <returns>False if a topic has been created or changed, so that <paramref name="image"/> no longer describes it.</returns>
-    private async Task<bool> SyncDefinitionsAsync(MetadataImage image, SourceCatalog catalog, List<SourceTopic> copies, Findings findings)
+    private async Task<bool> SyncDefinitionsAsync(
+        MetadataImage image, MetadataResponse metadata, SourceCatalog catalog, List<SourceTopic> copies, Findings findings)
     {
         var following = copies.FindAll(
             copy => image.Topic(copy.Name) is null || TopicSelection.OwnTopic(image, Mirror, copy.Name) is { IsFollowing: true });
@@ -74,7 +75,12 @@ internal sealed class MirrorSync : MirrorRounds
         if (catalog.Routes is { } routes)
             await DefineAsync(new MirroredDefinitions(routes, image, names).BeforeTopics(findings), findings).ConfigureAwait(false);
         var isSettled = true;
-        foreach (var copy in copies) isSettled &= await SyncTopicAsync(image, copy, findings).ConfigureAwait(false);
+        var listed = metadata.Topics.Select(topic => topic.Name).ToHashSet();
+        foreach (var copy in copies)
+        {
+            var hasDelayLog = listed.Contains(ScheduledTopic.NameOf(copy.Id));
+            isSettled &= await SyncTopicAsync(image, copy, hasDelayLog, findings).ConfigureAwait(false);
+        }
         if (catalog.Routes is null) return isSettled;
         var bindings = new MirroredDefinitions(catalog.Routes, Environment.Image, names).AfterTopics(findings);
         await DefineAsync(bindings, findings).ConfigureAwait(false);

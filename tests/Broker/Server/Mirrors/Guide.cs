@@ -22,6 +22,7 @@ internal sealed class Guide(string page, Dictionary<string, string> variables)
             var words = command[Prompt.Length..].Split(' ', StringSplitOptions.RemoveEmptyEntries).TakeWhile(word => word != "#")
                 .Select(word => word.StartsWith('$') ? variables[word] : word.Trim('\'')).ToList();
             if (words is ["mirror", "create", ..]) words.AddRange(["--refresh-interval-ms", "100"]);
+            if (words is ["backup", "create", ..]) words.AddRange(["--interval-ms", "100", "--retention-ms", "3600000"]);
             var (exit, io) = await TestIo.RunAsync("", [.. words]);
             Assert.True(exit == 0, $"{command}\n{io.Out}{io.Error}");
             outputs.Add(io.Out);

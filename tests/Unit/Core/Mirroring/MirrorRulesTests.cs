@@ -52,7 +52,7 @@ public class MirrorRulesTests
         Assert.False(Report(0, MirroredPartition.New with { IsSealed = true }).IsOk);
         Change(MirrorOperation.Promote);
         Assert.Equal(MirrorPhase.Draining, PhaseOf("t"));
-        Assert.True(Do(new SealMirroredTopics(Token, [IdOf("t")], EndsMirror: true)).IsOk);
+        Assert.True(Do(new SealMirroredTopics(Token, [IdOf("t")], EndsMirror: true, NowMs: 0)).IsOk);
 
         Assert.True(Report(0, MirroredPartition.New with { IsSealed = true }).IsOk);
         Assert.False(Report(1, MirroredPartition.New with { IsSealed = true }, epochsBehind: 1).IsOk);
@@ -69,7 +69,7 @@ public class MirrorRulesTests
     public void A_decision_from_before_a_cancellation_does_not_complete_the_next_promotion()
     {
         Change(MirrorOperation.Promote);
-        var stale = new SealMirroredTopics(Token, [IdOf("t")], EndsMirror: true);
+        var stale = new SealMirroredTopics(Token, [IdOf("t")], EndsMirror: true, NowMs: 0);
         Change(MirrorOperation.Resume);
         Change(MirrorOperation.Promote);
 
@@ -83,7 +83,7 @@ public class MirrorRulesTests
         Change(MirrorOperation.Promote);
         Sync("new");
 
-        Assert.False(Do(new SealMirroredTopics(Token, [IdOf("t")], EndsMirror: true)).IsOk);
+        Assert.False(Do(new SealMirroredTopics(Token, [IdOf("t")], EndsMirror: true, NowMs: 0)).IsOk);
         Assert.Equal((MirrorPhase.Draining, MirrorPhase.Draining), (PhaseOf("t"), PhaseOf("new")));
     }
 
@@ -140,7 +140,7 @@ public class MirrorRulesTests
         var source = new SourceTopic(
             topic, new(77), Origin: new(76), Partitions: 2, ReplicationFactor: 3, TopicRole.Plain,
             configs.ToImmutableSortedDictionary(c => c.Key, c => c.Value));
-        return Do(new SyncMirroredTopic(Token, source, new(_ids++)));
+        return Do(new SyncMirroredTopic(Token, source, new(_ids++), NowMs: 0));
     }
 
     private ApiResult Report(int partition, MirroredPartition state, int epochsBehind = 0)

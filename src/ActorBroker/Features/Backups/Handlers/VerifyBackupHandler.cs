@@ -31,7 +31,7 @@ internal sealed class VerifyBackupHandler(BackupEnvironment environment) : ApiHa
         var response = new VerifyBackupResponse(ErrorCode.None, null);
         for (var index = request.Log; index < point.Logs.Length; index++)
         {
-            var (log, chain) = point.Logs[index];
+            var (log, chain, _) = point.Logs[index];
             if (chain.Start == chain.End) continue;
             var from = index == request.Log ? request.FromOffset : Offset.Zero;
             var segments = chain.Resolve(await store.ListSegmentsAsync(log, cancellation).ConfigureAwait(false), out var missingBefore);

@@ -110,6 +110,7 @@ internal sealed class AlterMirrorHandler(MirrorEnvironment environment) : ApiHan
         var names = topics.Select(topic => topic.Name).ToHashSet();
         foreach (var topic in topics.Where(topic => !topic.Owner.IsEmpty && image.Topic(topic.Name) is null))
             if (CopiedOwners.ProblemWith(catalog.Routes!, topic.Name, image, names) is { } problem) findings.Add(topic.Name, problem);
+        if (catalog.Routes is { } routes) new MirroredDefinitions(routes, image, names).BeforeTopics(findings);
 
         var settings = new MirrorSettings(mirror.Options);
         if (topics.Count == 0 && !findings.HasProblems) findings.Warn("No topic on the source matches the pattern yet.");

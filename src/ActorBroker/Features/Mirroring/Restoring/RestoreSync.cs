@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using ActorBroker.Backups;
-using ActorBroker.Core.Configs;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Mirroring;
 using ActorBroker.Core.Security.Sasl;
@@ -14,6 +13,8 @@ namespace ActorBroker.Mirroring.Restoring;
 /// positions, and then promotes everything.</summary>
 internal sealed class RestoreSync : MirrorRounds
 {
+    private const string Copying = "The brokers are copying the records.";
+
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
 
     private readonly RestoreSettings _settings;
@@ -37,8 +38,16 @@ internal sealed class RestoreSync : MirrorRounds
         await DefineAsync(DefinitionsOf(plan).BeforeTopics(NewSecret()), findings).ConfigureAwait(false);
         // The records must not become readable without their ACLs.
         if (findings.FirstConcerning(_ => true) is { } undefined) return undefined;
-        foreach (var topic in plan.Topics) await CreateAsync(plan, topic, findings).ConfigureAwait(false);
+        var isSettled = true;
+        foreach (var topic in plan.Topics)
+        {
+            var copy = plan.CopyOf(topic, Environment.Image);
+            var hasDelayLog = plan.Source.Topic(ScheduledTopic.NameOf(topic.Id)) is not null;
+            isSettled &= await SyncTopicAsync(Environment.Image, copy, hasDelayLog, findings).ConfigureAwait(false);
+        }
         if (findings.FirstConcerning(_ => true) is { } missing) return missing;
+        await DefineAsync(DefinitionsOf(plan).AfterTopics(), findings).ConfigureAwait(false);
+        if (!isSettled) return Copying;
 
         var topics = Environment.Image.Mirrors.TopicsOf(Mirror.Name);
         if (await BlockerOfAsync(plan, topics).ConfigureAwait(false) is { } blocker) return blocker;
@@ -58,23 +67,9 @@ internal sealed class RestoreSync : MirrorRounds
         return ScramCredential.OfSalted(ScramMechanism.Sha256, random, random, ScramHash.MinIterations);
     }
 
-    private async Task CreateAsync(RestorePlan plan, TopicImage topic, Findings findings)
-    {
-        var copy = plan.CopyOf(topic, Environment.Image);
-        // A topic that no longer delays records may still have some waiting. Only that config creates their log.
-        if (Environment.Image.Topic(copy.Name) is null && plan.Source.Topic(ScheduledTopic.NameOf(topic.Id)) is not null
-            && copy.Configs.GetValueOrDefault(TopicConfigs.DeliveryDelay, "-1") == "-1")
-        {
-            var delaying = copy with { Configs = copy.Configs.SetItem(TopicConfigs.DeliveryDelay, "0") };
-            await SyncTopicAsync(Environment.Image, delaying, findings).ConfigureAwait(false);
-        }
-        await SyncTopicAsync(Environment.Image, copy, findings).ConfigureAwait(false);
-    }
-
     /// <returns>Null if each partition has committed all its records, and starts where it did.</returns>
     private async Task<string?> BlockerOfAsync(RestorePlan plan, List<MirroredTopic> topics)
     {
-        const string Copying = "The brokers are copying the records.";
         var image = Environment.Image;
         try
         {

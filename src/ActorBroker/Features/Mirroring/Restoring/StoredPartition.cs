@@ -19,21 +19,22 @@ internal sealed class StoredPartition(RestoreSource source, TopicIdPartition log
 
     /// <summary>Held from the first download until the end of the partition.</summary>
     private IDisposable? _turn;
-    private bool _hasRead;
 
-    /// <returns>Never null. A recovery point doesn't grow, so a later read at its end waits until it is cancelled.</returns>
+    /// <summary>True once the caller has asked for the end, and so has learned the final bounds.</summary>
+    private bool _hasReadEnd;
+
+    /// <returns>Never null. A recovery point doesn't grow, so a second read at its end waits until it is cancelled.</returns>
     /// <exception cref="InvalidDataException">An object is missing or corrupt.</exception>
     public async Task<SourceBatches?> ReadAsync(Offset from)
     {
         var (store, plan) = await source.LoadAsync(cancellation).ConfigureAwait(false);
         var chain = plan.ChainOf(log);
-        var isFirst = !_hasRead;
-        _hasRead = true;
+        if (from >= chain.End && _hasReadEnd) await Task.Delay(Timeout.InfiniteTimeSpan, time, cancellation).ConfigureAwait(false);
+        _hasReadEnd = from >= chain.End;
         from = Offset.Max(from, chain.Start);
         var batches = ReadOnlyMemory<byte>.Empty;
         if (from < chain.End) batches = await ReadSegmentAsync(store, chain, from).ConfigureAwait(false);
         else Dispose();
-        if (from >= chain.End && !isFirst) await Task.Delay(Timeout.InfiniteTimeSpan, time, cancellation).ConfigureAwait(false);
         return new(from, batches, chain.End) { LogStart = chain.Start };
     }
 

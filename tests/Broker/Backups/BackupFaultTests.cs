@@ -1,0 +1,200 @@
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+using ActorBroker.Tests.Broker.Mirroring;
+
+namespace ActorBroker.Tests.Broker.Backups;
+
+[Trait("Category", "Slow")]
+public sealed class BackupFaultTests : BackupTest
+{
+    [Fact]
+    public async Task Only_targets_that_the_operator_has_allowed_can_be_used()
+    {
+        string[] urls = [$"{RootUrl}-other", $"{RootUrl}/../other", $"{RootUrl}/a/%2e%2e/b", "file:///etc", "s3://bucket/prod"];
+        foreach (var url in urls)
+            foreach (var command in (string[])["create b --to", "list", "verify", "restore"])
+                Assert.Contains("is not allowed", await AtSource.FailAsync($"backup {command} {url}"), StringComparison.Ordinal);
+
+        var rejection = await AtSource.FailAsync("backup create b --to https://user:secret@example.com/");
+        Assert.Contains("Expected s3://", rejection, StringComparison.Ordinal);
+        Assert.DoesNotContain("secret", rejection, StringComparison.Ordinal);
+        Assert.Empty(Directory.GetFileSystemEntries(Root.Path));
+    }
+
+    [Fact]
+    public async Task A_second_cluster_cannot_write_to_the_same_target()
+    {
+        await BackUpAsync();
+
+        var rejection = await AtTarget.FailAsync($"backup create b --to {Url}");
+
+        Assert.Contains($"holds the backup of cluster '{Source.Image.ClusterId}'", rejection, StringComparison.Ordinal);
+        Assert.Contains("overlaps", await AtSource.FailAsync($"backup create c --to {Url}/logs"), StringComparison.Ordinal);
+        await BackUpAsync();
+    }
+
+    [Fact]
+    public async Task A_failing_target_is_reported_and_does_not_block_producers()
+    {
+        await Source.Client.ProduceAsync("t", 0, "a");
+        await BackUpAsync();
+        await Source.DisposeAsync();
+        Directory.Move(Root.Path, $"{Root.Path}-unmounted");
+        await Source.StartAgainAsync();
+
+        await UntilStatusAsync("does not exist");
+        Assert.Contains("Backup 'b' is failing", await AtSource.FailAsync("cluster status"), StringComparison.Ordinal);
+        await Source.Client.ProduceAsync("t", 0, "b");
+
+        Directory.Move($"{Root.Path}-unmounted", Root.Path);
+        await BackUpAsync();
+        Assert.Equal(2, SegmentsOf("t").Length);
+        await RestoreAsync();
+        Assert.Equal("0=a 1=b", await AtTarget.RecordsAsync("t"));
+    }
+
+    [Fact]
+    public async Task A_corrupt_object_fails_the_verification_and_stops_a_restore_until_it_is_repaired()
+    {
+        await Source.Client.ProduceAsync("t", 0, "a");
+        await BackUpAsync();
+        Assert.Contains("is intact", await AtTarget.RunAsync($"backup verify {Url}"), StringComparison.Ordinal);
+        var path = Assert.Single(SegmentsOf("t"));
+        var content = await File.ReadAllBytesAsync(path);
+        // A batch's own CRC doesn't cover its offset.
+        await File.WriteAllBytesAsync(path, [.. content[..7], 1, .. content[8..]]);
+
+        Assert.Contains("' is corrupt.", await AtTarget.FailAsync($"backup verify {Url}"), StringComparison.Ordinal);
+        await Target.Client.AskAsync(new RestoreBackupRequest("m", Url, UntilMs: -1));
+        await Target.UntilProblemAsync("t", "is corrupt");
+
+        await File.WriteAllBytesAsync(path, content);
+        await UntilAsync(() => Target.Image.MirrorOf("t") is null);
+        Assert.Equal("0=a", await AtTarget.RecordsAsync("t"));
+    }
+
+    [Fact]
+    public async Task A_missing_object_is_reported_and_its_partition_is_uploaded_again()
+    {
+        await Source.Client.ProduceAsync("t", 0, "a");
+        await BackUpAsync();
+        await Source.Client.ProduceAsync("t", 0, "b");
+        await BackUpAsync();
+        await StopBackupAsync();
+        File.Delete(SegmentsOf("t")[0]);
+        Assert.Contains("ends at offset 1 is missing", await AtTarget.FailAsync($"backup verify {Url}"), StringComparison.Ordinal);
+
+        await BackUpAsync();
+
+        await UntilStatusAsync("Later ones have a new copy");
+        await BackUpAsync();
+        await RestoreAsync();
+        Assert.Equal("0=a 1=b", await AtTarget.RecordsAsync("t"));
+    }
+
+    [Fact]
+    public async Task A_corrupt_recovery_point_is_reported_and_earlier_ones_remain_usable()
+    {
+        await Source.Client.ProduceAsync("t", 0, "a");
+        var earlier = await BackUpAsync();
+        await BackUpAsync();
+        await Source.DisposeAsync();
+        var latest = Directory.GetFiles(Path.Combine(Root.Path, "prod", "points"), "*.point").Max(StringComparer.Ordinal)!;
+        await File.WriteAllBytesAsync(latest, (await File.ReadAllBytesAsync(latest))[..^1]);
+
+        Assert.Contains("is unreadable", await AtTarget.FailAsync($"backup restore {Url}"), StringComparison.Ordinal);
+        await RestoreAsync($"--until {earlier}");
+
+        Assert.Equal("0=a", await AtTarget.RecordsAsync("t"));
+        await Source.StartAgainAsync();
+        await UntilStatusAsync("is unreadable");
+        await BackUpAsync();
+        await AtTarget.RunAsync($"backup verify {Url}");
+    }
+
+    [Fact]
+    public async Task Records_that_expire_before_they_are_backed_up_are_reported()
+    {
+        await Source.Client.ProduceAsync("t", 0, "a");
+        await BackUpAsync();
+        await StopBackupAsync();
+        await Source.Client.ProduceAsync("t", 0, "b", "c");
+        await Source.Client.ProduceAsync("t", 0, "d");
+        await Source.Client.DeleteRecordsAsync("t", 0, before: 3);
+
+        await BackUpAsync();
+
+        await UntilStatusAsync("Offsets 1 to 2 of partition 't-0' were deleted");
+        await RestoreAsync();
+        Assert.Equal("3=d", await AtTarget.RecordsAsync("t"));
+    }
+
+    [Fact]
+    public async Task A_log_that_was_rolled_back_is_not_mixed_with_its_earlier_backup()
+    {
+        await Source.Client.ProduceAsync("t", 0, "a");
+        await Source.DisposeAsync();
+        var snapshot = Source.CopyDisk();
+        await Source.StartAgainAsync();
+        await Source.Client.ProduceAsync("t", 0, "lost");
+        await BackUpAsync();
+        await Source.DisposeAsync();
+
+        Source.Disk = snapshot;
+        await Source.StartAgainAsync();
+        await Source.Client.ProduceAsync("t", 0, "b");
+        await Source.Client.ProduceAsync("t", 0, "c");
+        await BackUpAsync();
+
+        await RestoreAsync();
+        Assert.Equal("0=a 1=b 2=c", await AtTarget.RecordsAsync("t"));
+    }
+
+    [Fact]
+    public async Task Expired_points_are_deleted_with_the_segments_that_only_they_need()
+    {
+        const int RetentionMs = 300;
+        await Source.Client.CreateAsync("gone", 1);
+        var gone = Source.Image.Topic("gone")!.Id.Value;
+        await Source.Client.ProduceAsync("gone", 0, "x");
+        await Source.Client.ProduceAsync("t", 0, "a");
+        var first = await BackUpAsync(RetentionMs);
+        await Source.Client.ProduceAsync("t", 0, "b");
+        await BackUpAsync(RetentionMs);
+
+        await Source.Client.DeleteRecordsAsync("t", 0, before: 1);
+        Assert.Equal(ErrorCode.None, await Source.Client.DeleteTopicAsync("gone"));
+
+        await UntilAsync(() => SegmentsOf(gone).Length == 0 && SegmentsOf("t").Length == 1);
+        var rejection = await AtTarget.FailAsync($"backup list {Url} --until {first}");
+        Assert.Contains("The oldest recovery point", rejection, StringComparison.Ordinal);
+        await StopBackupAsync();
+        await RestoreAsync();
+        Assert.Equal("1=b", await AtTarget.RecordsAsync("t"));
+    }
+
+    [Fact]
+    public async Task A_key_that_compaction_has_removed_eventually_leaves_the_backup()
+    {
+        const int RetentionMs = 300;
+        await Source.Client.CreateAsync(
+            "table", 1, ("cleanup.policy", "compact"), ("segment.ms", "1"), ("min.cleanable.dirty.ratio", "0.01"));
+        await Source.Client.ProduceAsync("table", 0, MirrorTest.BatchOf("key"));
+        await BackUpAsync(RetentionMs);
+        var original = Assert.Single(SegmentsOf("table"));
+
+        await UntilAsync(async () =>
+        {
+            await Source.Client.ProduceAsync("table", 0, MirrorTest.BatchOf("key"));
+            return (await Source.Client.ReadAsync("table", 0))[0].Offset > 0;
+        });
+
+        await UntilAsync(() => !File.Exists(original));
+        await BackUpAsync(RetentionMs);
+        await StopBackupAsync();
+        await RestoreAsync("--topic table");
+        var restored = await Target.Client.ReadAsync("table", 0);
+        Assert.True(restored[0].Offset > 0);
+        Assert.Equal((await Source.Client.ReadAsync("table", 0))[^1].Offset, restored[^1].Offset);
+    }
+}
