@@ -53,6 +53,7 @@
     - href: voters.md
     - href: upgrading.md
     - href: backup.md
+    - href: copy-data-directories.md
     - href: disasters.md
 - name: Work with other systems
   expanded: true

@@ -9,5 +9,6 @@
 - href: queues.md
 - href: storage.md
 - href: mirroring.md
+- href: backups.md
 - href: streams.md
 - href: design-decisions.md

@@ -335,3 +335,33 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, mirror: down }
             exp_annotations: { summary: "The lag of mirror down is unknown, because it is paused or can't read its source." }
+
+  - name: backups
+    interval: 1m
+    input_series:
+      - { series: 'actorbroker_backup_interval_seconds{broker="b1", backup="good"}', values: "60x30" }
+      - { series: 'actorbroker_backup_interval_seconds{broker="b1", backup="hung"}', values: "60x30" }
+      - { series: 'actorbroker_backup_interval_seconds{broker="b1", backup="never"}', values: "60x30" }
+      - { series: 'actorbroker_backup_age_seconds{broker="b1", backup="good"}', values: "50x30" }
+      - { series: 'actorbroker_backup_age_seconds{broker="b1", backup="hung"}', values: "0+60x30" }
+      - { series: 'actorbroker_backup_failing{broker="b1", backup="good"}', values: "0x30" }
+      - { series: 'actorbroker_backup_failing{broker="b1", backup="never"}', values: "1x30" }
+      - { series: 'actorbroker_backup_losses{broker="b1", backup="good"}', values: "1x30" }
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: BackupFailing
+        exp_alerts:
+          - exp_labels: { severity: critical, backup: never }
+            exp_annotations: { summary: Backup never is failing. Run "actorbroker backup status never" for details. }
+      - eval_time: 20m
+        alertname: BackupOverdue
+        exp_alerts:
+          - exp_labels: { severity: critical, backup: hung }
+            exp_annotations: { summary: Backup hung has no recent recovery point. Check its target and its throttle. }
+          - exp_labels: { severity: critical, backup: never }
+            exp_annotations: { summary: Backup never has no recent recovery point. Check its target and its throttle. }
+      - eval_time: 20m
+        alertname: BackupHasGaps
+        exp_alerts:
+          - exp_labels: { severity: warning, backup: good }
+            exp_annotations: { summary: Some recovery points of backup good lack records. Run "actorbroker backup status" for details. }

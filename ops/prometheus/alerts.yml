@@ -293,3 +293,26 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The lag of mirror {{ $labels.mirror }} is unknown, because it is paused or can't read its source.
+
+      - alert: BackupFailing
+        expr: max by (instance, backup) (actorbroker_backup_failing) > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: Backup {{ $labels.backup }} is failing. Run "actorbroker backup status {{ $labels.backup }}" for details.
+
+      # Every broker reports the interval, but only the coordinator reports the age, and only once there is a recovery point.
+      - alert: BackupOverdue
+        expr: >-
+          max by (instance, backup) (actorbroker_backup_interval_seconds) unless
+          min by (instance, backup) (actorbroker_backup_age_seconds) <= 2 * max by (instance, backup) (actorbroker_backup_interval_seconds)
+        for: 15m
+        labels: { severity: critical }
+        annotations:
+          summary: Backup {{ $labels.backup }} has no recent recovery point. Check its target and its throttle.
+
+      - alert: BackupHasGaps
+        expr: max by (instance, backup) (actorbroker_backup_losses) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: Some recovery points of backup {{ $labels.backup }} lack records. Run "actorbroker backup status" for details.

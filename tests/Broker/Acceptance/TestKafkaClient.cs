@@ -106,7 +106,7 @@ internal sealed class TestKafkaClient : IDisposable
             Assert.Equal(ErrorCode.None, fetched.Head.ErrorCode);
             if (fetched.Records.IsEmpty) return records;
             records.AddRange(RecordsOf(fetched.Records, from));
-            from = records[^1].Offset + 1;
+            foreach (var batch in new RecordBatches(fetched.Records.Span)) from = batch.Header.NextOffset.Value;
         }
     }
 

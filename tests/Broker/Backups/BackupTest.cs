@@ -28,6 +28,7 @@ public abstract class BackupTest : IAsyncLifetime
         (string, string)[] common =
         [
             ("backup.allowed.urls", RootUrl), ("group.share.auto.offset.reset", "earliest"), ("log.retention.check.interval.ms", "50"),
+            ("authorizer.class.name", "acls"), ("super.users", "User:ANONYMOUS"),
         ];
         Source = await MirrorBroker.StartAsync(
             [.. common, ("log.cleaner.backoff.ms", "50"), ("share.coordinator.state.topic.num.partitions", "1")]);
@@ -57,7 +58,7 @@ public abstract class BackupTest : IAsyncLifetime
     protected Task<string> StopBackupAsync() => AtSource.RunAsync("backup delete b");
 
     protected Task<string> RestoreAsync(string options = "") =>
-        AtTarget.RunAsync($"backup restore {Url} {options}").WaitAsync(TimeSpan.FromMinutes(2));
+        AtTarget.RunAsync($"backup restore {Url} {options}".TrimEnd()).WaitAsync(TimeSpan.FromMinutes(2));
 
     protected Task UntilStatusAsync(string text) =>
         UntilAsync(async () => (await AtSource.RunAsync("backup status b")).Contains(text, StringComparison.Ordinal), text);

@@ -32,6 +32,7 @@ internal sealed class DisasterDrill(string url, (string Key, string Value)[] con
         [
             ("offsets.topic.num.partitions", "3"), ("transaction.state.log.num.partitions", "3"),
             ("share.coordinator.state.topic.num.partitions", "3"), BrokerCluster.NoBrokerCrashes,
+            ("listeners", "PLAINTEXT://127.0.0.1:0,AMQP://127.0.0.1:0"),
         ];
         await using (var cluster = await BrokerCluster.StartAsync(3, [.. configs, .. small]))
         {
@@ -94,7 +95,9 @@ internal sealed class DisasterDrill(string url, (string Key, string Value)[] con
         await site.RunAsync($"backup create b --to {url} --interval-ms 200 --retention-ms 3600000");
 
         using var destroyed = new CancellationTokenSource();
-        var tellers = Task.WhenAll(Enumerable.Range(0, Tellers).Select(teller => TransferAsync(site, teller, destroyed.Token)));
+        await using var client = await ActorBrokerClient.ConnectAsync(site.Servers);
+        await using var connections = new KafkaClient(new(new ClientSettings { ["bootstrap.servers"] = site.Servers }));
+        var tellers = Task.WhenAll(Enumerable.Range(0, Tellers).Select(each => TransferAsync(client, connections, each, destroyed.Token)));
         for (var i = 0; i < 8; i++)
         {
             await site.RunAsync("queues move jobs done --max-messages 2");
@@ -106,8 +109,9 @@ internal sealed class DisasterDrill(string url, (string Key, string Value)[] con
         var batches = await Task.WhenAll(Enumerable.Range(0, Accounts).Select(account => BatchesAsync(cluster, account)));
         await site.RunAsync("backup status b --wait").WaitAsync(Limit);
 
-        foreach (var id in (int[])[1, 2, 3]) await cluster.CrashAsync(id);
+        await Task.WhenAll(Enumerable.Range(1, 3).Select(cluster.CrashAsync).ToList());
         await destroyed.CancelAsync();
+        await client.DisposeAsync();
         // The tellers fail in various ways once their cluster is gone.
         await tellers.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         return (covered, batches);
@@ -120,12 +124,10 @@ internal sealed class DisasterDrill(string url, (string Key, string Value)[] con
         return await MirrorBroker.BatchesAsync(client, "bank", account);
     }
 
-    private async Task TransferAsync(Site site, int teller, CancellationToken destroyed)
+    private async Task TransferAsync(ActorBrokerClient client, KafkaClient connections, int teller, CancellationToken destroyed)
     {
         var name = $"teller-{teller}";
-        await using var client = await ActorBrokerClient.ConnectAsync(site.Servers, cancellation: destroyed);
         await using var producer = client.CreateTransactionalProducer(name);
-        await using var connections = new KafkaClient(new(new ClientSettings { ["bootstrap.servers"] = site.Servers }));
         var group = new GroupCoordinator(connections, name);
         for (var number = 1; ; number++)
         {

@@ -1,3 +1,4 @@
+using ActorBroker.Amqp;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Hosting;
 using ActorBroker.Hosting.Options;
@@ -21,7 +22,7 @@ internal sealed class MirrorBroker : IAsyncDisposable
     {
         _configs = new()
         {
-            ["listeners"] = $"PLAINTEXT://{Address}",
+            ["listeners"] = $"PLAINTEXT://{Address},AMQP://127.0.0.1:0",
             ["log.dirs"] = "data",
             ["mirror.allowed.hosts"] = "127.0.0.1",
             ["offsets.topic.num.partitions"] = "1",
@@ -55,7 +56,7 @@ internal sealed class MirrorBroker : IAsyncDisposable
 
     public async Task StartAgainAsync()
     {
-        var environment = BrokerEnvironment.Real(Disk, Log) with { Buckets = Buckets.Create };
+        var environment = BrokerEnvironment.Real(Disk, Log) with { Buckets = Buckets.Create, AmqpListener = AmqpListener.Bind };
         _broker = await EmbeddedBroker.StartAsync(OptionsLoader.Load(null, _configs), environment);
         Client = await TestKafkaClient.ConnectAsync(Address);
     }

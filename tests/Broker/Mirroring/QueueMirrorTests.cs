@@ -35,6 +35,9 @@ public sealed class QueueMirrorTests : MirrorTest
         await Target.Client.ProduceAsync("sales", 0, "4");
         await Messaging.UntilQueuedAsync(Target, "jobs", "2", "3", "4");
         await new Site(Target.Address).RunAsync("queues move jobs done --max-messages 1");
+        // The target may have deleted the records with which these two would be compared, so they are copied afresh.
+        await new Site(Source.Address).RunAsync("exchanges delete sales");
+        await new Site(Source.Address).RunAsync("queues delete jobs");
 
         await Source.CreateAsync(Target.Address, new MirrorOption("adopt.existing.topics", "true"));
         await Source.UntilStatusAsync(mirror => mirror.Topics.All(topic => topic.Phase is MirrorPhase.Mirroring));
@@ -90,7 +93,8 @@ public sealed class QueueMirrorTests : MirrorTest
 
         var delayLog = Core.Metadata.ScheduledTopic.NameOf(Target.Image.Topic("delayed")!.Id);
         Assert.Contains("waiting", await Target.Client.ReadValuesAsync(delayLog, 0));
-        Assert.Equal(0, await Target.Client.ProduceAsync("delayed", 0, "at once"));
+        await Target.Client.ProduceAsync("delayed", 0, "at once");
+        Assert.Equal(["at once"], await Target.Client.ReadValuesAsync("delayed", 0));
     }
 
     /// <summary>Waits until nothing is left to copy, and then for a whole round, which caps no position.</summary>

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Mirroring;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Tests.Unit.Core.Controller;
@@ -44,6 +45,30 @@ public class MirrorRulesTests
     {
         var changes = ImmutableSortedDictionary<string, string?>.Empty.Add(key, value);
         Assert.Contains(reason, Do(new ChangeMirror(MirrorOperation.Update, "m", changes, [], false)).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void An_update_cannot_send_the_stored_password_to_another_host()
+    {
+        var password = ImmutableSortedDictionary<string, string?>.Empty.Add("sasl.password", "secret");
+        Assert.True(Do(new ChangeMirror(MirrorOperation.Update, "m", password, [], false)).IsOk);
+
+        var host = ImmutableSortedDictionary<string, string?>.Empty.Add("bootstrap.servers", "other:1");
+
+        Assert.Equal(ErrorCode.InvalidConfig, Do(new ChangeMirror(MirrorOperation.Update, "m", host, [], false)).Error);
+        Assert.True(Do(new ChangeMirror(MirrorOperation.Update, "m", host.AddRange(password), [], false)).IsOk);
+    }
+
+    [Fact]
+    public void A_wildcard_is_narrowed_if_it_would_grant_access_to_a_local_topic()
+    {
+        Acl all = new(AclResourceType.Topic, "*", AclPatternType.Literal, "User:a", "*", AclOperation.Read, AclPermission.Allow);
+        Assert.Equal([all], AclSelection.Changes(_cluster.Image, Mirror, new HashSet<string> { "t" }, [all], new()).Created);
+
+        var withLocal = _cluster.Image.Apply(new MetadataEvent.TopicCreated(_cluster.Image.Topic("t")! with { Name = "own", Id = new(7) }));
+
+        var (created, _) = AclSelection.Changes(withLocal, Mirror, new HashSet<string> { "t" }, [all], new());
+        Assert.Equal([all with { ResourceName = "t" }], created);
     }
 
     [Fact]
