@@ -42,6 +42,7 @@ internal sealed partial class ClusterRun
             var partitions = Enumerable.Range(0, Partitions).Select(i => new TopicPartition(Topic, i)).ToArray();
             foreach (var partition in partitions) StartProducer(client, number, partition);
             if (number == 1) _mirror?.StartTarget(client);
+            if (number == 0 && _backup is not null) Watch(_backup.OperateAsync(client));
             if (_features.Delays)
             {
                 await CreateTopicAsync(client, DelayedTopic, 1, ("delivery.delay.ms", "2000"));

@@ -12,7 +12,8 @@ namespace ActorBroker.Tests.Simulation.Simulator;
 /// <summary>This part compares the files of the replicas with each other and with what the clients have sent.</summary>
 internal sealed partial class ClusterRun
 {
-    private static readonly string[] BoundTopics = ["bound-a", "bound-b"];
+    public static readonly string[] BoundTopics = ["bound-a", "bound-b"];
+
     private static readonly string[] TopicsWithSinks = [ArchivedTopic, Teller.Topic, DelayedTopic];
     private static readonly string[] CheckedInOtherWays =
     [

@@ -3,6 +3,7 @@ using System.Globalization;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Journal.Directories;
 using ActorBroker.Protocol;
+using ActorBroker.Tests.Simulation.Simulator.Backups;
 using ActorBroker.Tests.Simulation.Simulator.Brokers;
 using ActorBroker.Tests.Simulation.Simulator.Clients;
 using ActorBroker.Tests.Simulation.Simulator.Faults;
@@ -20,11 +21,12 @@ namespace ActorBroker.Tests.Simulation.Simulator;
 /// </summary>
 internal sealed partial class ClusterRun : IDisposable
 {
+    public const string Topic = "t";
+    public const string DelayedTopic = "delayed";
+    public const string ExchangeTopic = "exchange";
+
     private const int BrokerCount = 3;
     private const int Partitions = 2;
-    private const string Topic = "t";
-    private const string DelayedTopic = "delayed";
-    private const string ExchangeTopic = "exchange";
     private const string ArchivedTopic = "archived";
     private const string ExpiringTopic = "expiring";
     private const string Group = "g";
@@ -51,7 +53,8 @@ internal sealed partial class ClusterRun : IDisposable
     private readonly EventHistory _events = new();
     private readonly SinkDisk _sinkDisk;
     private readonly AmqpWorkload _amqp;
-    private readonly BackupTool _backup;
+    private readonly BackupTool _backupTool;
+    private readonly BackupWorkload? _backup;
     private readonly MirrorRun? _mirror;
     private Auditor? _auditor;
     private Administrator? _administrator;
@@ -74,14 +77,18 @@ internal sealed partial class ClusterRun : IDisposable
         _amqp = new(_recorder, Watch);
         _sinkDisk = new(World);
         _mirror = _features.Mirror ? new(World, _recorder, _features, NewestMetadata, Watch) : null;
+        _backup = _features.Backups ? new(World, _recorder, _amqp.History) : null;
         Brokers =
         [
-            .. Enumerable.Range(1, BrokerCount)
-                .Select(id => new SimulatedBroker(World, id, BrokerCount, _features, _leaders) { SinkDisk = _sinkDisk }),
+            .. Enumerable.Range(1, BrokerCount).Select(id => new SimulatedBroker(World, id, BrokerCount, _features, _leaders)
+            {
+                SinkDisk = _sinkDisk,
+                BackupDisk = _backup?.Disk,
+            }),
         ];
         _copies = new(Brokers) { ReplicasMove = _features.Administrator || _features.Balancing };
         _journal = new(Brokers);
-        _backup = new(Brokers, Features.RandomOf(seed, nameof(Features.Windows)));
+        _backupTool = new(Brokers, Features.RandomOf(seed, nameof(Features.Windows)));
         _storageRandom = Features.RandomOf(seed, nameof(Features.LyingDisks));
         Plan = plan ??
         [
@@ -112,6 +119,7 @@ internal sealed partial class ClusterRun : IDisposable
         + $"{_recorder.GenerationCount} generations, {_voterChanger?.Changes ?? 0} voter changes, "
         + $"{Brokers.Sum(broker => broker.WindowsFiles?.Violations)} sharing violations, "
         + $"{(_mirror is null ? "" : $"{_mirror}, ")}"
+        + $"{(_backup is null ? "" : $"{_backup.Points.Count} recovery points, ")}"
         + $"{Damages.Count} damages, {_leaders.Count} leader epochs{_features}, hashes {World.TraceHash:x} {_recorder.Hash:x}");
 
     public void Dispose()
@@ -139,7 +147,8 @@ internal sealed partial class ClusterRun : IDisposable
     {
         if (Begin() is { } failed) return failed;
         var begin = World.Now;
-        _backup.Start();
+        _backupTool.Start();
+        _backup?.ScheduleFaults();
         foreach (var fault in Plan)
         {
             Run(begin + TimeSpan.FromSeconds(fault.AtSeconds) - World.Now);
@@ -147,7 +156,7 @@ internal sealed partial class ClusterRun : IDisposable
             Inflict(fault);
         }
         Run(begin + TimeSpan.FromSeconds(FaultPlan.LastFaultSeconds) - World.Now);
-        _backup.Stop();
+        _backupTool.Stop();
         if (!CompletesVoters())
             return Failed(Violation() ?? $"the voters are not complete {SettleLimit} after the last fault: {Unhealthy()}");
         if (!RepairsDamage())
@@ -169,7 +178,8 @@ internal sealed partial class ClusterRun : IDisposable
         if ((Diverged() ?? NotForwarded() ?? NotArchived() ?? NotMirrored()) is { } late) return Failed(late);
         if (_leaders.Count == 0) return Failed("the brokers' logs had no entry about a leader, so leaders were not checked");
         var anomalies = HistoryChecker.Check(History());
-        return anomalies.IsEmpty ? null : Failed(string.Join("\n  ", anomalies.Take(5)) + Count(anomalies.Length));
+        if (!anomalies.IsEmpty) return Failed(string.Join("\n  ", anomalies.Take(5)) + Count(anomalies.Length));
+        return _backup is not null && CheckBackup(_backup) is { } unrestorable ? Failed(unrestorable) : null;
     }
 
     /// <summary>Starts the brokers and clients, and waits until the cluster works.</summary>
@@ -223,7 +233,8 @@ internal sealed partial class ClusterRun : IDisposable
         {
             World.RunFor(Look < end - World.Now ? Look : end - World.Now);
             RestartBrokers();
-            _backup.Step();
+            _backupTool.Step();
+            _backup?.Step();
         }
     }
 
@@ -243,6 +254,7 @@ internal sealed partial class ClusterRun : IDisposable
 
     private string? Violation() => _recorder.Violations.FirstOrDefault() ?? _leaders.Violation ?? ReportedLoss()
         ?? _mirror?.Violation() ?? Brokers.SelectMany(b => b.MirrorErrors, (b, error) => $"{b.Host} logged: {error}").FirstOrDefault()
+        ?? Brokers.SelectMany(b => b.BackupErrors.Where(e => !_backup!.IsExpected(e)), (b, e) => $"{b.Host} logged: {e}").FirstOrDefault()
         ?? Brokers.Where(b => b.EndedByItself > 0).Select(b => $"the process of {b.Host} has ended by itself").FirstOrDefault();
 
     /// <summary>The faults always leave a copy of each committed record, so the controller must record no data loss.</summary>

@@ -66,6 +66,9 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
     /// <summary>The cluster mirrors the topics of a second cluster, and the mirror is promoted.</summary>
     public bool Mirror { get; init; }
 
+    /// <summary>The cluster is backed up continuously, and a recovery point is restored in a new cluster.</summary>
+    public bool Backups { get; init; }
+
     /// <summary>Disks know what they have flushed, which takes long with very many files.</summary>
     public bool PowerMayFail { get; init; } = true;
 
@@ -91,6 +94,7 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
             VoterChanges = Has(nameof(VoterChanges), percent: 40) && !Has(nameof(Disks), percent: 30),
             TopicConfigs = Has(nameof(TopicConfigs), percent: 50),
             Mirror = Has(nameof(Mirror), percent: 25),
+            Backups = Has(nameof(Backups), percent: 25),
             LyingDisks = Has(nameof(LyingDisks), percent: 40),
             Windows = Has(nameof(Windows), percent: 30) && !Has(nameof(LyingDisks), percent: 40),
             WrongClock = Has(nameof(LyingDisks), percent: 40) && Has(nameof(WrongClock), percent: 60)
@@ -152,6 +156,7 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
         if (Sinks) all.Add("sinks");
         if (Conditions) all.Add("conditional appends");
         if (Mirror) all.Add("a mirror");
+        if (Backups) all.Add("a backup");
         if (TopicConfigs) all.Add("topic configs");
         if (Balancing) all.Add("balancing");
         if (VoterChanges) all.Add("voter changes");

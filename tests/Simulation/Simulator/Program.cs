@@ -6,9 +6,9 @@ namespace ActorBroker.Tests.Simulation.Simulator;
 
 /// <summary>
 /// Runs simulations. A command is <c>17</c> (one seed), <c>17 FILE</c> (with a trace in a file), <c>300-999</c> (a range of
-/// seeds), <c>lying-disks 300-999</c>, <c>windows 300-999</c> or <c>mirrors 300-999</c> (only the seeds with that feature),
-/// <c>partitions 100000</c> (<see cref="ManyPartitions"/>) or <c>regressions [PART OF A NAME]</c>. The last line of the output is
-/// <see cref="Passed"/>, or starts with <see cref="Failed"/> and names the failed seeds.
+/// seeds), <c>lying-disks 300-999</c>, <c>windows 300-999</c>, <c>mirrors 300-999</c> or <c>backups 300-999</c> (only the seeds with
+/// that feature), <c>partitions 100000</c> (<see cref="ManyPartitions"/>) or <c>regressions [PART OF A NAME]</c>. The last line of the
+/// output is <see cref="Passed"/>, or starts with <see cref="Failed"/> and names the failed seeds.
 /// </summary>
 /// <remarks>The command is on the command line, and the exit code is 0 or 1. Without arguments, commands are read from standard
 /// input, one in each line, so that a test can run many seeds in one process.</remarks>
@@ -34,6 +34,7 @@ internal static class Program
             ["lying-disks", var seeds] => RunSeeds([.. seeds.Split('-').Select(Number)], seed => Features.Of(seed).LyingDisks),
             ["windows", var seeds] => RunSeeds([.. seeds.Split('-').Select(Number)], seed => Features.Of(seed).Windows),
             ["mirrors", var seeds] => RunSeeds([.. seeds.Split('-').Select(Number)], seed => Features.Of(seed).Mirror),
+            ["backups", var seeds] => RunSeeds([.. seeds.Split('-').Select(Number)], seed => Features.Of(seed).Backups),
             ["partitions", var count] => ManyPartitions.Run(Number(count)) ? [] : [count],
             [var seed, var trace] => RunSeed(Number(seed), trace) ? [] : [seed],
             [var seeds] => RunSeeds([.. seeds.Split('-').Select(Number)], _ => true),

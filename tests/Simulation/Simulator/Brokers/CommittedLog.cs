@@ -26,6 +26,21 @@ internal sealed class CommittedLog
             }
     }
 
+    /// <param name="end">Compaction may have removed the batches just before this offset.</param>
+    /// <exception cref="InvalidDataException">A batch is corrupt.</exception>
+    public CommittedLog(byte[] batches, Offset end)
+    {
+        foreach (var batch in new RecordBatches(batches))
+        {
+            if (!RecordBatchHeader.IsWholeBatch(batch.Bytes)) throw new InvalidDataException($"The batch after offset {End} is corrupt.");
+            Add(batch.Header, batch.Bytes.ToArray());
+        }
+        End = end;
+    }
+
+    /// <summary>The records of the transactions that have no marker.</summary>
+    public IEnumerable<Entry> Undecided => _open.Values.SelectMany(entries => entries);
+
     /// <summary>The producers whose last transaction has no marker.</summary>
     public IEnumerable<long> OpenTransactions => _open.Keys;
 

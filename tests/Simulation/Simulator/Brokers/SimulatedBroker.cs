@@ -8,6 +8,7 @@ using ActorBroker.Hosting;
 using ActorBroker.Journal.Files;
 using ActorBroker.Protocol;
 using ActorBroker.Replicas.Fetching;
+using ActorBroker.Tests.Simulation.Simulator.Backups;
 using ActorBroker.Tests.Simulation.Simulator.Network;
 using ActorBroker.Tests.Simulation.Simulator.World;
 using Akka.Configuration;
@@ -52,6 +53,9 @@ internal sealed class SimulatedBroker : IDisposable
     /// <summary>The errors that the broker's mirrors have logged. The faults of a run must cause none.</summary>
     public List<string> MirrorErrors { get; } = [];
 
+    /// <summary>The errors that the broker's backups have logged.</summary>
+    public List<string> BackupErrors { get; } = [];
+
     /// <summary>All disks of the broker: each has a folder of <see cref="Folders"/>.</summary>
     public FaultyFileSystem Disk { get; }
 
@@ -64,6 +68,9 @@ internal sealed class SimulatedBroker : IDisposable
 
     /// <summary>The disk that the broker's sinks share with those of other brokers, or null if they use <see cref="Disk"/>.</summary>
     public SinkDisk? SinkDisk { get; init; }
+
+    /// <summary>The directory for backups, or null if the run has none.</summary>
+    public BackupDisk? BackupDisk { get; init; }
 
     public ImmutableArray<string> Folders => FoldersOf(_features.Disks);
 
@@ -199,7 +206,7 @@ internal sealed class SimulatedBroker : IDisposable
         {
             var time = node.Time;
             var files = (ILogFileSystem?)WindowsFiles ?? Disk;
-            var logging = new SimulatedLogging(node, _leaders, Voter, MirrorErrors);
+            var logging = new SimulatedLogging(node, _leaders, Voter, MirrorErrors, BackupErrors);
             var environment = new BrokerEnvironment(files, time, logging, () => NewId(node.Random))
             {
                 FetchSources = (options, clock) => new SocketFetchSources(options, clock, async (host, port, cancellation) =>
@@ -210,6 +217,7 @@ internal sealed class SimulatedBroker : IDisposable
                 Pool = new SimulatedPool(node),
                 NewMeter = NewMeter,
                 SinkFiles = SinkDisk?.Files ?? Disk,
+                BackupFiles = BackupDisk?.Files ?? Disk,
             };
             var options = Options ?? SimulatedOptions.Of(Id.Value, _brokers, _features);
             var config = (_world.Seed % 2 == 0 ? Config.Empty : SimulatedOptions.OfPlainDispatchers)

@@ -3,19 +3,22 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Tests.Simulation.Simulator.Brokers;
 
-/// <summary>Writes the broker's log to the world's trace, and passes entries about leaders, voters and mirrors to the checks.</summary>
-internal sealed class SimulatedLogging(SimulatedNode node, LeaderLog leaders, VoterLog voter, List<string> mirrorErrors) : ILoggerFactory
+/// <summary>Writes the broker's log to the world's trace, and passes entries about leaders, voters, mirrors and backups to the
+/// checks.</summary>
+internal sealed class SimulatedLogging(
+    SimulatedNode node, LeaderLog leaders, VoterLog voter, List<string> mirrorErrors, List<string> backupErrors) : ILoggerFactory
 {
     private const string ReplicaCategory = "ReplicaActor";
     private const string VoterCategory = "QuorumVoterActor";
     private const string MirrorCategory = "MirrorRunner";
+    private const string BackupCategory = "BackupCoordinator";
 
     public ILogger CreateLogger(string categoryName)
     {
         var name = categoryName[(categoryName.LastIndexOf('.') + 1)..];
         return new Entry(
             node, name, name == ReplicaCategory ? leaders : null, name == VoterCategory ? voter : null,
-            name == MirrorCategory ? mirrorErrors : null);
+            name == MirrorCategory ? mirrorErrors : name == BackupCategory ? backupErrors : null);
     }
 
     public void AddProvider(ILoggerProvider provider)

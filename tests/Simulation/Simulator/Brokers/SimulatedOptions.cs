@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using ActorBroker.Configuration;
 using ActorBroker.Hosting.Options;
+using ActorBroker.Tests.Simulation.Simulator.Backups;
 using ActorBroker.Tests.Simulation.Simulator.Mirrors;
 using ActorBroker.Tests.Simulation.Simulator.World;
 using Akka.Configuration;
@@ -76,6 +77,7 @@ internal static class SimulatedOptions
             ["share.coordinator.state.topic.num.partitions"] = "2",
             ["share.coordinator.state.topic.segment.bytes"] = "4096",
             ["sinks.files.dir"] = SinkDisk.Root,
+            ["backup.allowed.urls"] = BackupDisk.AllowedUrl,
             ["mirror.allowed.hosts"] = SourceBroker.Host,
             ["leader.imbalance.check.interval.seconds"] = "20",
             ["log.flush.offset.checkpoint.interval.ms"] = "10000",

@@ -1,4 +1,5 @@
 using System.Globalization;
+using ActorBroker.Protocol;
 
 namespace ActorBroker.Tests.Simulation.Simulator.Clients;
 
@@ -11,6 +12,8 @@ internal sealed class KeyValueTable
     /// <summary>A producer uses only its newest keys, so a deleted key soon stays deleted, and no later value hides its return.</summary>
     private const int LiveKeys = 8;
 
+    private readonly SortedDictionary<long, (string Key, string? Value)> _acknowledged = [];
+
     public SortedDictionary<string, string> Expected { get; } = new(StringComparer.Ordinal);
 
     /// <param name="producer">The name of the producer.</param>
@@ -22,5 +25,20 @@ internal sealed class KeyValueTable
         if (random.Next(2) == 0) return (key, Expected[key] = number.ToString(CultureInfo.InvariantCulture));
         Expected.Remove(key);
         return (key, null);
+    }
+
+    public void Acknowledged(Offset first, IEnumerable<(string Key, string? Value)> records)
+    {
+        foreach (var (index, record) in records.Index()) _acknowledged[first.Value + index] = record;
+    }
+
+    /// <summary>Returns the table as it was when the log ended at an offset. All records before it must have been acknowledged.</summary>
+    public SortedDictionary<string, string> At(Offset end)
+    {
+        var table = new SortedDictionary<string, string>(StringComparer.Ordinal);
+        foreach (var (_, (key, value)) in _acknowledged.TakeWhile(record => record.Key < end.Value))
+            if (value is null) table.Remove(key);
+            else table[key] = value;
+        return table;
     }
 }

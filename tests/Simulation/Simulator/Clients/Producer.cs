@@ -30,7 +30,7 @@ internal sealed class Producer(ClusterClient cluster, Recorder recorder, string 
     private int _batchesLeft;
 
     /// <param name="Later">The number of batches that the producer makes after this one.</param>
-    private sealed record Batch(int Sequence, byte[] Bytes, int[] Attempts, int Later)
+    private sealed record Batch(int Sequence, byte[] Bytes, (string Key, string? Value)[] Records, int[] Attempts, int Later)
     {
         public Task<ProduceResponse>? Answer { get; set; }
     }
@@ -116,6 +116,7 @@ internal sealed class Producer(ClusterClient cluster, Recorder recorder, string 
         _batchesLeft--;
         var count = 1 + cluster.Node.Random.Next(3);
         var attempts = new int[Table is null ? count : 0];
+        var records = new (string Key, string? Value)[count];
         using var builder = new RecordBatchBuilder(new RecordBatchOptions
         {
             ProducerId = _id,
@@ -125,13 +126,14 @@ internal sealed class Producer(ClusterClient cluster, Recorder recorder, string 
         for (var i = 0; i < count; i++)
         {
             var (key, value) = Table?.Next(name, _records, cluster.Node.Random) ?? Unique();
+            records[i] = (key, value);
             _records++;
             if (Table is null) attempts[i] = recorder.Sending(key, value!);
             builder.Append(
                 cluster.Node.Time.GetUtcNow().ToUnixTimeMilliseconds(), Encoding.UTF8.GetBytes(key),
                 value is null ? default : (OptionalBytes)Encoding.UTF8.GetBytes(value));
         }
-        var batch = new Batch(_nextSequence, builder.Build(), attempts, _batchesLeft);
+        var batch = new Batch(_nextSequence, builder.Build(), records, attempts, _batchesLeft);
         _nextSequence += count;
         return batch;
     }
@@ -204,6 +206,7 @@ internal sealed class Producer(ClusterClient cluster, Recorder recorder, string 
                 var known = part.ErrorCode == ErrorCode.None && part.BaseOffset.Value >= 0;
                 for (var i = 0; i < batch.Attempts.Length; i++)
                     recorder.Acknowledged(batch.Attempts[i], partition, known ? part.BaseOffset + i : Offset.None);
+                if (known) Table?.Acknowledged(part.BaseOffset, batch.Records);
                 _unacknowledged.Remove(batch);
                 return true;
             case ErrorCode.OutOfOrderSequenceNumber when !isOldest:

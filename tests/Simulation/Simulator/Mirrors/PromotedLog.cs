@@ -12,9 +12,12 @@ internal sealed class PromotedLog(CommittedLog copy, CommittedLog source, Offset
     /// <summary>The committed records that were written after the promotion.</summary>
     public IEnumerable<CommittedLog.Entry> Later => copy.Entries.Where(entry => entry.Offset >= source.End);
 
+    /// <summary>True if transactions that began after the promotion may still be open.</summary>
+    public bool MayHaveWriters { get; init; }
+
     public string? Difference() => (isCompacted ? null : BatchDifference()) ?? RecordDifference() ?? SealDifference();
 
-    private static string? FirstDifference<T>(List<T> expected, List<T> found)
+    public static string? FirstDifference<T>(List<T> expected, List<T> found)
     {
         var same = expected.Zip(found).TakeWhile(pair => Equals(pair.First, pair.Second)).Count();
         return same == expected.Count && same == found.Count
@@ -59,7 +62,8 @@ internal sealed class PromotedLog(CommittedLog copy, CommittedLog source, Offset
         var resets = later.Where(batch => batch.Header.ResetsProducers).Select(batch => batch.Header.BaseOffset).ToList();
         if (resets is not [var only] || only != resetAt)
             return $"expected one producer reset at offset {resetAt}, but found [{string.Join(',', resets)}]";
-        if (copy.OpenTransactions.Any()) return $"the transactions of [{string.Join(',', copy.OpenTransactions)}] are still open";
+        if (MayHaveWriters ? copy.Undecided.Any(entry => entry.Offset < resetAt) : copy.OpenTransactions.Any())
+            return $"the transactions of [{string.Join(',', copy.OpenTransactions)}] are still open";
 
         var markers = later.FindAll(batch => batch.Header.BaseOffset < resetAt && batch.Header.RecordCount > 0);
         if (markers.Exists(batch => batch.Marker is not ControlRecordType.Abort)) return "the reset follows a batch that aborts nothing";
