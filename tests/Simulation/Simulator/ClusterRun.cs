@@ -24,13 +24,13 @@ internal sealed partial class ClusterRun : IDisposable
     public const string Topic = "t";
     public const string DelayedTopic = "delayed";
     public const string ExchangeTopic = "exchange";
+    public const string Group = "g";
+    public const string MembersGroup = "m";
 
     private const int BrokerCount = 3;
     private const int Partitions = 2;
     private const string ArchivedTopic = "archived";
     private const string ExpiringTopic = "expiring";
-    private const string Group = "g";
-    private const string MembersGroup = "m";
     private const string RackGroup = "r";
     private const string ShareGroup = "s";
 

@@ -89,10 +89,11 @@ internal sealed class PointCheck(SavedPoint point)
             : null;
     }
 
-    /// <summary>Only the groups of the main topic commit offsets that they have consumed.</summary>
+    /// <summary>The tellers and the administrator commit offsets that they haven't consumed, so their groups are left out.</summary>
     private string? OffsetAhead(List<(string Group, TopicPartition Partition, Offset Offset)> offsets) => (
         from stored in offsets
-        where stored.Partition.Topic == ClusterRun.Topic && stored.Offset > point.ChainOf(stored.Partition).End
+        where stored.Group == ClusterRun.MembersGroup || stored.Group.StartsWith(ClusterRun.Group, StringComparison.Ordinal)
+        where stored.Offset > point.ChainOf(stored.Partition).End
         select $"group {stored.Group} is at offset {stored.Offset}, after the end of {stored.Partition}").FirstOrDefault();
 
     private string? PositionAhead(List<(OwnerKind Kind, TopicPartition Partition, PositionState State)> positions) => (

@@ -60,6 +60,8 @@ internal sealed class PromotedLog(CommittedLog copy, CommittedLog source, Offset
         var resetAt = source.End + open.Count;
         var later = copy.Stored.FindAll(batch => batch.Header.BaseOffset >= source.End);
         var resets = later.Where(batch => batch.Header.ResetsProducers).Select(batch => batch.Header.BaseOffset).ToList();
+        // A backup may end with the reset of an earlier promotion, which needs no second one.
+        if (resets.Count == 0 && open.Count == 0 && copy.Stored.Exists(EndsWithReset)) return null;
         if (resets is not [var only] || only != resetAt)
             return $"expected one producer reset at offset {resetAt}, but found [{string.Join(',', resets)}]";
         if (MayHaveWriters ? copy.Undecided.Any(entry => entry.Offset < resetAt) : copy.OpenTransactions.Any())
@@ -70,5 +72,8 @@ internal sealed class PromotedLog(CommittedLog copy, CommittedLog source, Offset
         var aborted = markers.Select(batch => batch.Header.ProducerId).Order().ToList();
         // Compaction removes a marker some time after the records of its transaction.
         return FirstDifference(isCompacted ? open.FindAll(aborted.Contains) : open, aborted);
+
+        bool EndsWithReset((RecordBatchHeader Header, ControlRecordType? Marker) batch) =>
+            batch.Header.ResetsProducers && batch.Header.NextOffset == source.End;
     }
 }
