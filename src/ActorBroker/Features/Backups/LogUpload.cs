@@ -104,12 +104,13 @@ internal sealed class LogUpload(UploadLog request, LocalLog log, BackupEnvironme
 
     /// <summary>True if compaction may have removed tombstones or markers that records in the chain need. A chain from this round is
     /// accepted regardless, because another one would be no better.</summary>
+    /// <remarks>The chain's time is from the coordinator's clock. If this broker's is far behind, the chain's age is unknown.</remarks>
     private bool MayLackTombstones(SegmentChain chain)
     {
         var options = environment.Parts.Options;
         var topic = new TopicSettings(log.Partition.Topic, environment.Image, options.Id, options.Settings);
         return log.HasTombstones && chain.Generation != request.Round && chain.Segments > 0
-            && environment.NowMs - chain.CurrentAtMs > TopicConfigs.DeleteRetentionMs.Of(topic);
+            && Math.Abs(environment.NowMs - chain.CurrentAtMs) > TopicConfigs.DeleteRetentionMs.Of(topic);
     }
 
     private SegmentChain NewChain(Offset start) =>
