@@ -19,7 +19,7 @@ internal sealed class SavedPoint
         Name = name;
         var point = disk.Read(name);
         Image = CopiedMetadata.ToImage(point.Metadata);
-        foreach (var (log, chain) in point.Logs)
+        foreach (var (log, chain, _) in point.Logs)
         {
             var partition = new TopicPartition(Image.Topic(log.Topic)!.Name, log.Partition);
             var batches = disk.BatchesOf(log, chain) ?? throw new InvalidDataException($"{name} lacks a segment of {partition}");
