@@ -139,6 +139,7 @@ var benchmarks = new (string Name, Func<Task> Run)[]
     ("exchanges", () => Exchanges.RunAsync(Console.Out, rounds)),
     ("commits", () => Commits.RunAsync(pairs)),
     ("replication", () => Replication.RunAsync(pairs, Console.Out, rounds)),
+    ("backups", () => BackupCosts.RunAsync(Console.Out, rounds)),
     ("search", () => Searches.RunAsync(Console.Out, rounds)),
     ("many-topics", () => ManyTopics.RunAsync(Console.Out, rounds)),
     ("dashboards", () => Dashboards.RunAsync(Console.Out, rounds)),

@@ -35,7 +35,7 @@ public sealed class RestoreTests : BackupTest
         Assert.True(await Target.Client.CommittedAsync("g", "t", 0) is { CommittedOffset.Value: 7, Metadata: "note" });
         Assert.Equal(2, Target.Image.Topic("empty")!.Partitions.Length);
         Assert.Equal("123456", Target.Image.ConfigsOf(ConfigResource.Topic("empty"))["retention.bytes"]);
-        Assert.Equal([acl], Target.Image.Acls.All);
+        Assert.Equal(acl, Assert.Single(Target.Image.Acls.All));
         Assert.Equal(await AtSource.RunAsync("users list"), await AtTarget.RunAsync("users list"));
         Assert.Equal(await AtSource.RunAsync("quotas describe"), await AtTarget.RunAsync("quotas describe"));
         Assert.Empty(Target.Image.Mirrors.ByName);
@@ -105,13 +105,21 @@ public sealed class RestoreTests : BackupTest
         await UntilAsync(async () => (await Target.Client.BoundsAsync("old", 0)).Start > 0);
     }
 
-    [Fact]
-    public async Task Queues_exchanges_share_groups_and_delayed_records_continue_where_they_were()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Queues_exchanges_share_groups_and_delayed_records_continue_where_they_were(bool restarts)
     {
         await Messaging.PrepareAsync(Source);
         await BackUpAsync();
 
         await RestoreAsync();
+        if (restarts)
+        {
+            await Messaging.UntilQueuedAsync(Target, "done", "1");
+            await Target.DisposeAsync();
+            await Target.StartAgainAsync();
+        }
 
         await Messaging.CheckAsync(Target);
     }

@@ -22,8 +22,8 @@ internal readonly record struct PointName(long Round, long TimeMs)
         && long.TryParse(b, NumberStyles.None, CultureInfo.InvariantCulture, out var timeMs)
         && Math.Max(round, timeMs) <= MaxTimeMs && new PointName(round, timeMs) is var name && name.ToString() == text ? name : null;
 
-    public static string TextOf(long timeMs) =>
-        DateTimeOffset.FromUnixTimeMilliseconds(Math.Min(timeMs, MaxTimeMs)).ToString("yyyy-MM-ddTHH:mm:ss.fffZ", CultureInfo.InvariantCulture);
+    public static string TextOf(long timeMs) => DateTimeOffset.FromUnixTimeMilliseconds(Math.Min(timeMs, MaxTimeMs))
+        .ToString("yyyy-MM-ddTHH:mm:ss.fffZ", CultureInfo.InvariantCulture);
 
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Round:D13}-{TimeMs:D13}.point");
 }

@@ -23,7 +23,7 @@ internal readonly record struct BatchIdentity(Offset BaseOffset, Epoch LeaderEpo
 /// <param name="CurrentAtMs">When the chain began, or last reached the end of its log, in milliseconds since 1970.</param>
 internal sealed record SegmentChain(long Generation, Offset Start, Offset End, long CurrentAtMs)
 {
-    /// <summary>A chain is worth renewing once its segments are this small on average, but only beyond <see cref="FreeSegments"/>.</summary>
+    /// <summary>A chain is renewed once its segments are this small on average, but only beyond <see cref="FreeSegments"/>.</summary>
     private const long SmallSegmentBytes = 256 << 10;
 
     private const long FreeSegments = 2000;

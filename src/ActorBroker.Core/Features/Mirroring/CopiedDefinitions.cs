@@ -38,7 +38,8 @@ internal sealed class CopiedDefinitions(MetadataImage source, MetadataImage imag
             orderby each.Key.Type, each.Key.Name
             let missing = each.Value.Where(config => !image.ConfigsOf(each.Key).ContainsKey(config.Key)).ToList()
             where missing.Count > 0
-            select new ConfigChange(each.Key, [.. missing.Select(c => new ConfigEdit(c.Key, ConfigOperation.Set, c.Value))], Replace: false);
+            let edits = missing.Select(config => new ConfigEdit(config.Key, ConfigOperation.Set, config.Value))
+            select new ConfigChange(each.Key, [.. edits], Replace: false);
         foreach (var some in changes.Chunk(PerCommand)) yield return new("the quotas and configs", new ChangeConfigs([.. some]));
     }
 

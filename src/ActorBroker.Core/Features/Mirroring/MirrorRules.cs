@@ -110,7 +110,7 @@ internal sealed class MirrorRules : IControllerRules
         return command.Operation switch
         {
             MirrorOperation.Update when mirror.IsRestore =>
-                new(ErrorCode.InvalidRequest, $"Mirror '{mirror.Name}' is a restore, which can't be changed. Delete it, and start another."),
+                new(ErrorCode.InvalidRequest, $"Mirror '{mirror.Name}' is a restore, so it can't be changed. Delete it and start another."),
             MirrorOperation.Promote or MirrorOperation.ForcePromote when mirror.IsRestore && !command.Topics.IsEmpty =>
                 new(ErrorCode.InvalidRequest, $"Mirror '{mirror.Name}' is a restore, whose topics can be promoted only together."),
             MirrorOperation.Update when MirrorSettings.ProblemWithRedirection(mirror.Options, command.Options) is { } problem =>

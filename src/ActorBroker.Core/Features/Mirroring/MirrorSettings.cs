@@ -101,7 +101,7 @@ internal sealed class MirrorSettings(ImmutableSortedDictionary<string, string> o
         ImmutableSortedDictionary<string, string> options, ImmutableSortedDictionary<string, string?> changes) => changes.Aggregate(
         options, (all, change) => change.Value is { } value ? all.SetItem(change.Key, value) : all.Remove(change.Key));
 
-    /// <summary>Checks that an update doesn't send stored secrets elsewhere, which would reveal them to a user who never had them.</summary>
+    /// <summary>Checks that an update doesn't send stored secrets elsewhere, which would reveal them to another user.</summary>
     /// <returns>Null if the update is acceptable.</returns>
     public static string? ProblemWithRedirection(
         ImmutableSortedDictionary<string, string> options, ImmutableSortedDictionary<string, string?> changes)

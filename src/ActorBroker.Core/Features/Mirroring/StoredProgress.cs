@@ -28,7 +28,8 @@ internal sealed class StoredProgress(string topic)
             }
             catch (Exception e) when (e is WireException or RecordFormatException)
             {
-                throw new InvalidDataException($"The backup of '{topic}' is unreadable at offset {batch.Header.BaseOffset}: {e.Message}", e);
+                throw new InvalidDataException(
+                    $"The backup of '{topic}' is unreadable at offset {batch.Header.BaseOffset}: {e.Message}", e);
             }
         }
     }

@@ -119,17 +119,19 @@ internal sealed class PositionTable
         return new(new PositionRecord.Snapshot(key, stored, new(0, leaderEpoch, "")));
     }
 
-    /// <summary>A mirror or a restore stores the position of another cluster, whose leader epochs mean nothing here. The first page
-    /// replaces the position and fences its writer, and later pages add ranges.</summary>
-    public PositionDecision Import(PositionKey key, PositionDelta page, bool isFirst, long nowMs)
+    /// <summary>A mirror or a restore stores the position of another cluster. The first page replaces the position and fences its writer,
+    /// and later pages add ranges.</summary>
+    /// <param name="leaderEpoch">The current epoch of the copy, against which the owner will check that the log has its offsets.</param>
+    public PositionDecision Import(PositionKey key, PositionDelta page, bool isFirst, Epoch leaderEpoch, long nowMs)
     {
         var position = _positions.GetValueOrDefault(key);
+        if (position?.LeaderEpoch > leaderEpoch) return new(ErrorCode.FencedLeaderEpoch);
         if (!isFirst)
             return position?.Start == page.Start
                 ? new(RecordOf(key, position, new(position.Epoch, position.LeaderEpoch, Sequence: 0, page), nowMs, asSnapshot: false))
                 : new(ErrorCode.FencedStateEpoch);
-        var stored = new StoredPosition((position?.Epoch ?? 0) + 1, position?.LeaderEpoch ?? Epoch.None, new(page.Start, page.Ranges));
-        var snapshot = new PositionRecord.Snapshot(key, stored, LastUpdate.None with { Lagging = page.Lagging });
+        var stored = new StoredPosition((position?.Epoch ?? 0) + 1, leaderEpoch, new(page.Start, page.Ranges));
+        var snapshot = new PositionRecord.Snapshot(key, stored, new(0, leaderEpoch, "") { Lagging = page.Lagging });
         var current = position?.SnapshotAt(key, nowMs);
         var isUnchanged = current?.Stored.State == stored.State && current.Last == snapshot.Last;
         return isUnchanged ? new(ErrorCode.None) : new(snapshot);

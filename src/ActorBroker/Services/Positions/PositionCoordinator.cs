@@ -215,10 +215,15 @@ internal sealed class PositionCoordinator(Leadership leadership, PositionsEnviro
         else Store(decision.Record is null ? [] : [decision.Record], request, sender, response);
     }
 
-    private PositionDecision Import(ImportPosition import) =>
-        environment.Metadata.Newest.Mirrors.Topic(import.Key.Topic) is { IsFollowing: true } topic && topic.Phase == import.Phase
-            ? _table.Import(import.Key, import.Page(), import.IsFirst, NowMs)
+    private PositionDecision Import(ImportPosition import)
+    {
+        var image = environment.Metadata.Newest;
+        var key = import.Key;
+        return image.Mirrors.Topic(key.Topic) is { IsFollowing: true } topic && topic.Phase == import.Phase
+            && image.Topic(key.Topic)!.Partitions.ElementAtOrDefault(key.Partition) is { } partition
+            ? _table.Import(key, import.Page(), import.IsFirst, partition.LeaderEpoch, NowMs)
             : new(ErrorCode.InvalidUpdateVersion);
+    }
 
     private (PositionDecision, IPositionMessage) Read(ReadPosition read)
     {
