@@ -94,7 +94,8 @@ public sealed class DayTwoTests(ITestOutputHelper output) : IAsyncLifetime
 
         foreach (var id in (int[])[1, 2, 3]) await _cluster.StopAsync(id);
         foreach (var id in (int[])[1, 2, 3]) await _cluster.RunAsync("tar -C $DATA -czf $BACKUP .", id);
-        foreach (var id in (int[])[1, 2, 3]) await _cluster.FollowAsync("copy-data-directories.md", "## Restore a single broker or a whole cluster", id);
+        foreach (var id in (int[])[1, 2, 3])
+            await _cluster.FollowAsync("copy-data-directories.md", "## Restore a single broker or a whole cluster", id);
         await _cluster.RepeatAsync(Healthy);
         Assert.Equal(["a", "b", "c"], await StoredAsync());
     }
