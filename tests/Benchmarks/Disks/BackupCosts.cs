@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using ActorBroker.Client;
 using ActorBroker.Tests.Benchmarks.Harness;
+using ActorBroker.Tests.Benchmarks.Sockets;
 
 namespace ActorBroker.Tests.Benchmarks.Disks;
 

@@ -83,8 +83,9 @@ internal sealed class MirrorPromotion(KafkaClient client, string name, Promotion
 
     private TimeoutException TimedOut(MirrorInfo? mirror, string blocker)
     {
+        var cancel = mirror?.Options.ContainsKey("backup.url") is true ? "delete" : "resume";
         var advice = mirror is not null && IsWaitingForSource(mirror)
-            ? $"The promotion continues in the background. To cancel it, run: actorbroker mirror resume {name}"
+            ? $"The promotion continues in the background. To cancel it, run: actorbroker mirror {cancel} {name}"
             : "The promotion continues in the background, and can no longer be cancelled.";
         return new($"The promotion of mirror '{name}' has not completed in time. {blocker}\n{advice}");
     }

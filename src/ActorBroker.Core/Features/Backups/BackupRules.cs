@@ -93,7 +93,8 @@ internal sealed class BackupRules : IControllerRules
         var problem = backup.IntervalMs is < MinIntervalMs or > DayMs ? $"The interval must be between {MinIntervalMs} ms and one day."
             : backup.RetentionMs < backup.IntervalMs ? "The retention must be at least as long as the interval."
             : backup.RetentionMs / backup.IntervalMs > MaxPoints
-                ? $"A backup can keep at most {MaxPoints} recovery points. Increase the interval, or reduce the retention."
+                ? $"A backup can keep at most {MaxPoints} recovery points. Increase the interval, or reduce the retention to "
+                    + $"{MaxPoints * backup.IntervalMs} ms."
             : backup.BytesPerSecond is not 0 and < MinBytesPerSecond
                 ? $"The throttle must be at least {MinBytesPerSecond} bytes per second, or 0 for no limit."
             : null;

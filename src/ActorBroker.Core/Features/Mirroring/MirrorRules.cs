@@ -28,6 +28,8 @@ internal sealed class MirrorRules : IControllerRules
     /// <summary>Bounds the connections and the memory that mirrors need on a broker.</summary>
     public const int MaxInCluster = 16;
 
+    private const string RestoreAdvice = " It is an earlier restore. Use another name, or remove it with 'actorbroker mirror delete'.";
+
     public Decision? Decide(ClusterState state, ControllerCommand command, ControllerPolicy policy)
     {
         if (command is not MirrorCommand) return null;
@@ -65,7 +67,7 @@ internal sealed class MirrorRules : IControllerRules
         if (image.Mirrors.Mirror(name) is { } existing)
             return existing.State is not MirrorState.Promoted && options.SequenceEqual(existing.Options)
                 ? ApiResult.Ok
-                : new(ErrorCode.DuplicateResource, $"Mirror '{name}' already exists.");
+                : new(ErrorCode.DuplicateResource, $"Mirror '{name}' already exists.{(existing.IsRestore ? RestoreAdvice : "")}");
         return image.Mirrors.ByName.Count < MaxInCluster
             ? ApiResult.Ok
             : new(ErrorCode.PolicyViolation, $"A cluster can have at most {MaxInCluster} mirrors.");

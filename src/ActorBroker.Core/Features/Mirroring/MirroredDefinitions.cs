@@ -30,6 +30,14 @@ internal sealed class MirroredDefinitions(MetadataImage source, MetadataImage im
                 $"The source's policy '{key.Name}' would also apply to queue '{queue.DisplayName()}', which is not mirrored. Create a "
                 + "policy with that name here.");
         }
+        var skipped =
+            from exchange in source.Routes.Exchanges.Values
+            where exchange.Delays && image.Exchange(exchange.Name) is null && !topics.Contains(exchange.DelayTopic!)
+                && exchange.Bindings.Any(binding => IsFollowing(exchange, binding.Target))
+            orderby exchange.Name
+            select exchange;
+        foreach (var exchange in skipped)
+            findings.Warn($"Exchange '{exchange.DisplayName()}' delays messages. To copy it, also select topic '{exchange.DelayTopic}'.");
         return [.. _missing.Policies(key => applied.Contains(key)), .. _missing.Exchanges(_ => true)];
     }
 

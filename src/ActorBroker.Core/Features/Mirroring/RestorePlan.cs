@@ -25,12 +25,15 @@ internal sealed class RestorePlan
         _mirrored = [.. point.Logs.Where(log => log.IsMirrored).Select(log => log.Log.Topic)];
         Source = CopiedMetadata.ToImage(point.Metadata);
         var available = Source.Topics.Values.Where(topic => !topic.IsInternal && IsComplete(topic)).ToDictionary(topic => topic.Name);
-        if (Array.Find(settings.Topics, name => !available.ContainsKey(name)) is { } missing)
+        if (Array.Find(settings.Topics, name => Find(name) is null) is { } missing)
             throw new InvalidDataException(
                 $"The recovery point of {PointName.TextOf(point.Name.TimeMs)} has no topic '{missing}'. If the topic was deleted, select a "
                 + "point before its deletion.");
         Topics = CopiedOwners.InCreationOrder(
-            Source, settings.IsWholeCluster ? available.Values : settings.Topics.Select(name => available[name]));
+            Source, settings.IsWholeCluster ? available.Values : settings.Topics.Select(name => Find(name)!).Distinct());
+
+        // An exchange that delays messages is known by its own name, not by that of its topic.
+        TopicImage? Find(string name) => available.GetValueOrDefault(name) ?? available.GetValueOrDefault(ExchangeImage.DelayPrefix + name);
     }
 
     /// <summary>The time of the recovery point, in milliseconds since 1970.</summary>
@@ -70,6 +73,8 @@ internal sealed class RestorePlan
     /// <summary>Returns why the restore can't begin in a cluster, or null if it can.</summary>
     public string? ProblemIn(MetadataImage image)
     {
+        if (_settings.NewName is { } newName && TopicNames.Problem(newName) is { } invalid) return invalid;
+        if (_settings.NewName is ['_', '_', ..]) return "Topic names that start with two underscores are reserved.";
         var existing = _settings.IsWholeCluster
             ? image.Topics.Values.Where(topic => !topic.IsInternal).Select(topic => topic.Name).Order(StringComparer.Ordinal).ToList()
             : [.. Topics.Select(NameOf).Where(name => image.Topic(name) is not null)];
@@ -79,8 +84,6 @@ internal sealed class RestorePlan
                 ? $"Restoring everything requires an empty cluster, but this one has topics such as {listed}. Delete them, or restore "
                     + "individual topics."
                 : $"A restore never overwrites a topic. Delete {listed} first, or restore under another name.";
-        if (_settings.NewName is { } name && (name.StartsWith("__", StringComparison.Ordinal) || TopicNames.Problem(name) is not null))
-            return TopicNames.Problem(name) ?? "Topic names that start with two underscores are reserved.";
         if (_settings.NewName is not null) return null;
         var names = Topics.Select(topic => topic.Name).ToHashSet();
         return Topics.Select(topic => CopiedOwners.ProblemWith(Source, topic.Name, image, names)).FirstOrDefault(each => each is not null);

@@ -89,7 +89,8 @@ internal static class RecoveryCommands
     {
         try
         {
-            await admin.CompleteRestoreAsync(name, blocker => io.Error.WriteLine(PrintableText.Of(blocker)), cancellation);
+            await admin.CompleteRestoreAsync(
+                name, blocker => io.Error.WriteLine(PrintableText.Of(blocker.ReplaceLineEndings(" "))), cancellation);
         }
         catch (Exception e) when (e is not KafkaException { Code: ErrorCode.ResourceNotFound })
         {

@@ -109,7 +109,7 @@ internal static class MirrorCommands
                 Topics = [.. topics.Value.Distinct()],
                 Force = force.Value,
                 Timeout = TimeSpan.FromSeconds(timeout.Value),
-                OnWaiting = blocker => io.Error.WriteLine(PrintableText.Of(blocker)),
+                OnWaiting = blocker => io.Error.WriteLine(PrintableText.Of(blocker.ReplaceLineEndings(" "))),
             };
             try
             {

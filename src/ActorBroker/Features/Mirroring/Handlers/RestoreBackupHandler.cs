@@ -2,6 +2,7 @@ using ActorBroker.Apis;
 using ActorBroker.Backups;
 using ActorBroker.Backups.Handlers;
 using ActorBroker.Controller;
+using ActorBroker.Core.Configs;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Mirroring;
 using ActorBroker.Protocol;
@@ -43,6 +44,8 @@ internal sealed class RestoreBackupHandler(MirrorEnvironment environment) : ApiH
 
         var findings = new Findings();
         foreach (var warning in plan.WarningsIn(image)) findings.Warn(warning);
+        if (settings.IsWholeCluster && plan.Source.Acls.All.Count > 0 && AclConfigs.PolicyOf(environment.Parts.Options.Settings) is null)
+            findings.Warn($"This cluster has no {BrokerConfigs.AuthorizerClassName}, so the restored ACLs have no effect yet.");
         new RestoredDefinitions(plan, settings, image).AfterRecords(environment.Parts.Options.Settings, environment.Ids.Next, findings);
         var mirror = new MirrorImage(
             environment.Ids.Next(), request.Name, plan.Source.ClusterId, Revision: 0, MirrorState.Promoting, settings.ToOptions());
