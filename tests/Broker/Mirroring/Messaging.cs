@@ -34,9 +34,12 @@ internal static class Messaging
         // The scheduler has written its opening record, both records, the attempt and its end.
         var delayLog = Core.Metadata.ScheduledTopic.NameOf(broker.Image.Topic("delayed")!.Id);
         await UntilAsync(async () => (await broker.Client.BoundsAsync(delayLog, 0)).End == 5);
-        var positions = new DescribePositionsRequest("jobs");
-        await UntilAsync(async () => (await broker.Client.AskAsync(positions)).Positions is [{ Offset.Value: > 0 }]);
+        await UntilStoredAsync(broker, "jobs", finished: 1);
     }
+
+    /// <summary>Waits until a queue has stored that its first messages are finished, which it does shortly after finishing them.</summary>
+    public static Task UntilStoredAsync(MirrorBroker broker, string queue, long finished) => UntilAsync(async () =>
+        (await broker.Client.AskAsync(new DescribePositionsRequest(queue))).Positions is [var stored] && stored.Offset.Value >= finished);
 
     /// <summary>Checks that nothing was lost or repeated, and that everything works again.</summary>
     public static async Task CheckAsync(MirrorBroker broker)

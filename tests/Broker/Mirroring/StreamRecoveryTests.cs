@@ -110,7 +110,9 @@ public sealed class StreamRecoveryTests : MirrorTest
             await using var running = await topology.StartAsync(system, options);
             var processed = UntilAsync(async () => await running.AskAsync(counts, lastKey) == 1);
             await Task.WhenAny(running.Completion, processed);
-            if (running.Completion.IsCompleted) await running.Completion;
+            // A query notices that the instance has stopped just before its completion reports why.
+            if (running.Completion.IsCompleted || processed.Exception?.InnerException is InvalidOperationException)
+                await running.Completion;
             await processed;
             return await running.AskAsync(counts, "Oslo");
         }
