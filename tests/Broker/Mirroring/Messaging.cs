@@ -1,7 +1,7 @@
 using System.Text;
 using ActorBroker.Client;
-using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 using ActorBroker.Tests.Broker.Server.Mirrors;
 using ActorBroker.Tests.Broker.Shares;
 
