@@ -28,6 +28,6 @@ internal enum BackupOperation : sbyte
 
     Update = 1,
 
-    /// <summary>Stops the backup, and leaves its target as it is. Also succeeds if there is no such backup.</summary>
+    /// <summary>Stops the backup without deleting its recovery points. Also succeeds if the backup does not exist.</summary>
     Delete = 2,
 }

@@ -66,6 +66,7 @@ internal sealed class BackupCoordinator : ReceiveActor
             }
             catch (Exception e)
             {
+                // Cancellation interrupts a run with exceptions of many types, and any successor starts over.
                 if (stopped.IsCancellationRequested) return;
                 Log.RunFailed(_environment.Log, e, backup.Name);
                 _environment.Status.Update(backup, status => status with { Problem = $"Unexpected error: {e.Message}" });

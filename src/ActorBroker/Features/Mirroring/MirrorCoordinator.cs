@@ -91,6 +91,7 @@ internal sealed class MirrorCoordinator : ReceiveActor
             }
             catch (Exception e)
             {
+                // Cancellation interrupts a run with exceptions of many types, and any successor starts over.
                 if (stopped.IsCancellationRequested) return;
                 Log.SyncFailed(_environment.Log, e, mirror.Name);
                 _environment.Progress.SetSync(mirror.Name, new(-1, [$"Unexpected error: {e.Message}"], [], null));
