@@ -5,8 +5,8 @@ using Xunit.Abstractions;
 
 namespace ActorBroker.Tests.Interop;
 
-/// <summary>Grows, shrinks, restores and recovers clusters of processes by the commands of docs/how-to/voters.md, backup.md and
-/// disasters.md.</summary>
+/// <summary>Grows, shrinks, restores and recovers clusters of processes by the commands of docs/how-to/voters.md,
+/// copy-data-directories.md and disasters.md.</summary>
 [Collection(Alone.Name)]
 public sealed class DayTwoTests(ITestOutputHelper output) : IAsyncLifetime
 {
