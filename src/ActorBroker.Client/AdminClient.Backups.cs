@@ -79,7 +79,8 @@ public sealed partial class AdminClient
     /// limits the wait, and it doesn't cancel the restore.</summary>
     /// <param name="name">The <see cref="RestoreOptions.Name"/>.</param>
     /// <param name="onWaiting">Receives a sentence about what the restore is waiting for, whenever that changes.</param>
-    /// <exception cref="KafkaException">The restore does not exist (<see cref="ErrorCode.ResourceNotFound"/>).</exception>
+    /// <exception cref="KafkaException">The restore does not exist (<see cref="ErrorCode.ResourceNotFound"/>), or was promoted by force
+    /// before it was complete (<see cref="ErrorCode.InvalidRequest"/>).</exception>
     public Task CompleteRestoreAsync(string name = "restore", Action<string>? onWaiting = null, CancellationToken cancellation = default) =>
         new RestoreAdmin(_client).CompleteAsync(name, onWaiting, cancellation);
 }

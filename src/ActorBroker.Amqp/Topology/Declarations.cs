@@ -1,6 +1,7 @@
 using ActorBroker.Amqp.Messages;
 using ActorBroker.Amqp.Wire;
 using ActorBroker.Core.Controller;
+using ActorBroker.Core.Kinds;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Queues;
 using ActorBroker.Core.Security.Acls;
@@ -64,6 +65,7 @@ internal sealed class Declarations(VirtualHost host, BrokerId self, string user,
         if (host.FindQueue(label) is not { } queue) return Create();
         if (!declare.Passive && declare.Exclusive != queue.Owner.Length > 0) throw host.Locked(label);
         if (!declare.Passive) QueueArguments.CheckSame(declare, arguments, queue);
+        if (!MirroredTopics.IsAboutToOpen(host.Image, queue.Name)) CheckNotMirrored(queue, "use it yet");
         return new Step.Ask(queue, QueueOperation.Count, null, answer =>
             answer.Error == QueueError.NotFound ? Create() : Declared(MessagesOf(queue, answer), answer.Consumers));
 
@@ -114,17 +116,30 @@ internal sealed class Declarations(VirtualHost host, BrokerId self, string user,
             _ => QueueOperation.Delete,
         };
         var what = $"deletion of {host.Describe(resource)}";
-        // A queue without a leader holds up its publishers, so an operator must be able to remove it.
-        if (operation is QueueOperation.Delete && QueuePlace.Of(queue, host.Image) is { Address.Broker.IsNone: true })
+        if (operation is not QueueOperation.Delete) CheckNotMirrored(queue, "check whether it is empty or unused");
+        // A queue without a leader holds up its publishers, so an operator must be able to remove it. A mirrored queue doesn't run.
+        if (operation is QueueOperation.Delete
+            && (QueuePlace.Of(queue, host.Image) is { Address.Broker.IsNone: true } || host.Image.MirrorOf(queue.Name) is not null))
             return new Step.Change(
                 new ControllerCommand.DeleteQueue(queue.Name, queue.Id), what, () => new Step.Answer(new QueueDeleteOk(0)));
         return new Step.Ask(queue, operation, what, answer =>
             new Step.Answer(new QueueDeleteOk(answer.Error == QueueError.NotFound ? 0 : MessagesOf(queue, answer))));
     }
 
-    private Step.Ask Purge(QueueImage queue) => new(
-        queue, QueueOperation.Purge, $"purge of {host.Describe(Resource.Queue(queue.Label))}",
-        answer => new Step.Answer(new QueuePurgeOk(MessagesOf(queue, answer))));
+    private Step.Ask Purge(QueueImage queue)
+    {
+        CheckNotMirrored(queue, "purge it");
+        return new(
+            queue, QueueOperation.Purge, $"purge of {host.Describe(Resource.Queue(queue.Label))}",
+            answer => new Step.Answer(new QueuePurgeOk(MessagesOf(queue, answer))));
+    }
+
+    private void CheckNotMirrored(QueueImage queue, string action)
+    {
+        if (host.Image.MirrorOf(queue.Name) is { } mirror)
+            throw ReplyCode.PreconditionFailed.Because(
+                $"{host.Describe(Resource.Queue(queue.Label))} is still being copied by mirror '{mirror}', so you can't {action}");
+    }
 
     private int MessagesOf(QueueImage queue, QueueResponse answer) =>
         host.ErrorOf(queue, answer) is { } error ? throw error : int.CreateSaturating(answer.Messages);

@@ -1,6 +1,7 @@
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Tests.Broker.Mirroring;
+using ActorBroker.Tests.Broker.Server.Mirrors;
 
 namespace ActorBroker.Tests.Broker.Backups;
 
@@ -171,6 +172,81 @@ public sealed class BackupFaultTests : BackupTest
         await StopBackupAsync();
         await RestoreAsync();
         Assert.Equal("1=b", await AtTarget.RecordsAsync("t"));
+    }
+
+    [Fact]
+    public async Task An_upload_that_outlasts_the_tombstones_is_reported()
+    {
+        await Source.Client.CreateAsync(
+            "table", 1, ("cleanup.policy", "compact"), ("segment.ms", "1"), ("min.cleanable.dirty.ratio", "0.01"),
+            ("delete.retention.ms", "100"));
+        var round = 0;
+        await UntilAsync(async () =>
+        {
+            await Source.Client.ProduceAsync("table", 0, MirrorTest.BatchOf("hot", $"cold-{round++}"));
+            return round > 40 && (await Source.Client.ReadAsync("table", 0))[0].Offset > 0;
+        });
+
+        await AtSource.RunAsync($"backup create b --to {Url} --throttle 1024");
+
+        await UntilStatusAsync("Uploading topic 'table' took longer than its delete.retention.ms");
+    }
+
+    [Fact]
+    public async Task A_throttle_delays_the_upload_until_an_update_removes_it_and_the_upload_continues()
+    {
+        for (var i = 0; i < 3; i++) await Source.Client.ProduceAsync("t", 0, new string('x', 200_000));
+
+        // The first batch uses up more than three minutes.
+        await AtSource.RunAsync($"backup create b --to {Url} --throttle 1024");
+        await UntilAsync(async () => (long?)(await AtSource.QueryAsync("backup status b"))[0]!["uploadedBytes"] > 200_000);
+        await Source.Client.ProduceAsync("t", 0, "last");
+        var first = Assert.Single(SegmentsOf("t"));
+        Assert.Null((await AtSource.QueryAsync("backup status b"))[0]!["lastPoint"]);
+
+        await AtSource.RunAsync("backup update b --throttle 0 --interval-ms 100 --retention-ms 60000");
+
+        await AtSource.RunAsync("backup status b --wait").WaitAsync(TimeSpan.FromMinutes(1));
+        Assert.Matches("100 +60000 +none", await AtSource.RunAsync("backup status b"));
+        Assert.Contains(first, SegmentsOf("t"));
+        Assert.InRange(SegmentsOf("t").Sum(path => new FileInfo(path).Length), 600_000, 601_000);
+        await RestoreAsync();
+        Assert.Equal(await Source.BatchesAsync("t"), await Target.BatchesAsync("t"));
+    }
+
+    [Fact]
+    public async Task An_empty_cluster_with_the_same_ID_cannot_take_over_the_target()
+    {
+        await Source.Client.ProduceAsync("t", 0, "a");
+        await BackUpAsync();
+        await using var replacement = await MirrorBroker.StartAsync(
+            ("backup.allowed.urls", RootUrl), ("cluster.id", Source.Image.ClusterId));
+        await replacement.Client.CreateAsync("t", 1);
+
+        var rejection = await new Site(replacement.Address).FailAsync($"backup create b --to {Url}");
+
+        Assert.Contains("none of this cluster's topics", rejection, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_forced_promotion_keeps_what_was_restored_before_a_corrupt_object()
+    {
+        await Source.Client.ProduceAsync("t", 0, "a");
+        await BackUpAsync();
+        await Source.Client.ProduceAsync("t", 0, "b");
+        await BackUpAsync();
+        await StopBackupAsync();
+        await File.WriteAllTextAsync(SegmentsOf("t")[^1], "garbage");
+        var restore = AtTarget.FailAsync($"backup restore {Url} --name m");
+        await UntilAsync(() => Target.Image.MirrorOf("t") is not null);
+        await Target.UntilProblemAsync("t", "is corrupt");
+
+        await AtTarget.RunAsync("mirror promote m --force");
+
+        Assert.Contains("before it was complete", await restore, StringComparison.Ordinal);
+        Assert.Matches("restore.incomplete +true", await AtTarget.RunAsync("mirror status m"));
+        await Target.Client.ProduceAsync("t", 0, "new");
+        Assert.Equal("0=a 2=new", await AtTarget.RecordsAsync("t"));
     }
 
     [Fact]

@@ -23,6 +23,10 @@ public abstract class BackupTest : IAsyncLifetime
 
     protected string Url => $"{RootUrl}/prod";
 
+    protected virtual (string, string)[] SourceConfigs => [];
+
+    protected virtual (string, string)[] TargetConfigs => [];
+
     public async Task InitializeAsync()
     {
         (string, string)[] common =
@@ -31,9 +35,9 @@ public abstract class BackupTest : IAsyncLifetime
             ("authorizer.class.name", "acls"), ("super.users", "User:ANONYMOUS"),
         ];
         Source = await MirrorBroker.StartAsync(
-            [.. common, ("log.cleaner.backoff.ms", "50"), ("share.coordinator.state.topic.num.partitions", "1")]);
+            [.. common, .. SourceConfigs, ("log.cleaner.backoff.ms", "50"), ("share.coordinator.state.topic.num.partitions", "1")]);
         Target = await MirrorBroker.StartAsync(
-            [.. common, ("offsets.topic.num.partitions", "3"), ("share.coordinator.state.topic.num.partitions", "2")]);
+            [.. common, .. TargetConfigs, ("offsets.topic.num.partitions", "3"), ("share.coordinator.state.topic.num.partitions", "2")]);
         await Source.Client.CreateAsync("t", 1);
     }
 
@@ -60,8 +64,9 @@ public abstract class BackupTest : IAsyncLifetime
     protected Task<string> RestoreAsync(string options = "") =>
         AtTarget.RunAsync($"backup restore {Url} {options}".TrimEnd()).WaitAsync(TimeSpan.FromMinutes(2));
 
-    protected Task UntilStatusAsync(string text) =>
-        UntilAsync(async () => (await AtSource.RunAsync("backup status b")).Contains(text, StringComparison.Ordinal), text);
+    /// <summary>Waits until <c>backup status</c> fails with this text.</summary>
+    protected Task UntilStatusAsync(string text) => UntilAsync(
+        async () => await AtSource.TryAsync("backup status b") is (1, var io) && io.Out.Contains(text, StringComparison.Ordinal), text);
 
     /// <summary>Returns the paths of the segments of a topic's first partition, in order.</summary>
     protected string[] SegmentsOf(string topic) => SegmentsOf(Source.Image.Topic(topic)!.Id.Value);

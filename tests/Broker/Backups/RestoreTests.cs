@@ -1,3 +1,4 @@
+using ActorBroker.Client;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
@@ -140,6 +141,34 @@ public sealed class RestoreTests : BackupTest
     }
 
     [Fact]
+    public async Task A_queue_is_selected_by_the_name_that_the_list_shows()
+    {
+        await AtSource.RunAsync("queues declare orders:eu,uk");
+        await AtSource.RunAsync("queues publish orders:eu,uk --payload 1");
+        await AtSource.RunAsync("queues declare jobs --vhost shop");
+        await BackUpAsync();
+        Assert.Contains("jobs (vhost shop)", await AtTarget.RunAsync($"backup list {Url}"), StringComparison.Ordinal);
+
+        await using var client = await ActorBrokerClient.ConnectAsync(Target.Address);
+        await client.Admin.StartRestoreAsync(Url, new() { Topics = ["orders:eu,uk", "jobs (vhost shop)"] });
+        await client.Admin.CompleteRestoreAsync().WaitAsync(TimeSpan.FromMinutes(2));
+
+        await Messaging.UntilQueuedAsync(Target, "orders:eu,uk", "1");
+        await AtTarget.RunAsync("queues describe jobs --vhost shop");
+    }
+
+    [Fact]
+    public async Task A_name_that_collides_with_another_topic_is_rejected_at_once()
+    {
+        await BackUpAsync();
+        await Target.Client.CreateAsync("a.b", 1);
+
+        var rejection = await AtTarget.FailAsync($"backup restore {Url} --topic t --as a_b --dry-run");
+
+        Assert.Contains("collides with 'a.b'", rejection, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_restore_waits_for_a_group_with_members_and_can_be_cancelled()
     {
         await Source.Client.ProduceAsync("t", 0, "a");
@@ -157,6 +186,9 @@ public sealed class RestoreTests : BackupTest
         Assert.Equal(ErrorCode.None, started.ErrorCode);
         await Target.UntilBlockedAsync("Can't restore the offsets of group 'g'");
         Assert.Equal(ErrorCode.NotEnoughReplicas, (await Target.Client.TryProduceAsync("t", 0, MirrorTest.BatchOf("k"))).ErrorCode);
+        Assert.Contains("still being copied", await AtTarget.FailAsync("queues purge jobs"), StringComparison.Ordinal);
+        await Target.DoAsync(MirrorOperation.Pause);
+        await AtTarget.RunAsync("queues delete jobs").WaitAsync(TimeSpan.FromMinutes(1));
         await Target.DoAsync(MirrorOperation.Delete);
         Assert.Equal(["other"], Target.Image.Topics.Keys.Where(name => !name.StartsWith("__", StringComparison.Ordinal)));
         Assert.DoesNotContain(Target.Image.Topics.Keys, ScheduledTopic.Is);

@@ -45,6 +45,9 @@ internal sealed class MirrorBroker : IAsyncDisposable
 
     public TestKafkaClient Client { get; private set; } = null!; // StartAsync sets it.
 
+    /// <summary>The running broker.</summary>
+    public EmbeddedBroker Broker => _broker!;
+
     public MetadataImage Image => _broker!.Host.Metadata.Current;
 
     public static async Task<MirrorBroker> StartAsync(params (string Key, string Value)[] configs)

@@ -35,7 +35,8 @@ public sealed class MirrorSecurityTests
     public async Task A_cluster_cannot_mirror_itself()
     {
         await using var broker = await MirrorBroker.StartAsync();
-        Assert.Equal("A cluster can't mirror itself.", (await broker.TryCreateAsync(broker.Address)).ErrorMessage);
+        var rejection = await broker.TryCreateAsync(broker.Address);
+        Assert.Equal($"A cluster can't mirror itself, or another one with the ID '{broker.Image.ClusterId}'.", rejection.ErrorMessage);
     }
 
     [Fact]

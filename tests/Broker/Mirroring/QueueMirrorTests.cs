@@ -64,6 +64,7 @@ public sealed class QueueMirrorTests : MirrorTest
         await UntilAsync(() => Target.Image.Exchange("sales")!.Bindings is [{ Target.Name: "jobs" }]);
         await Target.UntilCopiedAsync(Source, "jobs");
         Assert.Equal(ErrorCode.InvalidTopicException, (await Target.Client.TryProduceAsync("jobs", 0, BatchOf("k"))).ErrorCode);
+        Assert.Contains("still being copied", await new Site(Target.Address).FailAsync("queues declare jobs"), StringComparison.Ordinal);
     }
 
     [Fact]

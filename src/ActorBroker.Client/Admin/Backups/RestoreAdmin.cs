@@ -1,4 +1,5 @@
 using ActorBroker.Client.Connections;
+using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Client.Admin;
@@ -33,6 +34,10 @@ internal sealed class RestoreAdmin(KafkaClient client)
         while (true)
         {
             var reports = await mirrors.AskAllAsync(name, cancellation);
+            if (reports.Items.SelectMany(report => report.Value).Any(IsIncomplete))
+                throw new KafkaException(
+                    ErrorCode.InvalidRequest,
+                    $"Restore '{name}' was promoted by force before it was complete, so records and consumer positions may be missing.");
             var blocker = MirrorMerge.Of(reports) is [{ State: MirrorState.Paused }]
                 ? $"The restore is paused. To continue it, run: actorbroker mirror resume {name}"
                 : promotion.BlockerOf(reports, client.Metadata.Response.Brokers.Select(broker => broker.NodeId));
@@ -43,4 +48,7 @@ internal sealed class RestoreAdmin(KafkaClient client)
         }
         await mirrors.AlterAsync(new(MirrorOperation.Delete, name), cancellation);
     }
+
+    private static bool IsIncomplete(DescribeMirrorsResponse.Mirror mirror) =>
+        Array.Exists(mirror.Options, option => option.Key == MirrorOption.IncompleteKey);
 }

@@ -34,7 +34,7 @@ internal sealed class BackupChains(RecoveryPoint? latest)
     public List<LogBounds> BeginRound(MetadataImage image, List<LogBounds> cut, long round, long nowMs)
     {
         foreach (var deleted in _current.Keys.Where(log => image.Topic(log.Topic) is null).ToList()) Forget(deleted);
-        Losses = Losses.RemoveAll(loss => nowMs - loss.AtMs > LossShownMs);
+        Losses = Losses.RemoveAll(loss => Math.Abs(nowMs - loss.AtMs) > LossShownMs);
         return cut.ConvertAll(bounds =>
         {
             if (Of(bounds.Log) is not { } chain)
@@ -69,14 +69,14 @@ internal sealed class BackupChains(RecoveryPoint? latest)
     }
 
     /// <summary>Returns the logs of a recovery point. Each chain must be complete at its bounds.</summary>
-    public ImmutableArray<BackedUpLog> Complete(MetadataImage image, List<LogBounds> cut, long timeMs)
+    public ImmutableArray<BackedUpLog> Complete(MetadataImage image, List<LogBounds> cut, PointName point)
     {
         foreach (var bounds in cut)
         {
-            Invariant.Holds(_current[bounds.Log].IsCompleteAt(bounds));
-            _current[bounds.Log] = _current[bounds.Log] with { Start = bounds.Start, CurrentAtMs = timeMs };
+            Invariant.Holds(_current[bounds.Log].IsCompleteAt(bounds, point.Round));
+            _current[bounds.Log] = _current[bounds.Log] with { Start = bounds.Start, CurrentAtMs = point.TimeMs };
         }
-        _lastPointMs = timeMs;
+        _lastPointMs = point.TimeMs;
         return
         [
             .. cut.Select(bounds => bounds.Log)
@@ -105,5 +105,7 @@ internal sealed class BackupChains(RecoveryPoint? latest)
         _renewals.Remove(log);
     }
 
-    public void AddLoss(string text, long nowMs) => Losses = [.. Losses.TakeLast(MaxLosses - 1), new(nowMs, text)];
+    /// <summary>A repeated loss replaces its earlier report, so that it doesn't displace others.</summary>
+    public void AddLoss(string text, long nowMs) =>
+        Losses = [.. Losses.Where(loss => loss.Text != text).TakeLast(MaxLosses - 1), new(nowMs, text)];
 }

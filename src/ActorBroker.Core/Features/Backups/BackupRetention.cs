@@ -27,9 +27,13 @@ internal sealed class BackupRetention(IReadOnlyList<RecoveryPoint> retained)
             .Select(mirror => PointName.Parse(mirror.Options[MirrorImage.BackupPointKey])).ToHashSet();
         var kept = Math.Max(backup.RetentionMs / backup.IntervalMs, 1);
         var count = 0;
-        while (count + kept < points.Count && nowMs - points[count + 1].TimeMs >= backup.RetentionMs
-            && !inUse.Contains(points[count]))
-            count++;
+        for (var next = 1; next < points.Count; next++)
+        {
+            // The age of a point from the future is unknown, so the next one that has an age decides.
+            if (points[next].TimeMs > nowMs) continue;
+            if (nowMs - points[next].TimeMs < backup.RetentionMs) break;
+            while (count < next && count + kept < points.Count && !inUse.Contains(points[count])) count++;
+        }
         return count;
     }
 

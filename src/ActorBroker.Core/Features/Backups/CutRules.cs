@@ -17,6 +17,19 @@ internal static class CutRules
         .OrderBy(topic => topic.Name, StringComparer.Ordinal)
         .GroupBy(topic => StageOf(image, topic)).OrderBy(stage => stage.Key);
 
+    /// <summary>Returns the topics whose log starts must be read before any end. Such a start is a position too: it passes a record once
+    /// its result is stored, and that may be after the end of the result's log has been read.</summary>
+    public static IEnumerable<TopicImage> ConsumedTopics(MetadataImage image) =>
+        Stages(image).SelectMany(stage => stage).Where(topic => !topic.IsInternal && IsTransient(image, topic.Name));
+
+    /// <param name="earlier">The bounds of the <see cref="ConsumedTopics"/> before the first stage.</param>
+    public static List<LogBounds> WithEarlierStarts(List<LogBounds> cut, List<LogBounds> earlier)
+    {
+        var starts = earlier.ToDictionary(bounds => bounds.Log, bounds => bounds.Start);
+        return cut.ConvertAll(bounds =>
+            starts.TryGetValue(bounds.Log, out var start) && start < bounds.Start ? bounds with { Start = start } : bounds);
+    }
+
     /// <summary>Returns why the ends that were read with some metadata may be inconsistent, or null if they aren't. A new leader or a new
     /// partition could have accepted records that the ends don't include.</summary>
     /// <param name="after">The controller's metadata after the last end was read.</param>

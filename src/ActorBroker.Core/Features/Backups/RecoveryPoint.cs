@@ -65,9 +65,11 @@ internal sealed partial record RecoveryPoint(
     {
         try
         {
+            // The checksum comes first, so that garbage isn't mistaken for a later format.
             var header = new WireReader(bytes.AsSpan());
-            header.FormatVersion(Format, "the recovery point");
+            header.Int16();
             if ((uint)header.Int32() != Crc32C.Compute(bytes.AsSpan(header.Position))) throw new WireException("Its checksum is wrong.");
+            new WireReader(bytes.AsSpan()).FormatVersion(Format, "the recovery point");
             var wire = new WireReader(Decompress(bytes, header.Position));
             var point = Read(ref wire);
             var isValid = point.Name == name && point.Logs.All(log => Offset.Zero <= log.Chain.Start && log.Chain.Start <= log.Chain.End)

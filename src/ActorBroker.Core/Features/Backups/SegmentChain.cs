@@ -44,11 +44,18 @@ internal sealed record SegmentChain(long Generation, Offset Start, Offset End, l
     /// reaches it, some keys may have no value at all.</summary>
     public Offset CompleteFrom { get; init; }
 
+    /// <summary>The last round in which a queue's finished messages were missing when they were to be uploaded, or 0. They may have been
+    /// finished after that round's cut, so only a later cut is sure to have their results.</summary>
+    public long CompleteAfterRound { get; init; }
+
     /// <summary>The number of segments since the chain began.</summary>
     public long Segments { get; init; }
 
     /// <summary>The size of those segments.</summary>
     public long Bytes { get; init; }
+
+    /// <summary>True if compaction could have removed a tombstone after the record that it deletes was uploaded.</summary>
+    public bool WasReadWhileCompacted() => Segments > 1 && CompleteFrom > Offset.Zero;
 
     public static SegmentChain Begin(long round, Offset start, long nowMs) => new(round, start, start, nowMs);
 
@@ -68,8 +75,8 @@ internal sealed record SegmentChain(long Generation, Offset Start, Offset End, l
     }
 
     /// <summary>True if the chain has everything that the log had at that moment, and nothing later.</summary>
-    public bool IsCompleteAt(LogBounds bounds) =>
-        LeaderEpoch == bounds.LeaderEpoch && Start <= bounds.Start && End == bounds.End && CompleteFrom <= bounds.End;
+    public bool IsCompleteAt(LogBounds bounds, long round) => LeaderEpoch == bounds.LeaderEpoch && Start <= bounds.Start
+        && End == bounds.End && CompleteFrom <= bounds.End && CompleteAfterRound < round;
 
     /// <summary>Returns whether the log should be uploaded again, to merge small segments or to drop what compaction has removed. Each
     /// limit grows with the log, so the repeated uploads stay in proportion to the incremental ones.</summary>

@@ -58,6 +58,12 @@ internal sealed class MirrorRules : IControllerRules
         return decision with { Events = [.. decision.Events, .. mirrored] };
     }
 
+    /// <summary>Only a restore may copy from the cluster's own ID.</summary>
+    public static ApiResult CheckSource(MetadataImage image, MirrorImage mirror) =>
+        mirror.SourceClusterId == image.ClusterId && !mirror.IsRestore
+            ? new(ErrorCode.InvalidConfig, $"A cluster can't mirror itself, or another one with the ID '{image.ClusterId}'.")
+            : ApiResult.Ok;
+
     /// <summary>Checks a new mirror, except for what depends on its source.</summary>
     public static ApiResult CheckNew(MetadataImage image, string name, ImmutableSortedDictionary<string, string> options)
     {
@@ -89,8 +95,7 @@ internal sealed class MirrorRules : IControllerRules
         var mirror = command.Mirror;
         var result = CheckNew(image, mirror.Name, mirror.Options);
         if (!result.IsOk || image.Mirrors.Mirror(mirror.Name) is not null) return result;
-        if (mirror.SourceClusterId == image.ClusterId && !mirror.IsRestore)
-            return new(ErrorCode.InvalidConfig, "A cluster can't mirror itself.");
+        if (CheckSource(image, mirror) is { IsOk: false } rejection) return rejection;
         events.Add(new MirrorChanged(mirror));
         var adopted = command.Adopted.Select(source => source.Name).ToHashSet();
         foreach (var source in command.Adopted)
@@ -184,7 +189,9 @@ internal sealed class MirrorRules : IControllerRules
             if (topic.Phase != phase) events.Add(new MirroredTopicChanged(topic with { Phase = phase }));
         }
         var state = isForced ? MirrorState.Promoted : MirrorState.Promoting;
-        if (command.Topics.IsEmpty && mirror.State < state) events.Add(new MirrorChanged(mirror with { State = state }));
+        var options = isForced && mirror.IsRestore ? mirror.Options.SetItem(MirrorOption.IncompleteKey, "true") : mirror.Options;
+        if (command.Topics.IsEmpty && mirror.State < state)
+            events.Add(new MirrorChanged(mirror with { State = state, Options = options }));
         return ApiResult.Ok;
     }
 

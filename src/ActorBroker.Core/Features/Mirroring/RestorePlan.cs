@@ -27,13 +27,15 @@ internal sealed class RestorePlan
         var available = Source.Topics.Values.Where(topic => !topic.IsInternal && IsComplete(topic)).ToDictionary(topic => topic.Name);
         if (Array.Find(settings.Topics, name => Find(name) is null) is { } missing)
             throw new InvalidDataException(
-                $"The recovery point of {PointName.TextOf(point.Name.TimeMs)} has no topic '{missing}'. If the topic was deleted, select a "
-                + "point before its deletion.");
+                $"The recovery point of {PointName.TextOf(point.Name.TimeMs)} has no topic '{missing}'. 'actorbroker backup list' shows "
+                + "its topics and queues. If the topic was deleted, select a point before its deletion.");
         Topics = CopiedOwners.InCreationOrder(
             Source, settings.IsWholeCluster ? available.Values : settings.Topics.Select(name => Find(name)!).Distinct());
 
         // An exchange that delays messages is known by its own name, not by that of its topic.
-        TopicImage? Find(string name) => available.GetValueOrDefault(name) ?? available.GetValueOrDefault(ExchangeImage.DelayPrefix + name);
+        TopicImage? Find(string name) => available.GetValueOrDefault(name) ?? available.GetValueOrDefault(ExchangeImage.DelayPrefix + name)
+            ?? available.Values.FirstOrDefault(topic => Source.DisplayNameOf(topic.Name) is var shown
+                && (shown == name || shown == ExchangeImage.DelayPrefix + name));
     }
 
     /// <summary>The time of the recovery point, in milliseconds since 1970.</summary>
@@ -51,6 +53,8 @@ internal sealed class RestorePlan
         _chains.GetValueOrDefault(log) ?? throw new InvalidDataException($"The recovery point lacks a partition of topic {log.Topic}.");
 
     public string NameOf(TopicImage topic) => _settings.NewName ?? topic.Name;
+
+    public string DisplayNameOf(TopicImage topic) => _settings.NewName ?? Source.DisplayNameOf(topic.Name);
 
     /// <summary>Returns the topic as it should be in this cluster.</summary>
     public SourceTopic CopyOf(TopicImage topic, MetadataImage image)
@@ -78,12 +82,15 @@ internal sealed class RestorePlan
         var existing = _settings.IsWholeCluster
             ? image.Topics.Values.Where(topic => !topic.IsInternal).Select(topic => topic.Name).Order(StringComparer.Ordinal).ToList()
             : [.. Topics.Select(NameOf).Where(name => image.Topic(name) is not null)];
-        var listed = string.Join(", ", existing.Take(MaxListedTopics).Select(name => $"'{name}'"));
+        var listed = string.Join(", ", existing.Take(MaxListedTopics).Select(name => $"'{image.DisplayNameOf(name)}'"));
         if (existing.Count > 0)
             return _settings.IsWholeCluster
                 ? $"Restoring everything requires an empty cluster, but this one has topics such as {listed}. Delete them, or restore "
                     + "individual topics."
                 : $"A restore never overwrites a topic. Delete {listed} first, or restore under another name.";
+        foreach (var name in Topics.Select(NameOf))
+            if (image.CollidingName(name) is { } other)
+                return $"Topic '{name}' collides with '{other}' because '.' and '_' are treated as the same character.";
         if (_settings.NewName is not null) return null;
         var names = Topics.Select(topic => topic.Name).ToHashSet();
         return Topics.Select(topic => CopiedOwners.ProblemWith(Source, topic.Name, image, names)).FirstOrDefault(each => each is not null);

@@ -26,6 +26,9 @@ internal sealed partial record AlterMirrorResponse(ErrorCode ErrorCode, string? 
 /// <param name="Value">In an update, null removes the option. In a description, null means that the value is confidential.</param>
 internal readonly record struct MirrorOption(string Key, string? Value)
 {
+    /// <summary>The broker adds this option to a restore that was promoted before it was complete.</summary>
+    public const string IncompleteKey = "restore.incomplete";
+
     /// <summary>Omits the value, which may be a password.</summary>
     public override string ToString() => Key;
 }

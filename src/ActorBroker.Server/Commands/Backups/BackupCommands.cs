@@ -59,7 +59,7 @@ internal static class BackupCommands
 
     public static Command Status(CommandIo io)
     {
-        var command = new ClusterVerb(io, "status", "Show the latest recovery point and the problems of each backup; '-' means unknown");
+        var command = new ClusterVerb(io, "status", "Show each backup's latest recovery point; exits with code 1 on a problem or a loss");
         var name = command.Argument<string?>("NAME", "The backup name; default: all backups", ArgumentArity.ZeroOrOne);
         var wait = command.Switch("--wait", "First wait until the backup contains everything that has been written so far");
         return command.Runs(async (client, output, cancellation) =>
@@ -72,7 +72,9 @@ internal static class BackupCommands
                 ({ } one, true) => [await admin.WaitForBackupAsync(one, text => io.Error.WriteLine(PrintableText.Of(text)), cancellation)],
                 ({ } one, _) => [await admin.DescribeBackupAsync(one, cancellation)],
             };
-            Print([.. backups.Select(RowOf)], output);
+            List<Row> rows = [.. backups.Select(RowOf)];
+            Print(rows, output);
+            return rows.TrueForAll(row => row is { Problem: null, Losses: [] }) ? ExitCode.Ok : ExitCode.Failed;
         });
     }
 

@@ -92,7 +92,7 @@ internal static class RecoveryCommands
             await admin.CompleteRestoreAsync(
                 name, blocker => io.Error.WriteLine(PrintableText.Of(blocker.ReplaceLineEndings(" "))), cancellation);
         }
-        catch (Exception e) when (e is not KafkaException { Code: ErrorCode.ResourceNotFound })
+        catch (Exception e) when (e is not KafkaException { Code: ErrorCode.ResourceNotFound or ErrorCode.InvalidRequest })
         {
             io.Warn($"The restore continues on the brokers. Watch it with 'actorbroker mirror status {name}'. 'actorbroker mirror delete "
                 + $"{name}' cancels it, or removes its entry once it is complete.");

@@ -1,5 +1,8 @@
+using System.Collections.Concurrent;
+using ActorBroker.Copying;
 using ActorBroker.Core.Backups;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Protocol;
 using Akka.Actor;
 
 namespace ActorBroker.Backups;
@@ -8,10 +11,11 @@ namespace ActorBroker.Backups;
 /// actor must subscribe to the metadata.</summary>
 internal sealed class BackupCoordinator : ReceiveActor
 {
-    private static readonly TimeSpan RestartDelay = TimeSpan.FromSeconds(5);
-
     private readonly BackupEnvironment _environment;
-    private readonly Dictionary<string, (BackupImage Backup, CancellationTokenSource Stop)> _runs = [];
+    private readonly BackgroundRuns<BackupImage> _runs;
+
+    /// <summary>By the ID of the backup. A restarting run reads it on another thread.</summary>
+    private readonly ConcurrentDictionary<TopicId, BackupPosition> _positions = [];
     private MetadataImage _image = MetadataImage.Empty;
 
     public static Props Props(BackupEnvironment environment) => Akka.Actor.Props.Create(() => new BackupCoordinator(environment));
@@ -19,6 +23,7 @@ internal sealed class BackupCoordinator : ReceiveActor
     public BackupCoordinator(BackupEnvironment environment)
     {
         _environment = environment;
+        _runs = new(environment.Time, RunAsync, Report);
         Receive<MetadataImage>(Update);
     }
 
@@ -26,7 +31,7 @@ internal sealed class BackupCoordinator : ReceiveActor
 
     protected override void PostStop()
     {
-        foreach (var name in _runs.Keys.ToList()) Stop(name);
+        RunOnly([]);
         _environment.Stores.Dispose();
     }
 
@@ -36,42 +41,29 @@ internal sealed class BackupCoordinator : ReceiveActor
         if (image.Version < before.Version) return;
         _image = image;
         if (ReferenceEquals(image.Backups, before.Backups) && ReferenceEquals(image.Brokers, before.Brokers)) return;
-        var wanted = BackupRules.CoordinatorOf(image) == _environment.Parts.Options.Id ? image.Backups : image.Backups.Clear();
-        foreach (var name in _runs.Keys.Where(name => wanted.GetValueOrDefault(name) != _runs[name].Backup).ToList()) Stop(name);
-        foreach (var backup in wanted.Values.Where(backup => !_runs.ContainsKey(backup.Name)))
+        RunOnly(BackupRules.CoordinatorOf(image) == _environment.Parts.Options.Id ? [.. image.Backups.Values] : []);
+    }
+
+    private void RunOnly(List<BackupImage> wanted)
+    {
+        foreach (var backup in _runs.StopAllBut(wanted)) _environment.Status.Remove(backup);
+        foreach (var id in _positions.Keys.Except(wanted.Select(backup => backup.Id))) _positions.TryRemove(id, out _);
+        foreach (var backup in wanted.Where(backup => !_runs.IsRunning(backup)))
         {
-            var stop = new CancellationTokenSource();
-            _runs.Add(backup.Name, (backup, stop));
             _environment.Status.Add(backup);
-            _ = RunAsync(backup, stop.Token); // It logs its own failures.
+            _runs.Start(backup);
         }
     }
 
-    private void Stop(string name)
+    private Task RunAsync(BackupImage backup, CancellationToken stopped)
     {
-        _runs.Remove(name, out var run);
-        run.Stop.Cancel();
-        run.Stop.Dispose();
-        _environment.Status.Remove(run.Backup);
+        var position = _positions.GetOrAdd(backup.Id, _ => new(_environment.Parts.Environment.Pool));
+        return new BackupRun(backup, position, _environment, stopped).RunAsync();
     }
 
-    /// <summary>An unexpected exception shows in the backup's status, and doesn't stop the broker.</summary>
-    private async Task RunAsync(BackupImage backup, CancellationToken stopped)
+    private void Report(BackupImage backup, Exception failure)
     {
-        while (!stopped.IsCancellationRequested)
-        {
-            try
-            {
-                await new BackupRun(backup, _environment, stopped).RunAsync().ConfigureAwait(false);
-            }
-            catch (Exception e)
-            {
-                // Cancellation interrupts a run with exceptions of many types, and any successor starts over.
-                if (stopped.IsCancellationRequested) return;
-                Log.RunFailed(_environment.Log, e, backup.Name);
-                _environment.Status.Update(backup, status => status with { Problem = $"Unexpected error: {e.Message}" });
-            }
-            await Task.Delay(RestartDelay, _environment.Time, stopped).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
+        Log.RunFailed(_environment.Log, failure, backup.Name);
+        _environment.Status.Update(backup, status => status with { Problem = $"Unexpected error: {failure.Message}" });
     }
 }

@@ -25,8 +25,8 @@ internal sealed record BackupEnvironment(BrokerParts Parts, IController Controll
     /// <summary>The clock for intervals and timeouts, which no test stops.</summary>
     public TimeProvider Time => Parts.Environment.ClientTime;
 
-    /// <summary>The time of day, in milliseconds since 1970.</summary>
-    public long NowMs => Parts.Environment.Time.GetUtcNow().ToUnixTimeMilliseconds();
+    /// <inheritdoc cref="BackupStatus.NowMs"/>
+    public long NowMs => Status.NowMs;
 
     /// <exception cref="IOException">The broker is unknown, or did not respond in time.</exception>
     public async Task<T> AskAsync<T>(BrokerId broker, IBackupMessage request, TimeSpan timeout, CancellationToken cancellation)

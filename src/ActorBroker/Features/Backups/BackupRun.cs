@@ -7,8 +7,8 @@ using ActorBroker.Threads;
 
 namespace ActorBroker.Backups;
 
-/// <summary>Adds recovery points to one backup, in rounds. Its only state is in the target, so any broker can take over.</summary>
-internal sealed class BackupRun(BackupImage backup, BackupEnvironment environment, CancellationToken stopped)
+/// <summary>Adds recovery points to one backup, in rounds. Its only durable state is in the target, so any broker can take over.</summary>
+internal sealed class BackupRun(BackupImage backup, BackupPosition position, BackupEnvironment environment, CancellationToken stopped)
 {
     /// <summary>A change of leaders fails a round or two, which is not worth an operator's attention.</summary>
     private const int FailuresBeforeReport = 4;
@@ -20,13 +20,6 @@ internal sealed class BackupRun(BackupImage backup, BackupEnvironment environmen
     private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromSeconds(15);
 
     private readonly TimeSpan _interval = TimeSpan.FromMilliseconds(backup.IntervalMs);
-    private BackupChains _chains = new(latest: null);
-
-    /// <summary>The point on which <see cref="_chains"/> are based, or null.</summary>
-    private PointName? _latest;
-
-    /// <summary>The latest round, whether or not it has produced a point.</summary>
-    private long _round;
 
     /// <summary>The rounds that have failed since the last point.</summary>
     private int _failures;
@@ -35,8 +28,26 @@ internal sealed class BackupRun(BackupImage backup, BackupEnvironment environmen
     /// <summary>Why the last cleanup failed, or null.</summary>
     private string? _cleanupProblem;
 
+    private BackupChains Chains => position.Chains;
+
     /// <summary>Runs until it is stopped.</summary>
     public async Task RunAsync()
+    {
+        using var turn = await position.Turn.TakeAsync(stopped).ConfigureAwait(false);
+        try
+        {
+            Publish(problem: null);
+            await RunRoundsAsync().ConfigureAwait(false);
+        }
+        catch (Exception) when (!stopped.IsCancellationRequested)
+        {
+            // An unexpected failure may have left the chains in any state.
+            position.Reset();
+            throw;
+        }
+    }
+
+    private async Task RunRoundsAsync()
     {
         while (true)
         {
@@ -65,56 +76,62 @@ internal sealed class BackupRun(BackupImage backup, BackupEnvironment environmen
         await ContinueFromAsync(store, points).ConfigureAwait(false);
 
         var cut = await ClusterCut.TakeAsync(backup, environment, isRetry: _failures > 0, stopped).ConfigureAwait(false);
-        _round = Math.Max(cut.TimeMs, _round + 1);
-        var logs = _chains.BeginRound(cut.Image, cut.Logs, _round, cut.TimeMs);
+        var name = new PointName(NextRound(cut.TimeMs), cut.TimeMs);
+        position.Round = name.Round;
+        var logs = Chains.BeginRound(cut.Image, cut.Logs, name.Round, cut.TimeMs);
         await Uploads(cut, isRenewal: false, TimeSpan.MaxValue).RunAsync(logs, stopped).ConfigureAwait(false);
         // Short-lived queues must not keep every round from completing.
-        logs.RemoveAll(log => !_chains.Of(log.Log)!.IsCompleteAt(log) && environment.Image.Topic(log.Log.Topic) is null);
-        if (logs.Find(log => !_chains.Of(log.Log)!.IsCompleteAt(log)) is { } incomplete)
+        logs.RemoveAll(log => IsIncomplete(log) && environment.Image.Topic(log.Log.Topic) is null);
+        if (logs.Find(IsIncomplete) is { } incomplete)
             throw new IOException(
                 $"Retention or compaction removed records of topic '{cut.Image.Topic(incomplete.Log.Topic)!.Name}' during the upload.");
 
         var options = environment.Parts.Options;
         var metadata = CopiedMetadata.Of(cut.Image, options.Id, options.Settings);
-        var point = new RecoveryPoint(new(_round, cut.TimeMs), metadata, _chains.Complete(cut.Image, logs, cut.TimeMs), _chains.Losses);
+        var point = new RecoveryPoint(name, metadata, Chains.Complete(cut.Image, logs, name), Chains.Losses);
         await ClusterCut.ConfirmAsync(backup, environment, stopped).ConfigureAwait(false);
         await store.PutPointAsync(point, stopped).ConfigureAwait(false);
-        _latest = point.Name;
+        position.Latest = point.Name;
         if (_failures >= FailuresBeforeReport) Log.Recovered(environment.Log, backup.Name);
         _failures = 0;
         Publish(_cleanupProblem);
         environment.Status.Update(backup, status => status with { CoveredMs = cut.StartedMs });
 
         if (--_pointsUntilCleanup <= 0) await CleanUpAsync(store, [.. points, point.Name], point, cut.Image).ConfigureAwait(false);
-        _round++;
-        var renewals = _chains.Renewals(logs, IsCompacted, backup.RetentionMs, _round, cut.TimeMs);
+        position.Round++;
+        var renewals = Chains.Renewals(logs, IsCompacted, backup.RetentionMs, position.Round, cut.TimeMs);
         await Uploads(cut, isRenewal: true, due).RunAsync(renewals, stopped).ConfigureAwait(false);
+
+        bool IsIncomplete(LogBounds log) => !Chains.Of(log.Log)!.IsCompleteAt(log, name.Round);
 
         bool IsCompacted(TopicId topic) => new TopicSettings(cut.Image.Topic(topic)!.Name, cut.Image, options.Id, options.Settings).Compact;
     }
 
+    /// <summary>Rounds also measure the age of chains, so they keep pace with time even after a clock has been far ahead.</summary>
+    private long NextRound(long nowMs) => nowMs > position.Round ? nowMs : position.Round + (_failures == 0 ? backup.IntervalMs : 1);
+
     private RoundUploads Uploads(ClusterCut cut, bool isRenewal, TimeSpan deadline) =>
-        new(backup, environment, _chains, cut.Image, _round, isRenewal, deadline);
+        new(backup, environment, Chains, cut.Image, position.Round, isRenewal, deadline);
 
     /// <summary>Loads the latest point, unless this run has written it. It may be from the previous coordinator, or the target may
     /// have been emptied.</summary>
     private async Task ContinueFromAsync(BackupStore store, List<PointName> points)
     {
         PointName? latest = points.Count > 0 ? points[^1] : null;
-        if (latest == _latest) return;
+        if (latest == position.Latest) return;
         try
         {
-            _chains = new(latest is { } name ? await store.GetPointAsync(name, stopped).ConfigureAwait(false) : null);
+            position.Chains = new(latest is { } name ? await store.GetPointAsync(name, stopped).ConfigureAwait(false) : null);
         }
         catch (InvalidDataException e)
         {
-            _chains = new(latest: null);
-            _chains.AddLoss($"{e.Message} Everything was uploaded again.", environment.NowMs);
+            position.Chains = new(latest: null);
+            Chains.AddLoss($"{e.Message} Everything was uploaded again.", environment.NowMs);
         }
-        if (_latest is { } own && !points.Contains(own))
-            _chains.AddLoss($"The recovery point of {PointName.TextOf(own.TimeMs)} has disappeared from the target.", environment.NowMs);
-        _latest = latest;
-        _round = Math.Max(_round, latest?.Round + 1 ?? 0);
+        if (position.Latest is { } own && !points.Contains(own))
+            Chains.AddLoss($"The recovery point of {PointName.TextOf(own.TimeMs)} has disappeared from the target.", environment.NowMs);
+        position.Latest = latest;
+        position.Round = Math.Max(position.Round, latest?.Round + 1 ?? 0);
         _pointsUntilCleanup = 0;
         Publish(_cleanupProblem);
     }
@@ -124,7 +141,7 @@ internal sealed class BackupRun(BackupImage backup, BackupEnvironment environmen
     {
         try
         {
-            var cleanup = new BackupCleanup(backup, store, _chains, environment.NowMs, stopped);
+            var cleanup = new BackupCleanup(backup, store, Chains, environment.NowMs, stopped);
             await cleanup.RunAsync(points, latest, image, environment.Image).ConfigureAwait(false);
             _cleanupProblem = null;
             _pointsUntilCleanup = PointsPerCleanup;
@@ -140,10 +157,10 @@ internal sealed class BackupRun(BackupImage backup, BackupEnvironment environmen
     private void Publish(string? problem)
     {
         stopped.ThrowIfCancellationRequested();
-        string[] losses = [.. _chains.Losses.Select(loss => loss.Text)];
+        string[] losses = [.. Chains.Losses.Select(loss => loss.Text)];
         var shown = environment.Status.Of(backup)?.Losses ?? [];
         foreach (var loss in losses.Except(shown)) Log.Loss(environment.Log, backup.Name, loss);
-        var lastPointMs = _latest?.TimeMs ?? -1;
+        var lastPointMs = position.Latest?.TimeMs ?? -1;
         environment.Status.Update(backup, status => status with { LastPointMs = lastPointMs, Problem = problem, Losses = losses });
     }
 }

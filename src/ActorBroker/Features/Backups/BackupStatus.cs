@@ -12,7 +12,9 @@ internal sealed class BackupStatus(MetadataCache metadata, TimeProvider time)
     private readonly Lock _gate = new();
     private readonly Dictionary<BackupImage, Progress> _progress = [];
 
-    private long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
+    /// <summary>The time of day, in milliseconds since 1970. A slow clock is corrected, because a point that is dated too early could be
+    /// restored for a time before it was taken.</summary>
+    public long NowMs => metadata.Clock.TimestampMs(time.GetUtcNow().ToUnixTimeMilliseconds());
 
     /// <returns>Null unless this broker coordinates the backup.</returns>
     public Progress? Of(BackupImage backup)

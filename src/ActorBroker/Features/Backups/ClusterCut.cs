@@ -27,11 +27,12 @@ internal sealed record ClusterCut(MetadataImage Image, long StartedMs, long Time
         var startedMs = environment.NowMs;
         var before = environment.Image;
         var stages = CutRules.Stages(before).ToList();
+        var starts = await leaders.DescribeAsync(CutRules.ConsumedTopics(before), cancellation).ConfigureAwait(false);
         var logs = await environment.Commits.RunAsync(before, async () =>
         {
             List<LogBounds> all = [];
             foreach (var stage in stages) all.AddRange(await leaders.DescribeAsync(stage, cancellation).ConfigureAwait(false));
-            return all;
+            return CutRules.WithEarlierStarts(all, starts);
         }).ConfigureAwait(false);
         var timeMs = environment.NowMs;
 

@@ -83,6 +83,7 @@ internal sealed class LogUpload(UploadLog request, LocalLog log, BackupEnvironme
                     return;
                 }
                 if (content.HasHoles) chain = chain with { CompleteFrom = read.LogEnd };
+                if (content.HasHoles && log.IsQueue) chain = chain with { CompleteAfterRound = request.Round };
                 chain = chain.Add(content, out var segment);
                 bytes += content.Batches.Length;
                 upload = PutAsync(store, chain, segment, content.Batches);
@@ -103,7 +104,7 @@ internal sealed class LogUpload(UploadLog request, LocalLog log, BackupEnvironme
     }
 
     /// <summary>True if compaction may have removed tombstones or markers that records in the chain need. A chain from this round is
-    /// accepted regardless, because another one would be no better.</summary>
+    /// accepted regardless, and <see cref="RoundUploads"/> reports the risk.</summary>
     /// <remarks>The chain's time is from the coordinator's clock. If this broker's is far behind, the chain's age is unknown.</remarks>
     private bool MayLackTombstones(SegmentChain chain)
     {

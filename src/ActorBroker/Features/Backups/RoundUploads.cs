@@ -24,6 +24,8 @@ internal sealed class RoundUploads(
     private readonly TimeSpan _timeout =
         LogUpload.WorkTime + (3 * BrokerConfigs.ObjectStorageTimeout.Of(environment.Parts.Options.Settings));
 
+    private readonly long _started = environment.Time.GetTimestamp();
+
     /// <summary>The first failure, after which no lane begins another request.</summary>
     private volatile string? _problem;
 
@@ -68,6 +70,7 @@ internal sealed class RoundUploads(
             lock (_gate)
             {
                 chains.Uploaded(image, bounds, response.Chain, isRenewal, environment.NowMs);
+                if (response.Bytes > 0) CheckTombstones(bounds, response.Chain);
                 if (response.Problem is null && !IsDone(bounds) && response.Chain.End < bounds.End) queue.Enqueue(bounds);
             }
             environment.Status.Uploaded(backup, response.Bytes);
@@ -77,6 +80,21 @@ internal sealed class RoundUploads(
             if (rest > TimeSpan.Zero) await Task.Delay(rest, environment.Time, cancellation).ConfigureAwait(false);
         }
         while (_problem is null && environment.Time.MonotonicNow() < deadline);
+    }
+
+    /// <summary>A leader restarts an older chain that may have missed tombstones. One from this round would do no better the next time, so
+    /// it is kept and reported.</summary>
+    private void CheckTombstones(LogBounds bounds, SegmentChain chain)
+    {
+        if (chain.Generation != round || !chain.WasReadWhileCompacted()) return;
+        var options = environment.Parts.Options;
+        var name = image.Topic(bounds.Log.Topic)!.Name;
+        var topic = new TopicSettings(name, image, options.Id, options.Settings);
+        if (topic.Compact && environment.Time.GetElapsedTime(_started).TotalMilliseconds > TopicConfigs.DeleteRetentionMs.Of(topic))
+            chains.AddLoss(
+                $"Uploading topic '{name}' took longer than its delete.retention.ms, so a restore may bring back deleted keys. Increase "
+                + "that config or the throttle, and back up to a new folder.",
+                environment.NowMs);
     }
 
     private async Task<LogUploaded> UploadAsync(BrokerId leader, UploadLog request, CancellationToken cancellation)

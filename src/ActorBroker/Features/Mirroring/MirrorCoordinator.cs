@@ -1,3 +1,4 @@
+using ActorBroker.Copying;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Mirroring.Restoring;
 using ActorBroker.Positions;
@@ -14,12 +15,10 @@ internal sealed class MirrorCoordinator : ReceiveActor
 {
     public const string Name = "mirrors";
 
-    private static readonly TimeSpan RestartDelay = TimeSpan.FromSeconds(5);
-
     private readonly MirrorEnvironment _environment;
     private readonly MirroredOffsets _offsets;
     private readonly PositionStore _positions;
-    private readonly Dictionary<string, (RunKey Key, CancellationTokenSource Stop)> _runs = [];
+    private readonly BackgroundRuns<RunKey> _runs;
     private MetadataImage _image = MetadataImage.Empty;
 
     /// <summary>A run is replaced when this changes, so that a promotion begins at once.</summary>
@@ -33,6 +32,7 @@ internal sealed class MirrorCoordinator : ReceiveActor
         _environment = environment;
         _offsets = offsets;
         _positions = positions;
+        _runs = new(environment.Time, RunAsync, Report);
         Receive<MetadataImage>(Update);
         Receive<StoreOffsets>(store => _offsets.StoreAsync(store).PipeTo(
             Sender, success: error => new OffsetsStored(error), failure: _ => new OffsetsStored(ErrorCode.UnknownServerError)));
@@ -40,10 +40,7 @@ internal sealed class MirrorCoordinator : ReceiveActor
 
     protected override void PreStart() => Update(_environment.Image);
 
-    protected override void PostStop()
-    {
-        foreach (var name in _runs.Keys.ToList()) Stop(name);
-    }
+    protected override void PostStop() => _runs.StopAllBut([]);
 
     private void Update(MetadataImage image)
     {
@@ -54,49 +51,28 @@ internal sealed class MirrorCoordinator : ReceiveActor
             && ReferenceEquals(image.Brokers, before.Brokers))
             return;
         var coordinates = image.ServingBrokers.FirstOrDefault()?.Id == _environment.Parts.Options.Id;
-        var wanted = image.Mirrors.ByName.Values.Where(mirror => coordinates && mirror.IsActive).ToDictionary(
-            mirror => mirror.Name,
-            mirror => new RunKey(mirror, mirror.IsRestore ? 0 : image.Mirrors.CountTopics(mirror.Name, MirrorPhase.Draining)));
-        foreach (var name in _runs.Keys.Where(name => wanted.GetValueOrDefault(name) != _runs[name].Key).ToList())
-        {
-            Stop(name);
-            if (!wanted.ContainsKey(name)) _environment.Progress.RemoveSync(name);
-        }
-        foreach (var (name, key) in wanted.Where(each => !_runs.ContainsKey(each.Key)))
-        {
-            var stop = new CancellationTokenSource();
-            _runs.Add(name, (key, stop));
-            _ = RunAsync(key.Mirror, stop.Token); // It logs its own failures.
-        }
+        List<RunKey> wanted =
+        [
+            .. from mirror in image.Mirrors.ByName.Values
+               where coordinates && mirror.IsActive
+               select new RunKey(mirror, mirror.IsRestore ? 0 : image.Mirrors.CountTopics(mirror.Name, MirrorPhase.Draining)),
+        ];
+        foreach (var (mirror, _) in _runs.StopAllBut(wanted))
+            if (!wanted.Exists(key => key.Mirror.Name == mirror.Name)) _environment.Progress.RemoveSync(mirror.Name);
+        foreach (var key in wanted.Where(key => !_runs.IsRunning(key))) _runs.Start(key);
     }
 
-    private void Stop(string name)
+    private async Task RunAsync(RunKey key, CancellationToken stopped)
     {
-        _runs.Remove(name, out var run);
-        run.Stop.Cancel();
-        run.Stop.Dispose();
+        using MirrorRounds rounds = key.Mirror.IsRestore
+            ? new RestoreSync(key.Mirror, _environment, _offsets, _positions, stopped)
+            : new MirrorSync(key.Mirror, _environment, _offsets, _positions, stopped);
+        await rounds.RunAsync().ConfigureAwait(false);
     }
 
-    /// <summary>An unexpected exception shows in the mirror's status, and doesn't stop the broker.</summary>
-    private async Task RunAsync(MirrorImage mirror, CancellationToken stopped)
+    private void Report(RunKey key, Exception failure)
     {
-        while (!stopped.IsCancellationRequested)
-        {
-            try
-            {
-                using MirrorRounds rounds = mirror.IsRestore
-                    ? new RestoreSync(mirror, _environment, _offsets, _positions, stopped)
-                    : new MirrorSync(mirror, _environment, _offsets, _positions, stopped);
-                await rounds.RunAsync().ConfigureAwait(false);
-            }
-            catch (Exception e)
-            {
-                // Cancellation interrupts a run with exceptions of many types, and any successor starts over.
-                if (stopped.IsCancellationRequested) return;
-                Log.SyncFailed(_environment.Log, e, mirror.Name);
-                _environment.Progress.SetSync(mirror.Name, new(-1, [$"Unexpected error: {e.Message}"], [], null));
-            }
-            await Task.Delay(RestartDelay, _environment.Time, stopped).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
+        Log.SyncFailed(_environment.Log, failure, key.Mirror.Name);
+        _environment.Progress.SetSync(key.Mirror.Name, new(-1, [$"Unexpected error: {failure.Message}"], [], null));
     }
 }

@@ -28,8 +28,8 @@ internal sealed record MirrorEnvironment(
 
     public WorkPool Pool => Parts.Environment.Pool;
 
-    /// <summary>The time of day, in milliseconds since 1970.</summary>
-    public long NowMs => Parts.Environment.Time.GetUtcNow().ToUnixTimeMilliseconds();
+    /// <summary>The cluster's time in milliseconds since 1970, so that one wrong clock doesn't make a copy look outdated.</summary>
+    public long NowMs => Parts.Clock.CorrectedMs(Parts.Environment.Time.GetUtcNow().ToUnixTimeMilliseconds());
 
     /// <summary>When the task ends, <see cref="Image"/> includes the changes.</summary>
     /// <exception cref="TimeoutException">The controller did not respond. The command may have taken effect.</exception>

@@ -29,8 +29,10 @@ internal sealed class LocalLog(Leadership leadership, IActorRef job, LogAppender
     /// <summary>True if compaction keeps only the last record for each key.</summary>
     public bool HasTombstones => leadership.Log.Rules.RequiresKeys;
 
+    public bool IsQueue => leadership.Log.Rules.Kind is TopicKind.Queue;
+
     /// <summary>True if records may disappear from the middle of the log. A queue's finished messages do so too.</summary>
-    public bool IsCompacted => HasTombstones || leadership.Log.Rules.Kind is TopicKind.Queue;
+    public bool IsCompacted => HasTombstones || IsQueue;
 
     /// <summary>Reads up to the log end, including aborted batches and markers.</summary>
     /// <param name="maxBytes">The first batch may be larger.</param>

@@ -80,7 +80,7 @@ internal sealed class PointCheck(SavedPoint point)
     {
         var expected =
             from stored in offsets
-            where stored.Partition.Topic == Teller.Topic
+            where stored.Partition.Topic == Teller.Topic && stored.Group.StartsWith(Teller.Prefix, StringComparison.Ordinal)
             from number in Enumerable.Range(1, (int)stored.Offset.Value)
             from amount in (int[])[-5, 5]
             select Invariant($"{stored.Group} {number} {amount}");

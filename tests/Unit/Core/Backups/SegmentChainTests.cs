@@ -38,8 +38,12 @@ public class SegmentChainTests
         var chain = SegmentChain.Begin(1, Offset.Zero, 0).Add(content, out _) with { LeaderEpoch = new(0), CompleteFrom = new(3) };
 
         Assert.True(content.HasHoles);
-        Assert.False(chain.IsCompleteAt(BoundsTo(2)));
-        Assert.True(chain.Add(ContentOf(3, "replacement"), out _).IsCompleteAt(BoundsTo(3)));
+        Assert.False(chain.IsCompleteAt(BoundsTo(2), round: 1));
+        Assert.True(chain.Add(ContentOf(3, "replacement"), out _).IsCompleteAt(BoundsTo(3), round: 1));
+
+        var queue = chain with { CompleteFrom = new(2), CompleteAfterRound = 1 };
+        Assert.False(queue.IsCompleteAt(BoundsTo(2), round: 1));
+        Assert.True(queue.IsCompleteAt(BoundsTo(2), round: 2));
 
         static LogBounds BoundsTo(long end) => new(Log, new(0), Offset.Zero, new(end), new(end), SizeBytes: 0);
     }
@@ -86,6 +90,49 @@ public class SegmentChainTests
 
         Assert.Equal(4, BackupRetention.CountExpired(points, backup, MetadataImage.Empty, nowMs: 140));
         Assert.Equal(5, BackupRetention.CountExpired(points, backup, MetadataImage.Empty, nowMs: 1_000_000));
+    }
+
+    [Fact]
+    public void A_point_from_the_far_future_does_not_stop_the_expiry()
+    {
+        var backup = new BackupImage(new(1), "b", "s3://bucket", IntervalMs: 10, RetentionMs: 100, BytesPerSecond: 0);
+        List<PointName> points = [.. Enumerable.Range(0, 15).Select(i => new PointName(i, i == 2 ? 1_000_000 : i * 10))];
+
+        Assert.Equal(4, BackupRetention.CountExpired(points, backup, MetadataImage.Empty, nowMs: 140));
+    }
+
+    [Fact]
+    public void A_clock_that_is_far_behind_expires_nothing()
+    {
+        var backup = new BackupImage(new(1), "b", "s3://bucket", IntervalMs: 50, RetentionMs: 100, BytesPerSecond: 0);
+        List<PointName> points = [.. Enumerable.Range(0, 10).Select(i => new PointName(i, 1000 + (i * 10))), new(10, 5)];
+
+        Assert.Equal(0, BackupRetention.CountExpired(points, backup, MetadataImage.Empty, nowMs: 5));
+    }
+
+    [Fact]
+    public void A_cut_keeps_the_records_that_were_consumed_while_its_ends_were_read()
+    {
+        LogBounds before = new(Log, new(0), Start: new(3), HighWatermark: new(5), End: new(5), SizeBytes: 0);
+        var during = before with { Start = new(4), End = new(6) };
+
+        Assert.Equal([during with { Start = new(3) }], CutRules.WithEarlierStarts([during], [before]));
+        Assert.Equal([during], CutRules.WithEarlierStarts([during], []));
+    }
+
+    [Theory]
+    [InlineData(5)]
+    [InlineData(1_000_000)]
+    public void A_time_that_a_wrong_clock_has_made_ambiguous_is_rejected_unless_it_is_that_of_a_point(long wrongMs)
+    {
+        List<PointName> points = [new(1, 100), new(2, 200), new(3, wrongMs), new(4, 400)];
+        var ambiguousMs = wrongMs < 100 ? 150 : 450;
+
+        var rejection = Assert.Throws<InvalidDataException>(() => PointSelection.Until(points, ambiguousMs));
+
+        Assert.Contains("ambiguous", rejection.Message, StringComparison.Ordinal);
+        Assert.Equal(points, PointSelection.Until(points, 2_000_000));
+        Assert.All(points, point => Assert.Equal(point, PointSelection.Until(points, point.TimeMs)[^1]));
     }
 
     [Fact]

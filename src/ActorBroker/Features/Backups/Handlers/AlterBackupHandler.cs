@@ -45,7 +45,16 @@ internal sealed class AlterBackupHandler(BackupEnvironment environment) : ApiHan
         async Task<ApiResult> ClaimAsync(BackupStore store, CancellationToken cancellation)
         {
             await store.ClaimAsync(image.ClusterId, cancellation).ConfigureAwait(false);
-            return ApiResult.Ok;
+            if (image.Backups.ContainsKey(request.Name)) return ApiResult.Ok;
+
+            // A cluster ID can be configured, so an empty replacement may have that of the lost cluster. Topic IDs are always random.
+            var stored = await store.ListLogsAsync(cancellation).ConfigureAwait(false);
+            return stored.Count == 0 || stored.Exists(log => image.Topic(log.Topic) is not null)
+                ? ApiResult.Ok
+                : new(
+                    ErrorCode.InvalidConfig,
+                    $"'{url}' holds a backup that has none of this cluster's topics, probably from an earlier cluster with the same ID. "
+                    + "Continuing it would eventually delete those records. Use a new folder.");
         }
     }
 }

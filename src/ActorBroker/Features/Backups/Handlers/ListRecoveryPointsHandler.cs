@@ -1,5 +1,6 @@
 using ActorBroker.Apis;
 using ActorBroker.Core.Backups;
+using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Backups.Handlers;
@@ -24,7 +25,8 @@ internal sealed class ListRecoveryPointsHandler(BackupEnvironment environment)
             group log.Chain by image.Topic(log.Log.Topic) into chains
             where chains.Key is { IsInternal: false }
             let name = chains.Key!.Name
-            select new ListRecoveryPointsResponse.Topic(name, image.RoleOf(name).Kind, chains.Count(), chains.Sum(c => c.End - c.Start));
+            select new ListRecoveryPointsResponse.Topic(
+                image.DisplayNameOf(name), image.RoleOf(name).Kind, chains.Count(), chains.Sum(chain => chain.End - chain.Start));
         return new(default, null)
         {
             TimesMs = [.. names.Select(name => name.TimeMs)],

@@ -40,9 +40,6 @@ internal static class TargetRequests
     {
         var all = await store.ListPointsAsync(cancellation).ConfigureAwait(false);
         if (all.Count == 0) throw new InvalidDataException($"'{store.Url}' has no recovery points.");
-        var points = all.FindAll(point => untilMs < 0 || point.TimeMs <= untilMs);
-        return points.Count > 0
-            ? points
-            : throw new InvalidDataException($"The oldest recovery point in '{store.Url}' is from {PointName.TextOf(all[0].TimeMs)}.");
+        return untilMs < 0 ? all : PointSelection.Until(all, untilMs);
     }
 }

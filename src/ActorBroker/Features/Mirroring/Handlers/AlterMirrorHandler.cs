@@ -83,7 +83,7 @@ internal sealed class AlterMirrorHandler(MirrorEnvironment environment) : ApiHan
             var reason = e is OperationCanceledException ? "It did not respond in time." : e.Message;
             return new(ErrorCode.InvalidConfig, $"Can't inspect the source cluster. {reason}");
         }
-        if (mirror.SourceClusterId == image.ClusterId) return new(ErrorCode.InvalidConfig, "A cluster can't mirror itself.");
+        if (MirrorRules.CheckSource(image, mirror) is { IsOk: false } rejection) return ResponseOf(rejection);
 
         var existing = topics.FindAll(
             topic => image.Topic(topic.Name) is not null && TopicSelection.OwnTopic(image, mirror, topic.Name) is null);

@@ -34,9 +34,10 @@ internal sealed class RestoreBackupHandler(MirrorEnvironment environment) : ApiH
         RestoreBackupRequest request, BackupStore store, RequestContext context, CancellationToken cancellation)
     {
         var name = (await TargetRequests.ListAsync(store, request.UntilMs, cancellation).ConfigureAwait(false))[^1];
-        string[] topics = [.. request.Topics.Distinct()];
-        var settings = new RestoreSettings(store.Url.ToString(), name, topics, request.NewName, request.SkipsGroups);
+        var settings = new RestoreSettings(store.Url.ToString(), name, request.Topics, request.NewName, request.SkipsGroups);
         var plan = new RestorePlan(await store.GetPointAsync(name, cancellation).ConfigureAwait(false), settings);
+        // The request may use the names of queues, which can contain the separator of the stored list.
+        if (!settings.IsWholeCluster) settings = settings with { Topics = [.. plan.Topics.Select(topic => topic.Name)] };
         var image = environment.Image;
         // If the mirror exists, the controller decides whether this request is a retry.
         if (image.Mirrors.Mirror(request.Name) is null && plan.ProblemIn(image) is { } problem)
@@ -55,7 +56,7 @@ internal sealed class RestoreBackupHandler(MirrorEnvironment environment) : ApiH
         return new(result.Error, result.Message)
         {
             PointMs = name.TimeMs,
-            Topics = [.. plan.Topics.Select(plan.NameOf).Order(StringComparer.Ordinal)],
+            Topics = [.. plan.Topics.Select(plan.DisplayNameOf).Order(StringComparer.Ordinal)],
             Warnings = findings.Warnings,
         };
     }
