@@ -136,7 +136,8 @@ internal sealed partial class ClusterRun
     private async Task StartBankAsync(ClusterClient client, int number)
     {
         if (number == 0) await CreateTopicAsync(client, Teller.Topic, Teller.Accounts, _features.Compaction ? Compacted : []);
-        var teller = new Teller(client, _recorder, string.Create(CultureInfo.InvariantCulture, $"teller{number}"), hasEpochs: number == 1);
+        var name = string.Create(CultureInfo.InvariantCulture, $"{Teller.Prefix}{number}");
+        var teller = new Teller(client, _recorder, name, hasEpochs: number == 1);
         _bank.Add(teller);
         Watch(teller.RunAsync());
         if (number == 0) return;

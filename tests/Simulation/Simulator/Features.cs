@@ -66,6 +66,9 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
     /// <summary>The cluster mirrors the topics of a second cluster, and the mirror is promoted.</summary>
     public bool Mirror { get; init; }
 
+    /// <summary>The <see cref="Mirror"/> is promoted by force, usually while its source is still being written to.</summary>
+    public bool ForcedPromotion { get; init; }
+
     /// <summary>The cluster is backed up continuously, and a recovery point is restored in a new cluster.</summary>
     public bool Backups { get; init; }
 
@@ -93,7 +96,8 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
             Balancing = Has(nameof(Balancing), percent: 35),
             VoterChanges = Has(nameof(VoterChanges), percent: 40) && !Has(nameof(Disks), percent: 30),
             TopicConfigs = Has(nameof(TopicConfigs), percent: 50),
-            Mirror = Has(nameof(Mirror), percent: 25),
+            Mirror = Has(nameof(Mirror), percent: 36),
+            ForcedPromotion = Has(nameof(ForcedPromotion), percent: 30),
             Backups = Has(nameof(Backups), percent: 25),
             LyingDisks = Has(nameof(LyingDisks), percent: 40),
             Windows = Has(nameof(Windows), percent: 30) && !Has(nameof(LyingDisks), percent: 40),
@@ -155,7 +159,7 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
         if (Amqp) all.Add("AMQP");
         if (Sinks) all.Add("sinks");
         if (Conditions) all.Add("conditional appends");
-        if (Mirror) all.Add("a mirror");
+        if (Mirror) all.Add(ForcedPromotion ? "a mirror with a forced promotion" : "a mirror");
         if (Backups) all.Add("a backup");
         if (TopicConfigs) all.Add("topic configs");
         if (Balancing) all.Add("balancing");

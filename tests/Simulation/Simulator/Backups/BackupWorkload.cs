@@ -89,8 +89,12 @@ internal sealed partial class BackupWorkload(SimulatedWorld world, Recorder reco
         }
     }
 
+    /// <summary>Faults can delay an upload beyond the table's short <c>delete.retention.ms</c>. The points must still be correct.</summary>
+    public bool IsExpected(string error) =>
+        error.Contains("took longer than its delete.retention.ms", StringComparison.Ordinal) || ReportsDeletedRecords(error);
+
     /// <summary>True if the entry reports records that the run's clients have deleted before a round could read them.</summary>
-    public bool IsExpected(string error) => DeletedRecords().Match(error) is { Success: true } match
+    private bool ReportsDeletedRecords(string error) => DeletedRecords().Match(error) is { Success: true } match
         && long.TryParse(match.Groups["last"].ValueSpan, out var last) && int.TryParse(match.Groups["index"].ValueSpan, out var index)
         && last < recorder.DeletedBefore(new(match.Groups["topic"].Value, index)).Value;
 

@@ -12,6 +12,7 @@ internal sealed class CommittedLog
 {
     private readonly List<Entry> _committed = [];
     private readonly SortedDictionary<long, List<Entry>> _open = [];
+    private readonly List<byte[]> _bytes = [];
 
     public sealed record Entry(Offset Offset, Epoch Epoch, string Key, string? Value);
 
@@ -67,8 +68,13 @@ internal sealed class CommittedLog
         return table;
     }
 
+    /// <summary>Returns the log as it was when it ended at a batch boundary.</summary>
+    public CommittedLog Before(Offset end) =>
+        new([.. _bytes.Take(Stored.Count(batch => batch.Header.BaseOffset < end)).SelectMany(bytes => bytes)], end);
+
     private void Add(RecordBatchHeader header, byte[] batch)
     {
+        _bytes.Add(batch);
         End = header.NextOffset;
         Stored.Add((header, header.Attributes.IsControl ? ControlRecord.Of(batch)?.Type : null));
         Batches.Add(FormattableString.Invariant($"{header.BaseOffset}-{header.LastOffset} of {header.ProducerId}/{header.ProducerEpoch}: ")

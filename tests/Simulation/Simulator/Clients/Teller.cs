@@ -12,6 +12,9 @@ namespace ActorBroker.Tests.Simulation.Simulator.Clients;
 /// <param name="hasEpochs">Uses transactions of version 2 (KIP-890).</param>
 internal sealed class Teller(ClusterClient cluster, Recorder recorder, string name, bool hasEpochs)
 {
+    /// <summary>Begins the names of the run's own tellers. The administrator commits offsets for their topic too.</summary>
+    public const string Prefix = "teller";
+
     public const string Topic = "bank";
     public const int Accounts = 3;
 

@@ -4,10 +4,11 @@ using ActorBroker.Tests.Simulation.Simulator.Clients;
 
 namespace ActorBroker.Tests.Simulation.Simulator.Mirrors;
 
-/// <summary>Creates the mirror, and pauses, resumes and verifies it. Once the source is idle, it requests an unforced promotion.</summary>
+/// <summary>Creates the mirror, and pauses, resumes and verifies it. Then it promotes it.</summary>
 /// <remarks>Any broker may respond with old metadata, and a request that timed out may arrive later. So each step depends on the latest
 /// description, and not on the earlier steps.</remarks>
-internal sealed class MirrorOperator(ClusterClient cluster, Recorder recorder, SourceWorkload source)
+/// <param name="forces">True to force the promotion at a random time, instead of waiting until the source is idle.</param>
+internal sealed class MirrorOperator(ClusterClient cluster, Recorder recorder, SourceWorkload source, bool forces)
 {
     public const string Name = "migration";
 
@@ -16,6 +17,9 @@ internal sealed class MirrorOperator(ClusterClient cluster, Recorder recorder, S
         new("bootstrap.servers", $"{SourceBroker.Host}:9092"), new("topics", MirroredTopics.Pattern), new("replication.factor", "3"),
         new("refresh.interval.ms", "2000"), new("request.timeout.ms", "5000"),
     ];
+
+    /// <summary>From then on, the target's end offsets may no longer be the source's.</summary>
+    private bool _hasForced;
 
     /// <summary>The latest description from the mirror's coordinator, for the report of a failure.</summary>
     public string Status { get; private set; } = "no status";
@@ -35,12 +39,15 @@ internal sealed class MirrorOperator(ClusterClient cluster, Recorder recorder, S
     {
         if ((await cluster.AskAnyAsync(new DescribeMirrorsRequest(Name), 0)).Mirrors is not [var mirror]) return false;
         if (mirror.Sync is { } sync) Status = $"{mirror.State}: {sync.PromotionBlocker} {string.Join(' ', sync.Problems)}";
-        if (Array.Find(mirror.Topics, topic => topic.Name == MirroredTopics.Events) is { } events)
+        if (!_hasForced && Array.Find(mirror.Topics, topic => topic.Name == MirroredTopics.Events) is { } events)
             source.Copied = Offset.Max(source.Copied, events.Partitions[0].EndOffset);
+        var hasAllPartitions = mirror.Topics.Sum(topic => topic.Partitions.Length) == MirroredTopics.Partitions.Length;
+        _hasForced |= forces && hasAllPartitions && Random.Next(4) == 0;
         MirrorOperation? operation = mirror.State switch
         {
+            MirrorState.Paused or MirrorState.Running when _hasForced => MirrorOperation.ForcePromote,
             MirrorState.Paused => MirrorOperation.Resume,
-            MirrorState.Running when source.IsIdle => MirrorOperation.Promote,
+            MirrorState.Running when source.IsIdle && !forces => MirrorOperation.Promote,
             MirrorState.Running when Random.Next(15) == 0 => MirrorOperation.Pause,
             _ => null,
         };

@@ -48,9 +48,9 @@ internal sealed class MirrorRun : IDisposable
     /// <param name="client">A client of the target, which suffers the network's faults.</param>
     public void StartTarget(ClusterClient client)
     {
-        _operator = new(client, _recorder, _source!);
+        _operator = new(client, _recorder, _source!, _features.ForcedPromotion);
         _target = new(client, _recorder, _source!, _newest, _watch);
-        _watch(_target.RunAsync(_operator));
+        _watch(_target.RunAsync(_operator, isAudited: !_features.ForcedPromotion));
     }
 
     public void Dispose() => _broker.Dispose();
@@ -86,16 +86,32 @@ internal sealed class MirrorRun : IDisposable
         {
             if (_newest().Partition(partition) is null) return $"{partition} was not mirrored";
             var source = _broker.LogOf(partition);
-            var isCompacted = partition == MirroredTopics.OfTable || (partition.Topic == MirroredTopics.Bank && _features.Compaction);
-            foreach (var (host, copy) in replicasOf(partition))
+            var copies = replicasOf(partition).ToList();
+            if (_features.ForcedPromotion)
             {
-                var log = new PromotedLog(copy, source, _recorder.DeletedBefore(partition), isCompacted);
-                if (log.Difference() is { } copied) return $"{partition} on {host} differs from its source: {copied}";
-                if (LaterDifference(partition, log) is { } later) return $"{partition} on {host} differs after its promotion: {later}";
+                if (PromotedLog.CopiedEnd(copies[0].Log, source) is not { } end) return $"{partition} on {copies[0].Host} is not sealed";
+                if (partition == MirroredTopics.OfEvents[0] && end < _source!.Copied)
+                    return $"{partition} was sealed at offset {end}, although it had been copied up to {_source.Copied}";
+                source = source.Before(end);
             }
+            foreach (var (host, copy) in copies)
+                if (ReplicaDifference(partition, copy, source) is { } difference) return $"{partition} on {host} {difference}";
             if (OffsetDifference(partition, source.End) is { } offsets) return offsets;
         }
         return null;
+    }
+
+    private string? ReplicaDifference(TopicPartition partition, CommittedLog copy, CommittedLog source)
+    {
+        var isCompacted = partition == MirroredTopics.OfTable
+            || (partition.Topic == MirroredTopics.Bank && MirroredTopics.IsBankCompacted(_features));
+        var log = new PromotedLog(copy, source, _recorder.DeletedBefore(partition), isCompacted)
+        {
+            SourceHasGoneOn = _features.ForcedPromotion,
+        };
+        return log.Difference() is { } copied ? $"differs from its source: {copied}"
+            : LaterDifference(partition, log) is { } later ? $"differs after its promotion: {later}"
+            : null;
     }
 
     /// <summary>The source is shut down after the promotion, because the target must no longer depend on it.</summary>
@@ -109,6 +125,7 @@ internal sealed class MirrorRun : IDisposable
         _promotedAt = _world.Now;
         _broker.EndFaults();
         await faults;
+        await client.WaitUntilAsync(() => _source.IsIdle);
         _broker.Stop();
     }
 
@@ -137,6 +154,10 @@ internal sealed class MirrorRun : IDisposable
         where original.Partition == partition
         let expected = original with { Offset = Offset.Min(original.Offset, end), Epoch = Epoch.None }
         from found in _target!.Offsets
-        where found.Group == original.Group && found.Partition == partition && found != expected
+        where found.Group == original.Group && found.Partition == partition && !IsAcceptable(found, expected)
         select $"expected {expected} after the promotion, but found {found}").FirstOrDefault();
+
+    /// <summary>After a forced promotion, a group may repeat records, but must not skip any.</summary>
+    private bool IsAcceptable(GroupOffset found, GroupOffset expected) =>
+        _features.ForcedPromotion ? found.Offset <= expected.Offset && found.Epoch == Epoch.None : found == expected;
 }

@@ -10,7 +10,7 @@ internal static class MirroredTopics
     /// run.</summary>
     public const string Events = "mirrored-events";
 
-    /// <summary>Has transactional producers. It is compacted in runs with <see cref="Features.Compaction"/>.</summary>
+    /// <summary>Has transactional producers.</summary>
     public const string Bank = "mirrored-bank";
 
     /// <summary>A compacted topic with tombstones.</summary>
@@ -23,4 +23,7 @@ internal static class MirroredTopics
     public static readonly TopicPartition[] OfBank = [.. Enumerable.Range(0, Teller.Accounts).Select(i => new TopicPartition(Bank, i))];
     public static readonly TopicPartition OfTable = new(Table, 0);
     public static readonly TopicPartition[] Partitions = [.. OfEvents, .. OfBank, OfTable];
+
+    /// <summary>After a forced promotion, the source's batches are needed to tell which transactions were open.</summary>
+    public static bool IsBankCompacted(Features features) => features is { Compaction: true, ForcedPromotion: false };
 }

@@ -15,6 +15,21 @@ internal sealed class PromotedLog(CommittedLog copy, CommittedLog source, Offset
     /// <summary>True if transactions that began after the promotion may still be open.</summary>
     public bool MayHaveWriters { get; init; }
 
+    /// <summary>True if the source's compaction may have replaced copied records with ones that were never copied.</summary>
+    public bool SourceHasGoneOn { get; init; }
+
+    /// <summary>Returns the offset at which a promotion's own batches begin, or null if the copy has no producer reset.</summary>
+    public static Offset? CopiedEnd(CommittedLog copy, CommittedLog source)
+    {
+        var index = copy.Stored.FindLastIndex(batch => batch.Header.ResetsProducers);
+        if (index < 0) return null;
+        var original = source.Stored.Select(batch => batch.Header with { LeaderEpoch = Epoch.None }).ToHashSet();
+        while (index > 0 && copy.Stored[index - 1] is (var header, ControlRecordType.Abort)
+            && !original.Contains(header with { LeaderEpoch = Epoch.None }))
+            index--;
+        return copy.Stored[index].Header.BaseOffset;
+    }
+
     public string? Difference() => (isCompacted ? null : BatchDifference()) ?? RecordDifference() ?? SealDifference();
 
     public static string? FirstDifference<T>(List<T> expected, List<T> found)
@@ -40,7 +55,10 @@ internal sealed class PromotedLog(CommittedLog copy, CommittedLog source, Offset
 
     private string? RecordDifference()
     {
-        return FirstDifference(RecordsOf(source), RecordsOf(copy));
+        var expected = RecordsOf(source);
+        var found = RecordsOf(copy);
+        if (isCompacted && SourceHasGoneOn) found.RemoveAll(entry => !source.Entries.Any(kept => kept.Key == entry.Key));
+        return FirstDifference(expected, found);
 
         List<CommittedLog.Entry> RecordsOf(CommittedLog log)
         {

@@ -74,7 +74,7 @@ internal sealed class SourceWorkload(ClusterClient cluster, Recorder target, Fea
         // The mirror must copy a tombstone before the source removes it, so delete.retention.ms keeps its default.
         (string, string)[] compacted = [("cleanup.policy", "compact"), ("max.compaction.lag.ms", "1500")];
         await CreateTopicAsync(Events, OfEvents.Length - 1, []);
-        await CreateTopicAsync(Bank, OfBank.Length, features.Compaction ? compacted : []);
+        await CreateTopicAsync(Bank, OfBank.Length, IsBankCompacted(features) ? compacted : []);
         await CreateTopicAsync(Table, 1, compacted);
         StartProducer(OfEvents[0], table: null);
         StartProducer(OfTable, new());

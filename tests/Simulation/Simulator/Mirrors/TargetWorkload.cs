@@ -39,7 +39,8 @@ internal sealed class TargetWorkload(
     /// <summary>What the clients are waiting for, or null if they are done.</summary>
     public string? Undone { get; private set; } = "the promotion is not complete";
 
-    public async Task RunAsync(MirrorOperator mirror)
+    /// <param name="isAudited">False if the promotion may tear transfers.</param>
+    public async Task RunAsync(MirrorOperator mirror, bool isAudited)
     {
         await cluster.WaitUntilAsync(() => run.HasBegun);
         foreach (var name in TellerNames) watch(ReserveProducerIdAsync(name));
@@ -47,13 +48,14 @@ internal sealed class TargetWorkload(
         watch(early);
         await mirror.RunAsync();
         _isPromoted = true;
+        await cluster.WaitUntilAsync(() => source.IsIdle);
 
         Undone = "the promoted topics don't accept writes";
         await ReadOffsetsAsync();
         var tellers = await WriteAsync();
         await early;
         Undone = "the promoted bank is not audited";
-        await new Auditor(cluster, run, [.. source.Tellers, .. tellers]) { Bank = Bank }.RunAsync();
+        if (isAudited) await new Auditor(cluster, run, [.. source.Tellers, .. tellers]) { Bank = Bank }.RunAsync();
         await ReadOffsetsAsync();
         Undone = null;
     }
