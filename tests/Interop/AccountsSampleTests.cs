@@ -79,6 +79,65 @@ public sealed class AccountsSampleTests
         }
     }
 
+    [Fact]
+    public async Task Accounts_are_balanced_after_all_brokers_were_destroyed_under_load_and_restored()
+    {
+        using var folder = new TempFolder();
+        var url = new Uri(folder.FullName).AbsoluteUri;
+        await using var cluster = new OperatedCluster();
+        var backedUp = await DestroyUnderLoadAsync(cluster, url);
+
+        cluster.Configure(4, cluster.Voters(4), $"backup.allowed.urls={url}");
+        cluster.Start(4);
+        await cluster.RepeatAsync($"actorbroker backup verify {url} -b $B");
+        await cluster.RunAsync($"actorbroker backup restore {url} -b $B");
+
+        // The node makes one deposit at a time, so any consistent state has the first ones and no others.
+        var restored = CentsByKafkaClient(cluster.Bootstrap);
+        Assert.InRange(restored.Count, backedUp, int.MaxValue);
+        Assert.Equal(Enumerable.Range(1, restored.Count), restored);
+        await using var node = StartAlone(cluster);
+        for (var account = 0; account < Accounts; account++)
+            Assert.Equal(restored.Where(cents => cents % Accounts == account).Sum(), await AskAsync(node, $"balance {account}"));
+        await AskAsync(node, "deposit 0 1 after-the-restore");
+        var expected = restored.Sum() + 1;
+        await UntilAsync(async () => await AskAsync(node, "total") >= expected);
+        Assert.Equal(expected, await AskAsync(node, "total"));
+    }
+
+    /// <returns>The number of deposits that the backup must contain.</returns>
+    private static async Task<int> DestroyUnderLoadAsync(OperatedCluster cluster, string url)
+    {
+        int[] brokers = [1, 2, 3];
+        foreach (var id in brokers) cluster.Configure(id, cluster.Voters(brokers), $"backup.allowed.urls={url}");
+        foreach (var id in brokers) cluster.Start(id);
+        await cluster.RepeatAsync("actorbroker topics create all-are-up --replication-factor 3 -b $B");
+        await cluster.RunAsync($"actorbroker backup create main --to {url} --interval-ms 200 --retention-ms 3600000 -b $B");
+        await using var node = StartAlone(cluster);
+        var deposits = 0;
+
+        // Each account has replaced a snapshot by then.
+        while (deposits < 50 * Accounts) await DepositAsync();
+        var backedUp = deposits;
+        var waiting = cluster.RunAsync("actorbroker backup status main --wait -b $B");
+        while (!waiting.IsCompleted) await DepositAsync();
+        await waiting;
+
+        for (var i = 0; i < DepositsPerRound; i++) await node.Input.WriteLineAsync(NextDeposit());
+        await node.Input.FlushAsync();
+        await NumberAsync(node);
+        foreach (var id in brokers) await cluster.StopAsync(id, "KILL");
+        node.Signal("KILL");
+        return backedUp;
+
+        Task DepositAsync() => AskAsync(node, NextDeposit());
+
+        string NextDeposit() => $"deposit {++deposits % Accounts} {deposits} {deposits}";
+    }
+
+    private static ChildProcess StartAlone(OperatedCluster cluster) =>
+        ChildProcess.Start("dotnet", [Repository.AccountsSample, cluster.Bootstrap, $"{Ports.Free()}"]);
+
     private static async Task<long> AskAsync(ChildProcess node, string command)
     {
         await node.Input.WriteLineAsync(command);
