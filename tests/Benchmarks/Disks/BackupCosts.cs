@@ -1,20 +1,21 @@
 using System.Diagnostics;
-using System.Globalization;
 using ActorBroker.Client;
 using ActorBroker.Tests.Benchmarks.Harness;
 using ActorBroker.Tests.Benchmarks.Sockets;
 
 namespace ActorBroker.Tests.Benchmarks.Disks;
 
-/// <summary>Compares a backup to a directory, and its restore, with a plain copy of the same files. Also measures the latency of another
-/// topic with and without a backup that keeps up with it.</summary>
+/// <summary>Compares a backup to a directory, and its restore, with a plain copy of the same files. Also measures a producer's latency
+/// with and without a backup that keeps up with it.</summary>
 internal static class BackupCosts
 {
     private const string Topic = "bulk";
     private const int Partitions = 4;
     private const int Batches = 1000;
 
-    private static readonly TimeSpan LatencyRound = TimeSpan.FromSeconds(6);
+    /// <summary>About 10 MB/s for ten seconds.</summary>
+    private const int SteadyBatchBytes = 10_000;
+    private const int SteadyBatches = 10_000;
 
     public static async Task RunAsync(TextWriter output, int rounds)
     {
@@ -85,19 +86,34 @@ internal static class BackupCosts
         Sample SampleSince(long started) => new(megabytes / Stopwatch.GetElapsedTime(started).TotalSeconds);
     }
 
-    /// <summary>The interval is a sixtieth of the default, so that each round has several recovery points.</summary>
+    /// <summary>The interval is a twentieth of the default, so that each round has several recovery points. The share of the time that is
+    /// spent uploading doesn't depend on it.</summary>
     private static async Task CompareLatencyAsync(TextWriter output, int rounds, AdminClient admin, int port, string url)
     {
-        var options = new BackupOptions { Interval = TimeSpan.FromSeconds(1), Retention = TimeSpan.FromHours(1) };
+        var options = new BackupOptions { Interval = TimeSpan.FromSeconds(3), Retention = TimeSpan.FromHours(1) };
+        await MeasureAsync("warm-up", isBackedUp: true);
+        List<double> ratios = [];
         for (var round = 0; round < rounds; round++)
         {
-            var idle = await QuietTopic.BesideAsync(port, $"idle-{round}", () => Task.Delay(LatencyRound));
-            await admin.CreateBackupAsync("b", url, options);
-            await admin.WaitForBackupAsync("b");
-            var busy = await QuietTopic.BesideAsync(port, $"busy-{round}", () => Task.Delay(LatencyRound));
+            var without = await MeasureAsync($"without-{round}", isBackedUp: false);
+            var with = await MeasureAsync($"with-{round}", isBackedUp: true);
+            ratios.Add(with.At(0.99) / without.At(0.99));
+            output.WriteLine($"no backup: {without}; backup: {with}");
+        }
+        output.WriteLine($"ratio of the producer's p99: {new Spread(ratios)}, aim at most 1.2");
+
+        async Task<Percentiles> MeasureAsync(string topic, bool isBackedUp)
+        {
+            await Neighbours.WriteAsync(port, topic, Partitions, batches: Partitions);
+            if (isBackedUp)
+            {
+                await admin.CreateBackupAsync("b", $"{url}/{topic}", options);
+                await admin.WaitForBackupAsync("b");
+            }
+            var latency = await SteadyProducer.RunAsync(port, topic, Partitions, SteadyBatchBytes, SteadyBatches);
             await admin.DeleteBackupAsync("b");
-            output.WriteLine(string.Create(
-                CultureInfo.InvariantCulture, $"no backup: {idle}; backup: {busy}; ratio of p99 {busy.At(0.99) / idle.At(0.99):0.00}"));
+            await admin.DeleteTopicAsync(topic);
+            return latency;
         }
     }
 }
