@@ -189,6 +189,7 @@ internal sealed partial class ClusterRun
         if (NewestMetadata().Topic(Administrator.Reused) is { } unused)
             _wipedOnlyReplicas.UnionWith(unused.Partitions.Where(p => p.Replicas.Except(p.Adding).SequenceEqual([broker.Id]))
                 .Select(p => (unused.Id, p.Index)));
+        _reverted = broker;
         LosesRecords(broker);
     }
 

@@ -26,8 +26,8 @@ internal sealed partial class ClusterRun
     /// <summary>The newest metadata that any broker has had. It is kept while all brokers are down.</summary>
     private MetadataImage _newest = MetadataImage.Empty;
 
-    /// <summary>The broker that has not been in sync since one of its directories was wiped or rolled back. With two such brokers, the
-    /// controller can't know whether the third has all records, and rightly reports that some may be lost.</summary>
+    /// <summary>The broker that has not been in sync since one of its directories was replaced, wiped or rolled back. With two such
+    /// brokers, the controller can't know whether the third has all records, and rightly reports that some may be lost.</summary>
     private SimulatedBroker? _reverted;
 
     /// <summary>The damage that was done so far.</summary>
