@@ -82,6 +82,22 @@ public class ControllerJournalTests : TestKit
     }
 
     [Fact]
+    public void A_linearizable_read_waits_for_a_majority()
+    {
+        var controller = Start(1);
+        Allocate(controller);
+        StopVoter(Voters[1]);
+        StopVoter(Voters[2]);
+        var backup = new BackupImage(default, "b", "file:///b", IntervalMs: 1000, RetentionMs: 1000, BytesPerSecond: 0);
+        controller.Tell(new Request(1, ++_requests, new ControllerCommand.ConfirmBackup(backup, Voters[0])), TestActor);
+        Send(controller);
+        ExpectNoMsg(TimeSpan.FromMilliseconds(300));
+        StartVoter(Voters[2]);
+        Assert.IsType<ControllerCommand.BackupCommand.Answer>(ExpectMsg<Response>().Answer);
+        ExpectAllocated();
+    }
+
+    [Fact]
     public void A_controller_that_stops_answers_waiting_requests()
     {
         var controller = Start(1);

@@ -20,5 +20,5 @@ internal abstract partial record ControllerCommand
     /// <summary>Succeeds if the broker still coordinates this backup. It changes nothing, but the response brings the sender's metadata up
     /// to date.</summary>
     [Message("confirm-backup")]
-    public sealed record ConfirmBackup(BackupImage Backup, BrokerId Coordinator) : BackupCommand;
+    public sealed record ConfirmBackup(BackupImage Backup, BrokerId Coordinator) : BackupCommand, ILinearizableRead;
 }

@@ -73,6 +73,10 @@ internal abstract partial record ControllerCommand
     }
 }
 
+/// <summary>A command that changes nothing, but must not be answered from the state of a controller that has been replaced. The controller
+/// responds only after a majority of the voters has confirmed that it still leads.</summary>
+internal interface ILinearizableRead;
+
 /// <summary>The controller's answer to a command.</summary>
 [MessageFamily]
 internal abstract partial record ControllerResponse;

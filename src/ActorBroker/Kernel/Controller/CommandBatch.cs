@@ -44,7 +44,8 @@ internal sealed class CommandBatch(ClusterState committed)
 
     public ImmutableArray<ReadOnlyMemory<byte>> Entries => [.. _entries];
 
-    /// <summary>The journal's offset after the entries, or none until they are appended.</summary>
+    /// <summary>The journal's offset after the entries, or none until they are appended. A batch of reads appends nothing, and waits for
+    /// <see cref="Core.Controller.Quorum.QuorumCandidate.ConfirmLeadership"/> instead.</summary>
     public Offset End { get; set; } = Offset.None;
 
     public bool IsEmpty => _decisions.Count == 0;

@@ -88,6 +88,7 @@ internal sealed partial class ControllerActor
                     Context.Parent.Tell(new Elected(won.Epoch, _state.Image.ClusterId));
                     break;
                 case CandidateEffect.Committed(var end): Committed(end); break;
+                case CandidateEffect.Confirmed: Complete(_committing!); break;
                 case CandidateEffect.Lost lost: Lost(lost); break;
                 case CandidateEffect.ForeignVoter(var voter): Log.ForeignVoter(_log, voter); break;
                 case CandidateEffect.RestoredVoter(var voter): Log.RestoredVoter(_log, voter); break;

@@ -75,7 +75,7 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
     private ControllerPolicy _policy;
     private ClusterState _state = ClusterState.Empty;
 
-    /// <summary>The batch that the voters have not committed yet. Other commands wait for it.</summary>
+    /// <summary>The batch that the voters have not committed or confirmed yet. Other commands wait for it.</summary>
     private CommandBatch? _committing;
 
     /// <summary>The next snapshot waits for this version: for as many events as the last snapshot had. So the cost of snapshots for each
@@ -200,7 +200,8 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
         if (!batch.IsEmpty)
         {
             var entries = batch.Entries;
-            batch.End = _quorum.Append(entries, Now) + entries.Length;
+            if (entries.IsEmpty) _quorum.ConfirmLeadership(Now);
+            else batch.End = _quorum.Append(entries, Now) + entries.Length;
             _committing = batch;
         }
         else if (count == CommandBatch.MaxCommands) Self.Tell(new DecideMore()); // Heartbeats in the mailbox come first.
@@ -233,7 +234,7 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
         var decision = batch.State.Handle(command, _policy);
         if (decision.Events.IsEmpty)
         {
-            if (batch.IsEmpty) Respond(work, decision.Answer);
+            if (batch.IsEmpty && command is not ILinearizableRead) Respond(work, decision.Answer);
             else batch.Add(work, decision, []);
             return;
         }
@@ -268,7 +269,11 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
 
     private void Committed(Offset end)
     {
-        if (_committing is not { } batch || batch.End > end) return;
+        if (_committing is { End.IsNone: false } batch && batch.End <= end) Complete(batch);
+    }
+
+    private void Complete(CommandBatch batch)
+    {
         _committing = null;
         var from = _state.Image.Version;
         Publish(from, batch.EventsByMessage());

@@ -73,6 +73,15 @@ internal sealed class QuorumCluster
         return candidate.Committed > offset;
     }
 
+    /// <returns>Whether the leader is confirmed when all messages have arrived.</returns>
+    public bool Confirm(QuorumCandidate leader)
+    {
+        var earlier = Effects.Count;
+        leader.ConfirmLeadership(_now);
+        Run();
+        return Effects.Skip(earlier).OfType<CandidateEffect.Confirmed>().Any();
+    }
+
     /// <inheritdoc cref="Change"/>
     public VoterOutcome Add(QuorumCandidate leader, int voter, int attempts = 10) =>
         Change(leader, attempts, () => leader.AddVoter(VoterNode.AddressOf(voter), _now));

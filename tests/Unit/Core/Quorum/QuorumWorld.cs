@@ -30,6 +30,9 @@ internal sealed class QuorumWorld
     private readonly ImmutableArray<VoterAddress>[] _expected = [[], [], []];
     private readonly List<Action> _network = [];
     private readonly Dictionary<Epoch, QuorumCandidate> _committers = [];
+
+    /// <summary>For each pending confirmation of a leader, the number of entries that were committed when it was requested.</summary>
+    private readonly Dictionary<QuorumCandidate, int> _reads = [];
     private readonly List<int> _states = [0];
 
     /// <summary>The sets of voters that a leader has appended and a later leader may still use: the last committed one and those
@@ -183,7 +186,11 @@ internal sealed class QuorumWorld
     private void Tick(int argument)
     {
         _now += Timeout;
-        _candidates[argument % 3].Tick(_now);
+        var candidate = _candidates[argument % 3];
+        candidate.Tick(_now);
+        if (!candidate.MayAppend || argument / 3 % 2 == 0) return;
+        _reads[candidate] = Committed.Count;
+        candidate.ConfirmLeadership(_now);
     }
 
     private void Compact(int argument)
@@ -257,6 +264,10 @@ internal sealed class QuorumWorld
             case CandidateEffect.Committed committed:
                 var known = Offset.Min(new Offset(Committed.Count), committed.End);
                 Extend(candidate, known, candidate.Between(known, committed.End));
+                break;
+            case CandidateEffect.Confirmed:
+                Assert.True(_reads.Remove(candidate, out var entries));
+                Assert.True(candidate.Committed.Value >= entries, "A replaced leader was confirmed.");
                 break;
             case CandidateEffect.Lost or CandidateEffect.ForeignVoter: break;
             default: Assert.Fail($"Unexpected effect {effect}"); break;

@@ -12,6 +12,9 @@ internal sealed partial class QuorumCandidate
 
     private VoterChange? _change;
 
+    /// <summary>The number of the first request after <see cref="ConfirmLeadership"/>, or null if no confirmation is pending.</summary>
+    private long? _confirmingFrom;
+
     /// <summary>The newest voters in the log, committed or not. Only a leader knows them.</summary>
     public ImmutableArray<VoterAddress> Voters => [.. _log.Voters!.Disks.Keys.Select(id => _voters[id].Address)];
 
@@ -27,6 +30,15 @@ internal sealed partial class QuorumCandidate
     /// <inheritdoc cref="AddVoter"/>
     public VoterOutcome RemoveVoter(BrokerId voter, UInt128 disk, TimeSpan now) =>
         Change(VoterAddress.Unknown(voter), adds: false, disk, now);
+
+    /// <summary>Checks that no other leader had been elected before this call, without writing to the journal (Raft's ReadIndex).
+    /// <see cref="CandidateEffect.Confirmed"/> follows when a majority has answered a later request.</summary>
+    public void ConfirmLeadership(TimeSpan now)
+    {
+        Invariant.Holds(MayAppend);
+        _confirmingFrom = _requests + 1;
+        ProbeVoters(now);
+    }
 
     /// <summary>The state of all voters. The candidate must be the leader.</summary>
     public QuorumStatus Status(TimeSpan now)
@@ -70,9 +82,15 @@ internal sealed partial class QuorumCandidate
     {
         var change = new VoterChange(voter.Id, adds, _requests + 1, now);
         if (adds) _voters.Add(voter.Id, new VoterProgress(voter) { Next = _log.End });
-        foreach (var asked in _voters.Values)
-            if (!asked.IsForeign(_log.Voters!.Journal)) Replicate(asked, now);
+        ProbeVoters(now);
         return change;
+    }
+
+    /// <summary>Sends a request to each voter, even if it is up to date or hasn't answered the last one.</summary>
+    private void ProbeVoters(TimeSpan now)
+    {
+        foreach (var voter in _voters.Values)
+            if (!voter.IsForeign(_log.Voters!.Journal)) Replicate(voter, now);
     }
 
     private void EndChange()
@@ -84,6 +102,7 @@ internal sealed partial class QuorumCandidate
     private void Advance(VoterProgress voter, TimeSpan now)
     {
         var hasNews = Commit();
+        CountConfirmations();
         hasNews |= RecordNewDisk(voter);
         if (hasNews) ReplicateToAll(now);
         else if (voter.Awaited == 0) ReplicateIfBehind(voter, now);
@@ -104,6 +123,15 @@ internal sealed partial class QuorumCandidate
             hadWon ? new CandidateEffect.Committed(end)
             : new CandidateEffect.Won(Epoch, _log.Snapshot, _log.Between(_log.Start, end)));
         return true;
+    }
+
+    private void CountConfirmations()
+    {
+        if (_confirmingFrom is not { } first) return;
+        var voters = _log.Voters!;
+        if (_voters.Values.Count(v => v.CountsIn(voters) && v.LastAnswered >= first) < voters.Majority) return;
+        _confirmingFrom = null;
+        _effects.Enqueue(new CandidateEffect.Confirmed());
     }
 
     /// <summary>Records the new disk of a voter that has caught up; see <see cref="VoterSet"/>. The leader records a disk only after the

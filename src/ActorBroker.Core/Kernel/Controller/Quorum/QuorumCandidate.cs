@@ -98,6 +98,7 @@ internal sealed partial class QuorumCandidate
         Committed = Offset.Zero;
         _source = null;
         _change = null;
+        _confirmingFrom = null;
         _expected = [.. voters.OrderBy(voter => voter.Id)];
         _foreign.Clear();
         _voters.Clear();
@@ -207,6 +208,9 @@ internal abstract record CandidateEffect
 
     /// <summary>All entries before <paramref name="End"/> are durable on a majority and never change.</summary>
     public sealed record Committed(Offset End) : CandidateEffect;
+
+    /// <summary>This candidate was still the leader at the last <see cref="QuorumCandidate.ConfirmLeadership"/>.</summary>
+    public sealed record Confirmed : CandidateEffect;
 
     /// <summary>A voter has voted for another candidate in a higher epoch. Uncommitted entries may still become committed. The shell may
     /// campaign again, after a pause that differs from other candidates' pauses.</summary>
