@@ -73,7 +73,7 @@ internal sealed class CommandBatch(ClusterState committed)
     public IEnumerable<ImmutableArray<MetadataEvent>> EventsByMessage()
     {
         var all = MetadataEvents.Split([.. _decisions.SelectMany(decided => decided.Decision.Events)]);
-        if (all.Length == 1) return all;
+        if (all is [{ IsEmpty: false }]) return all;
         return _decisions.Select(decided => decided.Decision.Events).Where(events => !events.IsEmpty)
             .SelectMany(events => MetadataEvents.Split(events));
     }

@@ -234,7 +234,9 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
         var decision = batch.State.Handle(command, _policy);
         if (decision.Events.IsEmpty)
         {
-            if (batch.IsEmpty && command is not ILinearizableRead) Respond(work, decision.Answer);
+            // The controller of a standalone broker can't be replaced.
+            var needsConfirmation = command is ILinearizableRead && IsClustered;
+            if (batch.IsEmpty && !needsConfirmation) Respond(work, decision.Answer);
             else batch.Add(work, decision, []);
             return;
         }
