@@ -22,6 +22,7 @@ internal static class MirrorReports
             (ReportMirroredPartition partition, { } mirror) => Report(state.Image, mirror, partition, events),
             (SyncMirroredTopic sync, { IsActive: true } mirror) => SyncTopic(state, mirror, sync, policy, events),
             (SyncMirroredAcls sync, { IsActive: true } mirror) => SyncAcls(state.Image, mirror, sync, events),
+            (RemoveMirroredBinding removal, { IsActive: true } mirror) => Unbind(state.Image, mirror, removal, events),
             (SealMirroredTopics seal, { IsActive: true } mirror) => Seal(state.Image, mirror, seal, events),
             _ => Outdated,
         };
@@ -110,6 +111,18 @@ internal static class MirrorReports
         foreach (var acl in command.Deleted.Distinct().Where(acl => image.Mirrors.Acls.GetValueOrDefault(acl) == mirror.Name))
             events.Add(new AclDeleted(acl));
         return ApiResult.Ok;
+    }
+
+    private static ApiResult Unbind(MetadataImage image, MirrorImage mirror, RemoveMirroredBinding command, List<MetadataEvent> events)
+    {
+        if (image.Exchange(command.Exchange) is not { } exchange || !exchange.Bindings.Contains(command.Binding)) return ApiResult.Ok;
+        if (!MirroredDefinitions.IsFollowing(exchange, command.Binding.Target, Follows)) return Outdated;
+        var edit = new RouteEdit(image);
+        edit.Unbind(exchange, command.Binding);
+        events.AddRange(edit.Finish());
+        return ApiResult.Ok;
+
+        bool Follows(string topic) => TopicSelection.OwnTopic(image, mirror, topic) is { IsFollowing: true };
     }
 
     /// <summary>Seals all the topics or none, so that a transaction that spans several of them is never split.</summary>

@@ -42,15 +42,20 @@ internal sealed class MirroredDefinitions(MetadataImage source, MetadataImage im
     }
 
     /// <summary>Returns the bindings to add, and then those to remove. The topics must exist.</summary>
-    public List<Definition> AfterTopics(Findings findings) =>
+    public List<Definition> AfterTopics(MirrorToken mirror, Findings findings) =>
     [
         .. _missing.Bindings(IsWanted, _missing.Exists, findings),
         .. from exchange in image.Routes.Exchanges.Values.OrderBy(each => each.Name, StringComparer.Ordinal)
            from binding in exchange.Bindings
            where IsFollowing(exchange, binding.Target) && source.Exchange(exchange.Name)?.Bindings.Contains(binding) is not true
            select new Definition(
-               $"the removal of a binding from exchange '{exchange.DisplayName()}'", new ControllerCommand.Unbind(exchange.Name, binding)),
+               $"the removal of a binding from exchange '{exchange.DisplayName()}'",
+               new ControllerCommand.RemoveMirroredBinding(mirror, exchange.Name, binding)),
     ];
+
+    /// <summary>Returns whether a binding follows the source, because the topic at either end of it does.</summary>
+    public static bool IsFollowing(ExchangeImage exchange, Target target, Func<string, bool> topicFollows) =>
+        (exchange.HasOwnTopic && topicFollows(exchange.Name)) || (target.Kind is not TargetKind.Exchange && topicFollows(target.Name));
 
     /// <summary>Returns one of this cluster's own queues that the policy matches, whose messages its limits could drop.</summary>
     private QueueImage? LocalQueueOf(PolicyImage policy)
@@ -66,6 +71,5 @@ internal sealed class MirroredDefinitions(MetadataImage source, MetadataImage im
         (image.Exchange(exchange.Name) is { HasOwnTopic: false } || topics.Contains(exchange.Name))
         && (target.Kind is TargetKind.Exchange || IsFollowing(exchange, target));
 
-    private bool IsFollowing(ExchangeImage exchange, Target target) => (exchange.HasOwnTopic && topics.Contains(exchange.Name))
-        || (target.Kind is not TargetKind.Exchange && topics.Contains(target.Name));
+    private bool IsFollowing(ExchangeImage exchange, Target target) => IsFollowing(exchange, target, topics.Contains);
 }

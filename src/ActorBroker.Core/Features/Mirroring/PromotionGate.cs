@@ -15,9 +15,12 @@ internal sealed class PromotionGate(TimeSpan quietTime)
 
     /// <param name="source">The source's high watermarks of all draining partitions, read after this round's group offsets.</param>
     /// <param name="copied">The high watermarks of the copies, at which this round's group offsets were capped.</param>
+    /// <param name="askedAt">When <paramref name="source"/> was requested. It says nothing about later writes, because this process may
+    /// have been paused since.</param>
     /// <returns>What the promotion must still wait for, or null if the topics can be sealed.</returns>
     public string? Observe(
-        IReadOnlyDictionary<TopicPartition, Offset> source, IReadOnlyDictionary<TopicPartition, Offset> copied, TimeSpan now)
+        IReadOnlyDictionary<TopicPartition, Offset> source, IReadOnlyDictionary<TopicPartition, Offset> copied, TimeSpan askedAt,
+        TimeSpan now)
     {
         var before = _ends;
         _ends = source;
@@ -34,7 +37,7 @@ internal sealed class PromotionGate(TimeSpan quietTime)
             if (own < end) return $"Partition '{partition}' is {end - own} offset(s) behind the source.";
             if (own > end) return $"Partition '{partition}' ends at offset {own} here, but at {end} on the source.";
         }
-        if (source.Count == 0 || now - _unchangedSince >= quietTime) return null;
+        if (source.Count == 0 || askedAt - _unchangedSince >= quietTime) return null;
         return _written is { } written
             ? $"Partition '{written}' was recently written on the source. Stop the producers there."
             : "Checking that the source is idle.";

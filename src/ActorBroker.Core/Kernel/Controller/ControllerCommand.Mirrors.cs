@@ -41,6 +41,10 @@ internal abstract partial record ControllerCommand
         MirrorToken Mirror, [Codec(typeof(SecurityCodecs))] ImmutableArray<Acl> Created,
         [Codec(typeof(SecurityCodecs))] ImmutableArray<Acl> Deleted) : MirrorReport(Mirror);
 
+    /// <summary>Removes a binding that the source no longer has, unless it has since been promoted.</summary>
+    [Message("remove-mirrored-binding")]
+    public sealed record RemoveMirroredBinding(MirrorToken Mirror, string Exchange, BindingImage Binding) : MirrorReport(Mirror);
+
     /// <summary>Ends the copying of draining topics, because their records and group offsets are complete.</summary>
     /// <param name="EndsMirror">True if the promotion of the whole mirror is complete with these topics.</param>
     /// <param name="NowMs">The time from which a restored topic's retention counts, in milliseconds since 1970.</param>

@@ -89,6 +89,7 @@ internal sealed class BackupRun(BackupImage backup, BackupPosition position, Bac
         var options = environment.Parts.Options;
         var metadata = CopiedMetadata.Of(cut.Image, options.Id, options.Settings);
         var point = new RecoveryPoint(name, metadata, Chains.Complete(cut.Image, logs, name), Chains.Losses);
+        var confirmedMs = environment.NowMs;
         await ClusterCut.ConfirmAsync(backup, environment, stopped).ConfigureAwait(false);
         await store.PutPointAsync(point, stopped).ConfigureAwait(false);
         position.Latest = point.Name;
@@ -97,7 +98,8 @@ internal sealed class BackupRun(BackupImage backup, BackupPosition position, Bac
         Publish(_cleanupProblem);
         environment.Status.Update(backup, status => status with { CoveredMs = cut.StartedMs });
 
-        if (--_pointsUntilCleanup <= 0) await CleanUpAsync(store, [.. points, point.Name], point, cut.Image).ConfigureAwait(false);
+        if (--_pointsUntilCleanup <= 0)
+            await CleanUpAsync(store, [.. points, point.Name], point, cut.Image, confirmedMs).ConfigureAwait(false);
         position.Round++;
         var renewals = Chains.Renewals(logs, IsCompacted, backup.RetentionMs, position.Round, cut.TimeMs);
         await Uploads(cut, isRenewal: true, due).RunAsync(renewals, stopped).ConfigureAwait(false);
@@ -137,11 +139,13 @@ internal sealed class BackupRun(BackupImage backup, BackupPosition position, Bac
     }
 
     /// <summary>A failure doesn't delay the next point, which matters more.</summary>
-    private async Task CleanUpAsync(BackupStore store, List<PointName> points, RecoveryPoint latest, MetadataImage image)
+    /// <param name="confirmedMs">A time at which this broker was still the coordinator. Points expire as of then, because another
+    /// coordinator may be extending them if this one has been paused since.</param>
+    private async Task CleanUpAsync(BackupStore store, List<PointName> points, RecoveryPoint latest, MetadataImage image, long confirmedMs)
     {
         try
         {
-            var cleanup = new BackupCleanup(backup, store, Chains, environment.NowMs, stopped);
+            var cleanup = new BackupCleanup(backup, store, Chains, confirmedMs, stopped);
             await cleanup.RunAsync(points, latest, image, environment.Image).ConfigureAwait(false);
             _cleanupProblem = null;
             _pointsUntilCleanup = PointsPerCleanup;

@@ -82,7 +82,7 @@ internal sealed class MirrorSync : MirrorRounds
             isSettled &= await SyncTopicAsync(image, copy, hasDelayLog, findings).ConfigureAwait(false);
         }
         if (catalog.Routes is null) return isSettled;
-        var bindings = new MirroredDefinitions(catalog.Routes, Environment.Image, names).AfterTopics(findings);
+        var bindings = new MirroredDefinitions(catalog.Routes, Environment.Image, names).AfterTopics(Token, findings);
         await DefineAsync(bindings, findings).ConfigureAwait(false);
         return isSettled;
     }
@@ -136,9 +136,10 @@ internal sealed class MirrorSync : MirrorRounds
 
         var wanted = topics.SelectMany(topic => topic.Value.Partitions, (topic, p) => new TopicPartition(topic.Key, p.Index))
             .ToDictionary(partition => partition, _ => OffsetQueries.Latest);
+        var askedAt = Environment.Time.MonotonicNow();
         var sourceEnds = await OffsetQueries.ListAsync(source.Client, wanted, Stopped).ConfigureAwait(false);
         if (sourceEnds.Count != wanted.Count) return "The source did not list the offsets of all partitions.";
-        return _gate.Observe(sourceEnds, ends, Environment.Time.MonotonicNow())
+        return _gate.Observe(sourceEnds, ends, askedAt, Environment.Time.MonotonicNow())
             ?? await SealAsync(draining.Select(topic => topic.Topic)).ConfigureAwait(false);
     }
 }

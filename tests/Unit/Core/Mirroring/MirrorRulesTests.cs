@@ -3,6 +3,7 @@ using ActorBroker.Core.Controller;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Mirroring;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Exchanges;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Tests.Unit.Core.Controller;
 using static ActorBroker.Core.Controller.ControllerCommand;
@@ -100,6 +101,26 @@ public class MirrorRulesTests
 
         Assert.False(Do(stale).IsOk);
         Assert.Equal(MirrorPhase.Draining, PhaseOf("t"));
+    }
+
+    [Theory]
+    [InlineData]
+    [InlineData("t")]
+    public void A_stale_coordinator_cannot_remove_the_binding_of_a_promoted_topic(params string[] promoted)
+    {
+        var binding = BindingImage.Of(new Binding("t"));
+        var removal = new RemoveMirroredBinding(Token, "x", binding);
+        Assert.True(_cluster.Route(AnyRoutes.Fanout("x")).IsOk);
+        Assert.True(_cluster.Route(new Bind("x", binding)).IsOk);
+        Assert.True(Do(removal).IsOk);
+        Assert.Empty(_cluster.Image.Exchange("x")!.Bindings);
+        Assert.True(_cluster.Route(new Bind("x", binding)).IsOk);
+
+        var noOptions = ImmutableSortedDictionary<string, string?>.Empty;
+        Assert.True(Do(new ChangeMirror(MirrorOperation.ForcePromote, "m", noOptions, [.. promoted], ValidateOnly: false)).IsOk);
+
+        Assert.False(Do(removal).IsOk);
+        Assert.Single(_cluster.Image.Exchange("x")!.Bindings);
     }
 
     [Fact]

@@ -26,8 +26,16 @@ public class PromotionGateTests
         Assert.Contains(blocker, Observe(source: 10, copied, second: 60), StringComparison.Ordinal);
     }
 
-    private string? Observe(long source, long? copied, int second) =>
-        _gate.Observe(Ends(source), Ends(copied), TimeSpan.FromSeconds(second));
+    [Fact]
+    public void A_pause_during_a_request_does_not_count_as_quiet_time()
+    {
+        Observe(source: 10, copied: 10, second: 0, pausedSeconds: 60);
+        Assert.NotNull(Observe(source: 10, copied: 10, second: 61, pausedSeconds: 60));
+        Assert.Null(Observe(source: 10, copied: 10, second: 122));
+    }
+
+    private string? Observe(long source, long? copied, int second, int pausedSeconds = 0) =>
+        _gate.Observe(Ends(source), Ends(copied), TimeSpan.FromSeconds(second), TimeSpan.FromSeconds(second + pausedSeconds));
 
     private static Dictionary<TopicPartition, Offset> Ends(long? end) => end is null ? [] : new() { [new("t", 0)] = new(end.Value) };
 }
