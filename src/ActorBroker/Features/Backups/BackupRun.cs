@@ -130,7 +130,8 @@ internal sealed class BackupRun(BackupImage backup, BackupPosition position, Bac
             position.Chains = new(latest: null);
             Chains.AddLoss($"{e.Message} Everything was uploaded again.", environment.NowMs);
         }
-        if (position.Latest is { } own && !points.Contains(own))
+        // If there is a newer point, another coordinator has taken over, and may have expired this broker's last one.
+        if (position.Latest is { } own && !points.Exists(point => point.Round >= own.Round))
             Chains.AddLoss($"The recovery point of {PointName.TextOf(own.TimeMs)} has disappeared from the target.", environment.NowMs);
         position.Latest = latest;
         position.Round = Math.Max(position.Round, latest?.Round + 1 ?? 0);
