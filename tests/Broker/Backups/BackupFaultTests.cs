@@ -1,5 +1,7 @@
+using ActorBroker.Journal.Files;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Protocol.Records;
 using ActorBroker.Tests.Broker.Mirroring;
 using ActorBroker.Tests.Broker.Server.Mirrors;
 
@@ -52,6 +54,24 @@ public sealed class BackupFaultTests : BackupTest
         Assert.Equal(2, SegmentsOf("t").Length);
         await RestoreAsync();
         Assert.Equal("0=a 1=b", await AtTarget.RecordsAsync("t"));
+    }
+
+    [Theory]
+    [InlineData(RecordBatchHeader.LeaderEpochAt)] // A batch's own CRC doesn't cover its epoch.
+    [InlineData(RecordBatchHeader.SizeBytes)]
+    public async Task A_corrupt_batch_in_the_only_replica_stops_the_backup_until_its_loss_is_accepted(int position)
+    {
+        foreach (var value in (string[])["a", "b", "c"]) await Source.Client.ProduceAsync("t", 0, value);
+        using (var segment = Source.Disk.Open(Path.Combine("data", "t-0", "00000000000000000000.log"), LogFileMode.OpenExisting))
+            segment.Write([0x40], (segment.LengthBytes / 3) + position);
+
+        await AtSource.RunAsync($"backup create b --to {Url} --interval-ms 100 --retention-ms 3600000");
+
+        await UntilStatusAsync("Failed to read offset 1");
+        await AtSource.RunAsync("log accept-loss t --execute");
+        await BackUpAsync();
+        await RestoreAsync();
+        Assert.Equal("0=a 2=c", await AtTarget.RecordsAsync("t"));
     }
 
     [Fact]

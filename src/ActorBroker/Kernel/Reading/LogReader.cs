@@ -34,6 +34,10 @@ internal sealed class LogReader(Leadership partition, IActorRef owner, ILogger l
     /// <summary>If true, the reader also returns the records above the high watermark.</summary>
     public bool ToLogEnd { get; init; }
 
+    /// <summary>If true, the batches go into a lasting copy. The replica then verifies them even if it has written them itself, because no
+    /// CRC covers their leader epochs, and the reader never skips corrupt offsets.</summary>
+    public bool IsStrict { get; init; }
+
     /// <summary>If true, the isolation level is read_committed: a read ends at the last stable offset, and leaves out aborted
     /// transactions.</summary>
     public bool OnlyCommitted { get; set; }
@@ -69,6 +73,7 @@ internal sealed class LogReader(Leadership partition, IActorRef owner, ILogger l
             ToLogEnd = ToLogEnd,
             OnlyCommitted = OnlyCommitted,
             KnownEpoch = partition.Epoch,
+            Distrusts = IsStrict,
             SkipsDamage = from == _damagedAt,
         };
         partition.Log.Actor.Tell(_request, ActorRefs.NoSender);
@@ -109,7 +114,7 @@ internal sealed class LogReader(Leadership partition, IActorRef owner, ILogger l
     private bool MayLose()
     {
         partition.Log.Actor.Tell(new Replica.CorruptionFound(Position), ActorRefs.NoSender);
-        return partition.Log.ReplicaCount <= 1;
+        return !IsStrict && partition.Log.ReplicaCount <= 1;
     }
 
     private void Lose(Offset end)

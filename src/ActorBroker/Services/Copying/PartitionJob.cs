@@ -41,7 +41,7 @@ internal sealed class PartitionJob : ReceiveActor
         _leadership = leadership;
         _parts = parts;
         _work = work;
-        _reader = new(leadership, Self, log) { MaxBytes = 0, ToLogEnd = true };
+        _reader = new(leadership, Self, log) { MaxBytes = 0, ToLogEnd = true, IsStrict = true };
         Receive<Read>(read =>
         {
             _read = read;
