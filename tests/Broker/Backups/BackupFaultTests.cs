@@ -75,6 +75,50 @@ public sealed class BackupFaultTests : BackupTest
     }
 
     [Fact]
+    public async Task A_renewal_that_keeps_failing_is_reported_and_does_not_stop_recovery_points()
+    {
+        const int RetentionMs = 300;
+        await Source.Client.CreateAsync(
+            "table", 1, ("cleanup.policy", "compact"), ("segment.ms", "1"), ("min.cleanable.dirty.ratio", "0.01"));
+        await Source.Client.ProduceAsync("table", 0, MirrorTest.BatchOf("cold"));
+        await Source.Client.ProduceAsync("table", 0, MirrorTest.BatchOf("hot"));
+        await BackUpAsync();
+        await UntilAsync(async () =>
+        {
+            await Source.Client.ProduceAsync("table", 0, MirrorTest.BatchOf("hot"));
+            return (await Source.Client.ReadAsync("table", 0))[1].Offset > 1;
+        });
+        // Stop the compaction, so that only the renewal reads the first segment again. The restart ends a pass that has begun.
+        await AtSource.RunAsync("configs alter topic table --add min.compaction.lag.ms=3600000");
+        await Source.DisposeAsync();
+        await Source.StartAgainAsync();
+        await BackUpAsync();
+        using (var segment = Source.Disk.Open(Path.Combine("data", "table-0", "00000000000000000000.log"), LogFileMode.OpenExisting))
+            segment.Write([0x40], RecordBatchHeader.SizeBytes);
+
+        await AtSource.RunAsync($"backup update b --retention-ms {RetentionMs}");
+
+        await UntilStatusAsync("Can't refresh the copy");
+        await BackUpAsync(RetentionMs);
+        await AtSource.RunAsync("log accept-loss table --execute");
+        await UntilAsync(async () => await AtSource.TryAsync("backup status b") is (0, _));
+    }
+
+    [Fact]
+    public async Task A_recovery_point_that_disappears_is_reported()
+    {
+        await BackUpAsync();
+
+        // A round that is under way may replace the deleted points before the next one looks for them.
+        await UntilAsync(async () =>
+        {
+            foreach (var point in Directory.GetFiles(Path.Combine(Root.Path, "prod", "points"), "*.point")) File.Delete(point);
+            var (_, io) = await AtSource.TryAsync("backup status b");
+            return io.Out.Contains("has disappeared from the target", StringComparison.Ordinal);
+        });
+    }
+
+    [Fact]
     public async Task A_corrupt_object_fails_the_verification_and_stops_a_restore_until_it_is_repaired()
     {
         await Source.Client.ProduceAsync("t", 0, "a");

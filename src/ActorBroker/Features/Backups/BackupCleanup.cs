@@ -6,7 +6,10 @@ namespace ActorBroker.Backups;
 
 /// <summary>Deletes expired recovery points and the segments that only they needed, and notices segments that have disappeared. It must not
 /// run during an upload of the same backup.</summary>
-internal sealed class BackupCleanup(BackupImage backup, BackupStore store, BackupChains chains, long nowMs, CancellationToken stopped)
+/// <param name="confirmCoordinator">Throws unless this broker is still the coordinator. Otherwise a missing object proves nothing, because
+/// the successor may have expired it.</param>
+internal sealed class BackupCleanup(
+    BackupImage backup, BackupStore store, BackupChains chains, long nowMs, Func<Task> confirmCoordinator, CancellationToken stopped)
 {
     private const int ConcurrentCalls = 16;
 
@@ -29,7 +32,7 @@ internal sealed class BackupCleanup(BackupImage backup, BackupStore store, Backu
             var listings = await Task.WhenAll(some.Select(log => store.ListSegmentsAsync(log, stopped))).ConfigureAwait(false);
             foreach (var (log, segments) in some.Zip(listings))
             {
-                if (needed.TryGetValue(log, out var chain)) Check(log, chain, segments, image);
+                if (needed.TryGetValue(log, out var chain)) await CheckAsync(log, chain, segments, image).ConfigureAwait(false);
                 var unneeded = segments.FindAll(segment => !retention.IsNeeded(log, segment));
                 await ForEachAsync(unneeded, segment => store.DeleteSegmentAsync(log, segment, stopped)).ConfigureAwait(false);
                 await store.DiscardUnfinishedAsync(log, stopped).ConfigureAwait(false);
@@ -56,16 +59,18 @@ internal sealed class BackupCleanup(BackupImage backup, BackupStore store, Backu
             }
             catch (InvalidDataException e)
             {
+                await confirmCoordinator().ConfigureAwait(false);
                 chains.AddLoss(e.Message, nowMs);
             }
         }
         return oldest;
     }
 
-    private void Check(TopicIdPartition log, SegmentChain chain, List<StoredSegment> segments, MetadataImage image)
+    private async Task CheckAsync(TopicIdPartition log, SegmentChain chain, List<StoredSegment> segments, MetadataImage image)
     {
         chain.Resolve(segments, out var missingBefore);
         if (missingBefore.IsNone) return;
+        await confirmCoordinator().ConfigureAwait(false);
         chains.Forget(log);
         var partition = new TopicPartition(image.Topic(log.Topic)!.Name, log.Partition);
         chains.AddLoss(

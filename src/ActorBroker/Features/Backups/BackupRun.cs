@@ -28,6 +28,12 @@ internal sealed class BackupRun(BackupImage backup, BackupPosition position, Bac
     /// <summary>Why the last cleanup failed, or null.</summary>
     private string? _cleanupProblem;
 
+    /// <summary>The consecutive rounds whose renewals have failed.</summary>
+    private int _renewalFailures;
+
+    /// <summary>Why the renewals keep failing, or null.</summary>
+    private string? _renewalProblem;
+
     private BackupChains Chains => position.Chains;
 
     /// <summary>Runs until it is stopped.</summary>
@@ -36,7 +42,7 @@ internal sealed class BackupRun(BackupImage backup, BackupPosition position, Bac
         using var turn = await position.Turn.TakeAsync(stopped).ConfigureAwait(false);
         try
         {
-            Publish(problem: null);
+            Publish();
             await RunRoundsAsync().ConfigureAwait(false);
         }
         catch (Exception) when (!stopped.IsCancellationRequested)
@@ -59,7 +65,7 @@ internal sealed class BackupRun(BackupImage backup, BackupPosition position, Bac
             catch (Exception e) when (BackupStore.IsFailure(e) && !stopped.IsCancellationRequested)
             {
                 if (++_failures == FailuresBeforeReport) Log.Stalled(environment.Log, backup.Name, e.Message);
-                Publish(_failures >= FailuresBeforeReport ? e.Message : _cleanupProblem);
+                Publish(_failures >= FailuresBeforeReport ? e.Message : null);
                 due = environment.Time.MonotonicNow() + Backoff.After(_failures - 1, FirstRetryDelay, MaxRetryDelay);
             }
             var rest = due - environment.Time.MonotonicNow();
@@ -90,19 +96,19 @@ internal sealed class BackupRun(BackupImage backup, BackupPosition position, Bac
         var metadata = CopiedMetadata.Of(cut.Image, options.Id, options.Settings);
         var point = new RecoveryPoint(name, metadata, Chains.Complete(cut.Image, logs, name), Chains.Losses);
         var confirmedMs = environment.NowMs;
-        await ClusterCut.ConfirmAsync(backup, environment, stopped).ConfigureAwait(false);
+        await ConfirmAsync().ConfigureAwait(false);
         await store.PutPointAsync(point, stopped).ConfigureAwait(false);
         position.Latest = point.Name;
         if (_failures >= FailuresBeforeReport) Log.Recovered(environment.Log, backup.Name);
         _failures = 0;
-        Publish(_cleanupProblem);
+        Publish();
         environment.Status.Update(backup, status => status with { CoveredMs = cut.StartedMs });
 
         if (--_pointsUntilCleanup <= 0)
             await CleanUpAsync(store, [.. points, point.Name], point, cut.Image, confirmedMs).ConfigureAwait(false);
         position.Round++;
         var renewals = Chains.Renewals(logs, IsCompacted, backup.RetentionMs, position.Round, cut.TimeMs);
-        await Uploads(cut, isRenewal: true, due).RunAsync(renewals, stopped).ConfigureAwait(false);
+        await RenewAsync(cut, renewals, due).ConfigureAwait(false);
 
         bool IsIncomplete(LogBounds log) => !Chains.Of(log.Log)!.IsCompleteAt(log, name.Round);
 
@@ -111,6 +117,9 @@ internal sealed class BackupRun(BackupImage backup, BackupPosition position, Bac
 
     /// <summary>Rounds also measure the age of chains, so they keep pace with time even after a clock has been far ahead.</summary>
     private long NextRound(long nowMs) => nowMs > position.Round ? nowMs : position.Round + (_failures == 0 ? backup.IntervalMs : 1);
+
+    /// <summary>Throws unless this broker is still the coordinator.</summary>
+    private Task ConfirmAsync() => ClusterCut.ConfirmAsync(backup, environment, stopped);
 
     private RoundUploads Uploads(ClusterCut cut, bool isRenewal, TimeSpan deadline) =>
         new(backup, environment, Chains, cut.Image, position.Round, isRenewal, deadline);
@@ -127,6 +136,8 @@ internal sealed class BackupRun(BackupImage backup, BackupPosition position, Bac
         }
         catch (InvalidDataException e)
         {
+            // If this broker has been paused since the listing, its successor may have expired the point.
+            await ConfirmAsync().ConfigureAwait(false);
             position.Chains = new(latest: null);
             Chains.AddLoss($"{e.Message} Everything was uploaded again.", environment.NowMs);
         }
@@ -136,7 +147,7 @@ internal sealed class BackupRun(BackupImage backup, BackupPosition position, Bac
         position.Latest = latest;
         position.Round = Math.Max(position.Round, latest?.Round + 1 ?? 0);
         _pointsUntilCleanup = 0;
-        Publish(_cleanupProblem);
+        Publish();
     }
 
     /// <summary>A failure doesn't delay the next point, which matters more.</summary>
@@ -146,7 +157,7 @@ internal sealed class BackupRun(BackupImage backup, BackupPosition position, Bac
     {
         try
         {
-            var cleanup = new BackupCleanup(backup, store, Chains, confirmedMs, stopped);
+            var cleanup = new BackupCleanup(backup, store, Chains, confirmedMs, ConfirmAsync, stopped);
             await cleanup.RunAsync(points, latest, image, environment.Image).ConfigureAwait(false);
             _cleanupProblem = null;
             _pointsUntilCleanup = PointsPerCleanup;
@@ -156,12 +167,31 @@ internal sealed class BackupRun(BackupImage backup, BackupPosition position, Bac
             if (_cleanupProblem is null) Log.CleanupFailed(environment.Log, backup.Name, e.Message);
             _cleanupProblem = $"Can't check the target or delete expired objects. {e.Message}";
         }
-        Publish(_cleanupProblem);
+        Publish();
     }
 
-    private void Publish(string? problem)
+    /// <summary>The round already has its point, so a failure must not cause an early retry, which would add another one.</summary>
+    private async Task RenewAsync(ClusterCut cut, List<LogBounds> renewals, TimeSpan due)
+    {
+        try
+        {
+            await Uploads(cut, isRenewal: true, due).RunAsync(renewals, stopped).ConfigureAwait(false);
+            _renewalFailures = 0;
+            _renewalProblem = null;
+        }
+        catch (Exception e) when (BackupStore.IsFailure(e) && !stopped.IsCancellationRequested)
+        {
+            if (++_renewalFailures == FailuresBeforeReport) Log.RenewalFailed(environment.Log, backup.Name, e.Message);
+            if (_renewalFailures >= FailuresBeforeReport) _renewalProblem = $"Can't refresh the copy of a partition. {e.Message}";
+        }
+        Publish();
+    }
+
+    /// <param name="roundProblem">Why no points are being added, or null.</param>
+    private void Publish(string? roundProblem = null)
     {
         stopped.ThrowIfCancellationRequested();
+        var problem = roundProblem ?? _cleanupProblem ?? _renewalProblem;
         string[] losses = [.. Chains.Losses.Select(loss => loss.Text)];
         var shown = environment.Status.Of(backup)?.Losses ?? [];
         foreach (var loss in losses.Except(shown)) Log.Loss(environment.Log, backup.Name, loss);

@@ -62,7 +62,7 @@ internal sealed class BackupStatus(MetadataCache metadata, TimeProvider time)
             "actorbroker_backup_age_seconds", "The age of the latest recovery point; reported by one broker, and absent until there is one",
             backup => backup.Progress is { LastPointMs: >= 0 and var last } ? (NowMs - last) / 1000.0 : null);
         Gauge(
-            "actorbroker_backup_failing", "1 if the backup can't add recovery points or delete expired ones; reported by one broker",
+            "actorbroker_backup_failing", "1 if the backup can't add recovery points or maintain its target; reported by one broker",
             backup => backup.Progress is { } progress ? (progress.Problem is null ? 0 : 1) : null);
         Gauge(
             "actorbroker_backup_losses", "Gaps and missing objects found in the last 24 hours; reported by one broker",

@@ -18,4 +18,7 @@ internal static partial class Log
 
     [LoggerMessage(21005, LogLevel.Error, "The coordinator of backup '{Backup}' has failed; restarting it")]
     public static partial void RunFailed(ILogger log, Exception cause, string backup);
+
+    [LoggerMessage(21006, LogLevel.Warning, "Backup '{Backup}' can't refresh the copy of a partition; retrying: {Reason}")]
+    public static partial void RenewalFailed(ILogger log, string backup, string reason);
 }
