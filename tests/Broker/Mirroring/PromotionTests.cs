@@ -1,9 +1,11 @@
 using System.Text;
 using ActorBroker.Client;
+using ActorBroker.Journal.Files;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Tests.Broker.Acceptance;
+using ActorBroker.Tests.Broker.Server.Mirrors;
 
 namespace ActorBroker.Tests.Broker.Mirroring;
 
@@ -97,6 +99,26 @@ public sealed class PromotionTests : MirrorTest
 
         await Target.PromoteAsync();
         Assert.Equal(1, (await Target.Client.CommittedAsync("g", "t", 0)).CommittedOffset.Value);
+    }
+
+    [Fact]
+    public async Task A_corrupt_last_batch_in_the_only_replica_delays_a_promotion_until_its_loss_is_accepted()
+    {
+        foreach (var value in (string[])["a", "b"]) await Source.Client.ProduceAsync("t", 0, value);
+        await Target.CreateAsync(Source.Address);
+        await Target.UntilCopiedAsync(Source, "t");
+        await Source.DisposeAsync();
+        using (var segment = Target.Disk.Open(Path.Combine("data", "t-0", "00000000000000000000.log"), LogFileMode.OpenExisting))
+            segment.Write([0x40], (segment.LengthBytes / 2) + RecordBatchHeader.SizeBytes);
+
+        await Target.DoAsync(MirrorOperation.ForcePromote);
+
+        await Target.UntilProblemAsync("t", "Failed to read offset 1");
+        var site = new Site(Target.Address);
+        await site.RunAsync("log accept-loss t --execute");
+        await Target.UntilStatusAsync(mirror => mirror.Topics.All(topic => topic.Phase is MirrorPhase.Promoted));
+        await Target.Client.ProduceAsync("t", 0, "new");
+        Assert.Equal("0=a 3=new", await site.RecordsAsync("t"));
     }
 
     [Fact]
