@@ -172,6 +172,14 @@ internal sealed class Backlog(QueueSettings settings, bool isDurable)
         return true;
     }
 
+    /// <summary>True if the next message of a lower level has been requeued by a consumer.</summary>
+    public bool HasRequeuedBelow(int level)
+    {
+        foreach (var lower in _levels.AsSpan(0, level))
+            if (lower is not null && lower.Returned.TryPeek(out var entry, out _) && entry.Returns > 0) return true;
+        return false;
+    }
+
     /// <param name="countsAsDelivery">False if the next leader must not count this removal toward the delivery limit.</param>
     public QueueEntry RemoveFirst(bool countsAsDelivery = true)
     {

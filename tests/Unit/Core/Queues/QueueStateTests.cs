@@ -62,6 +62,21 @@ public sealed class QueueStateTests
     }
 
     [Fact]
+    public void A_requeue_overflows_a_full_priority_queue_before_the_next_delivery()
+    {
+        var queue = new TestQueue(new(MaxLength: 2, DeadLetterExchange: "x") { MaxPriority = 5 });
+        var consumer = queue.Consume(1);
+        queue.Publish();
+        queue.Publish(priority: 1);
+        queue.Publish();
+
+        queue.Settle(queue.Held[0], Settlement.Requeue);
+
+        Assert.Equal([(1, DeadLetterReason.MaxLength)], queue.Dead);
+        Assert.Equal([0], queue.HeldBy(consumer));
+    }
+
+    [Fact]
     public void The_next_single_active_consumer_gets_the_returned_messages_first()
     {
         var queue = new TestQueue(new(SingleActiveConsumer: true));

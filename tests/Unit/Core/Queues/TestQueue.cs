@@ -48,9 +48,10 @@ internal sealed class TestQueue
     public long[] HeldBy(QueueLink link) => [.. Held.Where(each => each.Link == link).Select(each => each.Offset.Value)];
 
     /// <returns>The number of accepted messages.</returns>
-    public long Publish(int count = 1, long? ttlMs = null, int bytes = 1)
+    public long Publish(int count = 1, long? ttlMs = null, int bytes = 1, int priority = 0)
     {
         RecordHeader[] headers = ttlMs is null ? [] : [new(DeliveryHeaders.ExpiresAfter, Encoding.UTF8.GetBytes($"{ttlMs}"))];
+        if (priority > 0) headers = [.. headers, new("amqp-priority", Encoding.UTF8.GetBytes($"{priority}"))];
         var record = RecordCopy.Of(default, _nowMs, OptionalBytes.Null, new byte[bytes], headers);
         return Send(new Enqueue(1, IsReply: false, [.. Enumerable.Repeat(record, count)]))!.Value.Messages;
     }
