@@ -77,7 +77,7 @@ internal sealed partial class ClusterRun : IDisposable
         _amqp = new(_recorder, Watch);
         _sinkDisk = new(World);
         _mirror = _features.Mirror ? new(World, _recorder, _features, NewestMetadata, Watch) : null;
-        _backup = _features.Backups ? new(World, _recorder, _amqp.History) : null;
+        _backup = _features.Backups ? new(World, _recorder, _amqp.History, NewestMetadata) : null;
         Brokers =
         [
             .. Enumerable.Range(1, BrokerCount).Select(id => new SimulatedBroker(World, id, BrokerCount, _features, _leaders)

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using ActorBroker.Core.Backups;
+using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Tests.Simulation.Simulator.Clients;
@@ -11,7 +12,7 @@ namespace ActorBroker.Tests.Simulation.Simulator.Backups;
 
 /// <summary>The part of a run with <see cref="Features.Backups"/> that precedes the restore. It operates the backup, injects the faults of
 /// its directory, and saves and checks each recovery point as it appears.</summary>
-internal sealed partial class BackupWorkload(SimulatedWorld world, Recorder recorder, AmqpHistory amqp)
+internal sealed partial class BackupWorkload(SimulatedWorld world, Recorder recorder, AmqpHistory amqp, Func<MetadataImage> newestMetadata)
 {
     private const string Name = "continuous";
     private const long IntervalMs = 3000;
@@ -105,6 +106,9 @@ internal sealed partial class BackupWorkload(SimulatedWorld world, Recorder reco
     {
         world.Trace?.Invoke($"### {point.Name} has appeared");
         Points.Add(point);
+        // Only a topic that was deleted during the upload may be incomplete.
+        foreach (var topic in point.IncompleteTopics.Where(topic => newestMetadata().Topic(topic.Id) is not null))
+            recorder.Violations.Add($"{point.Name} lacks a partition of {topic.Name}");
         if (new PointCheck(point).Inconsistency(amqp) is { } problem) recorder.Violations.Add($"in {point.Name}, {problem}");
     }
 

@@ -13,7 +13,7 @@ internal sealed class SavedPoint
 {
     private readonly Dictionary<TopicPartition, (SegmentChain Chain, byte[] Batches)> _logs = [];
 
-    /// <exception cref="InvalidDataException">The point is corrupt, or lacks a segment or a partition.</exception>
+    /// <exception cref="InvalidDataException">The point is corrupt, or lacks a segment.</exception>
     public SavedPoint(BackupDisk disk, PointName name)
     {
         Name = name;
@@ -25,13 +25,19 @@ internal sealed class SavedPoint
             var batches = disk.BatchesOf(log, chain) ?? throw new InvalidDataException($"{name} lacks a segment of {partition}");
             _logs[partition] = (chain, batches);
         }
-        foreach (var topic in Image.Topics.Values.Where(topic => topic.Name is not TopicImage.TransactionState))
-            if (PartitionsOf(topic.Name).Count() != topic.Partitions.Length)
-                throw new InvalidDataException($"{name} lacks a partition of {topic.Name}");
+        IncompleteTopics =
+        [
+            .. Image.Topics.Values.Where(
+                topic => topic.Name is not TopicImage.TransactionState && PartitionsOf(topic.Name).Count() != topic.Partitions.Length),
+        ];
+        foreach (var partition in IncompleteTopics.SelectMany(topic => PartitionsOf(topic.Name)).ToList()) _logs.Remove(partition);
     }
 
     public PointName Name { get; }
     public MetadataImage Image { get; }
+
+    /// <summary>The topics that lack a partition. A restore leaves them out, and so does <see cref="Partitions"/>.</summary>
+    public List<TopicImage> IncompleteTopics { get; }
 
     public IEnumerable<TopicPartition> Partitions => _logs.Keys;
 
