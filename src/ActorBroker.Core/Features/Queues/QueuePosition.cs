@@ -175,13 +175,13 @@ internal sealed class QueuePosition : IPositionSource
     private static StoredRange Passed(Offset first, Offset end, int level) =>
         StoredRange.Of(first, end, level == 0 ? DeliveryState.Acknowledged : DeliveryState.Passed) with { Deliveries = (short)level };
 
-    /// <summary>Follows the staircase up to the first untouched offset. A range below its step is a message that was served out of order,
-    /// so it does not lower the step.</summary>
+    /// <summary>Follows the staircase. A range below its step is a message that was served out of order, so it does not lower the step. An
+    /// untouched offset doesn't end the staircase, because a message that a scan has held leaves one within a step.</summary>
     private Offset[] FindSteps(int levels)
     {
         var ends = new Offset[levels];
         var step = 0;
-        for (var next = Start; step < levels - 1 && _ranges.TryFind(next, out var range); next = range.Last + 1)
+        for (var next = Start; step < levels - 1 && _ranges.TryFindFrom(next, out var range); next = range.Last + 1)
         {
             if (LevelOf(range) is not { } level) continue;
             step = Math.Clamp(level, step, levels - 1);
@@ -196,6 +196,7 @@ internal sealed class QueuePosition : IPositionSource
     {
         if (offset == Start) return 0;
         if (_ranges.TryFind(offset + -1, out var before) && LevelOf(before) is { } left) level = Math.Min(level, left);
+        if (_ranges.TryFind(offset + 1, out var after) && LevelOf(after) is { } right) level = Math.Min(level, right);
         while (level > 0 && Offset.Max(_passed[level - 1], _storedSteps[level - 1]) > offset) level--;
         return level;
     }

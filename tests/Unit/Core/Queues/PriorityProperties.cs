@@ -32,6 +32,14 @@ public sealed class PriorityProperties
     public void Messages_that_are_finished_after_a_failover_merge_with_the_stored_ranges() =>
         new Run(new(1695745929), deletes: false).ToEnd();
 
+    /// <summary>In these runs, a message that a scan had held hid the later steps of the stored ranges from the next leader.</summary>
+    [Theory]
+    [InlineData(156)]
+    [InlineData(1306)]
+    [InlineData(768172893)]
+    public void Messages_that_are_finished_after_a_scan_and_a_failover_merge_with_the_stored_ranges(int seed) =>
+        new Run(new(seed), deletes: false, scans: true).ToEnd();
+
     /// <summary>Such a range would make the log cleaner read the whole backlog.</summary>
     [Fact]
     public void A_backlog_of_one_priority_adds_no_range_to_the_position()
