@@ -41,6 +41,8 @@ internal static class DeletedCorruption
             var rest = segment.AsSpan(position);
             if (!RecordBatchHeader.TryRead(rest, out var header) || !BatchCursor.IsPlausible(header, rest.Length)) continue;
             if (header.BaseOffset > start || !RecordBatchHeader.IsWholeBatch(rest[..(int)header.TotalBytes])) continue;
+            // No CRC covers the offset, so this may be a deleted batch whose offset has been raised.
+            if (RecordBatchHeader.TryRead(rest[(int)header.TotalBytes..], out var next) && next.BaseOffset < header.NextOffset) continue;
             if (header.NextOffset >= start) return header.NextOffset > start ? position : position + (int)header.TotalBytes;
         }
         return null;

@@ -119,6 +119,23 @@ public sealed partial class CorruptionTests
         Assert.Equal(5, log.OffsetForTimestamp(0)?.Offset.Value);
     }
 
+    /// <summary>Seed 645894570 made this change, which no CRC detects and nothing repairs.</summary>
+    [Fact]
+    public void A_deleted_batch_whose_offset_has_changed_to_the_log_start_is_skipped_after_verification()
+    {
+        using var log = _disk.Open();
+        for (var i = 0; i < 8; i++) log.Append(TestBatch.Of(1), epoch: i / 4);
+        log.HighWatermark = new(8);
+        log.AdvanceLogStart(new(5), TestBatch.Time);
+        var live = log.ReadAll().ToList();
+
+        _disk.Files.FlipBit(_disk.PathOf(0), (8 * (BatchBytes + RecordBatchHeader.LengthAt - 1)) + 2);
+
+        using (var doubtful = log.Read(5)) Assert.False(doubtful.IsTrusted());
+        log.Verify(new(5), BatchBytes);
+        Assert.Equal(live, log.ReadAll());
+    }
+
     [Fact]
     public void Corruption_in_deleted_records_needs_no_repair_after_a_crash()
     {
