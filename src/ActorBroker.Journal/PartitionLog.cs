@@ -345,7 +345,7 @@ internal sealed partial class PartitionLog : IDisposable
         if (!Damage.IsStale) _snapshots.Write(offset, producers);
     }
 
-    private void SaveEpochs() => _epochs.Save(_staged.EndOffset);
+    private void SaveEpochs() => _epochs.Save(LogStartOffset, _staged.EndOffset);
 
     /// <summary>A full disk delays a checkpoint: it is written before the next record, and without new records recovery does not
     /// need it.</summary>

@@ -20,6 +20,9 @@ internal sealed class LeaderEpochCache(ILogFileSystem files, string directory)
 
     /// <summary>The content of the file, or null if the file is damaged.</summary>
     private LeaderEpochs? _saved = LeaderEpochs.Empty;
+
+    /// <summary>The log start that was saved with <see cref="_saved"/>, or null if that has no entries.</summary>
+    private Offset? _savedStart;
     private bool _isUnflushed;
 
     /// <summary>Null until the file was read or written.</summary>
@@ -36,16 +39,16 @@ internal sealed class LeaderEpochCache(ILogFileSystem files, string directory)
     /// <summary>True if the file is known to have all epochs.</summary>
     public bool IsSaved => ReferenceEquals(_epochs, _saved);
 
-    /// <summary>Where the saved epochs begin, even if their file is damaged or missing, or null if that is unknown.</summary>
-    public Offset? SavedStart => _saved?.Entries is [var first, ..] ? first.StartOffset : _checksum?.Start;
+    /// <summary>The log start that was saved with the epochs, even if their file is damaged or missing, or null if unknown.</summary>
+    public Offset? SavedStart => _saved is { Entries.IsEmpty: false } ? _savedStart : _checksum?.Start;
 
     /// <summary>Where the epochs of a file with a wrong checksum begin. The file may be intact, and its checksum out of date.</summary>
     public Offset? UnconfirmedStart { get; private set; }
 
     private string Folder => System.IO.Path.GetDirectoryName(Path)!;
 
-    /// <summary>Returns whether the file is known to have no epoch that starts before the offset.</summary>
-    public bool Starts(Offset offset) => _saved is { } saved && (saved.Entries.IsEmpty || saved.Entries[0].StartOffset >= offset);
+    /// <summary>Returns whether the saved state is known to have no log start before the offset.</summary>
+    public bool Starts(Offset offset) => _saved is { } saved && (saved.Entries.IsEmpty || _savedStart >= offset);
 
     /// <summary>Reads the file; a missing one has no epochs.</summary>
     /// <param name="isFlushed">False if the last process may have written the file without flushing it.</param>
@@ -62,22 +65,25 @@ internal sealed class LeaderEpochCache(ILogFileSystem files, string directory)
         }
         _epochs = LeaderEpochs.Of(entries ?? []);
         _saved = entries is null ? null : _epochs;
+        _savedStart = StartOf(_epochs, _checksum.StartSavedWith(_epochs));
         _isUnflushed = !isFlushed;
         return entries is not null;
     }
 
     /// <summary>Writes the epochs that start below <paramref name="end"/>, unless the file has them. Recovery drops an epoch without
     /// records, so an election writes no file for an idle partition.</summary>
-    public void Save(Offset end)
+    public void Save(Offset logStart, Offset end)
     {
         var epochs = _epochs.TruncatedTo(end);
-        if (ReferenceEquals(epochs, _saved)) return;
-        if (_saved is null || !epochs.Entries.AsSpan().SequenceEqual(_saved.Entries.AsSpan()))
+        var start = StartOf(epochs, logStart);
+        if (ReferenceEquals(epochs, _saved) && start == _savedStart) return;
+        if (_saved is null || start != _savedStart || !epochs.Entries.AsSpan().SequenceEqual(_saved.Entries.AsSpan()))
         {
-            Write(epochs);
+            Write(epochs, start);
             _isUnflushed = true;
         }
         _saved = epochs;
+        _savedStart = start;
     }
 
     /// <summary>Compares the file with what was saved.</summary>
@@ -115,9 +121,12 @@ internal sealed class LeaderEpochCache(ILogFileSystem files, string directory)
     }
 
     /// <summary>This is a method of its own, because its closure would be allocated for each append.</summary>
-    private void Write(LeaderEpochs epochs) =>
-        (_checksum ??= new(files, Folder, []))
-            .Replace(epochs, () => CheckpointText.Write(files, Path, epochs.Entries.Length, epochs.Entries, TryFormat, durable: false));
+    private void Write(LeaderEpochs epochs, Offset? start) => (_checksum ??= new(files, Folder, [])).Replace(
+        epochs, start, () => CheckpointText.Write(files, Path, epochs.Entries.Length, epochs.Entries, TryFormat, durable: false));
+
+    /// <summary>The epochs begin after the log start if they were rebuilt while the first batches were corrupt or missing.</summary>
+    private static Offset? StartOf(LeaderEpochs epochs, Offset? logStart) =>
+        epochs.Entries is [var first, ..] ? Offset.Min(first.StartOffset, logStart ?? first.StartOffset) : null;
 
     private static bool TryFormat(EpochStart entry, Span<byte> line, out int lengthBytes) =>
         Utf8.TryWrite(line, CultureInfo.InvariantCulture, $"{entry.Epoch.Value} {entry.StartOffset.Value}\n", out lengthBytes);

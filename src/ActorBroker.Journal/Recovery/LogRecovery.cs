@@ -322,7 +322,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
         }
     }
 
-    /// <summary>Where the saved leader epochs begin, or null. The log saves them before it deletes anything at its start, so they are a
+    /// <summary>The start that was saved with the leader epochs, or null. The log saves them before it deletes anything, so this is a
     /// second record of the log start.</summary>
     private Offset? SavedStart =>
         _savedEpochs.UnconfirmedStart is { } start && start > _savedEpochs.SavedStart && IsConfirmedElsewhere(start)

@@ -328,6 +328,43 @@ public sealed partial class CorruptionTests
         Assert.Equal([(start, start + 10)], log.Corrupt());
     }
 
+    /// <summary>The rebuilt epochs begin after the log start, and must not be mistaken for it.</summary>
+    [Theory]
+    [InlineData(0)]
+    [InlineData(3)]
+    public void A_missing_first_segment_is_still_damage_after_the_rebuilt_epochs_have_been_saved(long laterStart)
+    {
+        Filled(35).Dispose();
+        _disk.Files.DeleteFile(_disk.PathOf(0));
+        _disk.Files.DeleteFile(Path.Combine(TestDisk.Folder, LeaderEpochCache.FileName));
+        using (var rebuilt = _disk.Open(Flushed))
+        {
+            Append(rebuilt, 1);
+            rebuilt.HighWatermark = new(36);
+            rebuilt.AdvanceLogStart(new(laterStart), TestBatch.Time);
+        }
+
+        using var log = _disk.Open(Flushed);
+
+        Assert.Equal(laterStart, log.LogStartOffset.Value);
+        Assert.Equal([(laterStart, 10)], log.Corrupt());
+    }
+
+    /// <summary>In seed 645895043, such a replica started at its first known epoch, and never copied the records before it.</summary>
+    [Fact]
+    public void A_log_that_loses_its_only_segment_keeps_its_start_although_its_first_epoch_is_unknown()
+    {
+        Filled(8).Dispose();
+        _disk.Files.FlipBit(_disk.PathOf(0), 8 * 70);
+        _disk.Files.DeleteFile(Path.Combine(TestDisk.Folder, LeaderEpochCache.FileName));
+        using (var rebuilt = _disk.Open(Flushed)) Append(rebuilt, 1);
+        _disk.Files.DeleteFile(_disk.PathOf(0));
+
+        using var log = _disk.Open(Flushed);
+
+        Assert.Equal(0, log.LogStartOffset.Value);
+    }
+
     [Fact]
     public void Without_the_file_of_the_epochs_a_lowered_epoch_at_the_start_of_a_segment_does_not_erase_the_earlier_epochs()
     {
