@@ -301,8 +301,9 @@ internal sealed class QueueState(
         while (backlog.TryPeek(out var first))
         {
             var consumer = _sessions.Next();
-            // As in RabbitMQ, only a new message can pass a full queue. A requeued one may also be behind a higher priority.
-            var mayOverflow = consumer is null || first.Returns > 0 || backlog.HasRequeuedBelow(first.Level);
+            // As in RabbitMQ, only a new message can pass a full queue. A requeued one may also be behind a waiting one.
+            var mayOverflow = consumer is null || first.Returns > 0
+                || (first.Offset <= _dispatched && backlog.HasRequeuedBelow(first.Level));
             // The messages of a burst count one by one, so an expired message has left the head before the next one arrives.
             mayOverflow &= first.Returns > 0 || first.ExpiresAtMs > now.UnixMs || new QueueLength(1, first.BodyBytes).Exceeds(settings);
             if (mayOverflow && !settings.RejectsPublish && new QueueLength(backlog.Count, backlog.BodyBytes).Exceeds(settings))

@@ -77,6 +77,23 @@ public sealed class QueueStateTests
     }
 
     [Fact]
+    public void New_messages_pass_a_full_priority_queue_while_a_requeued_one_is_being_reloaded()
+    {
+        var queue = new TestQueue(new(MaxLength: 2, DeadLetterExchange: "x") { MaxPriority = 5 }, isDurable: true);
+        var consumer = queue.Consume(100);
+        queue.Publish();
+        queue.Settle(queue.Held[0], Settlement.Requeue);
+        Assert.Empty(queue.Held);
+
+        // A durable queue adds a whole read of its log before it dispatches.
+        var urgent = RecordCopy.Of(default, 0, OptionalBytes.Null, new byte[1], [new("amqp-priority", "1"u8.ToArray())]);
+        for (var offset = 1; offset <= 10; offset++) queue.Backlog.Add(new(offset), urgent);
+        queue.Advance(0);
+
+        Assert.Equal(10, queue.HeldBy(consumer).Length);
+    }
+
+    [Fact]
     public void The_next_single_active_consumer_gets_the_returned_messages_first()
     {
         var queue = new TestQueue(new(SingleActiveConsumer: true));
