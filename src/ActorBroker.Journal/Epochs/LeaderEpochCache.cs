@@ -21,7 +21,7 @@ internal sealed class LeaderEpochCache(ILogFileSystem files, string directory)
     /// <summary>The content of the file, or null if the file is damaged.</summary>
     private LeaderEpochs? _saved = LeaderEpochs.Empty;
 
-    /// <summary>The log start that was saved with <see cref="_saved"/>, or null if that has no entries.</summary>
+    /// <summary>The log start that was saved with <see cref="_saved"/>, or null if the log was empty.</summary>
     private Offset? _savedStart;
     private bool _isUnflushed;
 
@@ -48,7 +48,7 @@ internal sealed class LeaderEpochCache(ILogFileSystem files, string directory)
     private string Folder => System.IO.Path.GetDirectoryName(Path)!;
 
     /// <summary>Returns whether the saved state is known to have no log start before the offset.</summary>
-    public bool Starts(Offset offset) => _saved is { } saved && (saved.Entries.IsEmpty || _savedStart >= offset);
+    public bool Starts(Offset offset) => _saved is not null && (_savedStart is null || _savedStart >= offset);
 
     /// <summary>Reads the file; a missing one has no epochs.</summary>
     /// <param name="isFlushed">False if the last process may have written the file without flushing it.</param>
@@ -75,7 +75,7 @@ internal sealed class LeaderEpochCache(ILogFileSystem files, string directory)
     public void Save(Offset logStart, Offset end)
     {
         var epochs = _epochs.TruncatedTo(end);
-        var start = StartOf(epochs, logStart);
+        var start = StartOf(epochs, logStart < end ? logStart : null);
         if (ReferenceEquals(epochs, _saved) && start == _savedStart) return;
         if (_saved is null || start != _savedStart || !epochs.Entries.AsSpan().SequenceEqual(_saved.Entries.AsSpan()))
         {
@@ -126,7 +126,7 @@ internal sealed class LeaderEpochCache(ILogFileSystem files, string directory)
 
     /// <summary>The epochs begin after the log start if they were rebuilt while the first batches were corrupt or missing.</summary>
     private static Offset? StartOf(LeaderEpochs epochs, Offset? logStart) =>
-        epochs.Entries is [var first, ..] ? Offset.Min(first.StartOffset, logStart ?? first.StartOffset) : null;
+        epochs.Entries is [var first, ..] ? Offset.Min(first.StartOffset, logStart ?? first.StartOffset) : logStart;
 
     private static bool TryFormat(EpochStart entry, Span<byte> line, out int lengthBytes) =>
         Utf8.TryWrite(line, CultureInfo.InvariantCulture, $"{entry.Epoch.Value} {entry.StartOffset.Value}\n", out lengthBytes);

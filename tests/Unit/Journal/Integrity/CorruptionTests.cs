@@ -350,6 +350,23 @@ public sealed partial class CorruptionTests
         Assert.Equal([(laterStart, 10)], log.Corrupt());
     }
 
+    [Fact]
+    public void A_missing_first_segment_is_still_damage_after_a_truncation_has_removed_all_rebuilt_epochs()
+    {
+        Filled(35).Dispose();
+        _disk.Files.DeleteFile(_disk.PathOf(0));
+        _disk.Files.DeleteFile(Path.Combine(TestDisk.Folder, LeaderEpochCache.FileName));
+        using (var rebuilt = _disk.Open(Flushed))
+        {
+            Append(rebuilt, 1);
+            rebuilt.TruncateTo(new(10), TestBatch.Time);
+        }
+
+        using var log = _disk.Open(Flushed);
+
+        Assert.Equal(0, log.LogStartOffset.Value);
+    }
+
     /// <summary>In seed 645895043, such a replica started at its first known epoch, and never copied the records before it.</summary>
     [Fact]
     public void A_log_that_loses_its_only_segment_keeps_its_start_although_its_first_epoch_is_unknown()
