@@ -88,6 +88,8 @@ public sealed class BackupFaultTests : BackupTest
             await Source.Client.ProduceAsync("table", 0, MirrorTest.BatchOf("hot"));
             return (await Source.Client.ReadAsync("table", 0))[1].Offset > 1;
         });
+        // After the restart, the backup continues its copy only if compaction has kept the last batch of that copy.
+        await BackUpAsync();
         // Stop the compaction, so that only the renewal reads the first segment again. The restart ends a pass that has begun.
         await AtSource.RunAsync("configs alter topic table --add min.compaction.lag.ms=3600000");
         await Source.DisposeAsync();
