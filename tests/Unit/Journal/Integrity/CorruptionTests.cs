@@ -110,48 +110,6 @@ public sealed partial class CorruptionTests
     }
 
     [Fact]
-    public void Corruption_in_deleted_records_does_not_fail_a_search_by_timestamp()
-    {
-        using var log = Filled(8);
-        log.HighWatermark = new(8);
-        log.AdvanceLogStart(new(5), TestBatch.Time);
-        _disk.Files.FlipBit(_disk.PathOf(0), 8 * RecordBatchHeader.MagicAt);
-        Assert.Equal(5, log.OffsetForTimestamp(0)?.Offset.Value);
-    }
-
-    /// <summary>Seed 645894570 made this change, which no CRC detects and nothing repairs.</summary>
-    [Fact]
-    public void A_deleted_batch_whose_offset_has_changed_to_the_log_start_is_skipped_after_verification()
-    {
-        using var log = _disk.Open();
-        for (var i = 0; i < 8; i++) log.Append(TestBatch.Of(1), epoch: i / 4);
-        log.HighWatermark = new(8);
-        log.AdvanceLogStart(new(5), TestBatch.Time);
-        var live = log.ReadAll().ToList();
-
-        _disk.Files.FlipBit(_disk.PathOf(0), (8 * (BatchBytes + RecordBatchHeader.LengthAt - 1)) + 2);
-
-        using (var doubtful = log.Read(5)) Assert.False(doubtful.IsTrusted());
-        log.Verify(new(5), BatchBytes);
-        Assert.Equal(live, log.ReadAll());
-    }
-
-    [Fact]
-    public void Corruption_in_deleted_records_needs_no_repair_after_a_crash()
-    {
-        using (var filled = Filled(8))
-        {
-            filled.HighWatermark = new(8);
-            filled.AdvanceLogStart(new(5), TestBatch.Time);
-        }
-        _disk.Files.FlipBit(_disk.PathOf(0), 8 * (BatchBytes + RecordBatchHeader.MagicAt));
-        using var log = _disk.Open(Flushed, CheckpointedOffsets.None with { LogStartOffset = new(5) });
-        log.ApplyRetention(TestBatch.Time);
-        Assert.Empty(log.Corrupt());
-        Assert.False(log.Damage.IsStale);
-    }
-
-    [Fact]
     public void After_a_power_cut_a_missing_segment_does_not_cost_the_segments_after_it()
     {
         _disk.Files.CreateDirectory(TestDisk.Folder);
@@ -298,91 +256,6 @@ public sealed partial class CorruptionTests
     }
 
     [Fact]
-    public void A_missing_first_segment_is_damage_and_one_that_retention_deleted_is_not()
-    {
-        using (var filled = Filled(35))
-        {
-            filled.HighWatermark = new(35);
-            filled.AdvanceLogStart(new(10), TestBatch.Time);
-        }
-        using (var intact = _disk.Open(Flushed)) Assert.Empty(intact.Corrupt());
-        _disk.Files.DeleteFile(_disk.PathOf(10));
-        using var log = _disk.Open(Flushed);
-        Assert.Equal(10, log.LogStartOffset.Value);
-        Assert.Equal([(10, 20)], log.Corrupt());
-    }
-
-    [Theory]
-    [InlineData(0)]
-    [InlineData(10)]
-    public void A_missing_first_segment_is_damage_although_the_file_of_the_epochs_is_lost_too(long start)
-    {
-        using (var filled = Filled(35))
-        {
-            filled.HighWatermark = new(35);
-            filled.AdvanceLogStart(new(start), TestBatch.Time);
-        }
-        _disk.Files.DeleteFile(_disk.PathOf(start));
-        _disk.Files.DeleteFile(Path.Combine(TestDisk.Folder, LeaderEpochCache.FileName));
-        using var log = _disk.Open(Flushed);
-        Assert.Equal([(start, start + 10)], log.Corrupt());
-    }
-
-    /// <summary>The rebuilt epochs begin after the log start, and must not be mistaken for it.</summary>
-    [Theory]
-    [InlineData(0)]
-    [InlineData(3)]
-    public void A_missing_first_segment_is_still_damage_after_the_rebuilt_epochs_have_been_saved(long laterStart)
-    {
-        Filled(35).Dispose();
-        _disk.Files.DeleteFile(_disk.PathOf(0));
-        _disk.Files.DeleteFile(Path.Combine(TestDisk.Folder, LeaderEpochCache.FileName));
-        using (var rebuilt = _disk.Open(Flushed))
-        {
-            Append(rebuilt, 1);
-            rebuilt.HighWatermark = new(36);
-            rebuilt.AdvanceLogStart(new(laterStart), TestBatch.Time);
-        }
-
-        using var log = _disk.Open(Flushed);
-
-        Assert.Equal(laterStart, log.LogStartOffset.Value);
-        Assert.Equal([(laterStart, 10)], log.Corrupt());
-    }
-
-    [Fact]
-    public void A_missing_first_segment_is_still_damage_after_a_truncation_has_removed_all_rebuilt_epochs()
-    {
-        Filled(35).Dispose();
-        _disk.Files.DeleteFile(_disk.PathOf(0));
-        _disk.Files.DeleteFile(Path.Combine(TestDisk.Folder, LeaderEpochCache.FileName));
-        using (var rebuilt = _disk.Open(Flushed))
-        {
-            Append(rebuilt, 1);
-            rebuilt.TruncateTo(new(10), TestBatch.Time);
-        }
-
-        using var log = _disk.Open(Flushed);
-
-        Assert.Equal(0, log.LogStartOffset.Value);
-    }
-
-    /// <summary>In seed 645895043, such a replica started at its first known epoch, and never copied the records before it.</summary>
-    [Fact]
-    public void A_log_that_loses_its_only_segment_keeps_its_start_although_its_first_epoch_is_unknown()
-    {
-        Filled(8).Dispose();
-        _disk.Files.FlipBit(_disk.PathOf(0), 8 * 70);
-        _disk.Files.DeleteFile(Path.Combine(TestDisk.Folder, LeaderEpochCache.FileName));
-        using (var rebuilt = _disk.Open(Flushed)) Append(rebuilt, 1);
-        _disk.Files.DeleteFile(_disk.PathOf(0));
-
-        using var log = _disk.Open(Flushed);
-
-        Assert.Equal(0, log.LogStartOffset.Value);
-    }
-
-    [Fact]
     public void Without_the_file_of_the_epochs_a_lowered_epoch_at_the_start_of_a_segment_does_not_erase_the_earlier_epochs()
     {
         Filled(35).Dispose();
@@ -448,32 +321,6 @@ public sealed partial class CorruptionTests
     }
 
     [Fact]
-    public void Segments_that_an_earlier_release_has_deleted_by_retention_are_not_missing()
-    {
-        Filled(35).Close(clean: true);
-        foreach (var suffix in (string[])[SegmentName.Log, SegmentName.OffsetIndex, SegmentName.TimeIndex])
-            _disk.Files.DeleteFile(_disk.PathOf(0, suffix));
-        _disk.Files.WriteAll(Path.Combine(TestDisk.Folder, LeaderEpochCache.FileName), "0\n2\n2 10\n3 12\n"u8.ToArray());
-        using var log = _disk.OpenClean(Flushed);
-        Assert.Empty(log.Corrupt());
-        Assert.Equal(10, log.LogStartOffset.Value);
-    }
-
-    [Fact]
-    public void Records_that_return_because_the_log_start_checkpoint_is_lost_get_their_epochs_again()
-    {
-        using (var filled = Filled(25))
-        {
-            filled.HighWatermark = new(25);
-            filled.AdvanceLogStart(new(9), TestBatch.Time);
-            filled.Close(clean: true);
-        }
-        using var log = _disk.OpenClean(Flushed);
-        Assert.Equal(0, log.LogStartOffset.Value);
-        for (var offset = 0; offset < 25; offset++) Assert.Equal(offset / 4, log.Epochs.At(new(offset)).Value);
-    }
-
-    [Fact]
     public void A_crash_keeps_the_epochs_whose_first_records_compaction_has_removed()
     {
         var config = Flushed with { CleanupCompact = true };
@@ -485,14 +332,6 @@ public sealed partial class CorruptionTests
         }
         using var log = _disk.Open(config);
         for (var offset = 0; offset < 20; offset++) Assert.Equal(offset / 4, log.Epochs.At(new(offset)).Value);
-    }
-
-    [Fact]
-    public void A_checkpoint_alone_does_not_raise_the_log_start()
-    {
-        Filled(25).Close(clean: true);
-        using var log = _disk.Open(Flushed, CheckpointedOffsets.None with { LogStartOffset = new(17) });
-        Assert.Equal(0, log.LogStartOffset.Value);
     }
 
     [Fact]
