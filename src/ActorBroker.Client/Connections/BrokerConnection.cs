@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using System.Reflection;
-using System.Runtime.InteropServices;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Connections;
 using ActorBroker.Protocol.Kafka;
@@ -19,7 +18,7 @@ internal sealed class BrokerConnection : IAsyncDisposable
 
     private const int MaxResponseBytes = 512 << 20;
 
-    /// <summary>The size of the receive buffer. A larger response gets its own array.</summary>
+    /// <summary>The size of the receive buffer. A larger response gets its own memory.</summary>
     private const int ReceiveBytes = 16 << 10;
 
     /// <summary>The client stops retrying to get a token when less than this time is left of a session.</summary>
@@ -112,6 +111,8 @@ internal sealed class BrokerConnection : IAsyncDisposable
 
     /// <summary>Sends a request in the highest version that both sides support, and waits for the response.</summary>
     /// <param name="timeout">The time limit, or null for <see cref="ClientOptions.RequestTimeout"/>.</param>
+    /// <param name="allocate">Returns memory of the given length for the response, whose records refer to it. If this call fails, the
+    /// connection may still be writing to that memory. The default is a new array.</param>
     /// <exception cref="IOException">The connection broke.</exception>
     /// <exception cref="InvalidDataException">The response does not follow Kafka's protocol.</exception>
     /// <exception cref="TimeoutException">The broker did not answer in time.</exception>
@@ -120,15 +121,16 @@ internal sealed class BrokerConnection : IAsyncDisposable
         IRequest<TRequest, TResponse> request,
         CancellationToken cancellation,
         short maxVersion = short.MaxValue,
-        TimeSpan? timeout = null)
+        TimeSpan? timeout = null,
+        Func<int, Memory<byte>>? allocate = null)
         where TRequest : IRequest<TRequest, TResponse>
         where TResponse : IWireValue<TResponse>
     {
         var version = Versions.Pick(TRequest.Key, maxVersion);
-        var frame = await ExchangeAsync(TRequest.Key, version, request.Write, timeout ?? _options.RequestTimeout, cancellation);
+        var frame = await ExchangeAsync(TRequest.Key, version, request.Write, timeout ?? _options.RequestTimeout, allocate, cancellation);
         try
         {
-            var wire = new WireReader((ReadOnlyMemory<byte>)frame);
+            var wire = new WireReader(frame);
             ResponseHeader.Read(ref wire, TRequest.Key, version);
             return TResponse.Read(ref wire, version);
         }
@@ -202,10 +204,11 @@ internal sealed class BrokerConnection : IAsyncDisposable
 
     private async Task<ApiVersionsResponse> RequestVersionsAsync(short version, CancellationToken cancellation)
     {
-        var frame = await ExchangeAsync(ApiKey.ApiVersions, version, VersionsRequest.Write, _options.ConnectTimeout, cancellation);
+        var frame = await ExchangeAsync(
+            ApiKey.ApiVersions, version, VersionsRequest.Write, _options.ConnectTimeout, allocate: null, cancellation);
         try
         {
-            var wire = new WireReader((ReadOnlyMemory<byte>)frame);
+            var wire = new WireReader(frame);
             ResponseHeader.Read(ref wire, ApiKey.ApiVersions, version);
             var peek = wire;
             if (peek.ErrorCode() == ErrorCode.UnsupportedVersion && version > 0) return ReadRefusal(ref wire);
@@ -231,10 +234,11 @@ internal sealed class BrokerConnection : IAsyncDisposable
         }
     }
 
-    private async Task<byte[]> ExchangeAsync(
-        ApiKey key, short version, Action<WireWriter, short> body, TimeSpan timeout, CancellationToken cancellation)
+    private async Task<ReadOnlyMemory<byte>> ExchangeAsync(
+        ApiKey key, short version, Action<WireWriter, short> body, TimeSpan timeout, Func<int, Memory<byte>>? allocate,
+        CancellationToken cancellation)
     {
-        var answer = new AwaitedResponse();
+        var answer = new AwaitedResponse(allocate);
         try
         {
             // A cancelled caller also waits for the write, because it may reuse the memory of the request afterwards.
@@ -307,12 +311,12 @@ internal sealed class BrokerConnection : IAsyncDisposable
                         start += sizeof(int) + length;
                         continue;
                     }
-                    if (length > buffer.Length - sizeof(int))
+                    var received = end - start - sizeof(int);
+                    if (length > buffer.Length - sizeof(int) && received >= sizeof(int))
                     {
-                        var frame = new byte[length];
-                        var received = end - start - sizeof(int);
-                        buffer.AsSpan(start + sizeof(int), received).CopyTo(frame);
-                        await ReadExactlyAsync(frame.AsMemory(received));
+                        var frame = Allocate(BinaryPrimitives.ReadInt32BigEndian(buffer.AsSpan(start + sizeof(int))), length);
+                        buffer.AsMemory(start + sizeof(int), received).CopyTo(frame);
+                        await ReadExactlyAsync(frame[received..]);
                         Dispatch(frame);
                         start = end = 0;
                         continue;
@@ -334,6 +338,9 @@ internal sealed class BrokerConnection : IAsyncDisposable
         }
         _transport.Dispose();
     }
+
+    private Memory<byte> Allocate(int correlationId, int length) =>
+        _inFlight.GetValueOrDefault(correlationId) is AwaitedResponse awaited ? awaited.Allocate(length) : new byte[length];
 
     private void Dispatch(ReadOnlyMemory<byte> frame)
     {
@@ -386,17 +393,23 @@ internal sealed class BrokerConnection : IAsyncDisposable
     private static string SoftwareVersion() => Assembly.GetExecutingAssembly().GetName().Version?.ToString(3) ?? "0";
 
     /// <summary>A response for a caller that waits.</summary>
-    private sealed class AwaitedResponse : IResponseHandler
+    private sealed class AwaitedResponse(Func<int, Memory<byte>>? allocate) : IResponseHandler
     {
-        private readonly TaskCompletionSource<byte[]> _frame = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private readonly TaskCompletionSource<ReadOnlyMemory<byte>> _frame = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private Memory<byte> _memory;
 
         public int CorrelationId { get; set; }
 
-        public Task<byte[]> Task => _frame.Task;
+        public Task<ReadOnlyMemory<byte>> Task => _frame.Task;
 
-        public void Received(ReadOnlyMemory<byte> frame) =>
-            _frame.TrySetResult(
-                MemoryMarshal.TryGetArray(frame, out var array) && array.Count == array.Array!.Length ? array.Array : frame.ToArray());
+        public Memory<byte> Allocate(int length) => _memory = allocate?.Invoke(length) ?? new byte[length];
+
+        public void Received(ReadOnlyMemory<byte> frame)
+        {
+            // A small response is still in the connection's receive buffer.
+            if (_memory.IsEmpty) frame.CopyTo(Allocate(frame.Length));
+            _frame.TrySetResult(_memory);
+        }
 
         public void Failed(Exception error)
         {

@@ -32,6 +32,25 @@ public sealed class CopyingTests : MirrorTest
         Assert.Equal(verified.SourceEndOffset, verified.NextOffset);
     }
 
+    /// <summary>Responses arrive in reused buffers, which must stay intact until every partition has appended its part.</summary>
+    [Fact]
+    public async Task Partitions_that_share_large_responses_are_copied_intact()
+    {
+        const int Partitions = 8;
+        await Source.Client.CreateAsync("big", Partitions);
+        var random = new Random(1);
+        for (var batch = 0; batch < 40 * Partitions; batch++)
+            await Source.Client.ProduceAsync("big", batch % Partitions, random.GetHexString(random.Next(300_000)));
+
+        await Target.CreateAsync(Source.Address);
+
+        for (var partition = 0; partition < Partitions; partition++)
+        {
+            await Target.UntilCopiedAsync(Source, "big", partition);
+            Assert.Equal(await Source.BatchesAsync("big", partition), await Target.BatchesAsync("big", partition));
+        }
+    }
+
     [Fact]
     public async Task A_compacted_topic_keeps_its_gaps()
     {

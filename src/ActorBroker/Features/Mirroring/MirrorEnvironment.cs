@@ -5,6 +5,7 @@ using ActorBroker.Controller;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Modules;
+using ActorBroker.Sockets;
 using ActorBroker.Threads;
 using Microsoft.Extensions.Logging;
 
@@ -18,6 +19,9 @@ internal sealed record MirrorEnvironment(
     private static readonly TimeSpan ControllerTimeout = TimeSpan.FromSeconds(15);
 
     public MirrorProgress Progress { get; } = new();
+
+    /// <summary>Holds the sources' Fetch responses. New memory for each would cost more than receiving it.</summary>
+    public SocketBufferPool Buffers { get; } = new(maxIdleBytes: 32 << 20);
 
     public TopicIds Ids { get; } = new(Parts.Environment.NewId);
 

@@ -5,7 +5,8 @@ namespace ActorBroker.Repair;
 /// <summary>The batches of one partition, held somewhere else: by another replica or another cluster.</summary>
 internal interface ILogSource : IDisposable
 {
-    /// <summary>Reads the first batches that the source has at or after an offset, unchanged and with their offsets.</summary>
+    /// <summary>Reads the first batches that the source has at or after an offset, unchanged and with their offsets. The source may
+    /// reuse their memory as soon as this method is called again.</summary>
     /// <returns>Null if the source has none. A source that follows a growing log instead waits until it has batches or its bounds
     /// change, and may return the bounds without batches.</returns>
     /// <exception cref="IOException">The source can't be reached, or can't serve the offset now.</exception>

@@ -1,3 +1,4 @@
+using ActorBroker.Sockets;
 using ActorBroker.Threads;
 
 namespace ActorBroker.Mirroring.Source;
@@ -6,7 +7,9 @@ namespace ActorBroker.Mirroring.Source;
 /// <param name="bytesPerSecond">Null for no limit.</param>
 internal sealed class FetchBudget(long? bytesPerSecond, TimeProvider time)
 {
-    private const int MaxResponseBytes = 8 << 20;
+    /// <summary>Leaves room for the partitions' headers in the largest pooled buffer.</summary>
+    private const int MaxResponseBytes = SocketBufferPool.Largest - (256 << 10);
+
     private const long MaxHeldBytes = 64 << 20;
 
     private static readonly TimeSpan RecheckDelay = TimeSpan.FromMilliseconds(10);

@@ -3,6 +3,7 @@ using ActorBroker.Client.Connections;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
+using ActorBroker.Sockets;
 
 namespace ActorBroker.Mirroring.Source;
 
@@ -10,7 +11,7 @@ namespace ActorBroker.Mirroring.Source;
 /// <remarks>Each broker has two lanes. Reads begin in the busy lane, whose requests return at once. A read that finds nothing moves to the
 /// idle lane, whose requests wait for records, so that idle partitions never delay the others.</remarks>
 /// <param name="idle">The idle lane, or null if this is it.</param>
-internal sealed class FetchLane(KafkaClient client, BrokerId leader, FetchBudget budget, FetchLane? idle)
+internal sealed class FetchLane(KafkaClient client, BrokerId leader, FetchBudget budget, SocketBufferPool buffers, FetchLane? idle)
 {
     private const int PartitionMaxBytes = 4 << 20;
     private const int MaxWaitMs = 500;
@@ -54,7 +55,9 @@ internal sealed class FetchLane(KafkaClient client, BrokerId leader, FetchBudget
             if (delay > TimeSpan.Zero || Take() is not [_, ..] fetches) continue;
             try
             {
-                delay = Complete(fetches, await SendAsync(fetches).ConfigureAwait(false));
+                var (response, buffer) = await SendAsync(fetches).ConfigureAwait(false);
+                delay = Complete(fetches, response, buffer);
+                buffer.Release();
             }
             catch (Exception e)
             {
@@ -87,7 +90,8 @@ internal sealed class FetchLane(KafkaClient client, BrokerId leader, FetchBudget
         return taken;
     }
 
-    private async Task<FetchResponse> SendAsync(List<PendingFetch> fetches)
+    /// <returns>The response, and the buffer that contains its records. After a failure, the buffer is never reused.</returns>
+    private async Task<(FetchResponse, SocketBuffer)> SendAsync(List<PendingFetch> fetches)
     {
         var topics = fetches.GroupBy(fetch => (fetch.Partition.Topic, fetch.TopicId), fetch => new FetchRequest.Partition
         {
@@ -107,13 +111,20 @@ internal sealed class FetchLane(KafkaClient client, BrokerId leader, FetchBudget
         var connection = await client.BrokerAsync(leader, idle is null ? Purpose.Management : Purpose.Fetch, CancellationToken.None)
             .ConfigureAwait(false);
         var maxVersion = fetches[0].TopicId.IsNone ? LastVersionWithTopicNames : short.MaxValue;
-        var response = await connection.SendAsync(request, CancellationToken.None, maxVersion).ConfigureAwait(false);
+        SocketBuffer? buffer = null;
+        var response = await connection.SendAsync(request, CancellationToken.None, maxVersion, allocate: Rent).ConfigureAwait(false);
         KafkaException.ThrowIfError(response.ErrorCode);
-        return response;
+        return (response, buffer!);
+
+        Memory<byte> Rent(int length)
+        {
+            buffer = buffers.Rent(length);
+            return buffer.Bytes.AsMemory(0, length);
+        }
     }
 
     /// <returns>The time to wait before the next request.</returns>
-    private TimeSpan Complete(List<PendingFetch> fetches, FetchResponse response)
+    private TimeSpan Complete(List<PendingFetch> fetches, FetchResponse response, SocketBuffer buffer)
     {
         Dictionary<(string Name, TopicId Id, int Index), FetchResponse.Partition> received = [];
         var bytes = 0L;
@@ -136,7 +147,7 @@ internal sealed class FetchLane(KafkaClient client, BrokerId leader, FetchBudget
             var isIncluded = received.TryGetValue(("", fetch.TopicId, index), out var result)
                 || received.TryGetValue((name, TopicId.None, index), out result);
             var hasMore = !isIncluded || (bytes > 0 && result.Head.HighWatermark > fetch.From);
-            if (isIncluded && TryComplete(fetch, result, isCrowdedOut: hasMore)) continue;
+            if (isIncluded && TryComplete(fetch, result, buffer, isCrowdedOut: hasMore)) continue;
             if (hasMore || idle is null) again.Add(fetch);
             else idle.Add(fetch);
         }
@@ -162,7 +173,7 @@ internal sealed class FetchLane(KafkaClient client, BrokerId leader, FetchBudget
     }
 
     /// <param name="isCrowdedOut">The partition has more batches, but the response may have been full.</param>
-    private static bool TryComplete(PendingFetch fetch, FetchResponse.Partition result, bool isCrowdedOut)
+    private static bool TryComplete(PendingFetch fetch, FetchResponse.Partition result, SocketBuffer buffer, bool isCrowdedOut)
     {
         var (head, records) = result;
         if (records.Length > RecordBatchHeader.MagicAt && records.Span[RecordBatchHeader.MagicAt] != RecordBatchHeader.CurrentMagic)
@@ -175,7 +186,9 @@ internal sealed class FetchLane(KafkaClient client, BrokerId leader, FetchBudget
         foreach (var batch in new RecordBatches(records.Span)) wholeBytes += batch.Bytes.Length;
         var hasNews = head.ErrorCode is not ErrorCode.None || wholeBytes > 0
             || (!isCrowdedOut && fetch.Known != (head.LogStartOffset, head.HighWatermark));
-        if (hasNews) fetch.Result.Set(new(head, records[..wholeBytes]));
-        return hasNews;
+        if (!hasNews) return false;
+        buffer.Hold();
+        fetch.Result.Set((new(head, records[..wholeBytes]), buffer));
+        return true;
     }
 }

@@ -5,6 +5,7 @@ using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Mirroring;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Sockets;
 
 namespace ActorBroker.Mirroring.Source;
 
@@ -18,6 +19,7 @@ internal sealed class SourceCluster : IAsyncDisposable
     private static readonly TimeSpan RetryTimeout = TimeSpan.FromSeconds(10);
 
     private readonly MirrorImage _mirror;
+    private readonly SocketBufferPool _buffers;
     private readonly Lock _gate = new();
     private readonly Dictionary<(BrokerId Leader, bool Waits), FetchLane> _lanes = [];
 
@@ -30,6 +32,7 @@ internal sealed class SourceCluster : IAsyncDisposable
     public SourceCluster(MirrorImage mirror, MirrorEnvironment environment)
     {
         _mirror = mirror;
+        _buffers = environment.Buffers;
         var own = new MirrorSettings(mirror.Options);
         var settings = new ClientSettings { ["client.id"] = $"actorbroker-mirror-{mirror.Name}" }.With(own.Client);
         var allowed = BrokerConfigs.MirrorAllowedHosts.Of(environment.Parts.Options.Settings);
@@ -94,7 +97,8 @@ internal sealed class SourceCluster : IAsyncDisposable
         var idle = waits ? null : LaneTo(leader, waits: true);
         lock (_gate)
         {
-            if (!_lanes.TryGetValue((leader, waits), out var lane)) _lanes.Add((leader, waits), lane = new(Client, leader, Budget, idle));
+            if (!_lanes.TryGetValue((leader, waits), out var lane))
+                _lanes.Add((leader, waits), lane = new(Client, leader, Budget, _buffers, idle));
             return lane;
         }
     }

@@ -4,6 +4,7 @@ using ActorBroker.Core.Mirroring;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Repair;
+using ActorBroker.Sockets;
 using ActorBroker.Threads;
 
 namespace ActorBroker.Mirroring.Source;
@@ -20,6 +21,10 @@ internal sealed class SourcePartition(
     /// <summary>The size of the last result, which counts against the budget until the next read.</summary>
     private int _heldBytes;
 
+    /// <summary>Contains the last result. Only the next read releases it: after a failure, the replica may still be appending from
+    /// it.</summary>
+    private SocketBuffer? _buffer;
+
     /// <returns>Never null.</returns>
     /// <exception cref="SourceTruncatedException">The source's log ends before the offset.</exception>
     public async Task<SourceBatches?> ReadAsync(Offset from)
@@ -28,9 +33,12 @@ internal sealed class SourcePartition(
         _leader ??= await FindLeaderAsync().ConfigureAwait(false);
         while (true)
         {
+            _buffer?.Release();
+            _buffer = null;
             var fetch = new PendingFetch(partition, topicId, _leader.LeaderEpoch, from, _known, new(pool), cancellation);
             cluster.Fetch(_leader.LeaderId, fetch);
-            var (head, batches) = await fetch.Result.Task.WaitAsync(cancellation).ConfigureAwait(false);
+            var ((head, batches), buffer) = await fetch.Result.Task.WaitAsync(cancellation).ConfigureAwait(false);
+            _buffer = buffer;
             if (head.ErrorCode is not ErrorCode.OffsetOutOfRange)
             {
                 KafkaException.ThrowIfError(head.ErrorCode);
