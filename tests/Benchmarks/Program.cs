@@ -6,6 +6,7 @@ using ActorBroker.Tests.Benchmarks.Disks;
 using ActorBroker.Tests.Benchmarks.Groups;
 using ActorBroker.Tests.Benchmarks.Harness;
 using ActorBroker.Tests.Benchmarks.Local;
+using ActorBroker.Tests.Benchmarks.Mirrors;
 using ActorBroker.Tests.Benchmarks.Persistence;
 using ActorBroker.Tests.Benchmarks.Scaling;
 using ActorBroker.Tests.Benchmarks.Sockets;
@@ -24,6 +25,7 @@ using ActorBroker.Tests.Benchmarks.Web;
 //   streams [RECORDS KEYS]       0 skips the count or the takeover
 //   amqp [ROUNDS MESSAGES]
 //   amqp-declare [DURABLE_QUEUES]
+//   mirror KAFKA_HOME ADDRESS [PAIRS]
 //   neighbours
 //   cold-read [PAIRS]
 //   scrub [PAIRS]
@@ -93,6 +95,12 @@ if (args is ["cold-read" or "scrub", .. var repeats])
 {
     var times = repeats is [var first] ? int.Parse(first) : 3;
     await (args[0] == "scrub" ? ColdData.ScrubAsync(Console.Out, times) : ColdData.ReadAsync(Console.Out, times));
+    return 0;
+}
+
+if (args is ["mirror", var kafkaHome, var source, .. var copies])
+{
+    await AgainstMirrorMaker.RunAsync(Console.Out, kafkaHome, source, rounds: copies is [var first] ? int.Parse(first) : 5);
     return 0;
 }
 
