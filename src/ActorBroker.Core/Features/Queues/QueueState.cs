@@ -41,6 +41,9 @@ internal sealed class QueueState(
 
     /// <summary>The messages after this offset have arrived since the last dispatch.</summary>
     private Offset _dispatched = Offset.None;
+
+    /// <summary>The messages up to this offset have had to wait for a consumer's credit, rather than only for a read.</summary>
+    private Offset _waited = Offset.None;
     private bool _isOpen;
 
     public QueueLifetime Lifetime { get; } = new(settings);
@@ -303,14 +306,19 @@ internal sealed class QueueState(
             var consumer = _sessions.Next();
             // As in RabbitMQ, only a new message can pass a full queue. A requeued one may also be behind a waiting one.
             var mayOverflow = consumer is null || first.Returns > 0
-                || (first.Offset <= _dispatched && backlog.HasRequeuedBelow(first.Level));
+                || (first.Offset <= _waited && backlog.HasRequeuedBelow(first.Level));
             // The messages of a burst count one by one, so an expired message has left the head before the next one arrives.
             mayOverflow &= first.Returns > 0 || first.ExpiresAtMs > now.UnixMs || new QueueLength(1, first.BodyBytes).Exceeds(settings);
             if (mayOverflow && !settings.RejectsPublish && new QueueLength(backlog.Count, backlog.BodyBytes).Exceeds(settings))
                 backlog.GiveUp(backlog.RemoveFirst(), DeadLetterReason.MaxLength);
             else if (first.ExpiresAtMs <= now.UnixMs && !(first.IsImmediate && consumer is not null && first.Offset > _dispatched))
                 backlog.GiveUp(backlog.RemoveFirst(), DeadLetterReason.Expired);
-            else if (consumer is null || !TryDeliver(consumer, first)) break;
+            else if (consumer is null)
+            {
+                _waited = backlog.Last;
+                break;
+            }
+            else if (!TryDeliver(consumer, first)) break;
         }
 
         if (!backlog.IsSearching) _dispatched = backlog.Last;

@@ -94,6 +94,22 @@ public sealed class QueueStateTests
     }
 
     [Fact]
+    public void A_full_priority_queue_keeps_new_messages_that_wait_only_for_their_records()
+    {
+        var queue = new TestQueue(new(MaxLength: 2, DeadLetterExchange: "x") { MaxPriority = 5 }, isDurable: true);
+        queue.Consume(100);
+        queue.Publish();
+        queue.Settle(queue.Held[0], Settlement.Requeue);
+
+        var urgent = RecordCopy.Of(default, 0, OptionalBytes.Null, new byte[1], [new("amqp-priority", "1"u8.ToArray())]);
+        for (var offset = 1; offset <= 10; offset++) queue.Backlog.Add(new(offset), urgent, maxKeptBytes: 0);
+        queue.Advance(0);
+        queue.Advance(0);
+
+        Assert.Equal(11, queue.Backlog.Count);
+    }
+
+    [Fact]
     public void The_next_single_active_consumer_gets_the_returned_messages_first()
     {
         var queue = new TestQueue(new(SingleActiveConsumer: true));
