@@ -40,8 +40,20 @@ internal sealed class SocketBufferPool(long maxIdleBytes)
         buffer.Reservation.Account?.Release(buffer.Reservation.Bytes);
         buffer.Reservation = default;
         if (buffer.SizeClass >= _idle.Length) return;
+        if (_idle[buffer.SizeClass].IsEmpty) MakeRoom(buffer.Capacity);
         if (Interlocked.Add(ref _idleBytes, buffer.Capacity) > maxIdleBytes) Interlocked.Add(ref _idleBytes, -buffer.Capacity);
         else _idle[buffer.SizeClass].Enqueue(buffer);
+    }
+
+    /// <summary>Discards idle buffers, so that those left by an earlier burst can't keep another size out of the pool.</summary>
+    private void MakeRoom(int bytes)
+    {
+        for (var sizeClass = _idle.Length - 1; sizeClass >= 0 && IsFull(); sizeClass--)
+        {
+            while (IsFull() && _idle[sizeClass].TryDequeue(out var idle)) Interlocked.Add(ref _idleBytes, -idle.Capacity);
+        }
+
+        bool IsFull() => Volatile.Read(ref _idleBytes) + bytes > maxIdleBytes;
     }
 
     private static int SizeClassOf(int capacity) =>

@@ -13,7 +13,9 @@ namespace ActorBroker.Mirroring.Source;
 /// <param name="idle">The idle lane, or null if this is it.</param>
 internal sealed class FetchLane(KafkaClient client, BrokerId leader, FetchBudget budget, SocketBufferPool buffers, FetchLane? idle)
 {
-    private const int PartitionMaxBytes = 4 << 20;
+    /// <summary>A response with one full partition, and its headers, fits in a buffer of 4 MB.</summary>
+    private const int PartitionMaxBytes = (4 << 20) - (64 << 10);
+
     private const int MaxWaitMs = 500;
 
     /// <summary>Under a quota, requests shrink to this size, so that only a single large batch can exceed it.</summary>
