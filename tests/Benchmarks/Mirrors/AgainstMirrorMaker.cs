@@ -46,7 +46,8 @@ internal sealed class AgainstMirrorMaker(string source, ServerProcess broker, Ag
             await MirrorAsync(client.Admin);
             await MakeAsync(client.Admin, maker);
         }
-        await pairs.RunAsync(workload.Name, "MB/s", aim: 3, () => MirrorAsync(client.Admin), () => MakeAsync(client.Admin, maker));
+        await pairs.RunAsync(
+            workload.Name, "MB/s before compression", aim: 3, () => MirrorAsync(client.Admin), () => MakeAsync(client.Admin, maker));
     }
 
     private async Task<Sample> MirrorAsync(AdminClient admin)

@@ -38,6 +38,8 @@ internal sealed class MirrorMaker : IDisposable
             source.consumer.max.partition.fetch.bytes=4194304
             source.consumer.receive.buffer.bytes=-1
             target.producer.compression.type={codec}
+            target.producer.enable.idempotence=true
+            target.producer.max.in.flight.requests.per.connection=5
             target.producer.batch.size=524288
             target.producer.linger.ms=10
             target.producer.buffer.memory=67108864
