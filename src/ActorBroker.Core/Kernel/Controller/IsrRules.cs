@@ -39,14 +39,29 @@ internal static class IsrRules
         var partitions = sweep.Image.Topic(changes[0].Topic)?.Partitions ?? [];
         for (var i = 0; i < changes.Length; i++)
         {
-            var now = partitions.ElementAtOrDefault(changes[i].Partition);
+            if (errors[i] != ErrorCode.None) continue;
+            var now = partitions[changes[i].Partition];
             // The leader changes here only if the new ISR completes a move that removes the leader.
-            var error = errors[i] == ErrorCode.None && now!.Leader != leader ? ErrorCode.NewLeaderElected : errors[i];
-            // The transition has left out a stalled replica. Without a new partition epoch, the leader would wait for it forever.
-            if (error == ErrorCode.None && now!.PartitionEpoch == changes[i].PartitionEpoch && now.Isr.Length < changes[i].Isr.Length)
-                error = ErrorCode.IneligibleReplica;
-            results.Add(new IsrResult(changes[i].Topic, changes[i].Partition, error, now));
+            if (now.Leader != leader) errors[i] = ErrorCode.NewLeaderElected;
+            // The transition has left out a stalled replica, which the leader would otherwise wait for forever.
+            else if (now.PartitionEpoch == changes[i].PartitionEpoch && now.Isr.Length < changes[i].Isr.Length)
+                errors[i] = ErrorCode.IneligibleReplica;
         }
+        FenceRejected(sweep, [.. changes.Where((_, i) => errors[i] == ErrorCode.IneligibleReplica)]);
+        partitions = sweep.Image.Topic(changes[0].Topic)?.Partitions ?? [];
+        foreach (var (change, error) in changes.Zip(errors))
+            results.Add(new IsrResult(change.Topic, change.Partition, error, partitions.ElementAtOrDefault(change.Partition)));
+    }
+
+    /// <summary>Bumps the partition epochs of proposals with an ineligible replica. The leader now commits records without that replica,
+    /// so a delayed copy of its request must not succeed once the replica is eligible again.</summary>
+    private static void FenceRejected(PartitionSweep sweep, IsrChange[] rejected)
+    {
+        if (rejected.Length == 0) return;
+        var partitions = rejected.Select(change => change.Partition).ToHashSet();
+        sweep.Topic(
+            sweep.Image.Topic(rejected[0].Topic)!,
+            p => partitions.Contains(p.Index) ? PartitionEdit.Of(p) with { NewPartitionEpoch = true } : null);
     }
 
     private static ErrorCode Check(MetadataImage image, PartitionImage now, IsrChange change, BrokerId leader)

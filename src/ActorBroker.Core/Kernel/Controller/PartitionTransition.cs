@@ -91,7 +91,7 @@ internal readonly ref struct PartitionTransition(MetadataImage image, TopicImage
                 Positions = leader.IsNone && !isNewEpoch ? health.Positions : [],
             },
         };
-        return IsSame(before, after) ? before : after;
+        return IsSame(before, after) && !edit.NewPartitionEpoch ? before : after;
     }
 
     /// <summary>Removes the followers that would delay every commit, as far as <c>min.insync.replicas</c> allows: those with a stalled
@@ -164,6 +164,9 @@ internal sealed record PartitionEdit(
 
     /// <summary>The leader gets a new epoch, even if it stays the same.</summary>
     public bool NewLeaderEpoch { get; init; }
+
+    /// <summary>The partition gets a new partition epoch, even if nothing else changes.</summary>
+    public bool NewPartitionEpoch { get; init; }
 
     /// <summary>The first replica leads if it is in sync.</summary>
     public bool Preferred { get; init; }

@@ -39,6 +39,7 @@ internal sealed class FollowerProgress(BrokerId id, TimeSpan now)
     {
         // A follower that leaves the ISR may have lost records, so its position is unknown until it fetches again.
         if (InSync && !isInSync) LogEnd = LogStart = _leaderEndAtLastFetch = Offset.None;
+        if (!isInSync) Refused();
         InSync = isInSync;
         IsProposed = false;
     }

@@ -185,8 +185,8 @@ internal sealed class LeaderState : ReplicaState
         if (!ReferenceEquals(proposal, PendingProposal)) return false;
         switch (error)
         {
-            case ErrorCode.IneligibleReplica or ErrorCode.OperationNotAttempted:
-                // The controller changed nothing, so the proposed replicas can't be elected.
+            case ErrorCode.IneligibleReplica:
+                // The controller won't accept any copy of this proposal, so the proposed replicas can't be elected.
                 foreach (var follower in _followers) follower.Refused();
                 PendingProposal = null;
                 AdvanceHighWatermark();

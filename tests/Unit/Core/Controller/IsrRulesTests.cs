@@ -48,8 +48,24 @@ public class IsrRulesTests
         cluster.Change(2, BrokerChange.Fence);
         Assert.Equal(ErrorCode.IneligibleReplica, cluster.Alter("t", 0, 2));
         cluster.Register(1);
-        Assert.Equal(ErrorCode.IneligibleReplica, cluster.Alter(0, Change(cluster, 0, 1, At(0, 1), At(1, 1))));
-        Assert.Equal(ErrorCode.None, cluster.Alter(0, Change(cluster, 0, 1, At(0, 1), At(1, 2))));
+        Assert.Equal(ErrorCode.IneligibleReplica, cluster.Alter(0, Change(cluster, 0, 2, At(0, 1), At(1, 1))));
+        Assert.Equal(ErrorCode.None, cluster.Alter(0, Change(cluster, 0, 3, At(0, 1), At(1, 2))));
+    }
+
+    /// <summary>After the rejection, the leader commits records without the proposed replica.</summary>
+    [Fact]
+    public void A_late_copy_of_a_rejected_proposal_is_not_accepted()
+    {
+        var cluster = Clusters.Of(2);
+        cluster.CreateOn("t", 0, 1);
+        cluster.Alter("t", 0);
+        var proposal = Change(cluster, 0, 1, At(0, 1), At(1, 1));
+        cluster.Change(1, BrokerChange.Fence);
+        Assert.Equal(ErrorCode.IneligibleReplica, cluster.Alter(0, proposal));
+        cluster.Change(1, BrokerChange.Unfence);
+
+        Assert.Equal(ErrorCode.InvalidUpdateVersion, cluster.Alter(0, proposal));
+        Assert.Single(cluster.Partition("t").Isr);
     }
 
     [Fact]

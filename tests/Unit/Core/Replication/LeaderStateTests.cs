@@ -188,6 +188,21 @@ public sealed class LeaderStateTests
         Assert.Equal([One, Three], Propose(leader, 2)!.Isr.Select(replica => replica.Broker));
     }
 
+    /// <summary>A rejection bumps the partition epoch, and that metadata may arrive before the response.</summary>
+    [Fact]
+    public void A_proposed_follower_that_newer_metadata_leaves_out_must_fetch_again()
+    {
+        var leader = Leader(Image(One, Two) with { Isr = [One] });
+        leader.FollowerFetched(Two, Offset.Zero, Offset.Zero, Seconds(1), brokerEpoch: 1);
+        Assert.NotNull(Propose(leader, 1));
+
+        leader.Update(Image(One, Two) with { Isr = [One], PartitionEpoch = leader.PartitionEpoch + 1 }, Seconds(1));
+
+        Assert.Null(Propose(leader, 2));
+        leader.FollowerFetched(Two, Offset.Zero, Offset.Zero, Seconds(2), brokerEpoch: 1);
+        Assert.NotNull(Propose(leader, 2));
+    }
+
     [Fact]
     public void A_proposal_without_a_known_outcome_is_sent_again_until_newer_metadata_arrives()
     {
