@@ -304,13 +304,4 @@ public sealed class ReplicaFollowerTests : ReplicaTest
         RecordBatchPatch.AssignOffset(batch, new(offset), new(epoch));
         return batch;
     }
-
-    private sealed class Recorder : UntypedActor
-    {
-        private readonly ChannelWriter<object> _messages;
-
-        public Recorder(ChannelWriter<object> messages) => _messages = messages;
-
-        protected override void OnReceive(object message) => _messages.TryWrite(message);
-    }
 }

@@ -46,6 +46,9 @@ public abstract class ReplicaTest : IAsyncLifetime
     /// <summary>Receives the replica's reports to the controller.</summary>
     private protected virtual IActorRef Offline => ActorRefs.Nobody;
 
+    /// <summary>Receives the leader's ISR proposals.</summary>
+    private protected virtual IActorRef AlterPartition => ActorRefs.Nobody;
+
     private protected IActorRef Replica0
     {
         get
@@ -61,6 +64,7 @@ public abstract class ReplicaTest : IAsyncLifetime
         var disks = new DiskQueues(_system.Dispatchers.Lookup(ReplicaDispatchers.Log), threadsPerDirectory: 4, TimeProvider.System);
         var environment = new ReplicaEnvironment(One, Replicas, Directories, disks, TimeProvider.System, NullLogger.Instance)
         {
+            AlterPartition = AlterPartition,
             Fetchers = Fetchers,
             Handles = Handles,
             Offline = Offline,

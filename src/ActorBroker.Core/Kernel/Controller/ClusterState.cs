@@ -55,7 +55,8 @@ internal sealed record ControllerPolicy(
 /// leader with a lower epoch than they have seen for the same topic name. With one number for all names, the controller need not remember
 /// deleted topics.</param>
 /// <remarks>
-/// Replaying the same events on <see cref="Empty"/> always produces the same state. A rejected command produces no events.
+/// Replaying the same events on <see cref="Empty"/> always produces the same state. A rejected command produces no events, except that
+/// an ISR with an ineligible replica bumps the partition epoch.
 /// </remarks>
 internal sealed record ClusterState(MetadataImage Image, long NextProducerId, Epoch FirstEpoch)
 {

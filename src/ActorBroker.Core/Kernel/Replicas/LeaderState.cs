@@ -19,14 +19,19 @@ internal sealed class LeaderState : ReplicaState
     private readonly DelayedProduces _produces = new();
     private readonly List<Ticket> _expired = [];
 
+    /// <summary>The last proposal of this leader epoch from before the replica's actor was restarted. The controller may have accepted it,
+    /// or may still do so.</summary>
+    private readonly IsrProposal? _inherited;
+
     /// <summary>The number of replicas that a reassignment adds. They don't count for <see cref="HasMinInSync"/>, so that a partition with
     /// too few replicas accepts records while it gets more. The number is 0 while there are eligible leader replicas, which must have all
     /// committed records.</summary>
     private int _adding;
 
-    internal LeaderState(ReplicaState previous, PartitionImage image, Offset logEnd, int minInSync, TimeSpan now)
+    internal LeaderState(ReplicaState previous, PartitionImage image, Offset logEnd, int minInSync, TimeSpan now, IsrProposal? inherited)
         : base(previous, image.LeaderEpoch, logEnd)
     {
+        _inherited = inherited?.LeaderEpoch == LeaderEpoch ? inherited : null;
         EpochStart = LogEnd;
         MinInSync = minInSync;
         SetReplicas(image, now);
@@ -247,7 +252,15 @@ internal sealed class LeaderState : ReplicaState
         }
         PartitionEpoch = image.PartitionEpoch;
         PendingProposal = null;
+        if (_inherited?.PartitionEpoch >= PartitionEpoch) Resume(_inherited);
         FindCleanedByOthers();
+    }
+
+    private void Resume(IsrProposal proposal)
+    {
+        PendingProposal = proposal;
+        foreach (var member in proposal.Isr)
+            if (Find(member.Broker) is { InSync: false } follower) follower.IsProposed = true;
     }
 
     private void FindCleanedByOthers()
@@ -260,6 +273,8 @@ internal sealed class LeaderState : ReplicaState
     private void AdvanceHighWatermark()
     {
         if (!HasMinInSync) return;
+        // The previous actor knew a newer ISR, which may have members that this one doesn't know yet.
+        if (_inherited?.PartitionEpoch > PartitionEpoch) return;
         var committed = LogEnd;
         // A follower that has not fetched in this leader epoch has no known log end, which holds the high watermark where it is.
         foreach (var follower in _followers)

@@ -91,12 +91,13 @@ internal abstract class ReplicaState
     /// <summary>Starts the role that the metadata gives to this replica.</summary>
     /// <param name="logEnd">Where the log ends. Records that waited for a flush are flushed by now, and count from here
     /// on.</param>
-    public ReplicaState ChangeRole(PartitionImage image, Offset logEnd, int minInSync, TimeSpan now)
+    /// <param name="inherited">The last ISR proposal that this replica made before its actor was restarted, if any.</param>
+    public ReplicaState ChangeRole(PartitionImage image, Offset logEnd, int minInSync, TimeSpan now, IsrProposal? inherited = null)
     {
         Invariant.Holds(ChangesRole(image));
         EndDelayedRequests(ErrorCode.NotLeaderOrFollower);
         return image.Leader == Self
-            ? new LeaderState(this, image, logEnd, minInSync, now)
+            ? new LeaderState(this, image, logEnd, minInSync, now, inherited)
             : new FollowerState(this, image, logEnd);
     }
 

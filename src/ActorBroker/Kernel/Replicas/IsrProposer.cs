@@ -5,7 +5,8 @@ using Akka.Actor;
 namespace ActorBroker.Replicas;
 
 /// <summary>Sends the ISR that a leader proposes to the controller, and applies the controller's decision.</summary>
-internal sealed class IsrProposer(ReplicaEnvironment environment, LocalReplica replica, LeaderState leader, ITimerScheduler timers)
+internal sealed class IsrProposer(
+    ReplicaEnvironment environment, LocalReplica replica, LeaderState leader, ITimerScheduler timers, IActorRef supervisor)
 {
     /// <summary>The delay after a refusal or a missing answer, whose cause takes some time to change.</summary>
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(500);
@@ -25,6 +26,7 @@ internal sealed class IsrProposer(ReplicaEnvironment environment, LocalReplica r
         var isSilent = replica.DropsSilentFollowers ? environment.IsSilent : null;
         if (leader.ProposeIsr(environment.Now, environment.MaxLag, environment.IsActive, isSilent) is not { } proposal) return;
         Log.ProposesIsr(environment.Log, replica.Partition, leader.IsrCount, proposal.Isr.Length, leader.HighWatermark, leader.LogEnd);
+        supervisor.Tell(new Replica.LastProposal(proposal), replica.Actor);
         Send(proposal);
     }
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Replicas;
 using ActorBroker.Journal;
 using ActorBroker.Journal.Compaction;
 using ActorBroker.Journal.Epochs;
@@ -34,6 +35,10 @@ internal static class Replica
     {
         public static readonly Maintain Instance = new();
     }
+
+    /// <summary>The replica's latest ISR proposal, which can take effect after its actor has failed. The actor sends it to the supervisor,
+    /// which passes it on to the next actor.</summary>
+    public sealed record LastProposal(IsrProposal Proposal);
 
     /// <summary>Asks the supervisor to replace the replica's actor, whose log went offline because a file was in use.</summary>
     public sealed record Reopen

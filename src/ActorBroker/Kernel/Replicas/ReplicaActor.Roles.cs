@@ -108,7 +108,7 @@ internal sealed partial class ReplicaActor
         }
         _leaderAppends?.RefuseUnflushed(ErrorCode.NotLeaderOrFollower);
         _followerAppends?.DropUnflushed();
-        _state = state.ChangeRole(image, log.LogEndOffset, _assigned.MinInSync, _environment.Now);
+        _state = state.ChangeRole(image, log.LogEndOffset, _assigned.MinInSync, _environment.Now, _inheritedProposal);
         RunEffects(); // This answers the delayed produces of the previous leader epoch, while its LeaderAppends is still in the field.
         if (_state is LeaderState leader) Lead(leader);
         else Follow((FollowerState)_state);
@@ -135,12 +135,13 @@ internal sealed partial class ReplicaActor
     {
         StopFetching();
         _leaderAppends = new LeaderAppends(_environment, Self, leader, _disk!, _refused, new ConditionalAppends(_replica!, _disk!, _keys!));
-        _isr = new IsrProposer(_environment, _replica!, leader, Timers);
+        _isr = new IsrProposer(_environment, _replica!, leader, Timers, Context.Parent);
         if (_disk!.PartitionLog!.Epochs.Latest < leader.LeaderEpoch) _disk.PartitionLog.BeginEpoch(leader.LeaderEpoch);
         _environment.Replicas.RoleChanges.AddLeader(_replica!.Partition);
         Log.Leads(
             _environment.Log, _replica.Partition, leader.LeaderEpoch, leader.LogStart, leader.LogEnd, leader.HighWatermark);
         _isr.WarnIfAlone();
+        _isr.RetryPending();
     }
 
     private void Follow(FollowerState follower)

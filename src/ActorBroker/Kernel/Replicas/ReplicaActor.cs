@@ -31,6 +31,7 @@ internal sealed partial class ReplicaActor : UntypedActor, IWithTimers
     /// <summary>The sender of the message that is being handled, which may be a deferred message.</summary>
     private IActorRef _asker = ActorRefs.Nobody;
     private Replica.Assign? _assigned;
+    private IsrProposal? _inheritedProposal;
     private (Replica.Stop How, IActorRef Asker)? _stop;
 
     /// <summary>The move that waits until the disk is idle.</summary>
@@ -147,6 +148,7 @@ internal sealed partial class ReplicaActor : UntypedActor, IWithTimers
             case Replica.RepairStep step: RunRepairStep(step); break;
             case Replica.Unrepairable unrepairable: _health?.SetUnrepairable(unrepairable.Ranges); break;
             case RetryOpen: if (_state is null && _stop is null) Assign(_assigned!); break;
+            case Replica.LastProposal last: _inheritedProposal = last.Proposal; break;
             case Replica.Reopen: Context.Parent.Tell(message); break;
             case Replica.FindOffset find: FindOffset(find); break;
             case Replica.FindEpochEnd find:

@@ -204,6 +204,46 @@ public sealed class LeaderStateTests
     }
 
     [Fact]
+    public void A_restarted_leader_waits_for_the_follower_that_it_proposed_before()
+    {
+        var image = Image(One, Two) with { Isr = [One] };
+        var proposal = new IsrProposal(KnownEpoch, image.PartitionEpoch, [new(One, -1), new(Two, 1)]);
+
+        var leader = (LeaderState)Opened(logEnd: 5, highWatermark: 2).ChangeRole(image, new(5), 1, Start, proposal);
+
+        Assert.Equal((new Offset(2), proposal), (leader.HighWatermark, leader.PendingProposal));
+        leader.ChangeIsr(One);
+        Assert.Equal((new Offset(5), null), (leader.HighWatermark, leader.PendingProposal));
+    }
+
+    /// <summary>The previous actor may have learned of a larger ISR from the controller's response, ahead of the metadata.</summary>
+    [Fact]
+    public void A_restarted_leader_commits_nothing_until_it_knows_the_ISR_that_it_knew_before()
+    {
+        var image = Image(One, Two) with { Isr = [One] };
+        var proposal = new IsrProposal(KnownEpoch, image.PartitionEpoch + 1, [new(One, -1)]);
+
+        var leader = (LeaderState)Opened(logEnd: 5, highWatermark: 2).ChangeRole(image, new(5), 1, Start, proposal);
+
+        Assert.Equal(new Offset(2), leader.HighWatermark);
+        leader.ChangeIsr(One, Two);
+        Assert.Equal((new Offset(2), proposal), (leader.HighWatermark, leader.PendingProposal));
+        leader.ChangeIsr(One);
+        Assert.Equal(new Offset(5), leader.HighWatermark);
+    }
+
+    [Fact]
+    public void A_proposal_from_an_earlier_leader_epoch_is_not_inherited()
+    {
+        var image = Image(One, Two) with { Isr = [One] };
+        var proposal = new IsrProposal(KnownEpoch, image.PartitionEpoch, [new(One, -1), new(Two, 1)]);
+
+        var leader = (LeaderState)Opened(logEnd: 5).ChangeRole(image.LedBy(One), new(5), 1, Start, proposal);
+
+        Assert.Equal((new Offset(5), null), (leader.HighWatermark, leader.PendingProposal));
+    }
+
+    [Fact]
     public void A_proposal_without_a_known_outcome_is_sent_again_until_newer_metadata_arrives()
     {
         var image = Image(One, Two) with { Isr = [One] };

@@ -8,8 +8,8 @@ namespace ActorBroker.Tests.Unit.Core.Replication;
 
 /// <summary>
 /// A partition on four brokers with the real rules of the controller, compared with a list of the acknowledged records. Metadata
-/// arrives late. Brokers crash, lose power and restart. Messages are late, lost or duplicated. The controller fences brokers at
-/// random.
+/// arrives late. Brokers crash, lose power and restart. Leaders' actors fail. Messages are late, lost or duplicated. The controller
+/// fences brokers at random.
 /// </summary>
 internal sealed class ReplicationWorld
 {
@@ -59,7 +59,11 @@ internal sealed class ReplicationWorld
                 foreach (var other in _brokers)
                     if (((argument >> other.Id.Value) & 1) == 1) other.Apply(MinInSync, _now);
                 break;
-            case < 53: Propose(argument); break;
+            case < 53:
+                Propose(argument);
+                if (argument / 64 % 4 == 0)
+                    foreach (var leader in _brokers) leader.RestartLeader(MinInSync, _now);
+                break;
             case < 54: ReportPosition(broker, argument / Brokers); break;
             case < 56: _now += TimeSpan.FromSeconds(argument % 9); break;
             case < 57 when argument / Brokers % 3 == 0 && MayFail(broker):
@@ -135,6 +139,7 @@ internal sealed class ReplicationWorld
             if (!leader.IsRunning || leader.State is not LeaderState state) continue;
             var proposal = state.PendingProposal ?? state.ProposeIsr(_now, MaxLag, _cluster.Image.IsActive);
             if (proposal is null) continue;
+            leader.LastProposal = proposal;
             var epoch = leader.Epoch;
             Send(argument, () =>
             {

@@ -11,6 +11,7 @@ internal sealed class SimulatedBroker(BrokerId id)
     private readonly Queue<PartitionImage> _metadata = new();
     private readonly Dictionary<Ticket, (int Offset, int Record)> _produces = [];
     private Offset _checkpoint = Offset.Zero;
+    private PartitionImage? _applied;
     private long _tickets;
 
     public BrokerId Id { get; } = id;
@@ -21,6 +22,9 @@ internal sealed class SimulatedBroker(BrokerId id)
     public ReplicaState? State { get; private set; }
 
     public bool IsRunning { get; private set; }
+
+    /// <summary>The latest proposal of this process, which the replica's supervisor keeps.</summary>
+    public IsrProposal? LastProposal { get; set; }
 
     public long Epoch { get; private set; }
 
@@ -38,6 +42,7 @@ internal sealed class SimulatedBroker(BrokerId id)
         IsRunning = true;
         HasCrashed = false;
         Epoch = epoch;
+        LastProposal = null;
         _metadata.Clear();
     }
 
@@ -53,6 +58,16 @@ internal sealed class SimulatedBroker(BrokerId id)
         Log.LosePower(keptRecords);
     }
 
+    /// <summary>Replaces a leader's actor, as its supervisor does after a failure. The broker and leader epochs don't change.</summary>
+    public void RestartLeader(int minInSync, TimeSpan now)
+    {
+        if (State is not LeaderState) return;
+        Checkpoint();
+        _produces.Clear();
+        State = null;
+        Apply(_applied!, minInSync, now);
+    }
+
     public void Checkpoint() => _checkpoint = State?.HighWatermark ?? _checkpoint;
 
     public void Receive(PartitionImage image)
@@ -63,7 +78,12 @@ internal sealed class SimulatedBroker(BrokerId id)
     /// <summary>Applies the next received metadata.</summary>
     public void Apply(int minInSync, TimeSpan now)
     {
-        if (!IsRunning || !_metadata.TryDequeue(out var image)) return;
+        if (IsRunning && _metadata.TryDequeue(out var image)) Apply(image, minInSync, now);
+    }
+
+    private void Apply(PartitionImage image, int minInSync, TimeSpan now)
+    {
+        _applied = image;
         if (!image.Replicas.Contains(Id))
         {
             State = null;
@@ -73,7 +93,7 @@ internal sealed class SimulatedBroker(BrokerId id)
             return;
         }
         State ??= new OfflineState(Id, Offset.Zero, Log.End, _checkpoint);
-        if (State.ChangesRole(image)) State = State.ChangeRole(image, Log.End, minInSync, now);
+        if (State.ChangesRole(image)) State = State.ChangeRole(image, Log.End, minInSync, now, LastProposal);
         else (State as LeaderState)?.Update(image, now);
         RunEffects();
     }

@@ -5,7 +5,8 @@ namespace ActorBroker.Replicas.Regions;
 
 /// <summary>The region's entity for one replica. Starts a <see cref="ReplicaActor"/> with the first <see cref="Replica.Assign"/>, and after
 /// a failure a new actor with the last <see cref="Replica.Assign"/>. Ends when the replica has been stopped.</summary>
-/// <remarks>The new actor starts from the log, because the state of the failed actor may be the cause of the failure.</remarks>
+/// <remarks>The new actor starts from the log, because the state of the failed actor may be the cause of the failure. It inherits
+/// only the <see cref="Replica.LastProposal"/>.</remarks>
 internal sealed class ReplicaSupervisor(ReplicaEnvironment environment, Props replicaProps) : UntypedActor, IWithTimers
 {
     private static readonly TimeSpan RestartDelay = TimeSpan.FromSeconds(1);
@@ -14,6 +15,7 @@ internal sealed class ReplicaSupervisor(ReplicaEnvironment environment, Props re
     private IActorRef? _replica;
     private (Replica.Assign Assign, IActorRef Asker)? _assigned;
     private (ReplicaId Replica, IActorRef Asker)? _stopping;
+    private Replica.LastProposal? _lastProposal;
 
     /// <summary>The assignment of a replica whose log still has to be deleted. If its actor ends first, one more is started for
     /// that.</summary>
@@ -46,6 +48,7 @@ internal sealed class ReplicaSupervisor(ReplicaEnvironment environment, Props re
             case Replica.Stop stop: Stop(stop); break;
             case Replica.Stopped: _undeleted = null; break; // The log is closed. Terminated follows, and then the actor's name is free.
             case Replica.Assigned: break; // The actor that was started for a deletion has opened the log.
+            case Replica.LastProposal proposal: _lastProposal = proposal; break;
             case Replica.Reopen:
                 if (_assigned is null || !Sender.Equals(_replica)) break;
                 _isReopening = true;
@@ -62,7 +65,12 @@ internal sealed class ReplicaSupervisor(ReplicaEnvironment environment, Props re
         }
     }
 
-    private IActorRef Start() => Context.Watch(Context.ActorOf(replicaProps, "replica"));
+    private IActorRef Start()
+    {
+        var replica = Context.Watch(Context.ActorOf(replicaProps, "replica"));
+        if (_lastProposal is not null) replica.Tell(_lastProposal, Self);
+        return replica;
+    }
 
     private void Stop(Replica.Stop stop)
     {
