@@ -120,7 +120,7 @@ internal static class BrokerRules
                     p => p.Isr.Contains(next.Id) && p.Isr.Any(sweep.Image.IsActive) ? PartitionEdit.Without(p, next.Id) : null);
                 break;
             case BrokerChange.Undrain when broker!.IsDraining:
-                sweep.All(p => p.Removing.Contains(next.Id) && ReassignmentRules.Cancel(p, out var edit).IsOk ? edit : null);
+                ReassignmentRules.CancelMovesFrom(next.Id, sweep, policy);
                 break;
         }
         // The count omits partitions without another active replica, because the broker would wait for them in vain.

@@ -23,7 +23,7 @@ internal static class ReassignmentRules
                 PartitionEdit? edit = null;
                 var result = twice.Contains(move.Partition)
                     ? new ApiResult(ErrorCode.InvalidRequest, $"Partition '{move.Partition}' appears more than once in the request.")
-                    : Alter(sweep.Image, move, command.AllowReplicationFactorChange, out edit);
+                    : Alter(sweep.Image, move, command.AllowReplicationFactorChange, policy, out edit);
                 if (edit is not null) edits.Add(move.Partition.Partition, edit);
                 results.Add(new PartitionResult(move.Partition, result));
             }
@@ -32,24 +32,37 @@ internal static class ReassignmentRules
         return new Decision(sweep.Events, new ControllerCommand.AlterReassignments.Answer(results.DrainToImmutable()));
     }
 
+    /// <summary>Cancels the moves that remove a replica from the broker. A move that can't be cancelled safely continues.</summary>
+    public static void CancelMovesFrom(BrokerId broker, PartitionSweep sweep, ControllerPolicy policy)
+    {
+        foreach (var topic in sweep.Image.TopicsById.Values.OrderBy(t => t.Name, StringComparer.Ordinal))
+        {
+            var topicPolicy = TopicPolicy.Of(topic.Name, sweep.Image, policy);
+            sweep.Topic(topic, p => p.Removing.Contains(broker) && Cancel(p, topicPolicy, out var edit).IsOk ? edit : null);
+        }
+    }
+
     /// <param name="edit">The change of the partition, or null after an error.</param>
-    private static ApiResult Alter(MetadataImage image, Reassignment move, bool allowOtherFactor, out PartitionEdit? edit)
+    private static ApiResult Alter(
+        MetadataImage image, Reassignment move, bool allowOtherFactor, ControllerPolicy policy, out PartitionEdit? edit)
     {
         edit = null;
         if (image.Partition(move.Partition) is not { } now)
             return new ApiResult(ErrorCode.UnknownTopicOrPartition, $"Partition '{move.Partition}' does not exist.");
-        return move.Replicas.IsDefault ? Cancel(now, out edit) : Move(image, now, move.Replicas, allowOtherFactor, out edit);
+        var topic = TopicPolicy.Of(move.Partition.Topic, image, policy);
+        return move.Replicas.IsDefault ? Cancel(now, topic, out edit) : Move(image, now, move.Replicas, allowOtherFactor, topic, out edit);
     }
 
-    public static ApiResult Cancel(PartitionImage now, out PartitionEdit? edit)
+    private static ApiResult Cancel(PartitionImage now, TopicPolicy topic, out PartitionEdit? edit)
     {
         edit = null;
         if (!now.IsMoving) return new ApiResult(ErrorCode.NoReassignmentInProgress, "No reassignment is in progress for the partition.");
-        return Without(now, now.Adding, now.Replicas.RemoveRange(now.Adding), [], [], out edit);
+        return Without(now, now.Adding, now.Replicas.RemoveRange(now.Adding), [], [], topic, out edit);
     }
 
     private static ApiResult Move(
-        MetadataImage image, PartitionImage now, ImmutableArray<BrokerId> target, bool allowOtherFactor, out PartitionEdit? edit)
+        MetadataImage image, PartitionImage now, ImmutableArray<BrokerId> target, bool allowOtherFactor, TopicPolicy topic,
+        out PartitionEdit? edit)
     {
         edit = null;
         // A replica may be on a broker that is down. The move then waits for the broker, and can be cancelled.
@@ -63,13 +76,13 @@ internal static class ReassignmentRules
                 $"The partition has {origin.Length} replica(s), but the target assignment has {target.Length}.");
         var adding = target.RemoveRange(origin);
         var removing = origin.RemoveRange(target);
-        return Without(now, now.Adding.RemoveRange(target), [.. target, .. removing], adding, removing, out edit);
+        return Without(now, now.Adding.RemoveRange(target), [.. target, .. removing], adding, removing, topic, out edit);
     }
 
     /// <param name="dropped">Replicas that are removed at once, as the previous move had added them.</param>
     private static ApiResult Without(
         PartitionImage now, ImmutableArray<BrokerId> dropped, ImmutableArray<BrokerId> replicas, ImmutableArray<BrokerId> adding,
-        ImmutableArray<BrokerId> removing, out PartitionEdit? edit)
+        ImmutableArray<BrokerId> removing, TopicPolicy topic, out PartitionEdit? edit)
     {
         edit = null;
         var isr = now.Isr.RemoveRange(dropped);
@@ -79,6 +92,14 @@ internal static class ReassignmentRules
             return new ApiResult(
                 ErrorCode.InvalidReplicaAssignment,
                 "The reassignment would remove every replica that has a complete log. Wait until the other replicas are in sync.");
+        // Records were acknowledged on the promise of this many copies, and a remaining replica may have just lost its own.
+        var least = topic.MinInSyncOf(now.Replicas.RemoveRange(now.Adding));
+        var copies = now.Isr.AddRange(now.Elr);
+        if (copies.Any(dropped.Contains) && copies.RemoveRange(dropped).Length < least)
+            return new ApiResult(
+                ErrorCode.InvalidReplicaAssignment,
+                $"The reassignment would leave fewer than {least} replicas (min.insync.replicas) with a complete log. "
+                + "Wait until more replicas are in sync, or choose a target that keeps the added replicas.");
         edit = new PartitionEdit(replicas, isr, adding, removing) { Offline = now.Offline };
         return ApiResult.Ok;
     }

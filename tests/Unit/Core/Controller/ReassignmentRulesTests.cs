@@ -76,8 +76,25 @@ public class ReassignmentRulesTests
         Expect(cluster, "[1,2,0,3] isr [1] elr [0] leader 1 epoch 1");
         Assert.Equal(ErrorCode.InvalidReplicaAssignment, cluster.Move("t"));
         cluster.Change(1, BrokerChange.Fence);
-        Assert.Equal(ErrorCode.None, cluster.Move("t")); // Now both are eligible.
-        Expect(cluster, "[0,3] isr [] elr [0] leader -1 epoch 3");
+        Assert.Equal(ErrorCode.InvalidReplicaAssignment, cluster.Move("t")); // Both are eligible, but either may have lost records.
+    }
+
+    /// <summary>Found by <see cref="Replication.ReplicationProperties"/>: the leader had just lost power, and the cancellation deleted the
+    /// only other copy of acknowledged records.</summary>
+    [Fact]
+    public void Added_replicas_are_not_dropped_while_min_insync_replicas_depends_on_them()
+    {
+        var cluster = On(5, 0, 1);
+        cluster.Configure(ConfigResource.Topic("t"), false, new ConfigEdit("min.insync.replicas", ConfigOperation.Set, "2"));
+        cluster.Move("t", 2, 3);
+        cluster.Alter("t", 0, 2);
+
+        Assert.Equal(ErrorCode.InvalidReplicaAssignment, cluster.Move("t"));
+        Assert.Equal(ErrorCode.InvalidReplicaAssignment, cluster.Move("t", 3, 4));
+        Assert.Equal(ErrorCode.None, cluster.Move("t", 2, 4));
+        cluster.Alter("t", 0, 1, 2);
+        Assert.Equal(ErrorCode.None, cluster.Move("t"));
+        Expect(cluster, "[0,1] isr [0,1] elr [] leader 0 epoch 2");
     }
 
     [Fact]
