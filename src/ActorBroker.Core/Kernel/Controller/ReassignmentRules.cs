@@ -57,7 +57,13 @@ internal static class ReassignmentRules
     {
         edit = null;
         if (!now.IsMoving) return new ApiResult(ErrorCode.NoReassignmentInProgress, "No reassignment is in progress for the partition.");
-        return Without(now, now.Adding, now.Replicas.RemoveRange(now.Adding), [], [], topic, out edit);
+        if (!Needed(now, now.Adding, topic).IsEmpty)
+            return new ApiResult(
+                ErrorCode.InvalidReplicaAssignment,
+                "Canceling the reassignment would leave fewer than min.insync.replicas replicas with a complete log. Wait until the "
+                + "original replicas are in sync.");
+        edit = new PartitionEdit(now.Replicas.RemoveRange(now.Adding), now.Isr.RemoveRange(now.Adding), [], []) { Offline = now.Offline };
+        return ApiResult.Ok;
     }
 
     private static ApiResult Move(
@@ -75,32 +81,25 @@ internal static class ReassignmentRules
                 ErrorCode.InvalidReplicationFactor,
                 $"The partition has {origin.Length} replica(s), but the target assignment has {target.Length}.");
         var adding = target.RemoveRange(origin);
-        var removing = origin.RemoveRange(target);
-        return Without(now, now.Adding.RemoveRange(target), [.. target, .. removing], adding, removing, topic, out edit);
+        var abandoned = now.Adding.RemoveRange(target);
+        // These stay until the new target is in sync, like the original replicas.
+        var needed = Needed(now, abandoned, topic);
+        ImmutableArray<BrokerId> removing = [.. origin.RemoveRange(target), .. needed];
+        var isr = now.Isr.RemoveRange(abandoned.RemoveRange(needed));
+        edit = new PartitionEdit([.. target, .. removing], isr, adding, removing) { Offline = now.Offline };
+        return ApiResult.Ok;
     }
 
-    /// <param name="dropped">Replicas that are removed at once, as the previous move had added them.</param>
-    private static ApiResult Without(
-        PartitionImage now, ImmutableArray<BrokerId> dropped, ImmutableArray<BrokerId> replicas, ImmutableArray<BrokerId> adding,
-        ImmutableArray<BrokerId> removing, TopicPolicy topic, out PartitionEdit? edit)
+    /// <summary>Returns the replicas that can't be deleted yet, because too few others have all acknowledged records.</summary>
+    /// <param name="abandoned">Replicas that the current move has added, but that are no longer wanted.</param>
+    private static ImmutableArray<BrokerId> Needed(PartitionImage now, ImmutableArray<BrokerId> abandoned, TopicPolicy topic)
     {
-        edit = null;
-        var isr = now.Isr.RemoveRange(dropped);
-        // An eligible replica may have lost records, so it can't replace an in-sync replica.
-        var complete = now.Isr.IsEmpty ? now.Elr.RemoveRange(dropped) : isr;
-        if (complete.IsEmpty && !dropped.IsEmpty)
-            return new ApiResult(
-                ErrorCode.InvalidReplicaAssignment,
-                "The reassignment would remove every replica that has a complete log. Wait until the other replicas are in sync.");
+        var complete = now.Isr.AddRange(now.Elr);
+        if (complete.IsEmpty) return abandoned; // Any of them may have the longest log.
         // Records were acknowledged on the promise of this many copies, and a remaining replica may have just lost its own.
         var least = topic.MinInSyncOf(now.Replicas.RemoveRange(now.Adding));
-        var copies = now.Isr.AddRange(now.Elr);
-        if (copies.Any(dropped.Contains) && copies.RemoveRange(dropped).Length < least)
-            return new ApiResult(
-                ErrorCode.InvalidReplicaAssignment,
-                $"The reassignment would leave fewer than {least} replicas (min.insync.replicas) with a complete log. "
-                + "Wait until more replicas are in sync, or choose a target that keeps the added replicas.");
-        edit = new PartitionEdit(replicas, isr, adding, removing) { Offline = now.Offline };
-        return ApiResult.Ok;
+        // An eligible replica may have lost records, so it can't replace an in-sync replica.
+        var emptiesIsr = !now.Isr.IsEmpty && now.Isr.All(abandoned.Contains);
+        return emptiesIsr || complete.RemoveRange(abandoned).Length < least ? [.. abandoned.Where(complete.Contains)] : [];
     }
 }

@@ -57,7 +57,8 @@ internal static class BrokerCommands
         var command = new ClusterVerb(
             io, "decommission", "Drain all replicas from a broker and stop assigning new ones to it, so that it can be shut down");
         var id = command.Argument<int>("ID", "The broker ID");
-        var cancel = command.Switch("--cancel", "Cancel decommissioning; replicas that have not moved yet remain on the broker");
+        var cancel = command.Switch(
+            "--cancel", "Cancel decommissioning; unfinished moves are canceled unless the partition depends on the new replica");
         return command.Runs(async (client, output, cancellation) =>
         {
             var broker = id.Value;

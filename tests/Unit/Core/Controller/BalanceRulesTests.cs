@@ -4,6 +4,7 @@ using ActorBroker.Core.Configs;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Tests.Unit.Core.Controller;
 
@@ -58,6 +59,23 @@ public class BalanceRulesTests
         Balance(cluster, dead: 0);
         Assert.DoesNotContain(cluster.Image.Topic("t")!.Partitions, p => p.Target.Contains(new(0)));
         Assert.False(cluster.Partition("single").IsMoving);
+    }
+
+    [Fact]
+    public void A_dead_target_is_replaced_even_if_it_is_an_eligible_leader_replica()
+    {
+        var cluster = Clusters.Of(6) with { Policy = Policy };
+        cluster.CreateOn("t", 0, 1);
+        cluster.Configure(ConfigResource.Topic("t"), false, new ConfigEdit("min.insync.replicas", ConfigOperation.Set, "2"));
+        cluster.Move("t", 3, 4);
+        cluster.Alter("t", 0, 3);
+        cluster.Change(3, BrokerChange.Fence);
+        cluster.Change(4, BrokerChange.Fence);
+        Assert.Equal("[3]", Clusters.Ids(cluster.Partition("t").Elr));
+
+        Balance(cluster, dead: [3, 4]);
+
+        Assert.DoesNotContain(new(3), cluster.Partition("t").Target);
     }
 
     [Fact]
@@ -122,9 +140,9 @@ public class BalanceRulesTests
         Assert.Contains("is a voter", answer.Result.Message, StringComparison.Ordinal);
     }
 
-    private static ImmutableArray<ReplicaMove> Balance(Clusters cluster, int? dead = null) =>
+    private static ImmutableArray<ReplicaMove> Balance(Clusters cluster, params int[] dead) =>
         ((ControllerCommand.Balance.Answer)cluster.Do(new ControllerCommand.Balance(
-            dead is { } id ? [new(id)] : [], ImmutableDictionary<(TopicId, int), long>.Empty))).Moves;
+            [.. dead.Select(id => new BrokerId(id))], ImmutableDictionary<(TopicId, int), long>.Empty))).Moves;
 
     /// <summary>The leaders report that all replicas of the moving partitions are in sync.</summary>
     private static IEnumerable<ControllerCommand> CatchUp(MetadataImage image, string topic) =>

@@ -82,7 +82,7 @@ public class ReassignmentRulesTests
     /// <summary>Found by <see cref="Replication.ReplicationProperties"/>: the leader had just lost power, and the cancellation deleted the
     /// only other copy of acknowledged records.</summary>
     [Fact]
-    public void Added_replicas_are_not_dropped_while_min_insync_replicas_depends_on_them()
+    public void A_reassignment_can_not_be_cancelled_while_min_insync_replicas_depends_on_an_added_replica()
     {
         var cluster = On(5, 0, 1);
         cluster.Configure(ConfigResource.Topic("t"), false, new ConfigEdit("min.insync.replicas", ConfigOperation.Set, "2"));
@@ -90,11 +90,40 @@ public class ReassignmentRulesTests
         cluster.Alter("t", 0, 2);
 
         Assert.Equal(ErrorCode.InvalidReplicaAssignment, cluster.Move("t"));
-        Assert.Equal(ErrorCode.InvalidReplicaAssignment, cluster.Move("t", 3, 4));
-        Assert.Equal(ErrorCode.None, cluster.Move("t", 2, 4));
+        cluster.Alter("t", 0); // Broker 2 is now an eligible replica.
+        Assert.Equal(ErrorCode.InvalidReplicaAssignment, cluster.Move("t"));
         cluster.Alter("t", 0, 1, 2);
         Assert.Equal(ErrorCode.None, cluster.Move("t"));
-        Expect(cluster, "[0,1] isr [0,1] elr [] leader 0 epoch 2");
+        Expect(cluster, "[0,1] isr [0,1] elr [] leader 0 epoch 1");
+    }
+
+    [Fact]
+    public void An_added_replica_that_the_partition_depends_on_stays_until_the_new_target_is_in_sync()
+    {
+        var cluster = On(5, 0, 1);
+        cluster.Configure(ConfigResource.Topic("t"), false, new ConfigEdit("min.insync.replicas", ConfigOperation.Set, "2"));
+        cluster.Move("t", 3, 4);
+        cluster.Alter("t", 0, 3);
+
+        Assert.Equal(ErrorCode.None, cluster.Move("t", 2, 4));
+
+        Expect(cluster, "[2,4,0,1,3] isr [3,0] elr [] leader 0 epoch 0");
+        cluster.Alter("t", 0, 2, 3, 4);
+        Expect(cluster, "[2,4] isr [2,4] elr [] leader 2 epoch 1");
+    }
+
+    [Fact]
+    public void A_decommission_moves_an_added_replica_that_is_the_only_one_in_sync()
+    {
+        var cluster = On(5, 0, 1);
+        cluster.Move("t", 3, 4);
+        cluster.Alter("t", 0, 3);
+        cluster.Change(0, BrokerChange.Fence);
+
+        cluster.Do(new ControllerCommand.DecommissionBroker(new(3)));
+
+        Assert.Equal("[3]", Clusters.Ids(cluster.Partition("t").Isr));
+        Assert.Contains(new(3), cluster.Partition("t").Removing);
     }
 
     [Fact]

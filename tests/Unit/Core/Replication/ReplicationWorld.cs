@@ -146,6 +146,9 @@ internal sealed class ReplicationWorld
                 // A proposal of a crashed leader could add a replica to the ISR that crashed together with it: one fault too
                 // many.
                 if (!leader.IsRunning || leader.Epoch != epoch) return;
+                // So is a move that completes after all its targets have crashed, before the controller knows of any of the crashes.
+                var staying = proposal.Isr.Select(member => member.Broker).Except(Image.Removing).ToList();
+                if (staying.Count >= MinInSync && staying.All(id => _brokers[id.Value].HasCrashed)) return;
                 var error = _cluster.Alter(leader.Id.Value, new IsrChange(
                     _cluster.Image.Topic("t")!.Id, 0, proposal.LeaderEpoch, proposal.PartitionEpoch, proposal.Isr));
                 Publish(Image);
