@@ -207,7 +207,7 @@ internal sealed partial class PartitionLog
             if (_producersAtEnd is { } known) Producers.Load(known);
             else
             {
-                ProducerReplay.Run(_snapshots, Segments, LogEndOffset, Producers, Damage);
+                ProducerReplay.Run(_snapshots, Segments, new(LogStartOffset, LogEndOffset), Producers, Damage);
                 _producersAtEnd = Producers.ToSnapshot();
             }
             PublishTransactions();

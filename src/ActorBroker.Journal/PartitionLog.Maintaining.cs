@@ -53,7 +53,7 @@ internal sealed partial class PartitionLog
             _snapshots.DeleteAbove(end);
             _epochs.Epochs = Epochs.TruncatedTo(end);
             Damage.KeepOnly(new(LogStartOffset, end));
-            ProducerReplay.Run(_snapshots, _segments, end, Producers, Damage);
+            ProducerReplay.Run(_snapshots, _segments, new(LogStartOffset, end), Producers, Damage);
         });
         // Corrupt bytes at the log start may have begun before it.
         if (LogEndOffset < LogStartOffset) ResetTo(LogStartOffset, nowMs);

@@ -115,6 +115,7 @@ internal sealed partial class PartitionLog
     {
         if (!Damage.CanRebuild) return;
         var stale = _segments.All[_segments.IndexOf(Damage.StaleFrom)..];
+        var offsets = new OffsetRange(LogStartOffset, LogEndOffset);
         _isAsClosed = false;
         _producersAtEnd = null;
         _truncations++; // This ends a compaction that has used the stale indexes.
@@ -122,9 +123,9 @@ internal sealed partial class PartitionLog
         ReindexingMark.Set(_files, Directory, stale[0].BaseOffset);
         foreach (var segment in stale) segment.Aborted?.File.Clear();
         // A replay of compacted segments finds the aborted records, but not the true states: it may lack markers.
-        ProducerReplay.Run(_snapshots, _segments, LogEndOffset, new ProducerStates(), Damage, stale[0].BaseOffset);
+        ProducerReplay.Run(_snapshots, _segments, offsets, new ProducerStates(), Damage, stale[0].BaseOffset);
         foreach (var segment in stale) segment.Aborted?.File.Flush();
-        ProducerReplay.Run(_snapshots, _segments, LogEndOffset, Producers, Damage);
+        ProducerReplay.Run(_snapshots, _segments, offsets, Producers, Damage);
         PublishTransactions();
         if (!Damage.CanRebuild) return; // The replay has found more corruption.
         ReindexingMark.Clear(_files, Directory);
@@ -136,8 +137,8 @@ internal sealed partial class PartitionLog
     private void IndexTransactions(SegmentRepair repair, SegmentList upToRepaired)
     {
         var segment = repair.Target;
-        if (repair.HasMarkers)
-            ProducerReplay.Run(_snapshots, upToRepaired, repair.Offsets.To, new ProducerStates(), new(), segment.BaseOffset);
+        var offsets = new OffsetRange(LogStartOffset, repair.Offsets.To);
+        if (repair.HasMarkers) ProducerReplay.Run(_snapshots, upToRepaired, offsets, new ProducerStates(), new(), segment.BaseOffset);
         if (repair is { LacksBatches: true, Source: { } source }) UseTransactionIndex(source, Merge);
         segment.FlushIndexes();
 

@@ -122,6 +122,18 @@ internal sealed class ProducerStates
         return before - _producers.Count;
     }
 
+    /// <summary>Removes all other producers, along with their open transactions.</summary>
+    public void KeepOnly(IReadOnlySet<long> producerIds)
+    {
+        if (_producers is null) return;
+        foreach (var (id, producer) in _producers)
+        {
+            if (producerIds.Contains(id)) continue;
+            _producers.Remove(id);
+            _open.Remove(producer.OpenTransaction.Value);
+        }
+    }
+
     public void Clear()
     {
         _producers = null;

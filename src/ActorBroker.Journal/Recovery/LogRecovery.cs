@@ -84,7 +84,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
         // Otherwise a power cut could bring back dropped segments and snapshots, and they would follow the next records.
         if (_hasScanned) _files.FlushDirectory(place.Directory);
         var producers = new ProducerStates();
-        ProducerReplay.Run(snapshots, new SegmentList([.. _segments]), _logEnd, producers, _damage, _unindexedFrom);
+        ProducerReplay.Run(snapshots, new SegmentList([.. _segments]), new(_logStart, _logEnd), producers, _damage, _unindexedFrom);
         // The scan has emptied these indexes, and the next process would not scan them again.
         if (_damage.IsStale && _unindexedFrom is { } unindexed) ReindexingMark.Set(_files, place.Directory, unindexed);
         _damage.KeepOnly(new(_logStart, _logEnd));

@@ -1,0 +1,80 @@
+using ActorBroker.Journal;
+using ActorBroker.Journal.Checkpoints;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
+using ActorBroker.Tests.Unit.Journal.Support;
+
+namespace ActorBroker.Tests.Unit.Journal.Integrity;
+
+/// <summary>Corrupt batches below the log start are never repaired, so the producer state from before them may be out of date.</summary>
+public sealed class DeletedCorruptionTests
+{
+    private const int Earlier = 7;
+    private const int Later = 8;
+
+    private static readonly LogConfig Config = new() { FlushMessages = 1 };
+
+    private readonly TestDisk _disk = new();
+
+    /// <summary>Found by seed 957926101: the repaired replica became leader, and rejected the producer's next batch forever.</summary>
+    /// <param name="corruptOffsets">The log starts at offset 2, so offset 1 can't be repaired.</param>
+    [Theory]
+    [InlineData(1)]
+    [InlineData(1, 2)]
+    [InlineData(1, 3)]
+    public void A_producer_can_continue_after_its_last_batch_was_deleted_and_corrupted(params int[] corruptOffsets)
+    {
+        byte[][] batches =
+        [
+            TestBatch.Idempotent(Earlier, 0, 0), TestBatch.Idempotent(Earlier, 0, 1),
+            TestBatch.Idempotent(Later, 0, 0), TestBatch.Idempotent(Later, 0, 1), TestBatch.Idempotent(Later, 0, 2),
+        ];
+        using var intact = Filled(new TestDisk(), batches);
+        using var log = CrashedWithCorruption(batches, corruptOffsets);
+
+        log.RepairFrom(intact);
+
+        Assert.Empty(log.Corrupt());
+        Assert.True(log.Producers.Check(TestBatch.Header(TestBatch.Idempotent(Earlier, 0, 2))).MayAppend);
+        Assert.True(log.Producers.Check(TestBatch.Header(batches[3])).IsDuplicate);
+    }
+
+    [Fact]
+    public void A_transaction_does_not_stay_open_after_its_marker_was_deleted_and_corrupted()
+    {
+        using var builder = new RecordBatchBuilder(
+            new() { ProducerId = Earlier, ProducerEpoch = 0, BaseSequence = 0, IsTransactional = true });
+        builder.Append(TestBatch.Time, "key"u8.ToArray(), "value"u8.ToArray());
+        var marker = new ControlRecord(ControlRecordType.Commit, 3).ToBatch(TestBatch.Time, Earlier, producerEpoch: 0);
+
+        using var log = CrashedWithCorruption([builder.Build(), marker, TestBatch.Of(1), TestBatch.Of(1)], [1]);
+
+        Assert.Equal(Offset.None, log.Producers.FirstOpenTransaction);
+    }
+
+    [Fact]
+    public void A_producer_whose_deleted_batches_are_intact_is_still_known_after_a_crash()
+    {
+        using var log = CrashedWithCorruption([TestBatch.Idempotent(Earlier, 0, 0), TestBatch.Of(1), TestBatch.Of(1)], []);
+
+        Assert.True(log.Producers.Contains(Earlier));
+    }
+
+    private static PartitionLog Filled(TestDisk disk, byte[][] batches)
+    {
+        var log = disk.Open(Config);
+        foreach (var batch in batches) log.Append([.. batch]);
+        log.Flush();
+        log.HighWatermark = log.LogEndOffset;
+        log.AdvanceLogStart(new(2), TestBatch.Time);
+        return log;
+    }
+
+    private PartitionLog CrashedWithCorruption(byte[][] batches, int[] corruptOffsets)
+    {
+        Filled(_disk, batches).Dispose();
+        foreach (var offset in corruptOffsets)
+            _disk.Files.FlipBit(_disk.PathOf(0), 8 * (batches[..offset].Sum(batch => batch.Length) + RecordBatchHeader.SizeBytes + 2));
+        return _disk.Open(Config, CheckpointedOffsets.None with { LogStartOffset = new(2) });
+    }
+}
