@@ -123,12 +123,13 @@ internal sealed class ProducerStates
     }
 
     /// <summary>Removes all other producers, along with their open transactions.</summary>
+    /// <remarks>Like <see cref="Expire"/>, it never removes <see cref="RecordBatchHeader.DelayedProducerId"/>.</remarks>
     public void KeepOnly(IReadOnlySet<long> producerIds)
     {
         if (_producers is null) return;
         foreach (var (id, producer) in _producers)
         {
-            if (producerIds.Contains(id)) continue;
+            if (producerIds.Contains(id) || id == RecordBatchHeader.DelayedProducerId) continue;
             _producers.Remove(id);
             _open.Remove(producer.OpenTransaction.Value);
         }
