@@ -3,6 +3,7 @@ using ActorBroker.Journal.Directories;
 using ActorBroker.Protocol;
 using ActorBroker.Tests.Simulation.Simulator.Brokers;
 using ActorBroker.Tests.Simulation.Simulator.Faults;
+using ActorBroker.Tests.Simulation.Simulator.Mirrors;
 using ActorBroker.Tests.Simulation.Simulator.Storage;
 
 namespace ActorBroker.Tests.Simulation.Simulator;
@@ -151,6 +152,8 @@ internal sealed partial class ClusterRun
     /// <returns>False if the edit would break the precondition of the guarantee.</returns>
     private bool TryApply(DiskEdit edit, SimulatedBroker victim, DiskImage image, bool mayOverlap)
     {
+        // No broker can detect this (see docs/how-to/corruption.md), and a mirror's offsets are compared with those of its source.
+        if (edit.MovesBatchWithinGap && MirroredTopics.Names.Any(edit.Written[0].Path.Contains)) return false;
         var after = edit.AppliedTo(image);
         var destroyed = _copies.DestroyedBy(victim, after);
         var mayLoseUnreplicated = !victim.IsRunning && !HasAnotherLostRecords(victim);

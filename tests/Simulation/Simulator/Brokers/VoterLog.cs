@@ -23,6 +23,9 @@ internal sealed class VoterLog
             case nameof(Controller.Log.VoterOpened):
                 _isOpen = true;
                 break;
+            case nameof(Controller.Log.DamagedJournal): // On a full disk, the new journal may not be opened for a while.
+                _isOpen = false;
+                break;
             case nameof(Controller.Log.VoterIsNew):
                 _isOpen = true;
                 _isNew = true;

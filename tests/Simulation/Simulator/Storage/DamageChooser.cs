@@ -1,5 +1,7 @@
 using System.Diagnostics;
+using System.Globalization;
 using ActorBroker.Journal.Segments;
+using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using static System.FormattableString;
 
@@ -88,9 +90,23 @@ internal sealed class DamageChooser(DiskImage image, DiskImage? backup, string f
         return new(Invariant($"bit {bit} of byte {position} of {path} flips"))
         {
             Written = [(path, bytes)],
+            MovesBatchWithinGap = batches.Count > 0 && MovesWithinGap(path, bytes),
             RottenBatch = batches.Where(batch => position >= batch.Position && position < batch.Position + RecordBatchHeader.CrcAt)
                 .Select(batch => bytes.AsSpan(batch.Position, (int)batch.Header.TotalBytes).ToArray()).FirstOrDefault(),
         };
+    }
+
+    private bool MovesWithinGap(string path, byte[] rotten)
+    {
+        var before = DiskImage.IntactBatchesOf(image.Files[path]);
+        var after = DiskImage.IntactBatchesOf(rotten);
+        if (after.Count != before.Count) return false;
+        var moved = Enumerable.Range(0, after.Count).FirstOrDefault(i => after[i].Header.BaseOffset != before[i].Header.BaseOffset, -1);
+        if (moved < 0 || moved == after.Count - 1) return false; // The end of the segment confirms the last batch.
+        var header = after[moved].Header;
+        var baseOffset = new Offset(long.Parse(Path.GetFileNameWithoutExtension(path), CultureInfo.InvariantCulture));
+        var gapStart = moved > 0 ? after[moved - 1].Header.NextOffset : baseOffset;
+        return header.BaseOffset >= gapStart && header.NextOffset <= after[moved + 1].Header.BaseOffset;
     }
 
     /// <summary>Half of the truncations end between two batches, which leaves no torn batch as evidence.</summary>

@@ -18,6 +18,9 @@ internal sealed record DiskEdit(string Description)
     /// <summary>The batch whose header is changed, as it is afterwards.</summary>
     public byte[]? RottenBatch { get; init; }
 
+    /// <summary>True if a batch gets another offset within the compaction gap around it. Nothing in the log contradicts that.</summary>
+    public bool MovesBatchWithinGap { get; init; }
+
     public bool IsRollback => DeletedFolder is not null && Written.Count > 0;
 
     public DiskImage AppliedTo(DiskImage image)
