@@ -1,7 +1,8 @@
 namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>Moves all replicas away from a broker, which then gets no new replicas. Only ActorBroker has this API.</summary>
-/// <param name="Cancel">Cancels the decommission: the broker keeps the replicas that have not moved yet, and gets new ones.</param>
+/// <param name="Cancel">Cancels the decommission, so that the broker can be assigned replicas again. Unfinished moves are canceled unless
+/// the partition depends on the new replica.</param>
 [KafkaRequest<DecommissionBrokerResponse>(1000, "0", Flexible = "0+")]
 internal sealed partial record DecommissionBrokerRequest(BrokerId Broker, int TimeoutMs, bool Cancel = false);
 
