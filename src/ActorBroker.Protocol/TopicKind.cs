@@ -34,6 +34,9 @@ public enum TopicKind : sbyte
 
     /// <summary>The state of the broker's coordinators, such as <c>__consumer_offsets</c>.</summary>
     Internal = 8,
+
+    /// <summary>The schemas and settings of the schema registry.</summary>
+    Schemas = 9,
 }
 
 /// <summary>The names of topic kinds in commands and messages, such as <c>exchange-inbox</c>.</summary>

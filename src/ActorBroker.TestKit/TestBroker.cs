@@ -4,6 +4,7 @@ using ActorBroker.Client.Hosting;
 using ActorBroker.Hosting.Options;
 using ActorBroker.InProcess;
 using ActorBroker.Protocol;
+using ActorBroker.SchemaRegistry;
 using Akka.Actor;
 using Akka.Configuration;
 
@@ -61,6 +62,9 @@ public sealed class TestBroker : IAsyncDisposable, IDisposable
 
     /// <inheritdoc cref="AmqpExtensions.AmqpUri"/>
     public Uri AmqpUri() => _broker.AmqpUri();
+
+    /// <inheritdoc cref="SchemaRegistryExtensions.SchemaRegistryUrl"/>
+    public string SchemaRegistryUrl() => _broker.SchemaRegistryUrl();
 
     /// <summary>Starts a broker and waits until it is ready for clients.</summary>
     /// <param name="configure">Configures broker settings, logging or a data directory. It must not set the actor system or the

@@ -63,6 +63,7 @@ public sealed class EmbeddedBroker : IAsyncDisposable
             ProduceFailure = options.ProduceFailure,
             AmqpListener = options.Amqp?.Bind,
             Buckets = options.Buckets,
+            SchemaRegistry = options.SchemaRegistry?.Create,
         };
         var broker = await StartAsync(options.Load(), environment, cancellation).ConfigureAwait(false);
         if (options.ActorSystem is { } shared) SharedSystemBroker.Get(shared).Broker = broker;

@@ -56,6 +56,9 @@ public sealed class EmbeddedBrokerOptions
     /// <summary>Serves the listeners for AMQP. If the configs have no such listener, the broker adds a listener with this port.</summary>
     internal (Func<ListenerParts, IClientListener> Bind, int Port)? Amqp { get; set; }
 
+    /// <summary>Creates the schema registry. If the configs have no listener for it, the broker adds one with this port.</summary>
+    internal (CreateSchemaRegistry Create, int Port)? SchemaRegistry { get; set; }
+
     /// <inheritdoc cref="BrokerEnvironment.Buckets"/>
     internal CreateBuckets? Buckets { get; set; }
 
@@ -70,8 +73,12 @@ public sealed class EmbeddedBrokerOptions
         if (ConfigFile is null) keys["group.initial.rebalance.delay.ms"] = "0";
         foreach (var (key, value) in Configs) keys[key] = value;
         var options = OptionsLoader.Load(ConfigFile, keys);
-        if (Amqp is not { } amqp || options.Listeners.Any(listener => listener.IsAmqp)) return options;
-        keys["listeners"] = $"{options.Settings["listeners"]},AMQP://127.0.0.1:{amqp.Port}";
+        var added = "";
+        if (Amqp is { } amqp && !options.Listeners.Any(listener => listener.IsAmqp)) added += $",AMQP://127.0.0.1:{amqp.Port}";
+        if (SchemaRegistry is { } registry && !options.Listeners.Any(listener => listener.IsSchemaRegistry))
+            added += $",REGISTRY://127.0.0.1:{registry.Port}";
+        if (added.Length == 0) return options;
+        keys["listeners"] = options.Settings["listeners"] + added;
         return OptionsLoader.Load(ConfigFile, keys);
     }
 }

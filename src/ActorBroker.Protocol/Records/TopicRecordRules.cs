@@ -19,6 +19,7 @@ namespace ActorBroker.Protocol.Records;
 /// <param name="HasKeyIndex">The leader checks the <see cref="KeyHeaders"/> of the records (<c>key.index.enable</c>).</param>
 /// <param name="Kind">The topic's kind, which decides who may produce and delete records.</param>
 /// <param name="IsMirrored">A mirror writes the topic, so clients can neither produce nor delete records.</param>
+/// <param name="Schemas">The schema validation of clients' records, or null for none.</param>
 internal sealed record TopicRecordRules(
     int MaxMessageBytes,
     int SegmentBytes,
@@ -32,7 +33,8 @@ internal sealed record TopicRecordRules(
     bool AllowsDeletion = true,
     bool HasKeyIndex = false,
     TopicKind Kind = TopicKind.Plain,
-    bool IsMirrored = false)
+    bool IsMirrored = false,
+    SchemaRules? Schemas = null)
 {
     /// <summary>Kafka's defaults for a topic, with 128 MiB of decompressed records.</summary>
     public static readonly TopicRecordRules Default = new(

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Security.Claims;
-using System.Text;
 using ActorBroker.Configuration;
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Security.Acls;
@@ -19,8 +18,6 @@ namespace ActorBroker.Server.Web;
 /// <summary>Authenticates each request against the SASL users, using HTTP Basic authentication (RFC 7617).</summary>
 internal sealed class WebLogin(SaslOptions options, UserDirectory users, AclPolicy? acls, TimeProvider time, ILogger audit)
 {
-    private const string Scheme = "Basic ";
-
     /// <summary>Checking a new password takes milliseconds. Further requests wait, so that unauthenticated clients can't occupy the
     /// processors.</summary>
     private readonly SemaphoreSlim _checks = new(2);
@@ -44,7 +41,7 @@ internal sealed class WebLogin(SaslOptions options, UserDirectory users, AclPoli
     {
         var isKnown = false;
         var address = AddressText.Of(context.Connection.RemoteIpAddress ?? IPAddress.None);
-        if (Parse(context.Request.Headers.Authorization.ToString()) is var (user, password))
+        if (BasicCredentials.Parse(context.Request.Headers.Authorization.ToString()) is var (user, password))
         {
             isKnown = users.IsVerified(user, password) || await CheckAsync(user, password, context.RequestAborted);
             if (isKnown)
@@ -68,7 +65,7 @@ internal sealed class WebLogin(SaslOptions options, UserDirectory users, AclPoli
             if (options.MaxSession is { } session) EndAfter(session, context);
             return null;
         }
-        context.Response.Headers.WWWAuthenticate = "Basic realm=\"ActorBroker\", charset=\"UTF-8\"";
+        context.Response.Headers.WWWAuthenticate = BasicCredentials.Challenge;
         return Problems.Of(StatusCodes.Status401Unauthorized, "Authentication required. Sign in with your cluster username and password.");
     }
 
@@ -93,14 +90,5 @@ internal sealed class WebLogin(SaslOptions options, UserDirectory users, AclPoli
         context.Response.RegisterForDispose(limit);
         limit.CancelAfter((int)Math.Min(session.TotalMilliseconds, int.MaxValue));
         context.RequestAborted = limit.Token;
-    }
-
-    private static (string User, string Password)? Parse(string header)
-    {
-        if (!header.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase)) return null;
-        var bytes = new byte[header.Length];
-        if (!Convert.TryFromBase64String(header[Scheme.Length..].Trim(), bytes, out var length)) return null;
-        var text = Encoding.UTF8.GetString(bytes.AsSpan(0, length));
-        return text.IndexOf(':', StringComparison.Ordinal) is > 0 and var colon ? (text[..colon], text[(colon + 1)..]) : null;
     }
 }

@@ -39,6 +39,9 @@ internal sealed record BrokerEnvironment(ILogFileSystem Files, TimeProvider Time
     /// <summary>Binds a listener for AMQP. It is null unless the program has the package with that protocol.</summary>
     public Func<ListenerParts, IClientListener>? AmqpListener { get; init; }
 
+    /// <summary>Creates the schema registry. It is null unless the application has the schema registry package.</summary>
+    public CreateSchemaRegistry? SchemaRegistry { get; init; }
+
     /// <summary>Resolves the broker's own host names. It is null if the network has no DNS, as in a simulation.</summary>
     public ResolveOwnHost? ResolveOwnHost { get; init; }
 

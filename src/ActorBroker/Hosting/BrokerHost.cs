@@ -67,7 +67,7 @@ internal sealed class BrokerHost : IAsyncDisposable
         Handlers = KafkaHandlers.Of(parts, environment, Controller, Modules, waiting);
         _listeners = parts.Options.IsOnlyController
             ? new NoListeners()
-            : environment.Listeners(new(parts, environment, Handlers, Modules.Queues));
+            : environment.Listeners(new(parts, environment, Handlers, Modules.Queues) { Schemas = Modules.Schemas });
         _joining = new BrokerJoining(parts, _controller, _listeners.Endpoints, environment.RegisteredVersions);
         // The metrics come last, because .NET keeps a meter until it is disposed.
         Metrics = new BrokerMetrics(environment.NewMeter(), parts, Modules, _listeners, Handlers.Requests);
@@ -128,6 +128,11 @@ internal sealed class BrokerHost : IAsyncDisposable
         if (environment.AmqpListener is null && options.Listeners.FirstOrDefault(listener => listener.IsAmqp) is { } amqp)
             throw new BrokerConfigException(
                 [$"listeners: '{amqp.Name}' requires the ActorBroker.Amqp package and a call to WithAmqp on the broker options."]);
+        if (environment.SchemaRegistry is null && options.Listeners.FirstOrDefault(listener => listener.IsSchemaRegistry) is { } registry)
+            throw new BrokerConfigException([
+                $"listeners: '{registry.Name}' requires the ActorBroker.SchemaRegistry package and a call to WithSchemaRegistry on the "
+                + "broker options.",
+            ]);
         BrokerKey<string[]>[] targets = [BrokerConfigs.SinksFilesAllowedUrls, BrokerConfigs.BackupAllowedUrls];
         var buckets = Array.Find(targets, key => key.Of(options.Settings).Any(url => BucketUrl.Parse(url) is not null));
         if (environment.Buckets is null && buckets is not null)

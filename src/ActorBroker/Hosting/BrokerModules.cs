@@ -7,6 +7,7 @@ using ActorBroker.Core.Exchanges;
 using ActorBroker.Core.Mirroring;
 using ActorBroker.Core.Queues;
 using ActorBroker.Core.Scheduling;
+using ActorBroker.Core.Schemas;
 using ActorBroker.Core.Sinks;
 using ActorBroker.DeadLetters;
 using ActorBroker.Exchanges;
@@ -17,6 +18,7 @@ using ActorBroker.Positions;
 using ActorBroker.Queues;
 using ActorBroker.Retention;
 using ActorBroker.Scheduling;
+using ActorBroker.Schemas;
 using ActorBroker.Shares;
 using ActorBroker.Sinks;
 using ActorBroker.Transactions;
@@ -28,7 +30,10 @@ internal sealed class BrokerModules
 {
     /// <summary>The rules of the features that take part in the controller's decisions. The controller starts before the modules.</summary>
     public static readonly ImmutableArray<IControllerRules> ControllerRules =
-        [new QueueRules(), new ExchangeRules(), new SinkRules(), new ScheduledTopicRules(), new MirrorRules(), new BackupRules()];
+    [
+        new QueueRules(), new ExchangeRules(), new SinkRules(), new ScheduledTopicRules(), new MirrorRules(), new BackupRules(),
+        new SchemaTopicRules(),
+    ];
 
     private readonly List<IBrokerModule> _all = [];
 
@@ -45,6 +50,9 @@ internal sealed class BrokerModules
         Add(new GroupsModule(parts, internalTopics, Groups, Shares.Offsets));
 
         // Features
+        if (parts.Options.Listeners.Any(listener => listener.IsSchemaRegistry))
+            Schemas = Add(environment.SchemaRegistry!(parts, controller));
+        parts.Appender.Schemas = Schemas?.Validator ?? Add(new NoSchemaRegistry(parts.Options.Id));
         Add(new RetentionModule(parts));
         var backups = Add(new BackupsModule(parts, controller, Transactions.Holds, environment.BackupFiles, environment.Buckets));
         Add(new MirroringModule(parts, controller, internalTopics, Groups, Positions, backups.Environment, environment.MirrorConnector));
@@ -66,6 +74,9 @@ internal sealed class BrokerModules
     public SharesModule Shares { get; }
 
     public LocalQueues Queues { get; }
+
+    /// <summary>Null unless the broker has a listener for the schema registry.</summary>
+    public ISchemaRegistry? Schemas { get; }
 
     private T Add<T>(T module)
         where T : IBrokerModule

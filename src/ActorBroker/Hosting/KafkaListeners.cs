@@ -18,7 +18,10 @@ using Microsoft.Extensions.Logging;
 namespace ActorBroker.Hosting;
 
 /// <summary>What the front ends get from the broker.</summary>
-internal sealed record FrontEndParts(BrokerParts Broker, BrokerEnvironment Environment, ApiHandlers Handlers, LocalQueues Queues);
+internal sealed record FrontEndParts(BrokerParts Broker, BrokerEnvironment Environment, ApiHandlers Handlers, LocalQueues Queues)
+{
+    public ISchemaRegistry? Schemas { get; init; }
+}
 
 /// <summary>What a listener from another package gets from the broker.</summary>
 /// <param name="Limits">Only decides whether a connection is accepted. The listener disposes it.</param>
@@ -66,6 +69,8 @@ internal sealed class KafkaListeners : IKafkaListeners
 
     public IEnumerable<MessageCounts> Messages => _all.Select(each => each.Listener.Messages).OfType<MessageCounts>();
 
+    private ISchemaRegistry? Schemas { get; init; }
+
     private string LocalHost => _all[0].Options is { IsWildcard: false, Host: var host } ? host : "127.0.0.1";
 
     /// <exception cref="IOException">An address is in use, or does not belong to this machine. A later start may succeed.</exception>
@@ -87,7 +92,10 @@ internal sealed class KafkaListeners : IKafkaListeners
             var inProcess = Connections(options.Listeners[between]);
             return all = new KafkaListeners(
                 bound.ToImmutable(), between, parts.System, inProcess,
-                new MetadataAnnouncer(parts.Metadata, inProcess, environment.ClientTime));
+                new MetadataAnnouncer(parts.Metadata, inProcess, environment.ClientTime))
+            {
+                Schemas = frontEnd.Schemas,
+            };
         }
         catch (Exception e) when (e is SocketException or CryptographicException or IOException or UnauthorizedAccessException)
         {
@@ -106,6 +114,7 @@ internal sealed class KafkaListeners : IKafkaListeners
             // A listener's constructor binds its port, so anything that can fail must come first or the port would stay bound.
             var tls = TlsOf(listener);
             if (listener.IsAmqp) return environment.AmqpListener!(new(listener.Name, address, frontEnd, Connections(listener), tls));
+            if (listener.IsSchemaRegistry) return frontEnd.Schemas!.Bind(new(listener.Name, address, frontEnd, Connections(listener), tls));
             var logins = LoginsOf(listener);
             return listener.IsAkka
                 ? new AkkaListener(
@@ -142,12 +151,14 @@ internal sealed class KafkaListeners : IKafkaListeners
     {
         var own = Endpoints[_between];
         Gateway = _system.Start(InProcessGateway.Props(_inProcess, own.Host.Length == 0 ? LocalHost : own.Host, own.Port), "gateway");
+        Schemas?.Open(Gateway);
         foreach (var (_, listener) in _all) listener.Start();
     }
 
     public async ValueTask DisposeAsync()
     {
         _announcer.Dispose();
+        if (Schemas is { } schemas) await schemas.DisposeAsync().ConfigureAwait(false);
         // Listeners for Akka come last in the list. They stop first, because their subscribers commit through the other connections.
         foreach (var (_, listener) in _all.Reverse()) await listener.DisposeAsync().ConfigureAwait(false);
         await _inProcess.DisposeAsync().ConfigureAwait(false);

@@ -93,6 +93,10 @@ internal static class TopicConfigs
         new(Int("index.interval.bytes", AtLeast(0)), "The number of log bytes between offset index entries.", "log.index.interval.bytes");
     public static readonly OwnTopicKey<bool> KeyIndex = new(Flag("key.index.enable"),
         "Enables reading records by key, and makes the leader enforce conditional append headers.");
+    public static readonly OwnTopicKey<string?> KeySchemaValidation = new(OptionalText("key.schema.validation", SchemaValidations),
+        "Like value.schema.validation, but for record keys.");
+    public static readonly OwnTopicKey<string?> KeySubjectNameStrategy = new(OptionalText("key.subject.name.strategy", SubjectNames),
+        "Like value.subject.name.strategy, but for record keys. TopicNameStrategy requires the subject TOPIC-key.");
     public static readonly OwnTopicKey<string[]> LeaderReplicationThrottledReplicas = new(Items(ThrottledReplicas.OfLeaders, ReplicaList),
         "The replicas throttled by leader.replication.throttled.rate, as PARTITION:BROKER entries, or * for all replicas.");
     public static readonly TopicKey<long> MaxCompactionLagMs = new(Long("max.compaction.lag.ms", AtLeast(1)),
@@ -138,10 +142,20 @@ internal static class TopicConfigs
             "The segment age at which the log rolls to a new segment.", "log.roll.ms", new Synonym("log.roll.hours", Hour));
     public static readonly TopicKey<bool> UncleanLeaderElectionEnable = new(Flag("unclean.leader.election.enable"),
         "Whether an out-of-sync replica can be elected leader, at the risk of data loss.", "unclean.leader.election.enable");
+    public static readonly OwnTopicKey<string?> ValueSchemaValidation = new(OptionalText("value.schema.validation", SchemaValidations),
+        "How the broker checks record values against the schema registry. 'none' (the default) accepts anything, 'id' requires the ID of a "
+        + "schema that is registered under the right subject, and 'payload' also requires the value to match that schema.");
+    public static readonly OwnTopicKey<string?> ValueSubjectNameStrategy = new(OptionalText("value.subject.name.strategy", SubjectNames),
+        "The subject that value.schema.validation requires: TOPIC-value for TopicNameStrategy (the default), the record's type name for "
+        + "RecordNameStrategy, or TOPIC-TYPE for TopicRecordNameStrategy.");
 
     public static readonly ImmutableArray<TopicConfigKey> All = [.. Declared.OrderBy(key => key.Name, StringComparer.Ordinal)];
 
     public static readonly FrozenDictionary<string, TopicConfigKey> ByName = All.ToFrozenDictionary(k => k.Name, StringComparer.Ordinal);
+
+    private static ConfigRule SchemaValidations => OneOf("none", "id", "payload");
+
+    private static ConfigRule SubjectNames => OneOf("TopicNameStrategy", "RecordNameStrategy", "TopicRecordNameStrategy");
 
     /// <summary>Adds a key to <see cref="All"/>, and returns its name.</summary>
     internal static string Declare(TopicConfigKey key)

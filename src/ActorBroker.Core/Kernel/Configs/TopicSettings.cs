@@ -23,7 +23,7 @@ internal sealed class TopicSettings(string topic, MetadataImage image, BrokerId 
         TopicConfigs.MessageTimestampType.Of(this) == "LogAppendTime" ? TimestampType.LogAppendTime : TimestampType.CreateTime,
         TimestampLimit(TopicConfigs.MessageTimestampBeforeMaxMs), TimestampLimit(TopicConfigs.MessageTimestampAfterMaxMs),
         MaxDecompressedBytes, Compression, DeliveryDelayMs, AllowsDeletion: Delete || !Compact, HasKeyIndex, Kind,
-        IsMirrored: image.MirrorOf(topic) is not null);
+        IsMirrored: image.MirrorOf(topic) is not null, Schemas);
 
     private ImmutableSortedDictionary<string, string> Own { get; } = image.ConfigsOf(ConfigResource.Topic(topic));
 
@@ -34,6 +34,16 @@ internal sealed class TopicSettings(string topic, MetadataImage image, BrokerId 
     private int MaxMessageBytes => TopicConfigs.MaxMessageBytes.Of(this);
 
     private long DeliveryDelayMs => TopicConfigs.DeliveryDelay.Of(image, topic) ?? -1;
+
+    private SchemaRules? Schemas
+    {
+        get
+        {
+            var key = SchemaRuleOf(TopicConfigs.KeySchemaValidation, TopicConfigs.KeySubjectNameStrategy);
+            var value = SchemaRuleOf(TopicConfigs.ValueSchemaValidation, TopicConfigs.ValueSubjectNameStrategy);
+            return key.Validation is SchemaValidation.None && value.Validation is SchemaValidation.None ? null : new(key, value);
+        }
+    }
 
     /// <summary>The compression of stored batches, or null if batches keep the producer's compression.</summary>
     private StoredCompression? Compression => TopicConfigs.CompressionType.Of(this) switch
@@ -46,11 +56,11 @@ internal sealed class TopicSettings(string topic, MetadataImage image, BrokerId 
         _ => null,
     };
 
-    /// <summary>To change a batch's codec, to delay or index it, or to send it to a sink or a queue's consumer, the broker holds its
-    /// records in memory. Such topics get the lower limit of exchanges, unless they accept larger batches anyway.</summary>
+    /// <summary>To change a batch's codec, to delay, index or validate it, or to send it to a sink or a queue's consumer, the broker
+    /// holds its records in memory. Such topics get the lower limit of exchanges, unless they accept larger batches anyway.</summary>
     private int MaxDecompressedBytes =>
         Kind == TopicKind.ExchangeInbox ? Exchange.MaxDecompressedBytes
-        : Compression is null && DeliveryDelayMs < 0 && !HasKeyIndex && !HasSinks && Kind != TopicKind.Queue
+        : Compression is null && DeliveryDelayMs < 0 && !HasKeyIndex && !HasSinks && Kind != TopicKind.Queue && Schemas is null
             ? TopicRecordRules.Default.MaxDecompressedBytes
         : Math.Clamp(MaxMessageBytes, Exchange.MaxDecompressedBytes, TopicRecordRules.Default.MaxDecompressedBytes);
 
@@ -59,6 +69,20 @@ internal sealed class TopicSettings(string topic, MetadataImage image, BrokerId 
 
     internal string? TextOf(TopicConfigKey key) =>
         ConfigLayers.OfTopic(key, Own, image, broker, settings) is [var first, ..] ? ConfigLayers.InTopicUnit(key, first) : null;
+
+    private SchemaRule SchemaRuleOf(OwnTopicKey<string?> validation, OwnTopicKey<string?> strategy) => new(
+        validation.Of(image, topic) switch
+        {
+            "id" => SchemaValidation.Id,
+            "payload" => SchemaValidation.Payload,
+            _ => SchemaValidation.None,
+        },
+        strategy.Of(image, topic) switch
+        {
+            "RecordNameStrategy" => SubjectNameStrategy.RecordName,
+            "TopicRecordNameStrategy" => SubjectNameStrategy.TopicRecordName,
+            _ => SubjectNameStrategy.TopicName,
+        });
 
     private long TimestampLimit(TopicKey<long> key) =>
         Own.ContainsKey(key) ? key.Of(this) : TopicConfigs.TimestampDifference.Of(image, topic) ?? key.Of(this);

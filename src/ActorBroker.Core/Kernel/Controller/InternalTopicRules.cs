@@ -62,7 +62,8 @@ internal static class InternalTopicRules
         MetadataEvent.BrokerChanged e => e is { IsFenced: false, IsStopping: false, IsDraining: false },
         MetadataEvent.TopicCreated e => e.Topic.IsInternal, // The broker that requested the topic may have known fewer brokers.
         // An adopted topic has the default replication factor. A new queue has its replicas, and must not cost a visit of all queues.
-        MetadataEvent.TopicRoleChanged e => e.Role.Kind == TopicKind.Queue && before.Topic(e.Topic) is not null,
+        MetadataEvent.TopicRoleChanged e =>
+            e.Role.Kind == TopicKind.Schemas || (e.Role.Kind == TopicKind.Queue && before.Topic(e.Topic) is not null),
         _ => false,
     };
 

@@ -40,6 +40,8 @@ internal static class TopicKindRules
     /// <param name="changes">The configs that change together with the kind. A null value deletes the key.</param>
     public static ApiResult CheckFits(MetadataImage image, string topic, TopicKind kind, ImmutableSortedDictionary<string, string?> changes)
     {
+        if (kind is TopicKind.Schemas && !image.Allows(MetadataVersion.V9))
+            return VersionGate.Requires(MetadataVersion.V9, "The schema registry");
         var rules = TopicKinds.Of(kind);
         var configs = changes.Aggregate(
             image.ConfigsOf(ConfigResource.Topic(topic)),

@@ -32,6 +32,9 @@ internal static class TopicKinds
     private static readonly string[] TimestampLimits = [MessageTimestampAfterMaxMs, MessageTimestampBeforeMaxMs];
     private static readonly string[] Timestamps = [MessageTimestampType, TimestampDifference, .. TimestampLimits];
 
+    private static readonly string[] SchemaChecks =
+        [KeySchemaValidation, KeySubjectNameStrategy, ValueSchemaValidation, ValueSubjectNameStrategy];
+
     /// <summary>With these configs, records are deleted only when the owner no longer needs them.</summary>
     private static readonly (string, string)[] NoExpiry = [(CleanupPolicy, "delete"), (RetentionBytes, "-1"), (RetentionMs, "-1")];
 
@@ -74,7 +77,7 @@ internal static class TopicKinds
         RemovalLoss = "deletes the queue with its bindings and acknowledgements",
         FixedConfigs = Values(NoExpiry),
         InitialConfigs = Keys(TimestampLimits),
-        AdjustableConfigs = Keys([.. Storage, AcceptsDeadLetters, MessageTimestampType, RetentionConsumed]),
+        AdjustableConfigs = Keys([.. Storage, .. SchemaChecks, AcceptsDeadLetters, MessageTimestampType, RetentionConsumed]),
         ConfigAdvice = "Use the x-message-ttl and x-max-length arguments to limit a queue.",
     };
 
@@ -97,7 +100,7 @@ internal static class TopicKinds
         FixedConfigs = Values([(CleanupPolicy, "delete")]),
         InitialConfigs = Keys([.. Retention, RetentionConsumed]),
         SafeValues = Values([(RetentionBytes, "-1"), (RetentionConsumed, "true"), (RetentionMs, "-1")]),
-        AdjustableConfigs = Keys([.. Storage, .. Timestamps, AcceptsDeadLetters, DeliveryDelay]),
+        AdjustableConfigs = Keys([.. Storage, .. Timestamps, .. SchemaChecks, AcceptsDeadLetters, DeliveryDelay]),
         ConfigAdvice = "Configure the bound topics instead, or set retention limits with 'actorbroker exchanges create --config'.",
     };
 
@@ -229,6 +232,35 @@ internal static class TopicKinds
         ConfigAdvice = "The broker expires this state automatically, for example after offsets.retention.minutes.",
     };
 
+    /// <summary>If an acknowledged record were lost, its schema ID could be assigned again. Tombstones stay for a century, so that a broker
+    /// can't miss a deletion however long it is disconnected.</summary>
+    private static readonly (string Key, string)[] SchemaStorage =
+    [
+        (CleanupPolicy, "compact"), (DeleteRetentionMs, "3153600000000"), (FlushMessages, "1"), (KeyIndex, "true"),
+        (UncleanLeaderElectionEnable, "false"),
+    ];
+
+    private static readonly KindRules Schemas = new()
+    {
+        Description = "the schema registry's log",
+        OwnerNoun = "application",
+        IsDeclaredByClients = true,
+        Produce = OwnerOnly("Use the registry's REST API, or 'actorbroker schemas'."),
+        RouteTo = No("Choose another topic."),
+        RedriveTo = No("Use the registry's REST API, or 'actorbroker schemas'."),
+        CopyTo = No("Use a mirror, or 'actorbroker schemas import'."),
+        CopyFrom = new(CopyScope.None, "Use a mirror, or 'actorbroker schemas import'."),
+        AddSink = Yes,
+        AddPartitions = No("Schema IDs are assigned in the order of its only partition."),
+        DeleteRecords = No("Delete schemas with 'actorbroker schemas delete'."),
+        DeleteTopic = No("Records in other topics can't be read without its schemas."),
+        RemoveKind = Yes,
+        FixedConfigs = Values(SchemaStorage),
+        InitialConfigs = Keys([]),
+        AdjustableConfigs = Keys([.. Storage.Except(SchemaStorage.Select(config => config.Key)), .. Retention, .. Timestamps]),
+        ConfigAdvice = "These configs ensure that a schema ID is never assigned twice.",
+    };
+
     public static KindRules Of(TopicKind kind) => kind switch
     {
         TopicKind.Plain => Plain,
@@ -240,6 +272,7 @@ internal static class TopicKinds
         TopicKind.Changelog => Changelog,
         TopicKind.Repartition => Repartition,
         TopicKind.Internal => Internal,
+        TopicKind.Schemas => Schemas,
     };
 
     /// <summary>Returns why the topic's kind or its mirror rejects an operation, or null if the operation is allowed.</summary>

@@ -17,6 +17,9 @@ public enum AclResourceType : sbyte
 
     /// <summary>A user as the owner of delegation tokens (KIP-373).</summary>
     User = 7,
+
+    /// <summary>A subject of the schema registry. Only ActorBroker has this type.</summary>
+    Subject = 100,
 }
 
 /// <summary>How the name in an ACL matches resource names (KIP-290).</summary>

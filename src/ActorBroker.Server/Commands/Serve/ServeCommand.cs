@@ -7,6 +7,7 @@ using ActorBroker.Hosting;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Journal.Files;
 using ActorBroker.ObjectStorage;
+using ActorBroker.SchemaRegistry;
 using ActorBroker.Server.Monitoring;
 using ActorBroker.Server.Serving;
 using ActorBroker.Server.Web;
@@ -43,6 +44,8 @@ internal static class ServeCommand
             "[HOST:]PORT");
         var amqp = command.Flag<string?>("--amqp",
             "Address to listen on for RabbitMQ clients (AMQP 0-9-1), typically port 5672", "[HOST:]PORT");
+        var registry = command.Flag<string?>("--schema-registry",
+            "Address to serve the Confluent-compatible schema registry on, typically port 8081", "[HOST:]PORT");
         var http = command.Flag<string>(
             "--http", "Address for the dashboard, metrics, health checks and REST API", "[HOST:]PORT",
             otherwise: () => "127.0.0.1:8080");
@@ -62,21 +65,23 @@ internal static class ServeCommand
             keys.AddRange(
                 KeyValues.Of(set).Select(s => KeyValuePair.Create(s.Key, (string?)s.Value)));
             HostAndPort? kafka = listen.Value is { } address ? AddressOf(listen.Name, address) : null;
-            HostAndPort? rabbit = amqp.Value is { } added ? AddressOf(amqp.Name, added) : null;
+            List<string> added = [];
+            if (amqp.Value is { } rabbit) added.Add($"AMQP://{AddressOf(amqp.Name, rabbit)}");
+            if (registry.Value is { } schemas) added.Add($"REGISTRY://{AddressOf(registry.Name, schemas)}");
             HostAndPort? web = noHttp.Value ? null : AddressOf(http.Name, http.Value);
             using var logging = StandardErrorLogging.Create(level.Value, format.Value, toEventLog: service.Value);
-            return await RunAsync(io, Resolve(config.Value), keys, kafka, rabbit, web, logging, cancellation);
+            return await RunAsync(io, Resolve(config.Value), keys, kafka, added, web, logging, cancellation);
         });
     }
 
     /// <summary>Runs a broker in this process: starts it, prints a line to standard output when it is ready, and stops it.</summary>
     /// <param name="listen">An address that replaces all listeners of the configuration, or null.</param>
-    /// <param name="amqp">The address of an additional listener for AMQP, or null.</param>
+    /// <param name="added">Additional entries for <c>listeners</c>.</param>
     /// <param name="stop">The token that SIGTERM and SIGINT cancel.</param>
     /// <exception cref="UsageException">The configuration is wrong.</exception>
     /// <exception cref="IOException">A data directory or a port can't be used.</exception>
     private static async Task<int> RunAsync(
-        CommandIo io, string? configFile, List<KeyValuePair<string, string?>> keys, HostAndPort? listen, HostAndPort? amqp,
+        CommandIo io, string? configFile, List<KeyValuePair<string, string?>> keys, HostAndPort? listen, List<string> added,
         HostAndPort? http, ILoggerFactory logging, CancellationToken stop)
     {
         if (FileHandles.OfProcess.Limit is var limit && limit < MinFileHandles)
@@ -93,13 +98,15 @@ internal static class ServeCommand
         try
         {
             var options = Load(configFile, keys, listen, io.Variables);
-            if (amqp is not null)
+            if (added.Count > 0)
                 options = OptionsLoader.Load(
-                    configFile, [.. keys, new("listeners", $"{options.Settings["listeners"]},AMQP://{amqp}")], io.Variables);
+                    configFile, [.. keys, new("listeners", $"{options.Settings["listeners"]},{string.Join(',', added)}")], io.Variables);
             var environment = BrokerEnvironment.Real(new PhysicalFileSystem(), logging) with
             {
                 AmqpListener = AmqpListener.Bind,
                 Buckets = Buckets.Create,
+                // With a method group, every broker would load the registry's assembly.
+                SchemaRegistry = static (parts, controller) => new SchemaRegistryModule(parts, controller),
             };
             await using var alone = ZooKeeperAddress.Claim(options);
             await using var broker = await EmbeddedBroker.StartAsync(options, environment, stop);

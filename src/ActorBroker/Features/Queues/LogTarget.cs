@@ -118,7 +118,10 @@ internal sealed class LogTarget(QueuePublisher publisher, TopicId topic, TopicPa
         }
 
         var rules = Publisher.Rules.Of(partition.Topic);
-        _writer ??= new(Queues.Parts.Appender, this, Queues.Parts.Environment.Time, AppendTimeout, Refused);
+        _writer ??= new(Queues.Parts.Appender, this, Queues.Parts.Environment.Time, AppendTimeout, Refused)
+        {
+            WritesDeadLetters = Publisher.MovesMessages,
+        };
         _writer.Begin();
         foreach (var publication in Batch[..(_writing = count)]) _writer.Add(partition, rules, publication.Record, CompressionCodec.None);
         _writer.Send();

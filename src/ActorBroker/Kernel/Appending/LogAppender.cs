@@ -23,6 +23,9 @@ internal sealed class LogAppender(BrokerId self, LocalReplicas replicas, IDelaye
     /// <summary>The <see cref="RemoteAppends"/> actor of this broker. That actor sets the property when it starts.</summary>
     public IActorRef Others { get; set; } = ActorRefs.Nobody;
 
+    /// <summary>Checks the records of topics with schema validation. Hosting sets it before the broker has any replica.</summary>
+    public ISchemaValidator? Schemas { get; set; }
+
     /// <summary>Appends to a replica on this broker. The request is answered exactly once.</summary>
     /// <param name="permissions">The permissions of the writer. Null means that the writer may write to all topics.</param>
     public void Append(AppendRequest request, LocalReplica replica, ClientPermissions? permissions = null)
@@ -119,7 +122,18 @@ internal sealed class LogAppender(BrokerId self, LocalReplicas replicas, IDelaye
         if (!replicas.Lease.IsHeld) request.Refusal = ErrorCode.NotLeaderOrFollower;
         error = RecordBatchValidator.CheckTopic(request.Batch.Span, header, rules, NowMs, out var scannedBytes);
         request.ScannedBytes = scannedBytes;
-        return error;
+        return error.IsNone && rules.Schemas is not null && !request.IsDeadLetter ? CheckSchemas(request, replica, rules) : error;
+    }
+
+    private BatchError CheckSchemas(AppendRequest request, LocalReplica replica, TopicRecordRules rules)
+    {
+        if (request.Refusal != ErrorCode.None) return default;
+        var error = Schemas!.Check(request.Batch.Span, replica.Partition.Topic, rules, out var scannedBytes);
+        request.ScannedBytes = Math.Max(request.ScannedBytes, scannedBytes);
+        if (error.Code is ErrorCode.None or ErrorCode.InvalidRecord) return error;
+        // The replica must remember a retriable error, so that the producer's next batch does not overtake this one.
+        request.Refusal = error.Code;
+        return default;
     }
 
     private static BatchError ReadConditions(AppendRequest request, TopicRecordRules rules)

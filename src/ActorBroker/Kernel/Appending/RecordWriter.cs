@@ -44,6 +44,9 @@ internal sealed class RecordWriter(
         Failed,
     }
 
+    /// <inheritdoc cref="AppendRequest.IsDeadLetter"/>
+    public bool WritesDeadLetters { get; init; }
+
     /// <summary>The time of <see cref="Begin"/>, in milliseconds since 1970. A later timestamp counts as one in the future.</summary>
     public long BeganMs { get; private set; }
 
@@ -101,6 +104,7 @@ internal sealed class RecordWriter(
                 Timeout = timeout,
                 TransactionalId = _transaction?.Id,
                 AddsPartition = true,
+                IsDeadLetter = WritesDeadLetters,
             };
             _unansweredBytes += outgoing.SentBytes = append.Batch.Length;
             appender.Send(append, outgoing.Partition);

@@ -56,7 +56,8 @@ internal sealed class RemoteAppends : ReceiveActor, IWithTimers
         [Codec(typeof(Milliseconds))] TimeSpan Timeout,
         byte[] Batch,
         [Tag(0, Always = true)] AppendOrigin Origin,
-        [Tag(0)] string? TransactionalId) : IAppendMessage;
+        [Tag(0)] string? TransactionalId,
+        [Tag(1)] bool IsDeadLetter = false) : IAppendMessage;
 
     /// <summary>Confirms that the bytes have arrived, so that they no longer count for the window.</summary>
     [Message("received")]
@@ -164,7 +165,8 @@ internal sealed class RemoteAppends : ReceiveActor, IWithTimers
         }
         link.Unsent.Dequeue();
         var append = new AppendBatch(
-            outgoing.Ticket, partition, request.Acks, request.Timeout, bytes, request.Origin, request.TransactionalId);
+            outgoing.Ticket, partition, request.Acks, request.Timeout, bytes, request.Origin, request.TransactionalId,
+            request.IsDeadLetter);
         leader.Tell(append, Self);
     }
 
@@ -197,6 +199,7 @@ internal sealed class RemoteAppends : ReceiveActor, IWithTimers
                 Timeout = append.Timeout,
                 TransactionalId = append.TransactionalId,
                 AddsPartition = true,
+                IsDeadLetter = append.IsDeadLetter,
             },
             append.Partition);
     }

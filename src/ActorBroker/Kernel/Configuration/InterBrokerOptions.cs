@@ -24,7 +24,8 @@ internal sealed record InterBrokerOptions(string Listener, TlsSettings? Tls, boo
         var listener = ListenerOf(listeners, settings);
         if (listener is null && protocol is not null && !listeners.IsEmpty)
             problem(SecurityInterBrokerProtocol, "no listener uses this protocol.");
-        if (listener is { IsAmqp: true }) problem(InterBrokerListenerName, "inter-broker traffic requires a Kafka listener.");
+        if (listener is { IsAmqp: true } or { IsSchemaRegistry: true })
+            problem(InterBrokerListenerName, "inter-broker traffic requires a Kafka listener.");
         if (listener is null) return new(name ?? "", null, false, null);
         var own = settings.OfListener(listener.Name);
         var user = listener.Sasl is { } sasl ? UserOf(own, sasl) : null;

@@ -13,7 +13,10 @@ internal sealed record ListenerOptions(string Name, string Host, int Port, (stri
     private const string HttpName = "HTTP";
 
     private static readonly ImmutableArray<string> Allowed =
-        ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL", "AKKA", "AKKA_SSL", "SASL_AKKA", "SASL_AKKA_SSL", "AMQP", "AMQPS"];
+    [
+        "PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL", "AKKA", "AKKA_SSL", "SASL_AKKA", "SASL_AKKA_SSL", "AMQP", "AMQPS",
+        "REGISTRY", "REGISTRY_SSL", "SASL_REGISTRY", "SASL_REGISTRY_SSL",
+    ];
 
     /// <summary>True if the listener is for clients over Akka.Remote, not for Kafka clients.</summary>
     public bool IsAkka { get; init; }
@@ -21,7 +24,10 @@ internal sealed record ListenerOptions(string Name, string Host, int Port, (stri
     /// <summary>True if <c>BrokerEnvironment.AmqpListener</c> serves the listener.</summary>
     public bool IsAmqp { get; init; }
 
-    public bool IsKafka => !IsAkka && !IsAmqp;
+    /// <summary>True if the listener serves the schema registry's REST API.</summary>
+    public bool IsSchemaRegistry { get; init; }
+
+    public bool IsKafka => !IsAkka && !IsAmqp && !IsSchemaRegistry;
 
     /// <summary>The SASL options, or null if clients do not authenticate by SASL.</summary>
     public SaslOptions? Sasl { get; init; }
@@ -67,6 +73,7 @@ internal sealed record ListenerOptions(string Name, string Host, int Port, (stri
             {
                 IsAkka = protocol.Contains("AKKA", StringComparison.Ordinal),
                 IsAmqp = isAmqp,
+                IsSchemaRegistry = protocol.Contains("REGISTRY", StringComparison.Ordinal),
                 Sasl = sasl,
                 Tls = hasTls ? TlsOptions.From(name, protocol, own, problem) : null,
             });

@@ -51,6 +51,10 @@ internal abstract class AppendRequest(AppendOrigin origin)
     /// <summary>True if the broker has copied the records from another topic, so that their conditions concern that topic.</summary>
     public virtual bool IsCopy => true;
 
+    /// <summary>True for the broker's own dead letters. They skip schema validation, because they may have failed for that very
+    /// reason.</summary>
+    public bool IsDeadLetter { get; init; }
+
     /// <summary>True if the batch must not be stored, because one that precedes it was rejected.</summary>
     public virtual bool FollowsRejected => false;
 

@@ -73,7 +73,10 @@ internal sealed class TopicTarget(
     private void Append(TopicPartition target, bool copies)
     {
         var rules = _rules.Of(target.Topic);
-        _writer = new(environment.Appender, this, environment.Time, AppendTimeout, (_, record, why) => Answer(record.Offset, new(why)));
+        _writer = new(environment.Appender, this, environment.Time, AppendTimeout, (_, record, why) => Answer(record.Offset, new(why)))
+        {
+            WritesDeadLetters = true,
+        };
         _writer.Begin();
         foreach (var deadLetter in _next)
         {

@@ -38,13 +38,15 @@ internal sealed class ClientPermissions(
     /// time.</summary>
     private const int MaxNames = 2000, MaxNameLength = 249;
 
+    private static readonly AclResourceType[] Types = Enum.GetValues<AclResourceType>();
+
     private readonly string _principal = principal.ToString();
     private readonly bool _hasAll = policy.SuperUsers.Contains(principal.ToString());
 
     /// <summary>Allowed operations as bits, by the resource's type and name. The name may be in UTF-8.</summary>
     private readonly Dictionary<string, int>.AlternateLookup<ReadOnlySpan<byte>>[] _allowed =
     [
-        .. Enum.GetValues<AclResourceType>().Select(
+        .. Types.Select(
             _ => new Dictionary<string, int>(NameComparer.Instance).GetAlternateLookup<ReadOnlySpan<byte>>()),
     ];
     private readonly HashSet<(Permission, string)> _reported = [];
@@ -126,6 +128,6 @@ internal sealed class ClientPermissions(
             foreach (var names in _allowed) names.Dictionary.Clear();
             _reported.Clear();
         }
-        return ref _allowed[(int)type];
+        return ref _allowed[type is AclResourceType.Subject ? Types.Length - 1 : (int)type];
     }
 }

@@ -1,8 +1,7 @@
 using System.Buffers;
 using System.IO.Pipelines;
-using ActorBroker.Sockets;
 
-namespace ActorBroker.Server.Web;
+namespace ActorBroker.Sockets;
 
 /// <summary>Counts the bytes of an HTTP connection, because Kestrel does not expose them.</summary>
 internal sealed class CountedPipe(IDuplexPipe inner, ConnectionStatus status) : IDuplexPipe

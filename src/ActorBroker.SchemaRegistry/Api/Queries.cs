@@ -1,0 +1,66 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Text;
+using System.Text.Json.Nodes;
+using ActorBroker.SchemaRegistry.Rules;
+using ActorBroker.SchemaRegistry.State;
+using ActorBroker.SchemaRegistry.Storage;
+using ActorBroker.Schemas;
+using ActorBroker.Schemas.Protobuf;
+
+namespace ActorBroker.SchemaRegistry.Api;
+
+/// <summary>Runs the read-only requests, and formats schemas for their responses.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "A semaphore that is only awaited holds no resources.")]
+internal sealed class Queries(RegistryStore store, SchemaCache cache)
+{
+    /// <summary>Parsing and comparing schemas must not take all processors away from producers and consumers.</summary>
+    private readonly SemaphoreSlim _processors = new(Math.Max(1, Environment.ProcessorCount / 4));
+
+    public Task<RegistryResponse> RunAsync(Func<RegistryState, RegistryResponse> query) =>
+        store.ReadAsync((state, _) => Task.FromResult(query(state)));
+
+    /// <summary>Runs a query that parses schemas, or whose cost grows with the whole registry.</summary>
+    public Task<T> RunExpensiveAsync<T>(Func<RegistryState, CancellationToken, T> query) => store.ReadAsync(async (state, cancellation) =>
+    {
+        await _processors.WaitAsync(cancellation).ConfigureAwait(false);
+        try
+        {
+            return query(state, cancellation);
+        }
+        finally
+        {
+            _processors.Release();
+        }
+    });
+
+    public static JsonArray ArrayOf(IEnumerable<int> numbers) => new([.. numbers.Select(number => JsonValue.Create(number))]);
+
+    public static JsonArray ArrayOf(IEnumerable<string> names) => new([.. names.Select(name => JsonValue.Create(name))]);
+
+    /// <summary>Describes a version with its schema.</summary>
+    public JsonObject Describe(RegistryRequest request, RegistryState state, SubjectVersion version)
+    {
+        var schema = state.SchemaOf(version);
+        var json = new JsonObject { ["subject"] = version.Key.Subject, ["version"] = version.Key.Version, ["id"] = version.Id };
+        json.With(schema, TextOf(request, state, schema));
+        if (version.IsDeleted) json["deleted"] = true;
+        return json;
+    }
+
+    public RegistryResponse OnlyText(RegistryRequest request, RegistryState state, RegisteredSchema schema) =>
+        new(200, Encoding.UTF8.GetBytes(TextOf(request, state, schema)));
+
+    /// <summary>Applies the <c>format</c> parameter. As in Confluent's registry, the formats of other schema types have no effect.</summary>
+    public string TextOf(RegistryRequest request, RegistryState state, RegisteredSchema schema)
+    {
+        var definition = Lookups.Servable(schema).Definition;
+        return (definition.Type, request.Text("format")) switch
+        {
+            (SchemaType.Protobuf, "serialized") => ((ProtobufSchema)cache.Of(state, schema)).Serialized,
+            (SchemaType.Protobuf, "ignore_extensions") => throw RegistryException.Unsupported("Responses with format=ignore_extensions"),
+            (SchemaType.Avro, "resolved") when !definition.References.IsEmpty =>
+                throw RegistryException.Unsupported("Responses with format=resolved"),
+            _ => definition.Text,
+        };
+    }
+}

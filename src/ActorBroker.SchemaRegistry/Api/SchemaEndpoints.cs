@@ -1,0 +1,75 @@
+using System.Globalization;
+using System.Text.Json.Nodes;
+using ActorBroker.Protocol.Kafka;
+using ActorBroker.SchemaRegistry.Rules;
+using ActorBroker.SchemaRegistry.State;
+using ActorBroker.SchemaRegistry.Storage;
+using ActorBroker.Schemas;
+
+namespace ActorBroker.SchemaRegistry.Api;
+
+/// <summary>The requests under <c>/schemas</c>.</summary>
+internal sealed class SchemaEndpoints(RegistryStore store, Queries queries)
+{
+    private const long MaxListBytes = 32 << 20;
+
+    public static SchemaId IdOf(string text) =>
+        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var id) ? new(id) : throw NotFound(text);
+
+    public static SchemaId GuidOf(string text) => Guid.TryParse(text, out var guid) ? new(-1, guid) : throw NotFound(text);
+
+    /// <summary>An ID never changes its schema, so a broker that knows the ID responds without consulting the log.</summary>
+    public Task<RegistryResponse> GetAsync(RegistryRequest request, SchemaId id, bool textOnly)
+    {
+        var subject = request.Text("subject") is { } name and not ":.:" ? RegistryRequest.SubjectOf(name) : null;
+        var withMaxId = request.Flag("fetchMaxId");
+        return !withMaxId && store.Current is { } known && Find(known, id) is { } found
+            && found.Uses.Any(use => request.Caller.May(AclOperation.Read, use.Subject))
+                ? Task.FromResult(Describe(known))
+                : queries.RunAsync(Describe);
+
+        // The subject selects only a context. Consumers pass their topic's subject even if the schema is registered under another.
+        RegistryResponse Describe(RegistryState state)
+        {
+            var entry = Require(request, state, id);
+            if (textOnly) return queries.OnlyText(request, state, entry.Schema);
+            var json = new JsonObject().With(entry.Schema, queries.TextOf(request, state, entry.Schema));
+            if (subject is not null && entry.IsUsedBy(subject) && request.Caller.May(AclOperation.Describe, subject)) json["subject"] = subject;
+            if (withMaxId) json["maxId"] = state.HighestId;
+            return json;
+        }
+    }
+
+    public Task<RegistryResponse> ListSubjectsAsync(RegistryRequest request, SchemaId id) =>
+        queries.RunAsync(state => Queries.ArrayOf(request.Page(UsesOf(request, state, id).Select(use => use.Subject).Distinct())));
+
+    public Task<RegistryResponse> ListVersionsAsync(RegistryRequest request, SchemaId id) => queries.RunAsync(state => new JsonArray(
+        [.. request.Page(UsesOf(request, state, id)).Select(use => new JsonObject { ["subject"] = use.Subject, ["version"] = use.Version })]));
+
+    public Task<RegistryResponse> ListAsync(RegistryRequest request) => queries.RunExpensiveAsync<RegistryResponse>((state, _) =>
+    {
+        var latestOnly = request.Flag("latestOnly");
+        var versions = request.Page(SubjectEndpoints.Matching(request, state, AclOperation.Read)
+            .SelectMany(subject => state.VersionsOf(subject, request.IncludesDeleted).TakeLast(latestOnly ? 1 : int.MaxValue))).ToList();
+        if (versions.Sum(version => (long)state.SchemaOf(version).Definition.Text.Length + version.Key.Subject.Length) > MaxListBytes)
+            throw new RegistryException(RegistryError.TooLarge, "The list is too large. Use the offset and limit parameters.");
+        return new JsonArray([.. versions.Select(version => queries.Describe(request, state, version))]);
+    });
+
+    private static IEnumerable<VersionKey> UsesOf(RegistryRequest request, RegistryState state, SchemaId id) =>
+        Require(request, state, id).Uses.Where(use =>
+            (request.IncludesDeleted || !state.Find(use)!.Value.IsDeleted) && request.Caller.May(AclOperation.Describe, use.Subject));
+
+    private static SchemaEntry Require(RegistryRequest request, RegistryState state, SchemaId id)
+    {
+        var entry = Find(state, id) ?? throw NotFound($"{id}");
+        request.Caller.RequireRead(entry);
+        return entry;
+    }
+
+    private static SchemaEntry? Find(RegistryState state, SchemaId id) => id.IsGuid
+        ? state.IdsOf(id.Guid).Select(number => state.Schemas[number]).FirstOrDefault(entry => entry.Schema.Guid == id.Guid)
+        : state.Schemas.GetValueOrDefault(id.Number);
+
+    private static RegistryException NotFound(string id) => new(RegistryError.SchemaNotFound, $"Schema {id} not found.");
+}

@@ -1,0 +1,113 @@
+using ActorBroker.Protocol.Records;
+using ActorBroker.SchemaRegistry.Rules;
+using ActorBroker.SchemaRegistry.State;
+using ActorBroker.Schemas;
+
+namespace ActorBroker.SchemaRegistry.Validation;
+
+/// <param name="UnknownId">The schema that isn't registered for the topic, in which case a newer state may accept the record.</param>
+internal sealed record FieldProblem(string Message, SchemaId? UnknownId = null);
+
+/// <summary>Validates the keys or the values of one batch. It remembers the last schema, because most batches use only one.</summary>
+internal struct FieldValidator(RegistryState state, SchemaCache cache, string topic, SchemaRule rule, bool isKey)
+{
+    /// <summary>The last schema that was found, or null.</summary>
+    private SchemaEntry? _entry;
+    private SchemaId _id;
+
+    /// <summary>That schema in parsed form, or null if the rule needs only its ID.</summary>
+    private ParsedSchema? _parsed;
+
+    /// <summary>The subject for <see cref="_recordName"/>, or null before the first record.</summary>
+    private string? _subject;
+    private string? _recordName;
+
+    /// <summary>True if <see cref="_entry"/> is known to be registered under <see cref="_subject"/>.</summary>
+    private bool _isRegistered;
+    private bool _wasExpensive;
+
+    private readonly string Field => isKey ? "key" : "value";
+
+    /// <returns>Null if the key or value is valid.</returns>
+    public FieldProblem? Check(ReadOnlySpan<byte> field, in RecordView record)
+    {
+        if (rule.Validation is SchemaValidation.None) return null;
+        var header = record.HeaderCount == 0 ? default : HeaderOf(record);
+        if (!SchemaId.TryRead(header.IsEmpty ? field : header, out var id, out var payload))
+            return new($"The {Field} has no schema ID, which topic '{topic}' requires. Use a schema registry serializer.");
+        if ((_entry is null || id != _id) && Select(id) is { } unknown) return unknown;
+        if (_parsed is not null && !header.IsEmpty) SchemaId.TryRead(field, header, out _, out payload);
+        if (CheckSubject(payload) is { } unregistered) return unregistered;
+        if (rule.Validation is SchemaValidation.Id) return null;
+        _wasExpensive |= _parsed!.Type is SchemaType.Json;
+        return _parsed.Validate(payload) is { } reason ? new($"The {Field} does not match schema {id}. {reason}") : null;
+    }
+
+    /// <summary>Returns whether the checks since the last call could have taken much longer than reading their bytes.</summary>
+    public bool TakeExpensive()
+    {
+        var wasExpensive = _wasExpensive;
+        _wasExpensive = false;
+        return wasExpensive;
+    }
+
+    private readonly ReadOnlySpan<byte> HeaderOf(in RecordView record)
+    {
+        ReadOnlySpan<byte> last = default;
+        foreach (var header in record.Headers)
+            if (header.Key.SequenceEqual(isKey ? SchemaId.KeyHeader : SchemaId.ValueHeader)) last = header.Value;
+        return last;
+    }
+
+    private FieldProblem? Select(SchemaId id)
+    {
+        _entry = null;
+        _isRegistered = false;
+        var number = !id.IsGuid ? id.Number : state.IdsOf(id.Guid) is { IsEmpty: false } ids ? ids.Min : -1;
+        if (!state.Schemas.TryGetValue(number, out var entry)) return new($"The {Field} uses schema {id}, which is not registered.", id);
+        if (rule is not { Validation: SchemaValidation.Id, Strategy: SubjectNameStrategy.TopicName })
+        {
+            _wasExpensive = true;
+            try
+            {
+                _parsed = cache.Of(state, entry.Schema);
+            }
+            catch (InvalidSchemaException e)
+            {
+                return new($"The {Field} can't be validated. {e.Message}");
+            }
+        }
+        _entry = entry;
+        _id = id;
+        return null;
+    }
+
+    private FieldProblem? CheckSubject(ReadOnlySpan<byte> payload)
+    {
+        var recordName = rule.Strategy is SubjectNameStrategy.TopicName ? "" : _parsed!.RecordNameOf(payload);
+        if (recordName is null) return new($"The {Field} has no record name in schema {_id}, which its subject name strategy requires.");
+        if (recordName != _recordName)
+        {
+            _recordName = recordName;
+            _subject = SubjectOf(recordName);
+            _isRegistered = false;
+        }
+        _isRegistered = _isRegistered || _entry!.IsUsedBy(_subject!) || (_id.IsGuid && HasRegisteredTwin());
+        return _isRegistered ? null : new($"The {Field} uses schema {_id}, which is not registered under subject '{_subject}'.", _id);
+    }
+
+    /// <summary>After an import, one GUID can belong to several IDs with the same content.</summary>
+    private readonly bool HasRegisteredTwin()
+    {
+        foreach (var id in state.IdsOf(_id.Guid))
+            if (state.Schemas[id].IsUsedBy(_subject!)) return true;
+        return false;
+    }
+
+    private readonly string SubjectOf(string recordName) => rule.Strategy switch
+    {
+        SubjectNameStrategy.TopicName => string.Concat(topic, "-", Field),
+        SubjectNameStrategy.RecordName => recordName,
+        _ => string.Concat(topic, "-", recordName),
+    };
+}

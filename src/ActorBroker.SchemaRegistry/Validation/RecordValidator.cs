@@ -1,0 +1,69 @@
+using System.Collections.Immutable;
+using ActorBroker.Appending;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
+using ActorBroker.SchemaRegistry.Rules;
+using ActorBroker.SchemaRegistry.Storage;
+using ActorBroker.Schemas;
+
+namespace ActorBroker.SchemaRegistry.Validation;
+
+/// <summary>Validates a batch against this broker's copy of the registry. Thread-safe.</summary>
+internal sealed class RecordValidator(RegistryStore store, SchemaCache cache, TimeProvider time) : ISchemaValidator
+{
+    private const int MaxRecordErrors = 10;
+
+    /// <summary>Reading the clock costs as much as checking an ID, so cheap records share one reading.</summary>
+    private const int CheapRecordsPerClockReading = 64;
+
+    /// <summary>Each payload has a bounded cost, but a batch can contain thousands of expensive ones.</summary>
+    private static readonly TimeSpan MaxBatchTime = TimeSpan.FromSeconds(2);
+
+    private static readonly BatchError Undecided = new(ErrorCode.NotEnoughReplicas, null);
+
+    private readonly UnknownSchemas _unknown = new(store);
+    private long _rejectedBatches;
+
+    public long RejectedBatches => Volatile.Read(ref _rejectedBatches);
+
+    public BatchError Check(ReadOnlySpan<byte> batch, string topic, TopicRecordRules rules, out int scannedBytes)
+    {
+        scannedBytes = 0;
+        if (store.Current is not { } state) return Undecided;
+        var keys = new FieldValidator(state, cache, topic, rules.Schemas!.Key, isKey: true);
+        var values = new FieldValidator(state, cache, topic, rules.Schemas.Value, isKey: false);
+        var started = time.GetTimestamp();
+        ImmutableArray<RecordError> errors = [];
+        using var records = RecordBatchReader.Open(batch, rules.MaxDecompressedBytes);
+        foreach (var record in records)
+        {
+            scannedBytes += record.Length;
+            var problem = record.HasKey ? keys.Check(record.Key, record) : null;
+            if (problem is null && record.HasValue) problem = values.Check(record.Value, record);
+            if (problem is not null)
+            {
+                if (problem.UnknownId is { } id && !_unknown.IsConfirmed(topic, id, record.TimestampMs, state))
+                {
+                    if (errors.IsEmpty) return Undecided;
+                    break;
+                }
+                errors = errors.Add(new(record.OffsetDelta, problem.Message));
+                // Confirming each unknown schema would cost the producer another retry.
+                if (errors.Length == MaxRecordErrors || problem.UnknownId is not null) break;
+            }
+            var wasExpensive = keys.TakeExpensive() | values.TakeExpensive();
+            if ((wasExpensive || record.OffsetDelta % CheapRecordsPerClockReading == 0) && time.GetElapsedTime(started) > MaxBatchTime)
+            {
+                scannedBytes = int.MaxValue; // The rest of the request must wait for a retry.
+                return Reject(new(ErrorCode.InvalidRecord, "Schema validation took too long. Send smaller batches, or simplify the schema."));
+            }
+        }
+        return errors.IsEmpty ? default : Reject(new(ErrorCode.InvalidRecord, errors[0].Message, errors));
+    }
+
+    private BatchError Reject(BatchError error)
+    {
+        Interlocked.Increment(ref _rejectedBatches);
+        return error;
+    }
+}

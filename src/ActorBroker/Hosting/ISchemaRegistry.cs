@@ -1,0 +1,22 @@
+using ActorBroker.Controller;
+using ActorBroker.Kafka;
+using ActorBroker.Modules;
+using Akka.Actor;
+
+namespace ActorBroker.Hosting;
+
+internal delegate ISchemaRegistry CreateSchemaRegistry(BrokerParts parts, IController controller);
+
+/// <summary>The schema registry, which the ActorBroker.SchemaRegistry package supplies. It exists only if the broker has a listener for it.
+/// The listeners open and dispose it, because it is their client.</summary>
+internal interface ISchemaRegistry : IBrokerModule, IAsyncDisposable
+{
+    Appending.ISchemaValidator Validator { get; }
+
+    /// <exception cref="System.Net.Sockets.SocketException">The address is in use, or does not belong to this machine.</exception>
+    IClientListener Bind(ListenerParts parts);
+
+    /// <summary>Starts loading the schemas in the background.</summary>
+    /// <param name="gateway">Connects clients in this process.</param>
+    void Open(IActorRef gateway);
+}
