@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Globalization;
 using ActorBroker.Controller;
 using ActorBroker.Core.Configs;
@@ -71,7 +72,7 @@ internal sealed class RegistryTopic(BrokerParts parts, IController controller, I
         var own = image.ConfigsOf(resource);
         var defaults = ConfigsFor(topic.ReplicationFactor)
             .Where(config => config.Key != TopicConfigs.MinInSyncReplicas || !own.ContainsKey(config.Key));
-        var configs = TopicKindRules.Complete(TopicKind.Schemas, [.. defaults]);
+        var configs = TopicKindRules.Complete(TopicKind.Schemas, defaults.ToImmutableSortedDictionary());
         var change = new ConfigChange(resource, [.. configs.Select(c => new ConfigEdit(c.Key, ConfigOperation.Set, c.Value))], false);
         var changed = await AskAsync<ControllerCommand.ChangeConfigs.Answer>(new ControllerCommand.ChangeConfigs([change]), cancellation)
             .ConfigureAwait(false);

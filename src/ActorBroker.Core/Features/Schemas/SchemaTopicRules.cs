@@ -28,6 +28,6 @@ internal sealed class SchemaTopicRules : IControllerRules
     }
 
     public static InternalReplication ReplicationOf(BrokerSettings settings) => new(
-        BrokerConfigs.SchemaRegistryTopic.Of(settings), BrokerConfigs.SchemaRegistryTopicReplicationFactor.Of(settings),
-        BrokerConfigs.SchemaRegistryTopicMinIsr.Of(settings));
+        BrokerConfigs.SchemaRegistryTopic.Of(settings), BrokerConfigs.SchemaRegistryReplicationFactor.Of(settings),
+        BrokerConfigs.SchemaRegistryMinIsr.Of(settings));
 }

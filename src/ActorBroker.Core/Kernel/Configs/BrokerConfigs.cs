@@ -248,9 +248,9 @@ internal static class BrokerConfigs
     // The dashboard and alarms.
     public static readonly BrokerKey<string> SchemaRegistryTopic =
         new(Text("schema.registry.topic", Each(TopicNames.IsLegal, "a valid topic name")));
-    public static readonly BrokerKey<int> SchemaRegistryTopicReplicationFactor =
-        new(Int("schema.registry.topic.replication.factor", Between(1, short.MaxValue)));
-    public static readonly BrokerKey<int> SchemaRegistryTopicMinIsr = new(Int("schema.registry.topic.min.isr", AtLeast(1)));
+    public static readonly BrokerKey<int> SchemaRegistryReplicationFactor =
+        new(Int("schema.registry.replication.factor", Between(1, short.MaxValue)));
+    public static readonly BrokerKey<int> SchemaRegistryMinIsr = new(Int("schema.registry.min.isr", AtLeast(1)));
     public static readonly BrokerKey<long> SchemaRegistryMaxBytes = new(Long("schema.registry.max.bytes", AtLeast(0)));
     public static readonly BrokerKey<bool> HttpReadOnly = new(Flag("http.read.only"));
     public static readonly BrokerKey<TimeSpan> MonitorInterval = new(Time("monitor.interval.ms", Between(100, 3_600_000)));
