@@ -7,6 +7,7 @@
     - href: client.md
     - href: choosing-a-consumer.md
     - href: serialization.md
+    - href: schema-registry.md
     - href: workers.md
     - href: streams.md
     - href: stateful-streams.md

@@ -9,6 +9,7 @@
 - href: queues.md
 - href: storage.md
 - href: mirroring.md
+- href: schema-registry.md
 - href: backups.md
 - href: streams.md
 - href: design-decisions.md

@@ -22,6 +22,7 @@
     - href: permissions.md
     - href: managed-topics.md
     - href: mirrors.md
+    - href: schema-registry.md
     - href: backups.md
     - href: limits.md
     - href: amqp.md

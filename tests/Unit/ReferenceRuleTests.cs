@@ -10,6 +10,7 @@ public class ReferenceRuleTests
 {
     private const string Protocol = "ActorBroker.Protocol", Journal = "ActorBroker.Journal", Core = "ActorBroker.Core";
     private const string Client = "ActorBroker.Client", Messages = "ActorBroker.Messages";
+    private const string Schemas = "ActorBroker.Schemas", Registry = "ActorBroker.SchemaRegistry";
 
     private static readonly string[] BelowBroker = [Client, Core, Journal, Messages, Protocol, "ActorBroker.Hocon"];
 
@@ -19,6 +20,7 @@ public class ReferenceRuleTests
         ["ActorBroker.Generators"] = [],
         ["ActorBroker.Aspire"] = [],
         [Messages] = [],
+        [Schemas] = [],
         [Protocol] = [],
         [Core] = [Protocol],
         [Journal] = [Protocol],
@@ -30,9 +32,10 @@ public class ReferenceRuleTests
         ["ActorBroker"] = BelowBroker,
         ["ActorBroker.Amqp"] = ["ActorBroker", .. BelowBroker],
         ["ActorBroker.ObjectStorage"] = ["ActorBroker", .. BelowBroker],
+        [Registry] = ["ActorBroker", Schemas, .. BelowBroker],
         ["ActorBroker.Hosting"] = ["ActorBroker", .. BelowBroker],
-        ["ActorBroker.TestKit"] = ["ActorBroker", "ActorBroker.Amqp", "ActorBroker.Streams", .. BelowBroker],
-        ["ActorBroker.Server"] = ["ActorBroker", "ActorBroker.Amqp", "ActorBroker.ObjectStorage", .. BelowBroker],
+        ["ActorBroker.TestKit"] = ["ActorBroker", "ActorBroker.Amqp", "ActorBroker.Streams", Registry, Schemas, .. BelowBroker],
+        ["ActorBroker.Server"] = ["ActorBroker", "ActorBroker.Amqp", "ActorBroker.ObjectStorage", Registry, Schemas, .. BelowBroker],
     };
 
     public static TheoryData<string> Projects =>

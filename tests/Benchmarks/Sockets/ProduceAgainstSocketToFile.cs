@@ -93,7 +93,7 @@ internal static class ProduceAgainstSocketToFile
             KafkaFrames.ProduceVersion);
     }
 
-    private static async Task<Sample> MeasuredAsync(
+    public static async Task<Sample> MeasuredAsync(
         ServerProcess server, byte[][] frames, long runBytes, int window, Action<ReadOnlyMemory<byte>> check)
     {
         var each = (int)Math.Max(1, runBytes / frames.Length / frames[0].Length);

@@ -6,6 +6,7 @@ using ActorBroker.Hosting.Options;
 using ActorBroker.Journal.Files;
 using ActorBroker.ObjectStorage;
 using ActorBroker.Replicas.Fetching;
+using ActorBroker.SchemaRegistry;
 using Akka.Actor;
 
 namespace ActorBroker.Tests.Broker.Hosting;
@@ -183,6 +184,7 @@ internal sealed class BrokerCluster : IAsyncDisposable
             Time = _times[id],
             AmqpListener = AmqpListener.Bind,
             Buckets = Buckets.Create,
+            SchemaRegistry = (parts, controller) => new SchemaRegistryModule(parts, controller),
             ResolveOwnHost = ResolveOwnHost,
             FetchSources = (options, time) =>
                 new FirewalledSources(new SocketFetchSources(options, time), leader => BlocksFetch(id, leader.Port)),

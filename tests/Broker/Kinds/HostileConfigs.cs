@@ -23,6 +23,8 @@ internal static class HostileConfigs
         ["follower.replication.throttled.replicas"] = "*",
         ["index.interval.bytes"] = "0",
         ["key.index.enable"] = "false",
+        ["key.schema.validation"] = "none",
+        ["key.subject.name.strategy"] = "RecordNameStrategy",
         ["leader.replication.throttled.replicas"] = "*",
         ["local.retention.bytes"] = "0",
         ["local.retention.ms"] = "0",
@@ -51,6 +53,9 @@ internal static class HostileConfigs
         ["segment.jitter.ms"] = "1",
         ["segment.ms"] = "1",
         ["unclean.leader.election.enable"] = "true",
+        // Validation rejects writes loudly, like a size limit. Enabling it would only make the owners' next writes fail.
+        ["value.schema.validation"] = "none",
+        ["value.subject.name.strategy"] = "RecordNameStrategy",
     };
 
     /// <summary>Each set of broker-wide defaults would destroy the records of a topic that does not override them.</summary>

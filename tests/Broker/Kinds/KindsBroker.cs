@@ -2,6 +2,7 @@ using ActorBroker.Amqp;
 using ActorBroker.Client;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.SchemaRegistry;
 using ActorBroker.Tests.Broker.Acceptance;
 using ActorBroker.Tests.Broker.Server.Support;
 
@@ -77,7 +78,7 @@ internal sealed class KindsBroker : IAsyncDisposable
                 ["transaction.state.log.num.partitions"] = "1",
             },
         };
-        Broker = await EmbeddedBroker.StartAsync(options.WithAmqp());
+        Broker = await EmbeddedBroker.StartAsync(options.WithAmqp().WithSchemaRegistry());
         Kafka = await TestKafkaClient.ConnectAsync(Broker);
         Client = await ActorBrokerClient.ConnectAsync(Broker.BootstrapServers);
     }

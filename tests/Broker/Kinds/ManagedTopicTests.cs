@@ -109,6 +109,7 @@ public sealed class ManagedTopicTests
         TopicKind.Snapshots => [broker => new EntityOwner(broker, "snapshots")],
         TopicKind.Changelog => [broker => new TopologyOwner(broker, TopologyOwner.Changelog)],
         TopicKind.Repartition => [broker => new TopologyOwner(broker, TopologyOwner.Repartition)],
+        TopicKind.Schemas => [broker => new SchemaOwner(broker)],
         TopicKind.Internal =>
         [
             broker => new OffsetsOwner(broker), broker => new QueueOwner(broker, TopicImage.ShareGroupState),

@@ -22,6 +22,7 @@ internal sealed class ChaosNode : IAsyncDisposable
         Address = new(host, Ports.Free());
         AkkaAddress = new(host, Ports.Free());
         AmqpAddress = new(host, Ports.Free());
+        RegistryAddress = new(host, Ports.Free());
         Probe = new(Address, _timeout);
     }
 
@@ -39,6 +40,9 @@ internal sealed class ChaosNode : IAsyncDisposable
     public IPEndPoint AkkaAddress { get; }
 
     public IPEndPoint AmqpAddress { get; }
+
+    /// <summary>The address of the schema registry, which the previous release lacks.</summary>
+    public IPEndPoint RegistryAddress { get; }
 
     /// <summary>The port at which other brokers reach the actor system.</summary>
     public int RemotePort { get; } = Ports.Free();
@@ -92,10 +96,11 @@ internal sealed class ChaosNode : IAsyncDisposable
         }
         var seeds = string.Join(", ", all.Select(node => $"\"akka.tcp://actorbroker@{node.Address.Address}:{node.RemotePort}\""));
         var config = release is null ? Repository.ClusterConfig : Path.Combine(release, "hocon", "cluster.conf");
+        var registry = release is null ? $",REGISTRY://{RegistryAddress}" : "";
         Process = await BrokerProcess.StartAsync(Data, Address.ToString(), config,
         [
             $"broker.id={Id}",
-            $"listeners=PLAINTEXT://{Address},AKKA://{AkkaAddress},BROKERS://{host}:{replication},AMQP://{AmqpAddress}",
+            $"listeners=PLAINTEXT://{Address},AKKA://{AkkaAddress},BROKERS://{host}:{replication},AMQP://{AmqpAddress}{registry}",
             $"advertised.listeners=PLAINTEXT://{Address},BROKERS://{host}:{advertisedReplication}",
             "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,AKKA:AKKA,BROKERS:PLAINTEXT,AMQP:AMQP",
             "inter.broker.listener.name=BROKERS",

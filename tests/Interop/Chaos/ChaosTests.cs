@@ -9,8 +9,8 @@ namespace ActorBroker.Tests.Interop.Chaos;
 
 /// <summary>
 /// Injects faults into a cluster of three brokers, while idempotent producers write with acks=all, groups read, workers share the records,
-/// a bank uses transactions, reminders wait in the broker, and AMQP clients use queues. No acknowledged record may be lost, duplicated or
-/// reordered, and all replicas must be in sync at the end.
+/// a bank uses transactions, reminders wait in the broker, AMQP clients use queues, and schemas are registered. No acknowledged record may
+/// be lost, duplicated or reordered, and all replicas must be in sync at the end.
 /// </summary>
 /// <remarks>
 /// It injects each kind of fault once. <c>ACTORBROKER_CHAOS_SECONDS</c>: it continues for at least this time;
@@ -68,6 +68,7 @@ public sealed class ChaosTests(ITestOutputHelper output)
         var workers = new Workers(cluster.Bootstrap, Topic);
         var reminders = await Reminders.StartAsync(cluster.Bootstrap);
         await using var parcels = await Parcels.StartAsync([.. cluster.Nodes.Select(node => node.AmqpAddress)]);
+        await using var registrations = new Registrations(cluster.Nodes.Select(node => node.RegistryAddress));
 
         var injector = new FaultInjector(cluster, load, Topic, outages, output.WriteLine);
         var running = Stopwatch.StartNew();
@@ -83,6 +84,7 @@ public sealed class ChaosTests(ITestOutputHelper output)
         output.WriteLine($"{await bank.AuditAsync()} transfers are committed.");
         output.WriteLine($"{await reminders.CheckAsync()} delayed records were delivered.");
         output.WriteLine($"{await parcels.CheckAsync()} confirmed AMQP messages were delivered.");
+        output.WriteLine($"{await registrations.CheckAsync()} schemas were registered.");
         var deliveries = await workers.EndAsync(
             [.. load.Producers.SelectMany(producer => producer.Events).Where(e => e.Event == "acked").Select(e => e.Value!)]);
         output.WriteLine($"{deliveries.Count} deliveries to the share group");

@@ -1,0 +1,86 @@
+using ActorBroker.Protocol;
+using ActorBroker.Schemas;
+using ActorBroker.Tests.Broker.Acceptance;
+using ActorBroker.Tests.Broker.Hosting;
+
+namespace ActorBroker.Tests.Broker.Registry;
+
+[Trait("Category", "Slow")]
+public sealed class RegistryClusterTests
+{
+    private static readonly (string, string) Listeners = ("listeners", "PLAINTEXT://127.0.0.1:0,REGISTRY://127.0.0.1:0");
+    private static readonly TopicPartition Log = new("_schemas", 0);
+
+    [Fact]
+    public async Task Concurrent_registrations_on_all_brokers_get_unique_ids_through_a_failover()
+    {
+        await using var cluster = await BrokerCluster.StartAsync(3, Listeners);
+        var before = await RegisterOnAllAsync(cluster, "before");
+        Assert.Equal(Enumerable.Range(1, 30), before.Keys.Order());
+
+        var leader = cluster[1].Host.Metadata.Current.Partition(Log)!.Leader.Value;
+        var during = RegisterOnAllAsync(cluster, "during", except: leader);
+        await cluster.CrashAsync(leader);
+        var all = before.Concat(await during).ToDictionary();
+
+        using var restarted = new RestClient(await cluster.StartOneAsync(leader));
+        foreach (var (id, schema) in all) await restarted.ExpectAsync(schema, $"GET schemas/ids/{id}/schema");
+        await restarted.ExpectAsync($"[{string.Join(',', Enumerable.Range(1, 20))}]", "GET subjects/during/versions");
+    }
+
+    [Fact]
+    public async Task Every_broker_serves_and_accepts_a_schema_as_soon_as_another_has_registered_it()
+    {
+        await using var cluster = await BrokerCluster.StartAsync(3, Listeners, BrokerCluster.NoBrokerCrashes);
+        using (var admin = await TestKafkaClient.ConnectAsync(cluster[1])) await admin.CreateAsync("t", 1, ("value.schema.validation", "id"));
+        await cluster.UntilAsync(image => image.Topic("t") is not null);
+        var leader = cluster[1].Host.Metadata.Current.Partition(new TopicPartition("t", 0))!.Leader.Value;
+        using var producer = await TestKafkaClient.ConnectAsync(cluster[leader]);
+        using var writer = new RestClient(cluster[(leader % 3) + 1]);
+        using var reader = new RestClient(cluster[((leader + 1) % 3) + 1]);
+
+        for (var version = 1; version <= 20; version++)
+        {
+            var id = await writer.RegisterAsync("t-value", RestClient.Record("R", $"f{version}=0"));
+            var produced = ValidationTests.ProduceAsync(producer, "t", ValidationTests.BatchOf(SchemaId.Prefix(id, [0])));
+            Assert.Equal(id, (int)(await reader.OkAsync("GET subjects/t-value/versions/latest"))["id"]!);
+            Assert.Equal(ErrorCode.None, (await produced).ErrorCode);
+        }
+
+        var unknown = await ValidationTests.ProduceAsync(producer, "t", ValidationTests.BatchOf(SchemaId.Prefix(999, [0])));
+        Assert.Equal(ErrorCode.InvalidRecord, unknown.ErrorCode);
+    }
+
+    [Fact]
+    public async Task The_topic_gets_more_replicas_as_brokers_join()
+    {
+        await using var cluster = new BrokerCluster(3, voters: 1, Listeners, BrokerCluster.NoBrokerCrashes);
+        using var rest = new RestClient(await cluster.StartOneAsync(1));
+        await rest.RegisterAsync("s", "\"int\"");
+
+        await cluster.StartOneAsync(2);
+        await cluster.StartOneAsync(3);
+
+        await cluster.UntilAsync(image => image.Partition(Log)?.Isr.Length == 3);
+        Assert.Equal("2", cluster[1].Host.Metadata.Current.ConfigsOf(Core.Metadata.ConfigResource.Topic(Log.Topic))["min.insync.replicas"]);
+    }
+
+    /// <returns>The schemas by ID.</returns>
+    private static async Task<Dictionary<int, string>> RegisterOnAllAsync(BrokerCluster cluster, string subject, int except = -1)
+    {
+        var registered = await Task.WhenAll(cluster.Running.Where(broker => broker.Id != except).ToList().Select(async broker =>
+        {
+            using var rest = new RestClient(broker);
+            var schemas = Enumerable.Range(0, 10).Select(n => RestClient.Record("R", $"{subject}{broker.Id}x{n}=0"));
+            return await Task.WhenAll(schemas.Select(async schema => (Id: await RegisterAsync(rest, subject, schema), Schema: schema)));
+        }));
+        return registered.SelectMany(each => each).ToDictionary();
+    }
+
+    /// <summary>Retries after a server error, as Confluent's clients do.</summary>
+    private static async Task<int> RegisterAsync(RestClient rest, string subject, string schema)
+    {
+        var (status, body) = await rest.SendAsync($"POST subjects/{subject}/versions", RestClient.Body(schema));
+        return status == 200 ? (int)body["id"]! : await rest.RegisterAsync(subject, schema);
+    }
+}
