@@ -50,7 +50,8 @@ internal sealed class Queries(RegistryStore store, SchemaCache cache)
     public RegistryResponse OnlyText(RegistryRequest request, RegistryState state, RegisteredSchema schema) =>
         new(200, Encoding.UTF8.GetBytes(TextOf(request, state, schema)));
 
-    /// <summary>Applies the <c>format</c> parameter. As in Confluent's registry, the formats of other schema types have no effect.</summary>
+    /// <summary>Applies the <c>format</c> parameter. As in Confluent's registry, the formats of other schema types have no
+    /// effect.</summary>
     public string TextOf(RegistryRequest request, RegistryState state, RegisteredSchema schema)
     {
         var definition = Lookups.Servable(schema).Definition;

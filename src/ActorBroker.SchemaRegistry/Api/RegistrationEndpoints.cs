@@ -53,7 +53,8 @@ internal sealed class RegistrationEndpoints(RegistryStore store, Queries queries
         {
             // Any schema is compatible with the latest version of a subject that has none.
             var isNew = number == Candidate.Latest && !state.VersionsOf(subject, includeDeleted: false).Any();
-            SubjectVersion? version = number is { } wanted && !isNew ? Lookups.Version(state, subject, wanted, includeDeleted: false) : null;
+            SubjectVersion? version =
+                number is { } wanted && !isNew ? Lookups.Version(state, subject, wanted, includeDeleted: false) : null;
             var candidate = Candidate.Of(state, subject, proposed.Schema, proposed.Normalize);
             var problems = version is { } one
                 ? Compatibility.Check(state, cache, candidate, one)
@@ -80,9 +81,11 @@ internal sealed class RegistrationEndpoints(RegistryStore store, Queries queries
         var given = RegistryJson.ReadDefinition(json);
         if (given.Text.Length == 0) throw new InvalidSchemaException("The schema is empty.");
         var references = given.References.Select(
-            reference => reference with { Target = reference.Target with { Subject = RegistryRequest.SubjectOf(reference.Target.Subject) } });
+            reference =>
+                reference with { Target = reference.Target with { Subject = RegistryRequest.SubjectOf(reference.Target.Subject) } });
         return new(
-            subject, new(given.Type, given.Text, [.. references]), normalize, Positive(json.Integer("id")), Positive(json.Integer("version")),
+            subject, new(given.Type, given.Text, [.. references]), normalize, Positive(json.Integer("id")),
+            Positive(json.Integer("version")),
             json.Guid());
 
         static int? Positive(int? number) => number > 0 ? number : null;

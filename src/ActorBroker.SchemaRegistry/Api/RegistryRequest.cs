@@ -92,7 +92,7 @@ internal sealed class RegistryRequest
     {
         try
         {
-            return read(JsonElement.Parse(_body.Span));
+            return read(RegistryJson.Parse(_body.Span));
         }
         catch (JsonException e)
         {

@@ -20,7 +20,8 @@ internal sealed class RequestSlots
             var own = _byTenant.GetValueOrDefault(tenant);
             if (_count == MaxRequests || own == MaxPerTenant)
                 throw new RegistryException(
-                    RegistryError.TooManyRequests, $"The limit of {MaxRequests} concurrent requests, or {MaxPerTenant} per user, was reached.");
+                    RegistryError.TooManyRequests,
+                    $"The limit of {MaxRequests} concurrent requests, or {MaxPerTenant} per user, was reached.");
             _byTenant[tenant] = own + 1;
             _count++;
             return new(this, tenant);

@@ -34,7 +34,8 @@ internal sealed class SchemaEndpoints(RegistryStore store, Queries queries)
             var entry = Require(request, state, id);
             if (textOnly) return queries.OnlyText(request, state, entry.Schema);
             var json = new JsonObject().With(entry.Schema, queries.TextOf(request, state, entry.Schema));
-            if (subject is not null && entry.IsUsedBy(subject) && request.Caller.May(AclOperation.Describe, subject)) json["subject"] = subject;
+            if (subject is not null && entry.IsUsedBy(subject) && request.Caller.May(AclOperation.Describe, subject))
+                json["subject"] = subject;
             if (withMaxId) json["maxId"] = state.HighestId;
             return json;
         }
@@ -44,7 +45,8 @@ internal sealed class SchemaEndpoints(RegistryStore store, Queries queries)
         queries.RunAsync(state => Queries.ArrayOf(request.Page(UsesOf(request, state, id).Select(use => use.Subject).Distinct())));
 
     public Task<RegistryResponse> ListVersionsAsync(RegistryRequest request, SchemaId id) => queries.RunAsync(state => new JsonArray(
-        [.. request.Page(UsesOf(request, state, id)).Select(use => new JsonObject { ["subject"] = use.Subject, ["version"] = use.Version })]));
+        [.. request.Page(UsesOf(request, state, id)).Select(use =>
+            new JsonObject { ["subject"] = use.Subject, ["version"] = use.Version })]));
 
     public Task<RegistryResponse> ListAsync(RegistryRequest request) => queries.RunExpensiveAsync<RegistryResponse>((state, _) =>
     {

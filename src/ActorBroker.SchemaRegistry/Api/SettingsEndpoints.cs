@@ -19,7 +19,8 @@ internal sealed class SettingsEndpoints(RegistryStore store, Queries queries)
                 .ConfigureAwait(false);
         request.Caller.Require(AclOperation.AlterConfigs, subject);
         if (request.Method == "DELETE")
-            return await ChangeAsync(request, subject, state => Settings.DeleteConfig(state, subject), config => RecordCodec.ValueOf(config))
+            return await ChangeAsync(
+                request, subject, state => Settings.DeleteConfig(state, subject), config => RecordCodec.ValueOf(config))
                 .ConfigureAwait(false);
         var update = request.ReadBody(ReadConfig, RegistryError.InvalidCompatibility);
         return await ChangeAsync(
@@ -57,7 +58,8 @@ internal sealed class SettingsEndpoints(RegistryStore store, Queries queries)
         var level = json.Text("compatibility") ?? json.Text("compatibilityLevel");
         foreach (var property in json.EnumerateObject())
             if (property.Name is not ("compatibility" or "compatibilityLevel" or "normalize") && json.HasContent(property.Name))
-                throw RegistryException.Unsupported($"Config '{property.Name}' can't be set. Configs other than compatibility and normalize");
+                throw RegistryException.Unsupported(
+                    $"Config '{property.Name}' can't be set. Configs other than compatibility and normalize");
         return new(level is null ? null : Require<CompatibilityLevel>(level, "compatibility level"), json.Flag("normalize"));
     }
 

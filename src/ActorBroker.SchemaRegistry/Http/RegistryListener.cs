@@ -18,7 +18,8 @@ using Microsoft.Extensions.Options;
 
 namespace ActorBroker.SchemaRegistry.Http;
 
-/// <summary>Accepts connections with the same limits and TLS as the broker's other listeners, and lets Kestrel speak HTTP on them.</summary>
+/// <summary>Accepts connections with the same limits and TLS as the broker's other listeners, and lets Kestrel speak HTTP on
+/// them.</summary>
 internal sealed class RegistryListener : IClientListener, IConnectionListenerFactory
 {
     private static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(1);

@@ -24,7 +24,8 @@ internal static class Compatibility
     public static List<string> Check(RegistryState state, SchemaCache cache, Candidate candidate, SubjectVersion version)
     {
         var level = state.ConfigOf(candidate.Subject).Compatibility!.Value;
-        return level is None ? [] : Check(level, candidate.Parsed, cache.Of(state, state.SchemaOf(version)), $"version {version.Key.Version}");
+        if (level is None) return [];
+        return Check(level, candidate.Parsed, cache.Of(state, state.SchemaOf(version)), $"version {version.Key.Version}");
     }
 
     /// <summary>Returns the reasons why a new schema is incompatible with an older one.</summary>

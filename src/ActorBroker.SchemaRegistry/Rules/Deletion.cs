@@ -43,7 +43,8 @@ internal static class Deletion
         RequireUnreferenced(state, keys, permanent);
 
         // The marker replaces any earlier one, so it must also cover the versions that are deleted already.
-        var records = permanent ? Remove(state, keys).Add(new SubjectDeleted(subject, null)) : [new SubjectDeleted(subject, all.Keys.Last())];
+        var records =
+            permanent ? Remove(state, keys).Add(new SubjectDeleted(subject, null)) : [new SubjectDeleted(subject, all.Keys.Last())];
         if (state.Configs.ContainsKey(subject)) records = records.Add(new ConfigSet(subject, null));
         if (state.Modes.ContainsKey(subject)) records = records.Add(new ModeSet(subject, null));
         return new(records, [.. keys.Select(key => key.Version)]);

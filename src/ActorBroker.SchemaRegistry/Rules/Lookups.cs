@@ -6,7 +6,9 @@ namespace ActorBroker.SchemaRegistry.Rules;
 internal static class Lookups
 {
     public static List<SubjectVersion> Versions(RegistryState state, string subject, bool includeDeleted) =>
-        state.VersionsOf(subject, includeDeleted).ToList() is [_, ..] versions ? versions : throw RegistryException.SubjectNotFound(subject);
+        state.VersionsOf(subject, includeDeleted).ToList() is [_, ..] versions
+            ? versions
+            : throw RegistryException.SubjectNotFound(subject);
 
     /// <param name="number">A version or <see cref="Candidate.Latest"/>.</param>
     public static SubjectVersion Version(RegistryState state, string subject, int number, bool includeDeleted)

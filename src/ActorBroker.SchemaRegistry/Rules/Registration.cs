@@ -34,7 +34,8 @@ internal sealed record Registration(
     private RegistryRecord.VersionSet Register(RegistryState state, SchemaCache cache, Candidate candidate, CancellationToken cancellation)
     {
         if (Id is not null)
-            throw new RegistryException(RegistryError.NotPermitted, $"Subject '{Subject}' is not in IMPORT mode, so you can't choose an ID.");
+            throw new RegistryException(
+                RegistryError.NotPermitted, $"Subject '{Subject}' is not in IMPORT mode, so you can't choose an ID.");
         var key = new VersionKey(Subject, NextVersion(state));
         if (Version is { } wanted && wanted != key.Version)
             throw new RegistryException(RegistryError.InvalidVersion, $"The next version of subject '{Subject}' is {key.Version}.");

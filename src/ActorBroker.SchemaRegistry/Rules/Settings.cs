@@ -41,7 +41,8 @@ internal static class Settings
 
     /// <returns>The mode before the deletion.</returns>
     public static Change<RegistryMode> DeleteMode(RegistryState state, string subject) => Delete(
-        subject, state.Modes.ContainsKey(subject), new ModeSet(subject, null), state.Modes.GetValueOrDefault(subject, RegistryMode.ReadWrite));
+        subject, state.Modes.ContainsKey(subject), new ModeSet(subject, null),
+        state.Modes.GetValueOrDefault(subject, RegistryMode.ReadWrite));
 
     private static Change<T> Delete<T>(string subject, bool exists, RegistryRecord record, T result) =>
         exists ? new([record], result)

@@ -38,7 +38,7 @@ internal static class RecordCodec
     {
         try
         {
-            return Decode(JsonElement.Parse(keyBytes), valueBytes.IsEmpty ? null : JsonElement.Parse(valueBytes));
+            return Decode(RegistryJson.Parse(keyBytes), valueBytes.IsEmpty ? null : RegistryJson.Parse(valueBytes));
         }
         catch (JsonException e)
         {

@@ -11,6 +11,26 @@ internal static class RegistryJson
 {
     private static readonly JsonSerializerOptions Output = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
+    /// <summary>Parses JSON whose strings can all be read. System.Text.Json would report invalid Unicode only when it is
+    /// accessed.</summary>
+    /// <exception cref="JsonException">The JSON is malformed.</exception>
+    public static JsonElement Parse(ReadOnlySpan<byte> utf8)
+    {
+        var json = JsonElement.Parse(utf8);
+        if (!System.Text.Unicode.Utf8.IsValid(utf8)) throw new JsonException("The text is not valid UTF-8.");
+        if (utf8.IndexOf(@"\ud"u8) < 0 && utf8.IndexOf(@"\uD"u8) < 0) return json;
+        try
+        {
+            for (var reader = new Utf8JsonReader(utf8); reader.Read();)
+                if (reader.ValueIsEscaped) reader.GetString();
+            return json;
+        }
+        catch (InvalidOperationException e)
+        {
+            throw new JsonException("A string contains an unpaired surrogate.", e);
+        }
+    }
+
     public static byte[] ToUtf8(this JsonNode node) => System.Text.Encoding.UTF8.GetBytes(node.ToJsonString(Output));
 
     /// <summary>Returns Confluent's name for a value, such as <c>BACKWARD_TRANSITIVE</c> or <c>READONLY_OVERRIDE</c>.</summary>
@@ -30,17 +50,12 @@ internal static class RegistryJson
         : json.TryGetProperty(name, out var value) && value.ValueKind is not JsonValueKind.Null ? value
         : null;
 
-    public static string? Text(this JsonElement json, string name)
+    public static string? Text(this JsonElement json, string name) => json.Optional(name) switch
     {
-        try
-        {
-            return json.Optional(name)?.GetString();
-        }
-        catch (InvalidOperationException e)
-        {
-            throw new FormatException($"'{name}' must be a string of valid Unicode.", e);
-        }
-    }
+        null => null,
+        { ValueKind: JsonValueKind.String } value => value.GetString(),
+        _ => throw new FormatException($"'{name}' must be a string."),
+    };
 
     public static int? Integer(this JsonElement json, string name) => json.Optional(name) switch
     {

@@ -2,7 +2,8 @@ using ActorBroker.SchemaRegistry.Rules;
 
 namespace ActorBroker.SchemaRegistry.Storage;
 
-/// <summary>The time limit of one request. It remembers why the request had to wait, and cancels the remaining work when disposed.</summary>
+/// <summary>The time limit of one request. It remembers why the request had to wait, and cancels the remaining work when
+/// disposed.</summary>
 internal sealed class Deadline : IDisposable
 {
     private readonly CancellationTokenSource _source;

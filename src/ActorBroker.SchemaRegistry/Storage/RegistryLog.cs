@@ -22,7 +22,8 @@ internal sealed class RegistryLog(KafkaClient client, RegistryTopic topic, Broke
     private readonly TopicPartition _partition = new(topic.Name, 0);
     private readonly ILogger _log = parts.LogOf<RegistryLog>();
 
-    /// <remarks>Only a broker without a cluster can be sure. In a cluster, even the leader's high watermark lags after an election.</remarks>
+    /// <remarks>Only a broker without a cluster can be sure. In a cluster, even the leader's high watermark lags after an
+    /// election.</remarks>
     public bool IsComplete(Snapshot snapshot) => !parts.Options.Cluster.IsClustered
         && (parts.Metadata.Current.Topic(topic.Name) is not { } known
             || (known.Id == snapshot.Topic && parts.Replicas.TryFind(known.Id, _partition.Partition, out var replica)
@@ -73,7 +74,8 @@ internal sealed class RegistryLog(KafkaClient client, RegistryTopic topic, Broke
     {
         await topic.EnsureWritableAsync(cancellation).ConfigureAwait(false);
         if (expected.Topic.IsNone) return false;
-        var connection = await client.BrokerAsync(client.Metadata.LeaderOf(_partition), Purpose.Produce, cancellation).ConfigureAwait(false);
+        var connection =
+            await client.BrokerAsync(client.Metadata.LeaderOf(_partition), Purpose.Produce, cancellation).ConfigureAwait(false);
 
         // A leader that hasn't learned of the topic's kind yet lacks its key index, and would ignore the condition.
         var known = await connection.SendAsync(new MetadataRequest { Topics = [new(topic.Name)], IncludeKinds = true }, cancellation)
@@ -137,7 +139,9 @@ internal sealed class RegistryLog(KafkaClient client, RegistryTopic topic, Broke
         var response = await connection.SendAsync(request, cancellation, timeout: maxWait + client.Options.RequestTimeout)
             .ConfigureAwait(false);
         KafkaException.ThrowIfError(response.ErrorCode);
-        return response.Responses is [{ Partitions: [var result] }] ? result : throw new IOException($"Reading {_partition} was throttled.");
+        return response.Responses is [{ Partitions: [var result] }]
+            ? result
+            : throw new IOException($"Reading {_partition} was throttled.");
     }
 
     private Snapshot Apply(Snapshot snapshot, ReadOnlySpan<byte> batches)
@@ -178,7 +182,8 @@ internal sealed class RegistryLog(KafkaClient client, RegistryTopic topic, Broke
         var nowMs = parts.Environment.Time.GetUtcNow().ToUnixTimeMilliseconds();
         RecordHeader[] condition = [new(KeyHeaders.ExpectedOffsetName, Encoding.UTF8.GetBytes($"{expected.Value}"))];
         using var batch = new RecordBatchBuilder();
-        foreach (var (key, value) in records.Select(RecordCodec.Encode)) batch.Append(nowMs, key, value, batch.RecordCount == 0 ? condition : []);
+        foreach (var (key, value) in records.Select(RecordCodec.Encode))
+            batch.Append(nowMs, key, value, batch.RecordCount == 0 ? condition : []);
         return batch.Build();
     }
 }

@@ -49,7 +49,8 @@ internal sealed class RegistryStore(long maxBytes, TimeProvider time, ILogger lo
     /// <summary>True if the last attempt to read the log succeeded.</summary>
     public bool IsAvailable => _isAvailable;
 
-    /// <summary>True if the state is known to contain every acknowledged change. It doesn't block, so false means only "not sure".</summary>
+    /// <summary>True if the state is known to contain every acknowledged change. It doesn't block, so false means only "not
+    /// sure".</summary>
     public bool IsComplete(RegistryState state) =>
         _snapshot is { } snapshot && ReferenceEquals(snapshot.State, state) && _log.Task.Result.IsComplete(snapshot);
 

@@ -26,7 +26,8 @@ internal sealed class RegistryTopic(BrokerParts parts, IController controller, I
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
-    private readonly InternalReplication _replication = SchemaTopicRules.ReplicationOf(parts.Options.Settings);
+    private readonly InternalReplication _replication =
+        SchemaTopicRules.ReplicationOf(BrokerConfigs.SchemaRegistryTopic.Of(parts.Options.Settings), parts.Options.Settings);
     private readonly TopicIds _ids = new(parts.Environment.NewId);
 
     public string Name => _replication.Topic;

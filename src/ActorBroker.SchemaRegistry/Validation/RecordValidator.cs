@@ -55,7 +55,8 @@ internal sealed class RecordValidator(RegistryStore store, SchemaCache cache, Ti
             if ((wasExpensive || record.OffsetDelta % CheapRecordsPerClockReading == 0) && time.GetElapsedTime(started) > MaxBatchTime)
             {
                 scannedBytes = int.MaxValue; // The rest of the request must wait for a retry.
-                return Reject(new(ErrorCode.InvalidRecord, "Schema validation took too long. Send smaller batches, or simplify the schema."));
+                return Reject(
+                    new(ErrorCode.InvalidRecord, "Schema validation took too long. Send smaller batches, or simplify the schema."));
             }
         }
         return errors.IsEmpty ? default : Reject(new(ErrorCode.InvalidRecord, errors[0].Message, errors));

@@ -83,7 +83,8 @@ internal static class SchemaCosts
         }
         var batch = builder.Build();
         await pairs.RunAsync(
-            $"validation '{level}' against none, {type}, {recordBytes} B records, 16 KiB batches, compression {codec}", "MB/s, CPU s per GB",
+            $"validation '{level}' against none, {type}, {recordBytes} B records, 16 KiB batches, compression {codec}",
+            "MB/s, CPU s per GB",
             level == "id" ? 0.9 : null, () => MeasureAsync(topic), () => MeasureAsync($"{topic}-off"));
 
         Task<Sample> MeasureAsync(string name) => ProduceAgainstSocketToFile.MeasuredAsync(

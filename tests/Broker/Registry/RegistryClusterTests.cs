@@ -32,7 +32,8 @@ public sealed class RegistryClusterTests
     public async Task Every_broker_serves_and_accepts_a_schema_as_soon_as_another_has_registered_it()
     {
         await using var cluster = await BrokerCluster.StartAsync(3, Listeners, BrokerCluster.NoBrokerCrashes);
-        using (var admin = await TestKafkaClient.ConnectAsync(cluster[1])) await admin.CreateAsync("t", 1, ("value.schema.validation", "id"));
+        using (var admin = await TestKafkaClient.ConnectAsync(cluster[1]))
+            await admin.CreateAsync("t", 1, ("value.schema.validation", "id"));
         await cluster.UntilAsync(image => image.Topic("t") is not null);
         var leader = cluster[1].Host.Metadata.Current.Partition(new TopicPartition("t", 0))!.Leader.Value;
         using var producer = await TestKafkaClient.ConnectAsync(cluster[leader]);

@@ -175,7 +175,7 @@ public sealed class RestApiTests : RegistryTest
             (413, Register, Body(new string('x', 4 << 20))),
             (42201, Register, "[]"),
             (42201, Register, """{"schema":5}"""),
-            (42201, Register, """{"schema":"\ud800"}"""),
+            (400, Register, """{"schema":"\ud800"}"""),
             (42201, Register, """{"schema":"\"int\"","guid":"x"}"""),
             (42201, Register, """{"schema":"\"int\"","references":[null]}"""),
             (42201, Register, Body("\"int\"", "XML")),
@@ -184,7 +184,7 @@ public sealed class RestApiTests : RegistryTest
             (42201, Register, Body("""{"$ref":"#"}""", "JSON")),
             (42202, "GET subjects/s/versions/0", null),
             (42203, "PUT config", """{"compatibility":"SIDEWAYS"}"""),
-            (42203, "PUT config", """{"\ud800":1}"""),
+            (400, "PUT config", """{"\ud800":1}"""),
             (42204, "PUT mode", "{}"),
             (42205, Register, """{"schema":"\"int\"","ruleSet":{"domainRules":[{"type":"ENCRYPT"}]}}"""),
             (42205, Register, """{"schema":"\"int\"","metadata":{"properties":{"owner":"a"}}}"""),
@@ -234,5 +234,6 @@ public sealed class RestApiTests : RegistryTest
         Assert.Throws<InvalidOperationException>(plain.SchemaRegistryUrl);
     }
 
-    private static JsonObject Imported(string schema, int id, int version) => new() { ["schema"] = schema, ["id"] = id, ["version"] = version };
+    private static JsonObject Imported(string schema, int id, int version) =>
+        new() { ["schema"] = schema, ["id"] = id, ["version"] = version };
 }

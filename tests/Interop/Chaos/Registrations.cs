@@ -20,7 +20,8 @@ internal sealed class Registrations : IAsyncDisposable
 
     public Registrations(IEnumerable<IPEndPoint> brokers)
     {
-        _brokers = [.. brokers.Select(address => new HttpClient { BaseAddress = new($"http://{address}"), Timeout = TimeSpan.FromSeconds(10) })];
+        _brokers =
+            [.. brokers.Select(address => new HttpClient { BaseAddress = new($"http://{address}"), Timeout = TimeSpan.FromSeconds(10) })];
         _work = Task.WhenAll(_brokers.Select(RegisterAsync));
     }
 

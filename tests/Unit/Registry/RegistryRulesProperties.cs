@@ -54,7 +54,8 @@ public class RegistryRulesProperties
                     .Decide(state, cache, default).Records,
                 < 8 => Deletion.OfVersion(state, subject, random.Next(1, 5), permanent: random.Next(2) == 0).Records,
                 < 10 => Deletion.OfSubject(state, subject, permanent: random.Next(2) == 0).Records,
-                10 => Settings.SetMode(state, subject, random.Next(2) == 0 ? RegistryMode.Import : RegistryMode.ReadWrite, force: true).Records,
+                10 => Settings.SetMode(
+                    state, subject, random.Next(2) == 0 ? RegistryMode.Import : RegistryMode.ReadWrite, force: true).Records,
                 _ => Settings.SetConfig(state, subject, new(CompatibilityLevel.None, random.Next(2) == 0)).Records,
             };
         }
@@ -71,7 +72,8 @@ public class RegistryRulesProperties
     private static string[] Describe(RegistryState state) =>
     [
         $"{state.HighestId} {state.SizeBytes}",
-        .. state.Subjects.Values.SelectMany(versions => versions.Values, (_, version) => $"{version} {state.SchemaOf(version).Guid}").Order(),
+        .. state.Subjects.Values.SelectMany(versions => versions.Values, (_, version) =>
+            $"{version} {state.SchemaOf(version).Guid}").Order(),
         .. state.Configs.Select(config => $"{config}").Order(),
         .. state.Modes.Select(mode => $"{mode}").Order(),
     ];

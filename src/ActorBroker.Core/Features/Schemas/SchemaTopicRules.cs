@@ -21,13 +21,10 @@ internal sealed class SchemaTopicRules : IControllerRules
             ? VersionGate.Requires(MetadataVersion.V9, "Schema validation")
             : ApiResult.Ok;
 
-    public IEnumerable<InternalReplication> GrowingTopics(MetadataImage image, BrokerSettings settings)
-    {
-        var replication = ReplicationOf(settings);
-        return image.RoleOf(replication.Topic).Kind is TopicKind.Schemas && image.MirrorOf(replication.Topic) is null ? [replication] : [];
-    }
+    public IEnumerable<InternalReplication> GrowingTopics(MetadataImage image, BrokerSettings settings) => image.StoredRoles
+        .Where(role => role.Value.Kind is TopicKind.Schemas).Select(role => image.Topic(role.Key)!.Name)
+        .Where(topic => image.MirrorOf(topic) is null).Select(topic => ReplicationOf(topic, settings));
 
-    public static InternalReplication ReplicationOf(BrokerSettings settings) => new(
-        BrokerConfigs.SchemaRegistryTopic.Of(settings), BrokerConfigs.SchemaRegistryReplicationFactor.Of(settings),
-        BrokerConfigs.SchemaRegistryMinIsr.Of(settings));
+    public static InternalReplication ReplicationOf(string topic, BrokerSettings settings) =>
+        new(topic, BrokerConfigs.SchemaRegistryReplicationFactor.Of(settings), BrokerConfigs.SchemaRegistryMinIsr.Of(settings));
 }
