@@ -32,6 +32,9 @@ internal readonly ref struct RecordBatchReader
             decompressed);
     }
 
+    /// <summary>Reads records that the caller has already decompressed, and still owns.</summary>
+    public static RecordBatchReader Over(scoped in RecordBatchHeader header, ReadOnlySpan<byte> records) => new(header, records, null);
+
     /// <returns>The decompressed records, or null if they are not compressed.</returns>
     internal static PooledBuffer? Decompress(ReadOnlySpan<byte> batch, int maxDecompressedBytes, out RecordBatchHeader header)
     {

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorBroker.Protocol.Records.Compression;
 
 namespace ActorBroker.Protocol.Records;
 
@@ -53,8 +54,10 @@ internal static class RecordBatchValidator
         CheckTopic(batch, header, rules, nowMs, out _);
 
     /// <summary>Checks a batch against its topic's rules, and says how many bytes without compression it has read for that.</summary>
+    /// <param name="decompressed">Receives the records of a compressed batch, for a caller that reads them next. May be null.</param>
     public static BatchError CheckTopic(
-        ReadOnlySpan<byte> batch, in RecordBatchHeader header, TopicRecordRules rules, long nowMs, out int scannedBytes)
+        ReadOnlySpan<byte> batch, in RecordBatchHeader header, TopicRecordRules rules, long nowMs, out int scannedBytes,
+        PooledBuffer? decompressed = null)
     {
         scannedBytes = 0;
         if (rules.CheckSize(batch.Length) is { IsNone: false } tooLarge) return tooLarge;
@@ -65,7 +68,8 @@ internal static class RecordBatchValidator
         // The header has neither the minimum timestamp nor the keys, so these rules need the records.
         var checkAge = createTime && rules.TimestampBeforeMaxMs != long.MaxValue;
         var isUnread = header.Attributes.Codec != CompressionCodec.None;
-        return isUnread || checkAge || rules.RequiresKeys ? RecordScan.Check(batch, header, rules, nowMs, out scannedBytes) : Ok;
+        if (!isUnread && !checkAge && !rules.RequiresKeys) return Ok;
+        return RecordScan.Check(batch, header, rules, nowMs, out scannedBytes, isUnread ? decompressed : null);
     }
 
     /// <summary>

@@ -8,9 +8,9 @@ namespace ActorBroker.Protocol.Records;
 /// <summary>
 /// Reads all records of a producer's batch, as Kafka's LogValidator does: a consumer must be able to read them, and each one must obey the
 /// topic's rules. The scan reads the decompressed bytes piece by piece and keeps none of them, so its memory does not grow with the
-/// records.
+/// records, unless the caller asks for a <paramref name="copy"/>.
 /// </summary>
-internal sealed class RecordScan(RecordBatchHeader header, TopicRecordRules rules, long nowMs) : IRecordSink
+internal sealed class RecordScan(RecordBatchHeader header, TopicRecordRules rules, long nowMs, PooledBuffer? copy) : IRecordSink
 {
     /// <summary>The answer names at most this many invalid records.</summary>
     private const int MaxRecordErrors = 10;
@@ -64,9 +64,10 @@ internal sealed class RecordScan(RecordBatchHeader header, TopicRecordRules rule
 
     /// <param name="scannedBytes">The scan has read this many bytes without compression, also if it refuses the batch.</param>
     public static BatchError Check(
-        ReadOnlySpan<byte> batch, in RecordBatchHeader header, TopicRecordRules rules, long nowMs, out int scannedBytes)
+        ReadOnlySpan<byte> batch, in RecordBatchHeader header, TopicRecordRules rules, long nowMs, out int scannedBytes,
+        PooledBuffer? copy)
     {
-        var scan = new RecordScan(header, rules, nowMs);
+        var scan = new RecordScan(header, rules, nowMs, copy);
         var error = scan.Check(batch[RecordBatchHeader.SizeBytes..]);
         scannedBytes = Math.Max(scan.Length, scan._lastPieceBytes);
         return error;
@@ -106,6 +107,7 @@ internal sealed class RecordScan(RecordBatchHeader header, TopicRecordRules rule
             Read(number, position: Length + at);
         }
         Length += bytes.Length;
+        copy?.Write(bytes);
     }
 
     private BatchError Check(ReadOnlySpan<byte> stored)

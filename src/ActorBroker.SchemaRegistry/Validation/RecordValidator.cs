@@ -16,8 +16,15 @@ internal sealed class RecordValidator(RegistryStore store, SchemaCache cache, Ti
     /// <summary>Reading the clock costs as much as checking an ID, so cheap records share one reading.</summary>
     private const int CheapRecordsPerClockReading = 64;
 
+    /// <summary>Converts time into the budget that a Produce request has for all its batches, which then lasts at least a second.
+    /// </summary>
+    private const int BytesPerMillisecond = 32 << 10;
+
     /// <summary>Each payload has a bounded cost, but a batch can contain thousands of expensive ones.</summary>
     private static readonly TimeSpan MaxBatchTime = TimeSpan.FromSeconds(2);
+
+    private static readonly BatchError TooSlow =
+        new(ErrorCode.InvalidRecord, "Schema validation took too long. Send smaller batches, or simplify the schema.");
 
     private static readonly BatchError Undecided = new(ErrorCode.NotEnoughReplicas, null);
 
@@ -26,18 +33,16 @@ internal sealed class RecordValidator(RegistryStore store, SchemaCache cache, Ti
 
     public long RejectedBatches => Volatile.Read(ref _rejectedBatches);
 
-    public BatchError Check(ReadOnlySpan<byte> batch, string topic, TopicRecordRules rules, out int scannedBytes)
+    public BatchError Check(RecordBatchReader records, string topic, SchemaRules rules, out int costBytes)
     {
-        scannedBytes = 0;
+        costBytes = 0;
         if (store.Current is not { } state) return Undecided;
-        var keys = new FieldValidator(state, cache, topic, rules.Schemas!.Key, isKey: true);
-        var values = new FieldValidator(state, cache, topic, rules.Schemas.Value, isKey: false);
+        var keys = new FieldValidator(state, cache, topic, rules.Key, isKey: true);
+        var values = new FieldValidator(state, cache, topic, rules.Value, isKey: false);
         var started = time.GetTimestamp();
         ImmutableArray<RecordError> errors = [];
-        using var records = RecordBatchReader.Open(batch, rules.MaxDecompressedBytes);
         foreach (var record in records)
         {
-            scannedBytes += record.Length;
             var problem = record.HasKey ? keys.Check(record.Key, record) : null;
             if (problem is null && record.HasValue) problem = values.Check(record.Value, record);
             if (problem is not null)
@@ -52,12 +57,10 @@ internal sealed class RecordValidator(RegistryStore store, SchemaCache cache, Ti
                 if (errors.Length == MaxRecordErrors || problem.UnknownId is not null) break;
             }
             var wasExpensive = keys.TakeExpensive() | values.TakeExpensive();
-            if ((wasExpensive || record.OffsetDelta % CheapRecordsPerClockReading == 0) && time.GetElapsedTime(started) > MaxBatchTime)
-            {
-                scannedBytes = int.MaxValue; // The rest of the request must wait for a retry.
-                return Reject(
-                    new(ErrorCode.InvalidRecord, "Schema validation took too long. Send smaller batches, or simplify the schema."));
-            }
+            if (!wasExpensive && (record.OffsetDelta + 1) % CheapRecordsPerClockReading != 0) continue;
+            var elapsed = time.GetElapsedTime(started);
+            costBytes = (int)Math.Min(int.MaxValue, elapsed.TotalMilliseconds * BytesPerMillisecond);
+            if (elapsed > MaxBatchTime) return Reject(TooSlow);
         }
         return errors.IsEmpty ? default : Reject(new(ErrorCode.InvalidRecord, errors[0].Message, errors));
     }

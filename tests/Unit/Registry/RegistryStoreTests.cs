@@ -115,12 +115,12 @@ public sealed class RegistryStoreTests
             var batch = BatchOf(id, timestampMs: 1, records);
             var rules = Rules;
             var before = GC.GetAllocatedBytesForCurrentThread();
-            Assert.True(validator.Check(batch, "t", rules, out _).IsNone);
+            Assert.True(validator.Check(RecordBatchReader.Open(batch, int.MaxValue), "t", rules, out _).IsNone);
             return GC.GetAllocatedBytesForCurrentThread() - before;
         }
     }
 
-    private static TopicRecordRules Rules => TopicRecordRules.Default with { Schemas = new(default, new(SchemaValidation.Id, default)) };
+    private static SchemaRules Rules => new(default, new(SchemaValidation.Id, default));
 
     private static SchemaDefinition SchemaOf(int number) => new(SchemaType.Json, $$"""{"title":"t{{number}}"}""", []);
 
@@ -132,7 +132,7 @@ public sealed class RegistryStoreTests
     }
 
     private static ErrorCode Check(RecordValidator validator, int id, long timestampMs) =>
-        validator.Check(BatchOf(id, timestampMs, records: 1), "t", Rules, out _).Code;
+        validator.Check(RecordBatchReader.Open(BatchOf(id, timestampMs, records: 1), int.MaxValue), "t", Rules, out _).Code;
 
     private RegistryStore Start(TimeProvider? time = null, long maxBytes = long.MaxValue)
     {

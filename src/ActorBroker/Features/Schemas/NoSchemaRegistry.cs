@@ -14,9 +14,9 @@ internal sealed class NoSchemaRegistry(BrokerId self) : IBrokerModule, ISchemaVa
     private string Problem =>
         $"The schema registry is not enabled on broker {self}. Start it with --schema-registry 8081, or add a REGISTRY entry to listeners.";
 
-    public BatchError Check(ReadOnlySpan<byte> batch, string topic, TopicRecordRules rules, out int scannedBytes)
+    public BatchError Check(RecordBatchReader records, string topic, SchemaRules rules, out int costBytes)
     {
-        scannedBytes = 0;
+        costBytes = 0;
         return new(ErrorCode.InvalidRecord, $"Topic '{topic}' requires schema validation. {Problem}");
     }
 

@@ -7,9 +7,8 @@ namespace ActorBroker.Appending;
 /// writer's thread, so it must not block.</summary>
 internal interface ISchemaValidator
 {
-    /// <param name="batch">A well-formed batch.</param>
-    /// <param name="scannedBytes">The cost of the check, in uncompressed bytes.</param>
+    /// <param name="records">The records of a well-formed batch.</param>
+    /// <param name="costBytes">The time that the check took, as the number of bytes that could have been decompressed instead.</param>
     /// <returns><see cref="ErrorCode.InvalidRecord"/> with the reason, or a retriable error if this broker can't decide yet.</returns>
-    /// <exception cref="RecordFormatException">The decompressed records exceed the topic's limit.</exception>
-    BatchError Check(ReadOnlySpan<byte> batch, string topic, TopicRecordRules rules, out int scannedBytes);
+    BatchError Check(RecordBatchReader records, string topic, SchemaRules rules, out int costBytes);
 }

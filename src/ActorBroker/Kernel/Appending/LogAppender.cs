@@ -2,6 +2,7 @@ using ActorBroker.Core.Kinds;
 using ActorBroker.Core.Security.Acls;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
+using ActorBroker.Protocol.Records.Compression;
 using ActorBroker.Replicas;
 using ActorBroker.Security.Acls;
 using Akka.Actor;
@@ -120,16 +121,26 @@ internal sealed class LogAppender(BrokerId self, LocalReplicas replicas, IDelaye
             return new(WriteTransaction.Error, WriteTransaction.Message);
         if (request.Refusal != ErrorCode.None) return default; // The replica only remembers the refusal, so the records stay unread.
         if (!replicas.Lease.IsHeld) request.Refusal = ErrorCode.NotLeaderOrFollower;
+        if (rules.Schemas is not null && !request.IsDeadLetter && request.Refusal == ErrorCode.None)
+            return CheckWithSchemas(request, replica, rules);
         error = RecordBatchValidator.CheckTopic(request.Batch.Span, header, rules, NowMs, out var scannedBytes);
         request.ScannedBytes = scannedBytes;
-        return error.IsNone && rules.Schemas is not null && !request.IsDeadLetter ? CheckSchemas(request, replica, rules) : error;
+        return error;
     }
 
-    private BatchError CheckSchemas(AppendRequest request, LocalReplica replica, TopicRecordRules rules)
+    /// <summary>Decompresses the batch once for both the topic's rules and its schemas.</summary>
+    private BatchError CheckWithSchemas(AppendRequest request, LocalReplica replica, TopicRecordRules rules)
     {
-        if (request.Refusal != ErrorCode.None) return default;
-        var error = Schemas!.Check(request.Batch.Span, replica.Partition.Topic, rules, out var scannedBytes);
-        request.ScannedBytes = Math.Max(request.ScannedBytes, scannedBytes);
+        var batch = request.Batch.Span;
+        var header = request.Header;
+        using var decompressed = header.Attributes.Codec is CompressionCodec.None ? null : new PooledBuffer(rules.MaxDecompressedBytes);
+        var error = RecordBatchValidator.CheckTopic(batch, header, rules, NowMs, out var scannedBytes, decompressed);
+        request.ScannedBytes = scannedBytes;
+        if (!error.IsNone) return error;
+        var records =
+            RecordBatchReader.Over(header, decompressed is null ? batch[RecordBatchHeader.SizeBytes..] : decompressed.WrittenSpan);
+        error = Schemas!.Check(records, replica.Partition.Topic, rules.Schemas!, out var costBytes);
+        request.ScannedBytes = Math.Max(scannedBytes, costBytes);
         if (error.Code is ErrorCode.None or ErrorCode.InvalidRecord) return error;
         // The replica must remember a retriable error, so that the producer's next batch does not overtake this one.
         request.Refusal = error.Code;
