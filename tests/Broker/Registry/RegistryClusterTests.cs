@@ -1,3 +1,4 @@
+using ActorBroker.Client;
 using ActorBroker.Protocol;
 using ActorBroker.Schemas;
 using ActorBroker.Tests.Broker.Acceptance;
@@ -50,6 +51,38 @@ public sealed class RegistryClusterTests
 
         var unknown = await ValidationTests.ProduceAsync(producer, "t", ValidationTests.BatchOf(SchemaId.Prefix(999, [0])));
         Assert.Equal(ErrorCode.InvalidRecord, unknown.ErrorCode);
+    }
+
+    /// <summary>The first rejection is retriable, and the leader then holds back the producer's later batches.</summary>
+    [Fact]
+    public async Task An_idempotent_producer_continues_in_order_after_a_record_with_an_unknown_schema()
+    {
+        await using var cluster = await BrokerCluster.StartAsync(3, Listeners, BrokerCluster.NoBrokerCrashes);
+        using var rest = new RestClient(cluster[1]);
+        var id = await rest.RegisterAsync("t-value", RestClient.Record("R", "f"));
+        await using var client = await ActorBrokerClient.ConnectAsync(cluster[1].BootstrapServers);
+        using (var admin = await TestKafkaClient.ConnectAsync(cluster[1]))
+            await admin.CreateAsync("t", 1, ("value.schema.validation", "id"));
+        var ours = client.CreateProducer<byte[]>();
+        using var theirs = new Confluent.Kafka.ProducerBuilder<Confluent.Kafka.Null, byte[]>(new Confluent.Kafka.ProducerConfig
+        {
+            BootstrapServers = cluster[1].BootstrapServers,
+            EnableIdempotence = true,
+            BatchNumMessages = 1,
+        }).SetLogHandler(static (_, _) => { }).Build();
+
+        // Records of this size don't share a batch.
+        await CheckAsync(async value => (await ours.SendAsync(new("t", null, [.. value, .. new byte[600_000]]))).Offset);
+        await CheckAsync(async value => (await theirs.ProduceAsync("t", new() { Value = value })).Offset.Value);
+
+        async Task CheckAsync(Func<byte[], Task<long>> send)
+        {
+            await send(SchemaId.Prefix(id, [0]));
+            var sends = new[] { id, 999, id, id }.Select(each => send(SchemaId.Prefix(each, [0]))).ToList();
+            var offsets = await Task.WhenAll(sends[0], sends[2], sends[3]).WaitAsync(TimeSpan.FromSeconds(30));
+            Assert.Equal(offsets.Order(), offsets);
+            Assert.Matches("(?i)not registered|validate record", (await Assert.ThrowsAnyAsync<Exception>(() => sends[1])).Message);
+        }
     }
 
     [Fact]

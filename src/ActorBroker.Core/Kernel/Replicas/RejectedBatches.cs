@@ -74,6 +74,14 @@ internal sealed class RejectedBatches
             _byProducer.Remove(batch.ProducerId);
     }
 
+    /// <summary>Notes that a batch has failed permanently. If it is the refused batch, later batches must no longer wait for it.</summary>
+    public void Abandoned(in RecordBatchHeader batch)
+    {
+        if (_byProducer.TryGetValue(batch.ProducerId, out var refused) && refused.Epoch == batch.ProducerEpoch
+            && refused.Sequence == batch.BaseSequence)
+            _byProducer.Remove(batch.ProducerId);
+    }
+
     /// <summary>Returns the error for a batch that follows a refused batch of the same producer, and no error for any other
     /// batch.</summary>
     private ErrorCode ErrorAfterRefused(in RecordBatchHeader batch, TimeSpan now) =>

@@ -33,7 +33,7 @@ internal sealed class LogAppender(BrokerId self, LocalReplicas replicas, IDelaye
     {
         var rules = replica.Rules;
         var error = Admit(request, replica, rules, permissions);
-        if (!error.IsNone) request.Refused(error);
+        if (!error.IsNone) Reject(request, replica, rules, error);
         else if (request.Origin is AppendOrigin.Producer && rules.DeliveryDelayMs >= 0) Delay(request, replica, rules);
         else replica.Actor.Tell(request, ActorRefs.NoSender);
     }
@@ -92,6 +92,20 @@ internal sealed class LogAppender(BrokerId self, LocalReplicas replicas, IDelaye
             Log.BatchFailed(log, e, replica.Partition);
             return new(ErrorCode.UnknownServerError, $"The broker failed to validate the batch: {e.Message}");
         }
+    }
+
+    /// <summary>An earlier attempt with this batch may have received a retriable error. The replica that remembers that error would hold
+    /// back the producer's later batches until it expires.</summary>
+    private void Reject(AppendRequest request, LocalReplica replica, TopicRecordRules rules, BatchError error)
+    {
+        if (error.Code is ErrorCode.InvalidRecord or ErrorCode.InvalidTimestamp or ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge
+            && RecordBatchHeader.TryRead(request.Batch.Span, out var header) && header.HasProducerId)
+        {
+            var target = rules.DeliveryDelayMs >= 0 ? delays.DelayLogOf(replica) : replica.Partition;
+            if (replicas.TryFind(target.Topic, target.Partition, out var remembering))
+                remembering.Actor.Tell(new Replica.BatchRejected(header), ActorRefs.NoSender);
+        }
+        request.Refused(error);
     }
 
     /// <summary>Topics become writable one by one, so a promoted exchange or queue may have to retry a read-only target.</summary>
