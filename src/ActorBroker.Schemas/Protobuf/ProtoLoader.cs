@@ -13,6 +13,9 @@ internal static class ProtoLoader
     public static Func<string, ProtoFile?> LoadDependencies(IReadOnlyList<SchemaDependency> dependencies, ParseBudget budget)
     {
         var files = new Dictionary<string, ProtoFile>();
+        // Confluent's registry accepts a reference that is named after its message instead of its import path, and its .NET client's
+        // tests register one. Such a reference stands for any missing import, provided that it is the only candidate.
+        List<ProtoFile> namedAfterMessage = [];
         foreach (var (name, text) in dependencies)
         {
             // Some serializers register the well-known types too. The built-in copies win, because JSON conversion relies on their fields.
@@ -20,7 +23,9 @@ internal static class ProtoLoader
             if (isWellKnown || files.ContainsKey(name)) continue;
             try
             {
-                files.Add(name, Load(name, text, Find, budget));
+                var file = Load(name, text, Find, budget);
+                files.Add(name, file);
+                if (DeclaresMessage(file.Descriptor, name)) namedAfterMessage.Add(file);
             }
             catch (InvalidSchemaException cause)
             {
@@ -29,7 +34,8 @@ internal static class ProtoLoader
         }
         return Find;
 
-        ProtoFile? Find(string path) => files.GetValueOrDefault(path) ?? BuiltInFiles.Find(path);
+        ProtoFile? Find(string path) =>
+            files.GetValueOrDefault(path) ?? BuiltInFiles.Find(path) ?? (namedAfterMessage is [var only] ? only : null);
     }
 
     public static ProtoFile Load(string name, string text, Func<string, ProtoFile?> findImport, ParseBudget budget, bool isBuiltIn = false)
@@ -42,6 +48,9 @@ internal static class ProtoLoader
         Linker.Link(file, options, findImport, budget);
         return file;
     }
+
+    private static bool DeclaresMessage(FileDescriptorProto file, string fullName) =>
+        file.MessageType.Any(message => Linker.Qualify(file.Package, message.Name) == fullName);
 
     private static FileDescriptorProto ParseDescriptor(string base64)
     {
