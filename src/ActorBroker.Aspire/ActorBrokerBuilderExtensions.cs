@@ -73,6 +73,22 @@ public static class ActorBrokerBuilderExtensions
             context.Args.Add(ReferenceExpression.Create($"127.0.0.1:{broker.Resource.AmqpEndpoint.Property(EndpointProperty.TargetPort)}"));
         });
 
+    /// <summary>
+    /// Also serves a Confluent-compatible schema registry, at <see cref="ActorBrokerResource.SchemaRegistryUrl"/>. A project that
+    /// references a broker named <c>kafka</c> receives the URL in the environment variable <c>KAFKA_SCHEMAREGISTRYURL</c>.
+    /// </summary>
+    /// <param name="port">The port for the registry, or null for any free port.</param>
+    public static IResourceBuilder<ActorBrokerResource> WithSchemaRegistry(
+        this IResourceBuilder<ActorBrokerResource> broker, int? port = null) =>
+        broker.WithHttpEndpoint(port, name: ActorBrokerResource.SchemaRegistryName, env: "ASPIRE_SCHEMA_REGISTRY_PORT")
+            .WithConnectionProperty(nameof(ActorBrokerResource.SchemaRegistryUrl), broker.Resource.SchemaRegistryUrl)
+            .WithArgs(context =>
+            {
+                var targetPort = broker.Resource.SchemaRegistryEndpoint.Property(EndpointProperty.TargetPort);
+                context.Args.Add("--schema-registry");
+                context.Args.Add(ReferenceExpression.Create($"127.0.0.1:{targetPort}"));
+            });
+
     /// <summary>Persists records between runs of the app host. By default, they are stored in a temporary directory.</summary>
     /// <param name="path">The data directory. Relative paths are resolved against the app host project directory.</param>
     public static IResourceBuilder<ActorBrokerResource> WithDataDirectory(this IResourceBuilder<ActorBrokerResource> broker, string path)

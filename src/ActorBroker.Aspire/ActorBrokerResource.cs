@@ -9,6 +9,7 @@ namespace Aspire.Hosting;
 public sealed class ActorBrokerResource : ExecutableResource, IResourceWithConnectionString
 {
     internal const string KafkaName = "kafka", AkkaName = "akka", HttpName = "http", AmqpName = "amqp";
+    internal const string SchemaRegistryName = "schema-registry";
 
     internal ActorBrokerResource(string name, string command, string workingDirectory) : base(name, command, workingDirectory)
     {
@@ -29,6 +30,11 @@ public sealed class ActorBrokerResource : ExecutableResource, IResourceWithConne
     /// <summary>The connection string for RabbitMQ clients. Requires <see cref="ActorBrokerBuilderExtensions.WithAmqp"/>.</summary>
     public ReferenceExpression AmqpUri =>
         ReferenceExpression.Create($"amqp://guest:guest@{AmqpEndpoint.Property(EndpointProperty.HostAndPort)}/");
+
+    /// <summary>The value for <c>schema.registry.url</c>. Requires <see cref="ActorBrokerBuilderExtensions.WithSchemaRegistry"/>.</summary>
+    public ReferenceExpression SchemaRegistryUrl => ReferenceExpression.Create($"{SchemaRegistryEndpoint.Property(EndpointProperty.Url)}");
+
+    internal EndpointReference SchemaRegistryEndpoint => new(this, SchemaRegistryName);
 
     internal EndpointReference AmqpEndpoint => new(this, AmqpName);
 

@@ -1,3 +1,4 @@
+using System.Net.Http.Json;
 using System.Reflection;
 using ActorBroker.Client;
 using Aspire.Hosting.Testing;
@@ -56,6 +57,30 @@ public sealed class AppHostTests : IDisposable
         var failure = await Assert.ThrowsAsync<DistributedApplicationException>(
             () => app.ResourceNotifications.WaitForResourceHealthyAsync("wrong", _timeout.Token));
         Assert.Contains("INVALID_TOPIC", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_referencing_resource_gets_the_URL_of_the_schema_registry()
+    {
+        await using var builder = DistributedApplicationTestingBuilder.Create();
+        var kafka = builder.AddActorBroker("kafka", executable: Executable)
+            .WithSchemaRegistry()
+            .WithTopic("orders", configs: new Dictionary<string, string> { ["value.schema.validation"] = "payload" });
+        builder.AddExecutable("shop", Executable, ".", "--version").WithReference(kafka).WaitFor(kafka);
+        await using var app = await builder.BuildAsync(_timeout.Token);
+        await app.StartAsync(_timeout.Token);
+        var shop = await app.ResourceNotifications.WaitForResourceAsync(
+            "shop", update => update.Snapshot.ExitCode is not null, _timeout.Token);
+
+        var url = Assert.Single(shop.Snapshot.EnvironmentVariables, variable => variable.Name == "KAFKA_SCHEMAREGISTRYURL").Value;
+        Assert.Equal(await kafka.Resource.SchemaRegistryUrl.GetValueAsync(_timeout.Token), url);
+        using var http = new HttpClient();
+        var registration = new { schema = "\"int\"" };
+        using var response = await http.PostAsJsonAsync($"{url}/subjects/orders-value/versions", registration, _timeout.Token);
+        response.EnsureSuccessStatusCode();
+        await using var client = await ActorBrokerClient.ConnectAsync((await app.GetConnectionStringAsync("kafka", _timeout.Token))!);
+        byte[] zeroWithFirstSchema = [0, 0, 0, 0, 1, 0];
+        Assert.Equal(0, (await client.CreateProducer<byte[]>().SendAsync(new("orders", null, zeroWithFirstSchema))).Offset);
     }
 
     [Fact]
