@@ -25,6 +25,7 @@ public class ReferenceRuleTests
         [Core] = [Protocol],
         [Journal] = [Protocol],
         [Client] = [Protocol],
+        ["ActorBroker.Client.Confluent"] = [Client, Protocol],
         ["ActorBroker.Client.Sharding"] = [Client, Protocol],
         ["ActorBroker.Client.StoreAndForward"] = [Client, Journal, Protocol],
         ["ActorBroker.Persistence"] = [Client, Protocol],
@@ -58,6 +59,7 @@ public class ReferenceRuleTests
 
     [Theory]
     [InlineData(Client)]
+    [InlineData("ActorBroker.Client.Confluent")]
     [InlineData("ActorBroker.Client.StoreAndForward")]
     [InlineData("ActorBroker.Persistence")]
     [InlineData("ActorBroker.Streams")]
@@ -81,6 +83,7 @@ public class ReferenceRuleTests
     [InlineData(Protocol)]
     [InlineData(Client)]
     [InlineData(Messages)]
+    [InlineData("ActorBroker.Client.Confluent")]
     [InlineData("ActorBroker.Client.Sharding")]
     [InlineData("ActorBroker.Persistence")]
     [InlineData("ActorBroker.Streams")]

@@ -9,11 +9,14 @@ public sealed partial class ReadmeTests : IDisposable
     private static readonly string[] Others =
         ["Confluent.Kafka", "Microsoft.Extensions.Hosting", "Microsoft.Extensions.TimeProvider.Testing", "RabbitMQ.Client"];
 
+    /// <summary>The code on this page is a test project rather than a series of programs.</summary>
+    private static readonly string SchemaTutorial = Repository.PathOf("docs", "tutorials", "schema-evolution.md");
+
     /// <summary>The README is first, because some programs of the other pages read the order that its program stores.</summary>
     private static readonly string[] Files =
     [
         "README.md",
-        .. Directory.GetFiles(Repository.PathOf("docs", "tutorials"), "*.md").Order(),
+        .. Directory.GetFiles(Repository.PathOf("docs", "tutorials"), "*.md").Except([SchemaTutorial]).Order(),
         .. Directory.GetFiles(Repository.PathOf("docs", "how-to"), "*.md").Order(),
     ];
 
@@ -69,6 +72,46 @@ public sealed partial class ReadmeTests : IDisposable
             async (name, _) => await _feed.RunAsync("dotnet", $"bin/{name}.dll"));
         broker.StandardInput.Close();
         await broker.WaitForExitAsync();
+    }
+
+    [Fact]
+    public async Task The_tests_of_the_schema_tutorial_pass_and_print_what_it_shows()
+    {
+        var page = await File.ReadAllTextAsync(SchemaTutorial);
+        foreach (var (index, block) in Blocks().Matches(page).Index()) _feed.Write($"File{index}.cs", block.Groups[1].Value);
+        var versions = Versions();
+        string[] others = ["Confluent.SchemaRegistry.Serdes.Avro", "Microsoft.NET.Test.Sdk", "xunit", "xunit.runner.visualstudio"];
+        _feed.Write("nuget.config", Sources());
+        _feed.Write("tutorial.csproj", $"""
+            <Project Sdk="Microsoft.NET.Sdk">
+              <PropertyGroup>
+                <TargetFramework>net10.0</TargetFramework>
+                <Nullable>enable</Nullable>
+                <ImplicitUsings>enable</ImplicitUsings>
+                <EnableDefaultItems>false</EnableDefaultItems>
+              </PropertyGroup>
+              <ItemGroup>
+                <Compile Include="File*.cs" />
+                <PackageReference Include="ActorBroker.TestKit" Version="{Feed.Version}" />
+                {string.Concat(others.Select(id => $"""<PackageReference Include="{id}" Version="{versions[id]}" />"""))}
+              </ItemGroup>
+            </Project>
+            """);
+
+        var output = await _feed.RunAsync("dotnet", "test tutorial.csproj --logger console;verbosity=detailed");
+        Assert.Contains("Passed: 2", output, StringComparison.Ordinal);
+        var shown = page.Split("```text\n")[1].Split("\n```")[0].Replace('\n', ' ');
+        Assert.Contains(shown, output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_adapter_for_Confluent_depends_on_no_registry_client()
+    {
+        using var package = System.IO.Compression.ZipFile.OpenRead(
+            Path.Combine(Feed.Source, $"ActorBroker.Client.Confluent.{Feed.Version}.nupkg"));
+        using var description = package.GetEntry("ActorBroker.Client.Confluent.nuspec")!.Open();
+        var dependencies = XDocument.Load(description).Descendants().Where(element => element.Name.LocalName == "dependency");
+        Assert.Equal(["ActorBroker.Client", "Confluent.Kafka"], dependencies.Select(dependency => dependency.Attribute("id")!.Value));
     }
 
     [Fact]
@@ -140,4 +183,7 @@ public sealed partial class ReadmeTests : IDisposable
 
     [GeneratedRegex("^```csharp\n(using .*?)^```", RegexOptions.Singleline | RegexOptions.Multiline)]
     private static partial Regex Programs();
+
+    [GeneratedRegex("^```csharp\n(.*?)^```", RegexOptions.Singleline | RegexOptions.Multiline)]
+    private static partial Regex Blocks();
 }

@@ -53,6 +53,14 @@ internal sealed class BrokerProcess : IAsyncDisposable
         return new(data, arguments, process, bootstrap);
     }
 
+    /// <param name="registry"><c>host:port</c> for the schema registry.</param>
+    public static async Task<BrokerProcess> StartWithRegistryAsync(string data, string registry)
+    {
+        string[] arguments = ["--schema-registry", registry];
+        var (process, bootstrap) = await LaunchAsync(data, $"127.0.0.1:{Ports.Free()}", arguments, []);
+        return new(data, arguments, process, bootstrap);
+    }
+
     /// <param name="maxOpenFiles">The limit of file handles (<c>ulimit -n</c>).</param>
     public static async Task<BrokerProcess> StartLimitedAsync(string data, int maxOpenFiles, params string[] settings)
     {
