@@ -2,6 +2,7 @@
 # docker run -p 127.0.0.1:9092:9092 -p 127.0.0.1:9192:9192 -p 127.0.0.1:8080:8080 -v actorbroker:/var/lib/actorbroker actorbroker:0.2.0
 # AMQP is disabled by default. To enable it and let 'guest' connect from outside the container, publish port 5672 and use this command:
 #   serve --config /etc/actorbroker/standalone.conf --http 0.0.0.0:8080 --amqp 0.0.0.0:5672 --set amqp.loopback.users=none
+# The schema registry is also disabled by default. To enable it, add: -e ENABLE_SCHEMA_REGISTRY=true -p 127.0.0.1:8081:8081
 FROM --platform=$BUILDPLATFORM mcr.microsoft.com/dotnet/sdk:10.0 AS build
 ARG TARGETARCH
 WORKDIR /source
@@ -25,8 +26,8 @@ ENV PATH=$PATH:/opt/actorbroker:/opt/actorbroker/bin \
     ACTORBROKER_LOG_DIRS=/var/lib/actorbroker/data \
     ACTORBROKER_LISTENERS=PLAINTEXT://0.0.0.0:9092,AKKA://0.0.0.0:9192 \
     ACTORBROKER_ADVERTISED_LISTENERS=PLAINTEXT://localhost:9092,AKKA://localhost:9192
-# Kafka, Akka.Remote, AMQP, HTTP and inter-broker traffic.
-EXPOSE 9092 9192 5672 8080 4053
+# Kafka, Akka.Remote, AMQP, HTTP, schema registry and inter-broker traffic.
+EXPOSE 9092 9192 5672 8080 8081 4053
 # Try HTTP first, because client ports and authentication depend on the configuration. The base image doesn't include curl.
 HEALTHCHECK --interval=30s --timeout=20s --start-period=1m CMD ["bash", "-c", \
     "(exec 3<>/dev/tcp/127.0.0.1/8080 && printf 'GET /healthz/ready HTTP/1.0\\r\\n\\r\\n' >&3 && grep -q '^HTTP/1.. 200' <&3) || actorbroker topics list"]

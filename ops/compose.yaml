@@ -3,6 +3,8 @@
 # (Akka.Remote applications: broker1:9192).
 # AMQP clients connect as guest to 127.0.0.1:15673, 25673 and 35673. Other containers use broker1:5672.
 # The dashboard and RabbitMQ's management API are at http://127.0.0.1:18080. Without authentication, they are read-only.
+# With ENABLE_SCHEMA_REGISTRY=true in your environment, the schema registry is at http://127.0.0.1:18081, 28081 and 38081. Other
+# containers use http://broker1:8081.
 name: actorbroker
 
 x-broker: &broker
@@ -39,6 +41,7 @@ x-broker: &broker
 x-environment: &environment
   ACTORBROKER_LISTENERS: PLAINTEXT://0.0.0.0:9092,AKKA://0.0.0.0:9192,HOST://0.0.0.0:19092
   ACTORBROKER_QUORUM_VOTERS: 1@node1:4053,2@node2:4053,3@node3:4053
+  ENABLE_SCHEMA_REGISTRY: ${ENABLE_SCHEMA_REGISTRY:-false}
 
 services:
   broker1:
@@ -49,7 +52,7 @@ services:
       ACTORBROKER_HOSTNAME: node1
       ACTORBROKER_ADVERTISED_LISTENERS: PLAINTEXT://broker1:9092,AKKA://broker1:9192,HOST://127.0.0.1:19092
     networks: { default: {}, cluster: { aliases: [node1] } }
-    ports: ["127.0.0.1:19092:19092", "127.0.0.1:15673:5672", "127.0.0.1:18080:8080"]
+    ports: ["127.0.0.1:19092:19092", "127.0.0.1:15673:5672", "127.0.0.1:18080:8080", "127.0.0.1:18081:8081"]
     volumes: ["broker1:/var/lib/actorbroker"]
   broker2:
     <<: *broker
@@ -59,7 +62,7 @@ services:
       ACTORBROKER_HOSTNAME: node2
       ACTORBROKER_ADVERTISED_LISTENERS: PLAINTEXT://broker2:9092,AKKA://broker2:9192,HOST://127.0.0.1:29092
     networks: { default: {}, cluster: { aliases: [node2] } }
-    ports: ["127.0.0.1:29092:19092", "127.0.0.1:25673:5672", "127.0.0.1:28080:8080"]
+    ports: ["127.0.0.1:29092:19092", "127.0.0.1:25673:5672", "127.0.0.1:28080:8080", "127.0.0.1:28081:8081"]
     volumes: ["broker2:/var/lib/actorbroker"]
   broker3:
     <<: *broker
@@ -69,7 +72,7 @@ services:
       ACTORBROKER_HOSTNAME: node3
       ACTORBROKER_ADVERTISED_LISTENERS: PLAINTEXT://broker3:9092,AKKA://broker3:9192,HOST://127.0.0.1:39092
     networks: { default: {}, cluster: { aliases: [node3] } }
-    ports: ["127.0.0.1:39092:19092", "127.0.0.1:35673:5672", "127.0.0.1:38080:8080"]
+    ports: ["127.0.0.1:39092:19092", "127.0.0.1:35673:5672", "127.0.0.1:38080:8080", "127.0.0.1:38081:8081"]
     volumes: ["broker3:/var/lib/actorbroker"]
 
 networks:

@@ -17,6 +17,7 @@ ACTORBROKER_CLUSTER_DIR            data and logs: DIR/broker-ID/data, out.log, e
 ACTORBROKER_CLUSTER_KAFKA_PORT     Kafka port for broker 1 (9092); its Akka.Remote port is 100 higher
 ACTORBROKER_CLUSTER_REMOTE_PORT    cluster port for broker 1 (4053)
 ACTORBROKER_CLUSTER_AMQP_PORT      AMQP port for broker 1 (disabled)
+ACTORBROKER_CLUSTER_REGISTRY_PORT  schema registry port for broker 1 (disabled); try 8181, because dashboards use 8081
 ACTORBROKER_CLUSTER_WAIT_SECONDS   timeout for starting or stopping a broker (120)
 ACTORBROKER_CLUSTER_ARGS           extra arguments for `actorbroker serve`, such as --set default.replication.factor=3
 ACTORBROKER_SERVER                 path to the executable (built from this source tree)
@@ -36,6 +37,7 @@ fail() { log "$@"; exit 1; }
 load() {
     [[ -f $dir/cluster ]] || fail "no cluster in $dir; start one with: local-cluster.sh start 3"
     read -r brokers kafka_port remote_port amqp_port < "$dir/cluster"
+    registry_port=$(sed -n 2p "$dir/cluster")
 }
 
 each() { seq 1 "$brokers"; }
@@ -44,6 +46,7 @@ client_address() { echo "127.0.0.1:$((kafka_port + $1 - 1))"; }
 akka_address() { echo "127.0.0.1:$((kafka_port + $1 + 99))"; }
 remote_address() { echo "127.0.0.1:$((remote_port + $1 - 1))"; }
 amqp_listener() { [[ -z $amqp_port ]] || echo ",AMQP://127.0.0.1:$((amqp_port + $1 - 1))"; }
+registry_listener() { [[ -z $registry_port ]] || echo ",REGISTRY://127.0.0.1:$((registry_port + $1 - 1))"; }
 bootstrap() { local id list=; for id in $(each); do list+=${list:+,}$(client_address "$id"); done; echo "$list"; }
 
 check_id() {
@@ -84,7 +87,7 @@ launch() {
     ACTORBROKER_LOG_DIRS="$(home "$id")/data" \
     ACTORBROKER_QUORUM_VOTERS="$voters" \
     ACTORBROKER_REMOTE_PORT=$((remote_port + id - 1)) \
-        nohup "$server" serve --http "127.0.0.1:$((8079 + id))" --config "$root/hocon/cluster.conf" --set "listeners=PLAINTEXT://$(client_address "$id"),AKKA://$(akka_address "$id")$(amqp_listener "$id")" ${ACTORBROKER_CLUSTER_ARGS:-} \
+        nohup "$server" serve --http "127.0.0.1:$((8079 + id))" --config "$root/hocon/cluster.conf" --set "listeners=PLAINTEXT://$(client_address "$id"),AKKA://$(akka_address "$id")$(amqp_listener "$id")$(registry_listener "$id")" ${ACTORBROKER_CLUSTER_ARGS:-} \
         < /dev/null > "$(home "$id")/out.log" 2>> "$(home "$id")/err.log" &
     echo $! > "$(home "$id")/pid"
     set +m
@@ -142,13 +145,19 @@ start() {
     kafka_port=${ACTORBROKER_CLUSTER_KAFKA_PORT:-${kafka_port:-9092}}
     remote_port=${ACTORBROKER_CLUSTER_REMOTE_PORT:-${remote_port:-4053}}
     amqp_port=${ACTORBROKER_CLUSTER_AMQP_PORT:-${amqp_port:-}}
+    registry_port=${ACTORBROKER_CLUSTER_REGISTRY_PORT:-${registry_port:-}}
+    if [[ -n $registry_port ]] && ((registry_port > 8080 - brokers && registry_port < 8080 + brokers)); then
+        fail "the dashboards use ports 8080 to $((8079 + brokers)); set ACTORBROKER_CLUSTER_REGISTRY_PORT to another port, such as 8181"
+    fi
     for id in $(each); do
         check_port $((kafka_port + id - 1))
         check_port $((kafka_port + id + 99))
         check_port $((remote_port + id - 1))
         [[ -z $amqp_port ]] || check_port $((amqp_port + id - 1))
+        [[ -z $registry_port ]] || check_port $((registry_port + id - 1))
     done
-    echo "$brokers $kafka_port $remote_port $amqp_port" > "$dir/cluster"
+    # The registry's port has its own line, because either optional port can be empty.
+    printf '%s\n' "$brokers $kafka_port $remote_port $amqp_port" "$registry_port" > "$dir/cluster"
     for id in $(each); do launch "$id"; done
     for id in $(each); do await_serving "$id"; done
     echo "serving: $(bootstrap)"

@@ -14,6 +14,9 @@ memory: 2Gi
 storage: 20Gi
 storageClass: ""
 
+# Serve a Confluent-compatible schema registry on port 8081 (docs/how-to/schema-registry.md).
+schemaRegistry: false
+
 # Broker configs (docs/reference/broker-configs.md). They are visible in the pod spec, so don't put secrets here.
 # Write lists as comma-separated strings. With --set, escape the dots in a key: --set 'settings.log\.retention\.ms=-1'.
 settings:

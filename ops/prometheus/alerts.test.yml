@@ -264,6 +264,21 @@ tests:
                 The next message in queue slow in virtual host shop has been waiting for 20m 0s. Add consumers, or find out why they are
                 slow.
 
+  - name: One broker can't read the schema registry, and another recovered after a failover
+    interval: 1m
+    input_series:
+      - { series: 'actorbroker_schema_registry_available{broker="b1"}', values: "0x10" }
+      - { series: 'actorbroker_schema_registry_available{broker="b2"}', values: "1x6 0x1 1x1" }
+    alert_rule_test:
+      - eval_time: 8m
+        alertname: SchemaRegistryUnavailable
+        exp_alerts:
+          - exp_labels: { severity: critical, broker: b1 }
+            exp_annotations:
+              summary: >-
+                Broker b1 can't read the schema registry's topic, so clients can't register schemas there. Run
+                "actorbroker topics describe _schemas" and check the broker log.
+
   - name: One broker stays short of memory, and another had only a burst
     interval: 1m
     input_series:

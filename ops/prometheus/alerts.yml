@@ -258,6 +258,16 @@ groups:
             The {{ $labels.pool }} memory pool on broker {{ $labels.broker }} is {{ $value | humanizePercentage }} full. Increase
             memory.budget.bytes or add brokers.
 
+      # Only brokers that serve the registry report this metric.
+      - alert: SchemaRegistryUnavailable
+        expr: actorbroker_schema_registry_available == 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: >-
+            Broker {{ $labels.broker }} can't read the schema registry's topic, so clients can't register schemas there. Run
+            "actorbroker topics describe _schemas" and check the broker log.
+
       - alert: MirrorPartitionsFailing
         expr: sum by (instance, mirror) (actorbroker_mirror_failing_partitions) > 0
         for: 5m

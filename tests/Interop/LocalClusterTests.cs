@@ -1,5 +1,6 @@
 using ActorBroker.Tests.Interop.Chaos;
 using ActorBroker.Tests.Interop.Processes;
+using Confluent.SchemaRegistry;
 
 namespace ActorBroker.Tests.Interop;
 
@@ -25,6 +26,15 @@ public sealed class LocalClusterTests(LocalClusterTests.LocalCluster cluster) : 
         while (await VerbAsync("topics", "describe", "--under-replicated-partitions") is { Count: > 0 } behind)
             Assert.False(timeout.IsCancellationRequested, string.Join('\n', behind));
         Assert.Contains(await cluster.ScriptAsync("status"), line => line.StartsWith("broker 1  pid", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_schema_that_is_registered_on_one_broker_is_served_by_another()
+    {
+        using var first = new CachedSchemaRegistryClient(new SchemaRegistryConfig { Url = cluster.RegistryUrl(1) });
+        using var third = new CachedSchemaRegistryClient(new SchemaRegistryConfig { Url = cluster.RegistryUrl(3) });
+        var id = await first.RegisterSchemaAsync("counts-value", new Schema("\"long\"", SchemaType.Avro));
+        Assert.Equal("\"long\"", (await third.GetSchemaAsync(id)).SchemaString);
     }
 
     [Fact]
@@ -101,9 +111,11 @@ public sealed class LocalClusterTests(LocalClusterTests.LocalCluster cluster) : 
     {
         private const int Count = 3;
         private readonly TempFolder _folder = new();
-        private readonly int _port = Ports.Free(2 * Count);
+        private readonly int _port = Ports.Free(3 * Count);
 
         internal string Bootstrap => string.Join(',', Enumerable.Range(_port, Count).Select(port => $"127.0.0.1:{port}"));
+
+        internal string RegistryUrl(int broker) => $"http://127.0.0.1:{_port + (2 * Count) + broker - 1}";
 
         public async Task InitializeAsync()
         {
@@ -132,6 +144,7 @@ public sealed class LocalClusterTests(LocalClusterTests.LocalCluster cluster) : 
                 ["ACTORBROKER_CLUSTER_DIR"] = _folder["cluster"],
                 ["ACTORBROKER_CLUSTER_KAFKA_PORT"] = $"{_port}",
                 ["ACTORBROKER_CLUSTER_REMOTE_PORT"] = $"{_port + Count}",
+                ["ACTORBROKER_CLUSTER_REGISTRY_PORT"] = $"{_port + (2 * Count)}",
                 ["ACTORBROKER_CLUSTER_WAIT_SECONDS"] = "150",
                 // On a busy machine, heartbeats may be late.
                 ["ACTORBROKER_CLUSTER_ARGS"] = "--set broker.session.timeout.ms=8000",

@@ -16,4 +16,4 @@ spec:
     - from:
         - podSelector: {}
         - namespaceSelector: { matchLabels: { actorbroker-clients: "true" } }
-      ports: [{ port: 9092 }, { port: 9192 }, { port: 5672 }, { port: 8080 }]
+      ports: [{ port: 9092 }, { port: 9192 }, { port: 5672 }, { port: 8080 }{{ if .Values.schemaRegistry }}, { port: 8081 }{{ end }}]

@@ -12,4 +12,7 @@ spec:
     - { name: akka, port: 9192 }
     - { name: amqp, port: 5672 }
     - { name: http, port: 8080 }
+    {{- if .Values.schemaRegistry }}
+    - { name: registry, port: 8081 }
+    {{- end }}
     - { name: remote, port: 4053 }

@@ -48,6 +48,10 @@ spec:
             - 0.0.0.0:8080
             - --amqp
             - 0.0.0.0:5672
+            {{- if .Values.schemaRegistry }}
+            - --schema-registry
+            - 0.0.0.0:8081
+            {{- end }}
             {{- range $key, $value := .Values.settings }}
             - --set
             {{- /* Without toJson, Helm prints large numbers in scientific notation. */}}
@@ -73,6 +77,9 @@ spec:
             - { name: akka, containerPort: 9192 }
             - { name: amqp, containerPort: 5672 }
             - { name: http, containerPort: 8080 }
+            {{- if .Values.schemaRegistry }}
+            - { name: registry, containerPort: 8081 }
+            {{- end }}
             - { name: remote, containerPort: 4053 }
           # No liveness probe: a failed broker exits by itself, and a probe could interrupt log recovery.
           # A pod is ready when its replicas are in sync and the cluster can tolerate its loss.

@@ -15,6 +15,10 @@
     {{- end }}
   {{- end }}
 
+  {{- if and (has "--schema-registry" (first $running.spec.template.spec.containers).args) (not .Values.schemaRegistry) }}
+    {{- $risks = append $risks "It disables the schema registry. To keep it, add --set schemaRegistry=true." }}
+  {{- end }}
+
   {{- /* With parallel pod management, a rollout doesn't wait for unready pods that have lower ordinals. */}}
   {{- $ready := int $running.status.readyReplicas }}
   {{- if lt $ready $replicas }}

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using ActorBroker.Amqp;
 using ActorBroker.Client.Connections;
+using ActorBroker.SchemaRegistry;
 using ActorBroker.Server.Web;
 using ActorBroker.Server.Web.Metrics;
 using ActorBroker.Tests.Broker.Server.Support;
@@ -24,12 +25,15 @@ public sealed class WebFixture : IAsyncLifetime
 
     internal KafkaClient Client { get; private set; } = null!;
 
+    internal bool HasSchemaRegistry { get; init; }
+
     public async Task InitializeAsync()
     {
         var options = new EmbeddedBrokerOptions
         {
             Configs = { ["sinks.http.allowed.origins"] = DeadServer, ["queue.memory.bytes"] = "3000000" },
         };
+        if (HasSchemaRegistry) options.WithSchemaRegistry();
         Broker = await EmbeddedBroker.StartAsync(options.WithAmqp());
         Groups = new GroupMetrics(Broker, NullLoggerFactory.Instance);
         _server = WebServer.Start(Broker, Groups, new HostAndPort("127.0.0.1", 0), NullLoggerFactory.Instance);
