@@ -40,7 +40,7 @@ internal sealed class HttpApplication(RegistryApi api, HttpLogins logins) : IHtt
         if (request.Headers.Origin.Count > 0)
             return RegistryResponse.Of(new(RegistryError.Forbidden, "Requests from web pages are not allowed."));
         if (await logins.AuthenticateAsync(request.Headers.Authorization.ToString(), connection).ConfigureAwait(false) is not { } client)
-            return RegistryResponse.Of(new(RegistryError.Unauthenticated, "Authentication required. Use your cluster credentials."));
+            return RegistryResponse.Of(new(RegistryError.Unauthenticated, "Unauthorized"));
         var target = context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
         return await api.HandleAsync(request.Method, target, () => ReadBodyAsync(request), new(client)).ConfigureAwait(false);
     }
