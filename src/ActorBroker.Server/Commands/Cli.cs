@@ -93,6 +93,11 @@ internal static class Cli
         ProduceCommand.Create(io),
         ConsumeCommand.Create(io),
         SearchCommand.Create(io),
+        new("schemas", "Register, check, compare and import schemas in the schema registry")
+        {
+            SchemaQueries.List(io), SchemaQueries.Describe(io), SchemaQueries.Get(io), SchemaQueries.Diff(io), SchemaChanges.Register(io),
+            SchemasCheck.Create(io), SchemaSettings.Config(io), SchemaSettings.Mode(io), SchemaChanges.Delete(io), SchemaChanges.Import(io),
+        },
         new("groups", "Manage consumer groups and share groups, and show their rebalance history")
         {
             GroupsList.Create(io), GroupsDescribe.Create(io), GroupsCommands.History(io), GroupsCommands.Alter(io),

@@ -202,6 +202,24 @@ internal static class Examples
         ["log verify"] = ["log verify", "log verify orders --partition 0 --compare"],
         ["log accept-loss"] = ["log accept-loss --all", "log accept-loss orders --partition 0 --execute"],
         ["log export-quarantine"] = ["log export-quarantine --data data", "log export-quarantine orders --data data --json"],
+        ["schemas list"] = ["schemas list --details", "schemas list --schema-registry https://registry.example.com"],
+        ["schemas describe"] = ["schemas describe orders-value"],
+        ["schemas get"] = ["schemas get orders-value", "schemas get orders-value 2", "schemas get --id 17"],
+        ["schemas diff"] = ["schemas diff orders-value", "schemas diff orders-value --from 1 --to 3"],
+        ["schemas register"] =
+        [
+            "schemas register orders-value order.avsc",
+            "schemas register orders-value order.proto --reference money.proto=money:1",
+        ],
+        ["schemas check"] =
+        [
+            "schemas check order.avsc --subject orders-value",
+            "schemas check order.avsc --against v1.avsc --against v2.avsc --compatibility FULL_TRANSITIVE",
+        ],
+        ["schemas config"] = ["schemas config", "schemas config orders-value --compatibility FULL"],
+        ["schemas mode"] = ["schemas mode", "schemas mode orders-value --set READONLY"],
+        ["schemas delete"] = ["schemas delete orders-value 3", "schemas delete orders-value --permanent"],
+        ["schemas import"] = ["schemas import --from http://old-registry:8081"],
         ["profiles set"] =
         [
             "profiles set local --bootstrap-server 127.0.0.1:9092",

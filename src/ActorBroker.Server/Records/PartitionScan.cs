@@ -3,6 +3,7 @@ using ActorBroker.Client.Connections;
 using ActorBroker.Client.Consuming;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Server.Schemas;
 
 namespace ActorBroker.Server.Records;
 
@@ -24,7 +25,17 @@ internal sealed class PartitionScan(KafkaClient client, TopicPartition partition
     /// is decompressed.</summary>
     private static readonly SemaphoreSlim Decoding = new(1, 1);
 
+    /// <summary>The offset of the last record whose schemas were fetched. It is visited even if that failed, which ensures progress.
+    /// </summary>
+    private long _loadedOffset = -1;
+
     public TopicPartition Partition => partition;
+
+    /// <summary>Fetches each record's schemas before the record is visited, or null.</summary>
+    public SchemaDecoder? Schemas { get; init; }
+
+    /// <summary>The first reason why a visited record could not be decoded, or null.</summary>
+    public string? SchemaProblem { get; private set; }
 
     /// <summary>The offset at which the next fetch begins.</summary>
     public long Position { get; private set; } = from;
@@ -48,10 +59,11 @@ internal sealed class PartitionScan(KafkaClient client, TopicPartition partition
         if (fetched is null) return 0;
         fetched.Limit = new(end);
         var before = Position;
+        ConsumedRecord? waiting;
         await Decoding.WaitAsync(cancellation);
         try
         {
-            Visit(fetched, visit);
+            waiting = Visit(fetched, visit);
         }
         catch (CorruptRecordException e)
         {
@@ -62,12 +74,25 @@ internal sealed class PartitionScan(KafkaClient client, TopicPartition partition
         {
             Decoding.Release();
         }
+        if (waiting is not null) return await LoadSchemasAsync(waiting, cancellation);
         Position = Math.Min((fetched.IsAtEnd ? Offset.Max(fetched.Accepted, fetched.End) : fetched.Accepted).Value, end);
         if (Position <= before) Position = end; // Compaction has removed the last records, or the log was truncated.
         return fetched.SizeBytes;
     }
 
-    private void Visit(FetchedRecords fetched, Func<FetchedRecords, bool> visit)
+    /// <summary>Ends a step before a record. The next step fetches it again, so other scans can use the decoding lock meanwhile.</summary>
+    /// <returns>Zero, because the next step counts the same bytes.</returns>
+    private async Task<int> LoadSchemasAsync(ConsumedRecord record, CancellationToken cancellation)
+    {
+        Position = record.Offset.Value;
+        var problem = await Schemas!.LoadAsync(record, cancellation);
+        SchemaProblem ??= problem;
+        _loadedOffset = Position;
+        return 0;
+    }
+
+    /// <returns>The record whose schemas must be fetched before it can be visited, or null.</returns>
+    private ConsumedRecord? Visit(FetchedRecords fetched, Func<FetchedRecords, bool> visit)
     {
         var time = client.Options.Time;
         long? began = null;
@@ -83,10 +108,16 @@ internal sealed class PartitionScan(KafkaClient client, TopicPartition partition
                 // The scan then runs at least as long as it has waited, so that a saturated machine does not starve it.
                 nextYield = after + (after - before) + YieldInterval;
             }
+            if (Schemas is not null && fetched.Current.Offset.Value != _loadedOffset)
+            {
+                if (Schemas.NeedsLoad(fetched.Current, out var problem)) return ConsumedRecord.Copy(fetched);
+                SchemaProblem ??= problem;
+            }
             var continues = visit(fetched);
             fetched.Accept(fetched.Current.Offset);
-            if (!continues || time.GetElapsedTime(began.Value) >= MaxTurn) return;
+            if (!continues || time.GetElapsedTime(began.Value) >= MaxTurn) break;
         }
+        return null;
     }
 
     /// <returns>Null if the log no longer has the position, which has then moved on.</returns>

@@ -4,15 +4,28 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
+using ActorBroker.Server.Schemas;
 
 namespace ActorBroker.Server.Records;
 
 /// <summary>A key, a value or a header in a form that people can read.</summary>
 /// <param name="Format">The name of the form, such as <c>json</c> or <c>int64</c>.</param>
 /// <param name="IsTruncated">True if the text shows only the beginning.</param>
-internal sealed record DecodedField(string Format, string Text, bool IsTruncated = false);
+internal sealed record DecodedField(string Format, string Text, bool IsTruncated = false)
+{
+    /// <param name="maxBytes">The number of bytes after which the text is truncated.</param>
+    public static DecodedField OfText(string format, byte[] utf8, int maxBytes)
+    {
+        var length = Math.Min(utf8.Length, maxBytes);
+        while (length < utf8.Length && length > 0 && (utf8[length] & 0xC0) == 0x80) length--; // Do not split a character.
+        return new(format, Encoding.UTF8.GetString(utf8, 0, length), length < utf8.Length);
+    }
 
-/// <summary>Recognizes one family of formats. A decoder for the schemas of a registry belongs before the built-in ones.</summary>
+    /// <inheritdoc cref="OfText" path="/param"/>
+    public static DecodedField? Of(SchemaValue? value, int maxBytes) => value is null ? null : OfText(value.Format, value.Json, maxBytes);
+}
+
+/// <summary>Recognizes one family of formats. Formats with a schema need a lookup, and use <see cref="SchemaDecoder"/>.</summary>
 internal interface IRecordDecoder
 {
     /// <summary>Returns the forms that the bytes have, the most likely first. It must not throw, whatever the bytes are.</summary>
@@ -45,11 +58,9 @@ internal sealed class RecordDecoders(params IRecordDecoder[] decoders)
         public IEnumerable<DecodedField> Decode(string topic, byte[] bytes, int maxBytes)
         {
             if (!Utf8.IsValid(bytes) || bytes.AsSpan().ContainsAny(Binary)) yield break;
-            var length = Math.Min(bytes.Length, maxBytes);
-            while (length < bytes.Length && length > 0 && (bytes[length] & 0xC0) == 0x80) length--; // Do not split a character.
-            var text = Encoding.UTF8.GetString(bytes, 0, length);
-            if (IsJson(bytes)) yield return new("json", text, length < bytes.Length);
-            yield return new("text", text, length < bytes.Length);
+            var text = DecodedField.OfText("text", bytes, maxBytes);
+            if (IsJson(bytes)) yield return text with { Format = "json" };
+            yield return text;
         }
 
         private static bool IsJson(ReadOnlySpan<byte> bytes)

@@ -2,8 +2,10 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.Globalization;
 using System.Text;
+using System.Text.Json;
 using ActorBroker.Core.Patterns;
 using ActorBroker.Protocol.Records;
+using ActorBroker.Server.Schemas;
 
 namespace ActorBroker.Server.Records;
 
@@ -70,12 +72,15 @@ internal sealed class RecordFilter
     public byte[]? OnlyKey =>
         _mode is MatchMode.Equals && _part is RecordPart.Key && !_ignoresCase && _path is null && _number is null ? _bytes : null;
 
+    /// <param name="schemas">Lets keys and values match in their decoded form as well.</param>
     /// <exception cref="FormatException">The regular expression needs too much time for this record.</exception>
-    public bool Matches(in RecordView record)
+    public bool Matches(in RecordView record, SchemaDecoder? schemas = null)
     {
         _pattern?.Reset();
         if (_part is RecordPart.Anywhere or RecordPart.Key && record.HasKey && MatchesField(record.Key)) return true;
         if (_part is RecordPart.Anywhere or RecordPart.Value && record.HasValue && MatchesField(record.Value)) return true;
+        if (_part is RecordPart.Anywhere or RecordPart.Key && MatchesDecoded(schemas?.Decode(record, isKey: true))) return true;
+        if (_part is RecordPart.Anywhere or RecordPart.Value && MatchesDecoded(schemas?.Decode(record, isKey: false))) return true;
         if (_part is RecordPart.Anywhere or RecordPart.Headers)
             foreach (var header in record.Headers)
                 if (MatchesField(header.Key) || (header.HasValue && MatchesField(header.Value))) return true;
@@ -97,6 +102,15 @@ internal sealed class RecordFilter
 
     private bool MatchesField(ReadOnlySpan<byte> field) =>
         _path is null ? MatchesText(field) || MatchesNumber(field) : _path.Any(field, _matchesText);
+
+    private bool MatchesDecoded(SchemaValue? value)
+    {
+        if (value is null) return false;
+        if (_path is not null) return _path.Any(value.Json, _matchesText);
+        if (MatchesText(value.Json)) return true;
+        // A string, which is the most common type of key, also matches without its quotes and escapes.
+        return value.Json is [(byte)'"', ..] && MatchesText(Encoding.UTF8.GetBytes(JsonElement.Parse(value.Json).GetString()!));
+    }
 
     private bool MatchesNumber(ReadOnlySpan<byte> field) => _number is { } number && field.Length switch
     {

@@ -2,6 +2,7 @@ using ActorBroker.Client;
 using ActorBroker.Client.Connections;
 using ActorBroker.Client.Consuming;
 using ActorBroker.Protocol;
+using ActorBroker.Server.Schemas;
 
 namespace ActorBroker.Server.Records;
 
@@ -86,8 +87,10 @@ internal sealed class RecordSearch
 
     private long RemainingOffsets => _unfinished.Sum(scan => Math.Max(1, _expectedEnds[scan.Partition] - scan.Position));
 
+    /// <param name="schemas">Decodes records for the filter, or null to search only their bytes.</param>
     /// <exception cref="KafkaException">The topic or the partition does not exist, or the user may not describe the topic.</exception>
-    public static async Task<RecordSearch> OpenAsync(KafkaClient client, SearchQuery query, CancellationToken cancellation)
+    public static async Task<RecordSearch> OpenAsync(
+        KafkaClient client, SearchQuery query, SchemaDecoder? schemas, CancellationToken cancellation)
     {
         IReadOnlyCollection<int>? partitions = query.Partition is { } only ? new[] { only } : query.From.Offsets?.Keys;
         var offsets = await TopicOffsets.ReadAsync(client, query.Topic, partitions, cancellation);
@@ -96,10 +99,17 @@ internal sealed class RecordSearch
         var ends = query.To.TimeMs is null ? resolved : offsets.Ends;
         var expectedEnds = ends.ToDictionary(
             end => end.Key, end => query.IncludesLate ? end.Value : Math.Min(end.Value, resolved[end.Key] + MaxRecordsBeyond));
+        // The key index contains serialized keys, so it can't find a key by its decoded text.
+        var indexedKey = query.Filter.OnlyKey;
+        if (indexedKey is not null && schemas is not null && await schemas.HasKeySubjectAsync(query.Topic, cancellation)) indexedKey = null;
         List<PartitionScan> scans =
         [
             .. starts.OrderBy(start => start.Key.Partition)
-                .Select(start => new PartitionScan(client, start.Key, start.Value, ends[start.Key]) { IndexedKey = query.Filter.OnlyKey }),
+                .Select(start => new PartitionScan(client, start.Key, start.Value, ends[start.Key])
+                {
+                    IndexedKey = indexedKey,
+                    Schemas = schemas,
+                }),
         ];
         var search = new RecordSearch(query, scans, expectedEnds, [.. offsets.InTransaction.Where(id => ends[id] == offsets.Ends[id])]);
         foreach (var partition in offsets.Unavailable) search.Warn($"{partition} was not searched because it has no available leader.");
@@ -133,6 +143,7 @@ internal sealed class RecordSearch
             Warn($"{scan.Partition} was not searched from offset {scan.Position} onward: {e.Message}");
             isReadable = false;
         }
+        if (scan.SchemaProblem is { } problem && !Warnings.Contains(problem)) Warn(problem);
         _unfinished.Dequeue();
         _readOffsets += scan.Position - from;
         _beyond[scan.Partition] = beyond;
@@ -150,7 +161,7 @@ internal sealed class RecordSearch
             Bytes += record.Length;
             beyond = record.TimestampMs >= _query.To.TimeMs ? (beyond.Records + 1, beyond.Bytes + record.Length) : default;
             var isOutside = beyond.Records > 0 || record.TimestampMs < _query.From.TimeMs;
-            if (isOutside || !_query.Filter.Matches(record)) return Bytes < _query.MaxBytes;
+            if (isOutside || !_query.Filter.Matches(record, scan.Schemas)) return Bytes < _query.MaxBytes;
             found(ConsumedRecord.Copy(fetched));
             Matches++;
             return Matches < _query.MaxMatches && Bytes < _query.MaxBytes;

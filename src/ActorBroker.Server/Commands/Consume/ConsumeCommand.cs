@@ -49,6 +49,9 @@ internal static class ConsumeCommand
             "--consumer-property", "Kafka consumer property, such as group.id=g; may be repeated", "KEY=VALUE");
         var isolation = command.Flag<string?>(
             "--isolation-level", "read_committed (the default, unlike Kafka's script) or read_uncommitted");
+        var decode = command.Switch(
+            "--decode", "Print keys and values that have a schema as JSON; the default in a terminal. --json includes both forms");
+        var decodeFlags = new DecodeFlags(io, command);
         var topic = Names.Any(command, "TOPIC", "One or more topics, separated by spaces or commas", "-t");
         return command.Runs(async cancellation =>
         {
@@ -91,12 +94,13 @@ internal static class ConsumeCommand
             var buffered = new BufferedStream(io.Out, 64 << 10); // The stream is not disposed, because that would close standard output.
             var output = new Output(io with { Out = buffered }, command.IsJson);
             var printer = new RecordPrinter(buffered, printed);
-            Action<ConsumedRecord> write = output.IsJson ? record => output.Json(RecordPrinter.ToJson(record)) : printer.Write;
             await using var client = command.Connect(settings);
+            // Redirected text keeps the original bytes, because it may be the input of produce.
+            using var decoding = decodeFlags.Open(client, isDefault: output.IsJson || io.OutIsTerminal, decode.Value);
             await FindTopicsAsync(io, client, request.Topics, cancellation);
             using var tooLate = new CancellationTokenSource();
             using var stop = cancellation.Register(() => tooLate.CancelAfter(LeaveLimit));
-            var loop = new ConsumeLoop(io, client, request, write, buffered);
+            var loop = new ConsumeLoop(io, client, request, WriteAsync, buffered);
             try
             {
                 var count = await (sharing is null ? loop.ReadAsync(cancellation) : loop.ShareAsync(answer, cancellation))
@@ -115,6 +119,15 @@ internal static class ConsumeCommand
                 && request is { Subscribes: true, Options.IsClassic: false })
             {
                 throw new InvalidDataException($"{e.Message}. Brokers older than Kafka 4.0 require {Classic}");
+            }
+
+            async ValueTask WriteAsync(ConsumedRecord record)
+            {
+                // Ctrl+C must not interrupt the records of a poll, which may already count as consumed. The lookup has its own timeout.
+                if (decoding is not null) await decoding.LoadAsync(record, CancellationToken.None);
+                if (output.IsJson) output.Json(RecordPrinter.ToJson(record, decoding?.Decoder));
+                else if (decoding is null) printer.Write(record);
+                else printer.WriteDecoded(record, decoding.Decoder);
             }
         });
     }

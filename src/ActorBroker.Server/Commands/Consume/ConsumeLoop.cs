@@ -8,7 +8,8 @@ namespace ActorBroker.Server.Commands;
 
 /// <summary>Prints the records of <c>consume</c> until a limit or Ctrl+C. A record counts as consumed only after the output is flushed, so
 /// a crash loses none.</summary>
-internal sealed class ConsumeLoop(CommandIo io, KafkaClient client, ConsumeRequest request, Action<ConsumedRecord> write, Stream output)
+internal sealed class ConsumeLoop(
+    CommandIo io, KafkaClient client, ConsumeRequest request, Func<ConsumedRecord, ValueTask> write, Stream output)
 {
     /// <summary>The loop flushes the output after at most this many records.</summary>
     private const int MaxUnwritten = 10_000;
@@ -35,13 +36,13 @@ internal sealed class ConsumeLoop(CommandIo io, KafkaClient client, ConsumeReque
             {
                 if (await history.NextAsync(cancellation) is { } stored)
                 {
-                    print([.. stored.Take((int)Math.Min(left, int.MaxValue))]);
+                    await print([.. stored.Take((int)Math.Min(left, int.MaxValue))]);
                     return stored.Count > 0;
                 }
                 if (!isAssigned) await consumer.AssignAsync(starts, cancellation);
                 isAssigned = true;
                 var records = await consumer.PollAsync(PollTime, cancellation, (int)Math.Min(left, MaxUnwritten));
-                print(records);
+                await print(records);
                 consumer.FinishRead();
                 return records.Count > 0;
             },
@@ -63,7 +64,7 @@ internal sealed class ConsumeLoop(CommandIo io, KafkaClient client, ConsumeReque
                 if (receiving.IsCanceled) return false;
                 // The end of the session releases the records that are not printed.
                 var printed = (await receiving).Take((int)Math.Min(left, int.MaxValue)).ToList();
-                print(printed.ConvertAll(acquired => acquired.Record!));
+                await print(printed.ConvertAll(acquired => acquired.Record!));
                 foreach (var acquired in printed) acquired.Answer = answer;
                 try
                 {
@@ -83,7 +84,7 @@ internal sealed class ConsumeLoop(CommandIo io, KafkaClient client, ConsumeReque
     /// arrived.</param>
     /// <param name="lag">Returns the number of known records that have not arrived, or null before the first answer to a fetch.</param>
     private async Task<long> RunAsync(
-        Func<long, Action<IReadOnlyList<ConsumedRecord>>, Task<bool>> poll, Func<long?> lag, CancellationToken cancellation)
+        Func<long, Func<IReadOnlyList<ConsumedRecord>, Task>, Task<bool>> poll, Func<long?> lag, CancellationToken cancellation)
     {
         using var progress = new ProgressLine(io, "records", isShown: !io.OutIsTerminal);
         progress.Done = () => lag() is > 0 and var rest
@@ -98,7 +99,7 @@ internal sealed class ConsumeLoop(CommandIo io, KafkaClient client, ConsumeReque
             {
                 if (client.Outage is { } outage && !hasWarned) io.Warn($"{outage.Message} Retrying.");
                 hasWarned = client.Outage is not null;
-                if (await poll(request.MaxMessages - progress.Count, Print)) idleSince = io.Time.GetTimestamp();
+                if (await poll(request.MaxMessages - progress.Count, PrintAsync)) idleSince = io.Time.GetTimestamp();
                 else if (idleSince is null)
                     idleSince = lag() is not null || io.Time.GetElapsedTime(started) > StartTime ? io.Time.GetTimestamp() : null;
                 else if (io.Time.GetElapsedTime(idleSince.Value).TotalMilliseconds >= request.TimeoutMs) break;
@@ -110,12 +111,12 @@ internal sealed class ConsumeLoop(CommandIo io, KafkaClient client, ConsumeReque
         }
         return progress.Count;
 
-        void Print(IReadOnlyList<ConsumedRecord> records)
+        async Task PrintAsync(IReadOnlyList<ConsumedRecord> records)
         {
             foreach (var record in records)
             {
                 if (!request.Matches(record)) continue;
-                write(record);
+                await write(record);
                 progress.Add((record.Key?.Length ?? 0) + (record.Value?.Length ?? 0));
             }
             output.Flush();

@@ -1,12 +1,17 @@
 using System.Text;
+using System.Text.Json;
 using System.Text.Unicode;
 using ActorBroker.Client.Consuming;
+using ActorBroker.Server.Schemas;
 
 namespace ActorBroker.Server.Commands;
 
 /// <summary>Writes records as Kafka's console consumer does, by its properties, or as a line of JSON each.</summary>
 internal sealed class RecordPrinter
 {
+    /// <summary>Decoded values can be nested more deeply than System.Text.Json allows by default.</summary>
+    public const int MaxJsonDepth = 512;
+
     private readonly Stream _out;
     private readonly bool _timestamp;
     private readonly bool _partition;
@@ -36,6 +41,13 @@ internal sealed class RecordPrinter
 
     public void Write(ConsumedRecord record) => Write(record, label: null);
 
+    /// <summary>Writes a key or value as JSON if it has a schema.</summary>
+    public void WriteDecoded(ConsumedRecord record, SchemaDecoder schemas) => Write(record with
+    {
+        Key = (_key ? schemas.Decode(record, isKey: true)?.Json : null) ?? record.Key,
+        Value = (_value ? schemas.Decode(record, isKey: false)?.Json : null) ?? record.Value,
+    });
+
     /// <param name="label">Text to print before the record's fields, or null.</param>
     public void Write(ConsumedRecord record, string? label)
     {
@@ -63,6 +75,24 @@ internal sealed class RecordPrinter
         ["headers"] = record.Headers.Select(
             h => new Dictionary<string, object?> { ["key"] = h.Key, [NameOf("value", h.Value)] = TextOf(h.Value) }),
     };
+
+    /// <summary>Adds <c>keyDecoded</c> and <c>valueDecoded</c>, with the schemas' IDs. The original bytes remain, so that
+    /// <c>produce</c> can copy the record exactly.</summary>
+    public static Dictionary<string, object?> ToJson(ConsumedRecord record, SchemaDecoder? schemas)
+    {
+        var json = ToJson(record);
+        Add("key", schemas?.Decode(record, isKey: true));
+        Add("value", schemas?.Decode(record, isKey: false));
+        return json;
+
+        void Add(string name, SchemaValue? value)
+        {
+            if (value is null) return;
+            if (value.Id is { } id) json[$"{name}SchemaId"] = id;
+            else json[$"{name}SchemaGuid"] = value.Guid;
+            json[$"{name}Decoded"] = JsonElement.Parse(value.Json, new() { MaxDepth = MaxJsonDepth });
+        }
+    }
 
     private static string NameOf(string name, byte[]? bytes) => bytes is null || Utf8.IsValid(bytes) ? name : name + "Base64";
 

@@ -8,6 +8,7 @@ using ActorBroker.Client.Connections;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Server.Management;
+using ActorBroker.Server.Records;
 
 namespace ActorBroker.Server.Commands;
 
@@ -27,19 +28,21 @@ internal static class DlqShow
         var maxValue = command.Flag<int?>(
             "--max-value-bytes", $"With --values: truncate each value to this size; default: {DefaultValueBytes}", "BYTES");
         var max = command.Flag<int>("--max-messages", "Show at most this many records", otherwise: () => 100);
+        var decodeFlags = new DecodeFlags(io, command);
         var source = Names.One(command, "TOPIC", "The dead-letter topic or queue", "-t");
         var host = QueuesCommands.HostFlag(command);
         return command.Runs(async (client, output, cancellation) =>
         {
             if (maxValue.Value is not null && !values.Value) throw new UsageException($"{maxValue.Name} requires {values.Name}");
             if (maxValue.Value < 1) throw new UsageException($"{maxValue.Name} must be at least 1");
+            using var decoding = decodeFlags.Open(client);
             var names = await RouteNames.ReadAsync(client, cancellation);
             var query = new Query(
                 flags.Read(origin => names.Resolve(host.Value, origin)), Math.Max(max.Value, 1),
                 values.Value ? maxValue.Value ?? DefaultValueBytes : 0);
             var queue = await DeadLetterQueue.ResolveAsync(client, names, host.Value, source.Required, cancellation);
             var deadLetters = queue is null
-                ? await ReadAsync(client, source.Required, query, pending.Value, cancellation)
+                ? await ReadAsync(client, source.Required, query, pending.Value, values.Value ? decoding : null, cancellation)
                 : await ReadAsync(io, queue, query, cancellation);
             if (deadLetters.Count < query.MaxDeadLetters)
                 DlqFilterFlags.CheckOffsets(io, query.Filter, deadLetters.Count, queue?.DisplayName ?? source.Required);
@@ -60,7 +63,7 @@ internal static class DlqShow
     }
 
     private static async Task<List<StoredDeadLetter>> ReadAsync(
-        KafkaClient client, string topic, Query query, bool onlyPending, CancellationToken cancellation)
+        KafkaClient client, string topic, Query query, bool onlyPending, Decoding? decoding, CancellationToken cancellation)
     {
         // Reading all letters needs no permission for the group that stores the progress.
         var pending = onlyPending ? await TopicDeadLetters.OpenAsync(client, topic, cancellation) : null;
@@ -70,8 +73,10 @@ internal static class DlqShow
         await foreach (var record in pending?.ReadPendingAsync(range, cancellation) ?? range.ReadAsync(cancellation))
         {
             var deadLetter = StoredDeadLetter.Of(record, query.MaxValueBytes);
-            if (query.Filter.Matches(deadLetter.Position, deadLetter.Info, deadLetter.Key, deadLetter.TimestampMs))
-                deadLetters.Add(deadLetter);
+            if (!query.Filter.Matches(deadLetter.Position, deadLetter.Info, deadLetter.Key, deadLetter.TimestampMs)) continue;
+            if (decoding is not null) await decoding.LoadAsync(record, cancellation);
+            var decoded = DecodedField.Of(decoding?.Decoder.Decode(record, isKey: false), query.MaxValueBytes);
+            deadLetters.Add(deadLetter with { Decoded = decoded });
             if (deadLetters.Count >= query.MaxDeadLetters) break;
         }
 
@@ -116,11 +121,13 @@ internal static class DlqShow
         json[isBase64 ? "valueBase64" : "value"] = text;
         json["size"] = deadLetter.Value is null ? null : deadLetter.ValueBytes;
         json["isTruncated"] = IsTruncated(deadLetter);
+        if (deadLetter.Decoded is { } decoded) json["decoded"] = decoded;
         return json;
     }
 
     private static string CellOf(StoredDeadLetter deadLetter)
     {
+        if (deadLetter.Decoded is { } decoded) return decoded.Text + (decoded.IsTruncated ? "..." : "");
         var (text, isBase64) = TextOf(deadLetter);
         return (isBase64 ? "base64:" : "") + text + (IsTruncated(deadLetter) ? $"... ({deadLetter.ValueBytes} bytes)" : "");
     }

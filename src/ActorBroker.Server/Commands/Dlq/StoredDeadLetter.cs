@@ -2,6 +2,7 @@ using System.Globalization;
 using ActorBroker.Client.Consuming;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
+using ActorBroker.Server.Records;
 
 namespace ActorBroker.Server.Commands;
 
@@ -12,6 +13,9 @@ namespace ActorBroker.Server.Commands;
 internal sealed record StoredDeadLetter(
     DeadLetterFilter.Position Position, long TimestampMs, byte[]? Key, DeadLetterInfo? Info, byte[]? Value, int ValueBytes)
 {
+    /// <summary>The start of the value as JSON, or null if it was not decoded with a schema.</summary>
+    public DecodedField? Decoded { get; init; }
+
     /// <param name="maxValueBytes">The size of the value's start to keep; 0 keeps no value.</param>
     public static StoredDeadLetter Of(ConsumedRecord record, int maxValueBytes) => new(
         TopicDeadLetters.PositionOf(record), record.TimestampMs, record.Key, DeadLetterInfo.Read(record.Headers),

@@ -12,6 +12,7 @@ internal sealed class Output(CommandIo io, bool json)
     private static readonly JsonSerializerOptions JsonStyle = new(JsonSerializerDefaults.Web)
     {
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+        MaxDepth = 1_000, // Decoded records can exceed the default of 64.
     };
 
     public bool IsJson { get; } = json;

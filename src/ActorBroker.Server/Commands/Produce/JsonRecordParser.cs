@@ -6,19 +6,28 @@ using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Server.Commands;
 
-/// <summary>Parses a line of JSON into a record. It is the inverse of <see cref="RecordPrinter.ToJson"/>.</summary>
+/// <summary>Parses a line of JSON into a record. It reads the JSON of <see cref="RecordPrinter"/>.</summary>
 /// <param name="partitions">The number of partitions in the topic, or null to ignore the partition of each line.</param>
 internal sealed class JsonRecordParser(int? partitions)
 {
-    private static readonly JsonDocumentOptions Strict = new() { AllowDuplicateProperties = false };
+    private static readonly JsonDocumentOptions Strict = new() { AllowDuplicateProperties = false, MaxDepth = RecordPrinter.MaxJsonDepth };
 
-    /// <summary>The topic, offset and timestamp type describe where a record was read, so they have no effect.</summary>
+    /// <summary>The topic, offset, timestamp type and schemas describe where a record was read, so they have no effect.</summary>
     private static readonly string[] RecordFields =
-        ["key", "keyBase64", "value", "valueBase64", "headers", "partition", "timestamp", "topic", "offset", "timestampType"];
+    [
+        "key", "keyBase64", "value", "valueBase64", "headers", "partition", "timestamp", "topic", "offset", "timestampType",
+        "keyDecoded", "keySchemaId", "keySchemaGuid", "valueDecoded", "valueSchemaId", "valueSchemaGuid",
+    ];
 
     private static readonly string[] HeaderFields = ["key", "value", "valueBase64"];
 
     private long _line;
+
+    /// <summary>True if keys will be serialized with a schema, so that <c>keyDecoded</c> takes precedence over the bytes.</summary>
+    public bool EncodesKey { get; init; }
+
+    /// <summary>Like <see cref="EncodesKey"/>, for <c>valueDecoded</c>.</summary>
+    public bool EncodesValue { get; init; }
 
     /// <returns>A record without a topic, or null for a blank line.</returns>
     /// <exception cref="FormatException">The line is not such a record. The message has its number.</exception>
@@ -49,8 +58,15 @@ internal sealed class JsonRecordParser(int? partitions)
         if (partition >= partitions)
             throw Problem($"the topic has no partition {partition}. Add partitions, or use --repartition to place records by key");
         return new(
-            Topic: "", ConsumedRecord.Optional(BytesOf(json, "key")), ConsumedRecord.Optional(BytesOf(json, "value")),
+            Topic: "", PartOf(json, "key", EncodesKey), PartOf(json, "value", EncodesValue),
             partitions is null ? null : partition, HeadersOf(json), NumberOf(json, "timestamp", min: -1, max: long.MaxValue));
+    }
+
+    private ReadOnlyMemory<byte>? PartOf(JsonElement json, string name, bool isEncoded)
+    {
+        if (!json.TryGetProperty(name + "Decoded", out var decoded)) return ConsumedRecord.Optional(BytesOf(json, name));
+        if (isEncoded) return Encoding.UTF8.GetBytes(decoded.GetRawText());
+        return BytesOf(json, name) ?? throw Problem($"'{name}Decoded' requires --{name}-subject or --{name}-schema-id");
     }
 
     private RecordHeader[]? HeadersOf(JsonElement json) => FieldOf(json, "headers") switch

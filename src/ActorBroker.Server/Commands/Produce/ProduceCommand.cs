@@ -11,6 +11,7 @@ internal static class ProduceCommand
         var command = new ClusterVerb(io, "produce", "Send lines, JSON records or a binary value to a topic");
         var file = command.Flag<string?>("--file, -f", "Read from this file instead of standard input", "FILE");
         var input = new ProduceInput(command);
+        var registryFlag = new RegistryFlag(io, command);
         var producerProperty = command.Flag<string[]>(
             "--producer-property", "Kafka producer property, such as acks=1; may be repeated", "KEY=VALUE");
         var acks = command.Flag<string?>("--acks, --request-required-acks", "0, 1 or all");
@@ -36,13 +37,17 @@ internal static class ProduceCommand
             var options = new ProducerOptions(settings);
             var name = topic.Required;
             input.Validate();
+            if (registryFlag.IsGiven && !input.HasSchema)
+                throw new UsageException("--schema-registry requires a subject or a schema ID, such as --value-subject");
 
             await using var source = file.Value is { } path ? File.OpenRead(path) : null;
             await using var client = command.Connect(settings);
+            using var registry = registryFlag.Connect(client);
+            var encoders = await input.EncodersAsync(registry, cancellation);
             await TopicLookup.CreateIfMissingAsync(client, name, cancellation);
             TopicLookup.PartitionsOf(client, name, input.Partition);
             await using var producer = new RecordProducer(client, options);
-            var parse = input.ParserFor(name, TopicLookup.PartitionsOf(client, name).Count);
+            var parse = input.ParserFor(name, TopicLookup.PartitionsOf(client, name).Count, encoders);
             var run = new ProduceRun(io, producer, parse, sync.Value);
             if (input.IsBinary) await run.SendWholeAsync(source ?? io.In, options.MaxRequestBytes, cancellation);
             else await run.SendLinesAsync(source ?? io.In, input.MaxLineBytes(options.MaxRequestBytes), cancellation);

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text;
 using ActorBroker.Client.Producing;
 using ActorBroker.Protocol.Records;
+using ActorBroker.Server.Schemas;
 
 namespace ActorBroker.Server.Commands;
 
@@ -22,6 +23,8 @@ internal sealed class ProduceInput
     private readonly Flag<string[]> _headers;
     private readonly Flag<string?> _keySeparator;
     private readonly Flag<string[]> _properties;
+    private readonly SchemaFlags _valueSchema;
+    private readonly SchemaFlags _keySchema;
 
     public ProduceInput(Verb command)
     {
@@ -41,7 +44,11 @@ internal sealed class ProduceInput
             "How to parse lines: parse.key, key.separator, parse.headers, headers.delimiter, headers.separator, "
             + "headers.key.separator, null.marker, ignore.error",
             "KEY=VALUE");
+        _valueSchema = new(command, "value");
+        _keySchema = new(command, "key");
     }
+
+    public bool HasSchema => _keySchema.IsGiven || _valueSchema.IsGiven;
 
     public bool IsBinary => _format.Value == Binary;
 
@@ -58,7 +65,20 @@ internal sealed class ProduceInput
             throw new UsageException($"{_repartition.Name} requires {_format.Name} {Json}, and can't be combined with {_partition.Name}");
         if (_key.Value is not null && (_format.Value == Json || NewLineParser().ParsesKey))
             throw new UsageException($"{_key.Name} can't be used when the input contains keys");
-        _ = ParserFor(topic: "", partitions: 1);
+        _keySchema.Validate();
+        _valueSchema.Validate();
+        if (_keySchema.IsGiven && _key.Value is null && _format.Value != Json && !NewLineParser().ParsesKey)
+            throw new UsageException($"A key schema requires keys. Use {_key.Name}, {_keySeparator.Name} or {_format.Name} {Json}");
+        _ = ParserFor(topic: "", partitions: 1, encoders: []);
+    }
+
+    /// <summary>Fetches the schemas, and returns the functions that serialize a record's key and value with them.</summary>
+    public async Task<List<Func<ProducerRecord, ProducerRecord>>> EncodersAsync(RegistryClient registry, CancellationToken cancellation)
+    {
+        List<Func<ProducerRecord, ProducerRecord>> encoders = [];
+        if (_keySchema.IsGiven) encoders.Add(await _keySchema.EncoderAsync(registry, cancellation));
+        if (_valueSchema.IsGiven) encoders.Add(await _valueSchema.EncoderAsync(registry, cancellation));
+        return encoders;
     }
 
     /// <summary>An oversized text line fails only its own record, so only memory limits its length.</summary>
@@ -68,7 +88,28 @@ internal sealed class ProduceInput
     /// <summary>Returns the function that turns a line, or all binary input, into a record. It returns null for a line without
     /// one.</summary>
     /// <param name="partitions">The number of partitions in the topic.</param>
-    public Func<ReadOnlyMemory<byte>, ProducerRecord?> ParserFor(string topic, int partitions)
+    /// <param name="encoders">The result of <see cref="EncodersAsync"/>.</param>
+    public Func<ReadOnlyMemory<byte>, ProducerRecord?> ParserFor(
+        string topic, int partitions, List<Func<ProducerRecord, ProducerRecord>> encoders)
+    {
+        var parse = UnencodedParserFor(topic, partitions);
+        if (encoders.Count == 0) return parse;
+        var line = 0L;
+        return input =>
+        {
+            line++;
+            try
+            {
+                return parse(input) is { } record ? encoders.Aggregate(record, (each, encode) => encode(each)) : null;
+            }
+            catch (InvalidDataException e) when (!IsBinary)
+            {
+                throw new FormatException($"Line {line}: {e.Message}", e);
+            }
+        };
+    }
+
+    private Func<ReadOnlyMemory<byte>, ProducerRecord?> UnencodedParserFor(string topic, int partitions)
     {
         var partition = Partition;
         var key = _key.Value is { } text ? Encoding.UTF8.GetBytes(text) : null;
@@ -76,7 +117,11 @@ internal sealed class ProduceInput
         if (IsBinary) return value => Complete(new(topic, Key: null, value));
         if (_format.Value == Json)
         {
-            var json = new JsonRecordParser(_repartition.Value || partition is not null ? null : partitions);
+            var json = new JsonRecordParser(_repartition.Value || partition is not null ? null : partitions)
+            {
+                EncodesKey = _keySchema.IsGiven,
+                EncodesValue = _valueSchema.IsGiven,
+            };
             return line => json.Parse(line) is { } record ? Complete(record) : null;
         }
 

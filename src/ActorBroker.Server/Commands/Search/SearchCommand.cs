@@ -3,6 +3,7 @@ using System.Globalization;
 using ActorBroker.Client.Consuming;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Server.Records;
+using ActorBroker.Server.Schemas;
 
 namespace ActorBroker.Server.Commands;
 
@@ -32,6 +33,7 @@ internal static class SearchCommand
             "If --to is a time, read each partition to the end in order to find records written long after their timestamps");
         var maxMatches = command.Flag<long?>("--max-messages", "Stop after this many matches");
         var maxBytes = command.Flag("--max-bytes", "Stop after reading this many bytes", otherwise: () => 10L << 30);
+        var decodeFlags = new DecodeFlags(io, command);
         return command.Runs(async (client, output, cancellation) =>
         {
             if (maxMatches.Value < 1 || maxBytes.Value < 1) throw new UsageException("--max-messages and --max-bytes must be at least 1");
@@ -41,7 +43,9 @@ internal static class SearchCommand
                     topic.Value, new(text.Value ?? "", mode.Value, part.Value, path.Value, ignoresCase.Value), partition.Value,
                     ScanBound.Parse(from.Name, from.Value), ScanBound.Parse(to.Name, to.Value), maxMatches.Value ?? long.MaxValue,
                     maxBytes.Value, includesLate.Value);
-                return await RunAsync(io, output, await RecordSearch.OpenAsync(client, query, cancellation), cancellation);
+                using var decoding = decodeFlags.Open(client);
+                var search = await RecordSearch.OpenAsync(client, query, decoding?.Decoder, cancellation);
+                return await RunAsync(io, output, search, decoding?.Decoder, cancellation);
             }
             catch (FormatException e)
             {
@@ -50,7 +54,8 @@ internal static class SearchCommand
         });
     }
 
-    private static async Task<int> RunAsync(CommandIo io, Output output, RecordSearch search, CancellationToken cancellation)
+    private static async Task<int> RunAsync(
+        CommandIo io, Output output, RecordSearch search, SchemaDecoder? schemas, CancellationToken cancellation)
     {
         using (var progress = new ProgressLine(io, "records", isShown: true) { Done = () => search.Done })
         {
@@ -74,16 +79,18 @@ internal static class SearchCommand
         void Print(ConsumedRecord record, ProgressLine progress)
         {
             if (io.OutIsTerminal) progress.Erase();
-            if (output.IsJson) output.Json(RecordPrinter.ToJson(record));
-            else output.Line(LineOf(record));
+            if (output.IsJson) output.Json(RecordPrinter.ToJson(record, schemas));
+            else output.Line(LineOf(record, schemas));
         }
     }
 
-    private static string LineOf(ConsumedRecord record)
+    private static string LineOf(ConsumedRecord record, SchemaDecoder? schemas)
     {
         var time = RecordView.TimeOf(record.TimestampMs).ToString("yyyy-MM-ddTHH:mm:ss.fffZ", CultureInfo.InvariantCulture);
         var headers = string.Join(',', record.Headers.Select(header => $"{header.Key}={TextOf(header.Value)}"));
-        return $"{record.Partition}@{record.Offset}\t{time}\t{TextOf(record.Key)}\t{TextOf(record.Value)}\t{headers}".TrimEnd('\t');
+        var key = TextOf(schemas?.Decode(record, isKey: true)?.Json ?? record.Key);
+        var value = TextOf(schemas?.Decode(record, isKey: false)?.Json ?? record.Value);
+        return $"{record.Partition}@{record.Offset}\t{time}\t{key}\t{value}\t{headers}".TrimEnd('\t');
 
         string TextOf(byte[]? bytes) => RecordDecoders.BuiltIn.Detect(record.Partition.Topic, bytes, MaxShownBytes) is not { } form ? "null"
             : $"{(form.Format is "json" or "text" ? "" : $"{form.Format}:")}{form.Text}{(form.IsTruncated ? "..." : "")}";

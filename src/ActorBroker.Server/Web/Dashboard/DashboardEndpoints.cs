@@ -1,6 +1,8 @@
 using System.Globalization;
+using ActorBroker.Client.Connections;
 using ActorBroker.Server.Commands;
 using ActorBroker.Server.Records;
+using ActorBroker.Server.Schemas;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc;
@@ -22,7 +24,7 @@ internal static class DashboardEndpoints
     private static int _streams;
 
     public static IServiceCollection AddDashboard(this IServiceCollection services) => services
-        .AddSingleton(RecordDecoders.BuiltIn).AddSingleton<RecordRows>()
+        .AddSingleton(RecordDecoders.BuiltIn).AddScoped(DecoderOf).AddScoped<RecordRows>()
         .AddScoped<ClusterObserver>().AddScoped<LivePages>().AddScoped<MonitorPages>().AddScoped<RecordPages>().AddScoped<SearchPages>()
         .AddScoped<RecordDownloads>().AddScoped<CommandRunner>()
         .ConfigureHttpJsonOptions(json => json.SerializerOptions.TypeInfoResolverChain.Insert(0, PageJson.Default));
@@ -50,6 +52,13 @@ internal static class DashboardEndpoints
         app.MapPost(Commands, async (PageRows.CommandLine line, CommandRunner commands, IHostApplicationLifetime host) =>
                 TypedResults.Json(await commands.RunAsync(line, isQuery: false, host.ApplicationStopping), PageJson.Default.CommandResult))
             .WithMetadata(new RequestSizeLimitAttribute(CommandRunner.MaxRequestBytes)).ExcludeFromDescription();
+    }
+
+    /// <summary>Each user has a separate cache, because ACLs decide which schemas a user may read.</summary>
+    private static SchemaDecoder DecoderOf(IServiceProvider services)
+    {
+        var client = services.GetRequiredService<KafkaClient>();
+        return new(RegistryClient.Of(client), client.Options.Time);
     }
 
     private static void MapRecords(this IEndpointRouteBuilder api)

@@ -7,12 +7,13 @@ using ActorBroker.Protocol;
 using ActorBroker.Server.Commands;
 using ActorBroker.Server.Monitoring;
 using ActorBroker.Server.Records;
+using ActorBroker.Server.Schemas;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorBroker.Server.Web.Dashboard;
 
 /// <summary>Reads some records of a topic at a time, so that no log is too large for it.</summary>
-internal sealed class RecordPages(KafkaClient client, ClusterObserver observer, RecordRows rows)
+internal sealed class RecordPages(KafkaClient client, ClusterObserver observer, RecordRows rows, SchemaDecoder schemas)
 {
     public const int MaxRecords = 500;
 
@@ -46,7 +47,7 @@ internal sealed class RecordPages(KafkaClient client, ClusterObserver observer, 
 
         var page = new Page(Time.GetTimestamp(), [], [.. offsets.Unavailable.Select(Unavailable)]);
         var next = new Dictionary<TopicPartition, long>();
-        foreach (var (id, start) in starts) next[id] = await AddAsync(page, new(client, id, start, offsets.Ends[id]), each, cancellation);
+        foreach (var (id, start) in starts) next[id] = await AddAsync(page, ScanOf(id, start, offsets.Ends[id]), each, cancellation);
         return new(
             page.Sorted, Cursor(next), Cursor(StepBack(starts)), IsStart: starts.All(start => start.Value <= offsets.Starts[start.Key]),
             IsEnd: next.All(position => position.Value >= offsets.Ends[position.Key]), page.FirstWarnings);
@@ -75,7 +76,7 @@ internal sealed class RecordPages(KafkaClient client, ClusterObserver observer, 
                     var position = positions.GetValueOrDefault(id, end);
                     var start = Math.Max(position, end - MaxBehind);
                     skipped += start - position;
-                    positions[id] = await AddAsync(page, new(client, id, start, end), MaxBehind, cancellation);
+                    positions[id] = await AddAsync(page, ScanOf(id, start, end), MaxBehind, cancellation);
                 }
                 var wanted = Time.GetElapsedTime(page.Began) * Volatile.Read(ref _tails) / MaxTailLoad;
                 pause = TimeSpan.FromTicks(Math.Clamp(wanted.Ticks, TailInterval.Ticks, MaxTailInterval.Ticks));
@@ -96,6 +97,7 @@ internal sealed class RecordPages(KafkaClient client, ClusterObserver observer, 
     public async Task<PageRows.RecordDetails> DetailsAsync(TopicPartition partition, long offset, CancellationToken cancellation)
     {
         var record = await OneAsync(partition, offset, cancellation);
+        await schemas.LoadAsync(record, cancellation); // After a failure, the page offers only the other forms.
         await observer.LoadAsync(cancellation);
         var readers = observer.Read(history => (history.Topics.GetValueOrDefault(partition.Topic)?.Readers ?? [])
             .OrderBy(reader => reader.Key, StringComparer.Ordinal).Take(RowQuery.MaxRows).Select(reader => new PageRows.Reader(
@@ -138,6 +140,9 @@ internal sealed class RecordPages(KafkaClient client, ClusterObserver observer, 
     private static string Cursor(Dictionary<TopicPartition, long> positions) =>
         ScanBound.TextOf(positions.Select(position => (position.Key.Partition, position.Value)));
 
+    private PartitionScan ScanOf(TopicPartition partition, long start, long end) =>
+        new(client, partition, start, end) { Schemas = schemas };
+
     /// <summary>Adds the records of a partition to the page, as long as it has space and time.</summary>
     /// <returns>The offset at which the next page begins.</returns>
     private async Task<long> AddAsync(Page page, PartitionScan scan, int take, CancellationToken cancellation)
@@ -154,6 +159,7 @@ internal sealed class RecordPages(KafkaClient client, ClusterObserver observer, 
                 page.Warnings.Add($"{scan.Partition} has corrupt records at offsets {e.Offset} to {e.NextOffset - 1}.");
             }
         }
+        if (scan.SchemaProblem is { } problem && !page.Warnings.Contains(problem)) page.Warnings.Add(problem);
         return scan.Position;
 
         bool Add(FetchedRecords fetched)

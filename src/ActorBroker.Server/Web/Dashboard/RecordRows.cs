@@ -2,11 +2,13 @@ using System.Text.Json;
 using ActorBroker.Client.Consuming;
 using ActorBroker.Server.Commands;
 using ActorBroker.Server.Records;
+using ActorBroker.Server.Schemas;
 
 namespace ActorBroker.Server.Web.Dashboard;
 
 /// <summary>Turns records into what a page shows. The result has a limited size, however large the record is.</summary>
-internal sealed class RecordRows(RecordDecoders decoders)
+/// <remarks>The caller must have loaded the record's schemas.</remarks>
+internal sealed class RecordRows(RecordDecoders decoders, SchemaDecoder schemas)
 {
     private const int PreviewBytes = 400;
     private const int PreviewHeaders = 5;
@@ -19,8 +21,7 @@ internal sealed class RecordRows(RecordDecoders decoders)
 
     public PageRows.Record RowOf(ConsumedRecord record) => new(
         record.Partition.Partition, record.Offset.Value, record.TimestampMs,
-        decoders.Detect(record.Partition.Topic, record.Key, PreviewBytes),
-        decoders.Detect(record.Partition.Topic, record.Value, PreviewBytes),
+        FormsOf(record, isKey: true, PreviewBytes).FirstOrDefault(), FormsOf(record, isKey: false, PreviewBytes).FirstOrDefault(),
         record.Value?.Length, HeadersOf(record, PreviewHeaders, PreviewHeaderBytes));
 
     public PageRows.RecordDetails DetailsOf(ConsumedRecord record, PageRows.Reader[] readers)
@@ -28,12 +29,20 @@ internal sealed class RecordRows(RecordDecoders decoders)
         var size = (record.Key?.Length ?? 0L) + (record.Value?.Length ?? 0)
             + record.Headers.Sum(header => 1L + header.Key.Length + (header.Value?.Length ?? 0));
         return new(
-            record.Partition.Topic, record.Partition.Partition, record.Offset.Value, record.TimestampMs, FieldOf(record.Key),
-            FieldOf(record.Value), HeadersOf(record, DetailHeaders, DetailHeaderBytes), record.Headers.Length,
+            record.Partition.Topic, record.Partition.Partition, record.Offset.Value, record.TimestampMs, FieldOf(isKey: true),
+            FieldOf(isKey: false), HeadersOf(record, DetailHeaders, DetailHeaderBytes), record.Headers.Length,
             size <= DetailBytes ? JsonSerializer.Serialize(RecordPrinter.ToJson(record)) : null, readers);
 
-        PageRows.Field? FieldOf(byte[]? bytes) =>
-            bytes is null ? null : new(bytes.Length, [.. decoders.Decode(record.Partition.Topic, bytes, DetailBytes)]);
+        PageRows.Field? FieldOf(bool isKey) =>
+            (isKey ? record.Key : record.Value) is { } bytes ? new(bytes.Length, [.. FormsOf(record, isKey, DetailBytes)]) : null;
+    }
+
+    /// <summary>Returns the forms of a key or value, the most likely first. A null one has none.</summary>
+    private IEnumerable<DecodedField> FormsOf(ConsumedRecord record, bool isKey, int maxBytes)
+    {
+        if ((isKey ? record.Key : record.Value) is not { } bytes) return [];
+        var forms = decoders.Decode(record.Partition.Topic, bytes, maxBytes);
+        return DecodedField.Of(schemas.Decode(record, isKey), maxBytes) is { } decoded ? forms.Prepend(decoded) : forms;
     }
 
     private PageRows.Header[] HeadersOf(ConsumedRecord record, int count, int maxBytes) =>

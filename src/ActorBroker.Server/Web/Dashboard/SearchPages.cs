@@ -6,6 +6,7 @@ using ActorBroker.Client.Connections;
 using ActorBroker.Core.Configs;
 using ActorBroker.Server.Monitoring;
 using ActorBroker.Server.Records;
+using ActorBroker.Server.Schemas;
 
 namespace ActorBroker.Server.Web.Dashboard;
 
@@ -13,7 +14,7 @@ namespace ActorBroker.Server.Web.Dashboard;
 /// disconnects.</summary>
 /// <remarks>After each fetch a search pauses, so that all searches together stay within <c>dashboard.search.cpu.percent</c>. The pause
 /// belongs to the user, so starting again does not avoid it, and an expensive search does not make other users pause.</remarks>
-internal sealed class SearchPages(KafkaClient client, EmbeddedBroker broker, RecordRows rows) : IDisposable
+internal sealed class SearchPages(KafkaClient client, EmbeddedBroker broker, RecordRows rows, SchemaDecoder schemas) : IDisposable
 {
     public const int MaxMatches = 500;
     public const long MaxBytes = 1L << 30;
@@ -49,7 +50,7 @@ internal sealed class SearchPages(KafkaClient client, EmbeddedBroker broker, Rec
             var failure = searches > MaxSearchesOfUser
                 ? $"{MaxSearchesOfUser} searches are already running. Cancel one, or wait for one to finish."
                 : await TryAsync(() => InTurnAsync(
-                    async () => search = await RecordSearch.OpenAsync(client, parse(), cancellation), cancellation));
+                    async () => search = await RecordSearch.OpenAsync(client, parse(), schemas, cancellation), cancellation));
             while (failure is null && search!.State is SearchState.Running)
             {
                 failure = await TryAsync(() => ContinueAsync(search, found, cancellation));

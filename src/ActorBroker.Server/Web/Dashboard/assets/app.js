@@ -19,12 +19,13 @@ import * as overview from './page-overview.js';
 import * as queues from './page-queues.js';
 import * as record from './page-record.js';
 import * as records from './page-records.js';
+import * as schemas from './page-schemas.js';
 import * as security from './page-security.js';
 import * as services from './page-services.js';
 import * as topics from './page-topics.js';
 
 const modules = [
-  overview, topics, records, record, queues, consumers, deadLetters, services, clients, cluster, mirrors, backups, security,
+  overview, topics, records, record, schemas, queues, consumers, deadLetters, services, clients, cluster, mirrors, backups, security,
 ];
 /** The keys are the first part of the address, with '/*' if a name follows. */
 const pages = new Map(modules.flatMap(module => Object.entries(module.pages)));

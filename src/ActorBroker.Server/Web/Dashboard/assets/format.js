@@ -50,3 +50,18 @@ export function lagAge({ atLeastSeconds, isAgeExact }) {
   if (!isAgeExact && atLeastSeconds < 1) return unknown();
   return el(atLeastSeconds >= 60 ? 'span.bad' : 'span', { title: !isAgeExact && inexact }, isAgeExact ? '' : '≥ ', span(atLeastSeconds));
 }
+
+/** Adds line breaks to valid JSON. It does not parse the text, because JavaScript would round large numbers. */
+export function indent(json) {
+  let depth = 0;
+  const line = () => '\n' + '  '.repeat(depth);
+  return json.replace(/"(?:\\.|[^"\\])*"|[{[]\s*[}\]]|[{}[\],:]|\s+/g, token => {
+    switch (token) {
+      case '{': case '[': depth++; return token + line();
+      case '}': case ']': depth--; return line() + token;
+      case ',': return token + line();
+      case ':': return ': ';
+      default: return token[0] === '"' ? token : token.replace(/\s+/g, '');
+    }
+  });
+}

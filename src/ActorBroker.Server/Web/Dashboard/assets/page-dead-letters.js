@@ -36,8 +36,8 @@ const letterColumns = (source, isQueue) => [
   { title: 'Partition @ offset', cell: l => [isQueue ? `@ ${l.offset}` : recordLink(source, l.partition, l.offset, `${l.partition} @ ${l.offset}`), el('div.quiet', null, time(l.time, 19))] },
   { title: 'From', minor: true, cell: l => [l.from ?? '–', l.key !== null && el('div.quiet', null, 'key ', code(l.key))] },
   { title: 'Reason', minor: true, cell: l => el('div.clamp', null, l.reason ?? '–') },
-  { title: 'Value', cell: l => el('pre.cell', { tabindex: 0 }, l.valueBase64 ? `base64:${l.valueBase64}` : l.value ?? 'null', l.isTruncated && '…') },
-  { right: true, cell: l => typeof l.value === 'string' && !l.isTruncated
+  { title: 'Value', cell: l => el('pre.cell', { tabindex: 0 }, l.decoded?.text ?? (l.valueBase64 ? `base64:${l.valueBase64}` : l.value ?? 'null'), (l.decoded ?? l).isTruncated && '…') },
+  { right: true, cell: l => typeof l.value === 'string' && !l.isTruncated && !l.decoded
     && change('editLetter', { source, offset: `${l.partition}:${l.offset}`, value: l.value, origin: l.origin }, 'Edit and redrive…') },
 ];
 

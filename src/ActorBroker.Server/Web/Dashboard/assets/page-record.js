@@ -2,11 +2,12 @@
 import { command, parameters, request } from './api.js';
 import { lines, wholeNumber } from './dialog.js';
 import { el } from './dom.js';
-import { bytes, number, time, unknown } from './format.js';
+import { bytes, indent, number, time, unknown } from './format.js';
 import { preview } from './page-records.js';
 import { anchor, badge, change, code, commandHint, figures, heading, link, note, notice, table, topicLink } from './parts.js';
 
-const formatNames = { json: 'JSON', text: 'Text', hex: 'Hex' };
+const formatNames = { json: 'JSON', text: 'Text', hex: 'Hex', avro: 'Avro', protobuf: 'Protobuf', 'json-schema': 'JSON Schema' };
+const jsonFormats = ['json', 'avro', 'protobuf', 'json-schema'];
 const toHex = data => Array.from(data, byte => byte.toString(16).padStart(2, '0')).join('');
 
 function hexDump(hex) {
@@ -17,23 +18,8 @@ function hexDump(hex) {
   }).join('\n');
 }
 
-/** Adds line breaks to valid JSON. It does not parse the text, because JavaScript would round large numbers. */
-function indent(json) {
-  let depth = 0;
-  const line = () => '\n' + '  '.repeat(depth);
-  return json.replace(/"(?:\\.|[^"\\])*"|[{[]\s*[}\]]|[{}[\],:]|\s+/g, token => {
-    switch (token) {
-      case '{': case '[': depth++; return token + line();
-      case '}': case ']': depth--; return line() + token;
-      case ',': return token + line();
-      case ':': return ': ';
-      default: return token[0] === '"' ? token : token.replace(/\s+/g, '');
-    }
-  });
-}
-
 const textOf = ({ format, text, isTruncated }) =>
-  (format === 'hex' ? hexDump(text) : format === 'json' && !isTruncated ? indent(text) : text) + (isTruncated ? '\n… Download it to see the rest.' : '');
+  (format === 'hex' ? hexDump(text) : jsonFormats.includes(format) && !isTruncated ? indent(text) : text) + (isTruncated ? '\n… Download it to see the rest.' : '');
 
 function copyButton(label, text, element) {
   const button = el('button', { type: 'button', click: async () => {

@@ -1,0 +1,72 @@
+using Microsoft.AspNetCore.Http;
+using static ActorBroker.Tests.Broker.Server.Schemas.RegistrySite;
+
+namespace ActorBroker.Tests.Broker.Server.Schemas;
+
+public sealed class SchemaImportTests
+{
+    [Fact]
+    public async Task An_import_copies_ids_references_deletions_and_configs_and_can_be_rerun()
+    {
+        await using var source = await RegistrySite.StartAsync();
+        await using var target = await RegistrySite.StartAsync();
+        await source.RegisterAsync("orders", Order);
+        await source.RegisterAsync("orders", OrderWithNote);
+        await source.RegisterInvoiceAsync("invoices");
+        foreach (var line in (string[])["delete orders 1", "delete invoices", "delete money", "config orders --compatibility NONE"])
+            await source.Cli.RunAsync($"schemas {line}");
+        await source.Cli.RunAsync("schemas config --compatibility FULL");
+
+        Assert.Equal("""{"imported":4,"existing":0,"deleted":3,"configs":2,"problems":[]}""", await ImportAsync());
+        Assert.Equal("""{"imported":0,"existing":4,"deleted":0,"configs":0,"problems":[]}""", await ImportAsync());
+        await source.RegisterAsync("orders", OrderWithRequiredNote);
+        await source.Cli.RunAsync("schemas delete orders 2");
+        await target.Cli.RunAsync("schemas mode orders --set READONLY");
+        Assert.Equal("""{"imported":1,"existing":4,"deleted":1,"configs":0,"problems":[]}""", await ImportAsync());
+
+        await source.Cli.RunAsync("schemas mode orders --set READONLY");
+        foreach (var subject in (string[])["orders", "invoices", "money"])
+        {
+            var describe = $"schemas describe {subject} --deleted";
+            Assert.Equal(await source.Cli.RunAsync(describe), await target.Cli.RunAsync(describe));
+        }
+        Assert.Equal(6, await target.RegisterAsync("names", "\"string\""));
+
+        async Task<string> ImportAsync() => (await target.Cli.QueryAsync($"schemas import --from {source.Url}")).ToJsonString();
+    }
+
+    [Fact]
+    public async Task An_import_reports_conflicts_contexts_and_data_contracts_and_copies_the_rest()
+    {
+        Dictionary<string, string> responses = new()
+        {
+            ["/contexts"] = """[".",".test"]""",
+            ["/subjects"] = """["plain","secret","taken"]""",
+            ["/subjects/plain/versions"] = "[1]",
+            ["/subjects/secret/versions"] = "[1]",
+            ["/subjects/taken/versions"] = "[1]",
+            ["/subjects/plain/versions/1"] = """{"version":1,"id":100001,"schema":"{\"type\": \"int\"}"}""",
+            ["/subjects/secret/versions/1"] = """{"version":1,"id":7,"schema":"\"int\"","ruleSet":{"domainRules":[{"name":"encrypt"}]}}""",
+            ["/subjects/taken/versions/1"] = """{"version":1,"id":1,"schema":"\"long\""}""",
+            ["/config/plain"] = """{"compatibilityLevel":"FULL","compatibilityGroup":"major"}""",
+        };
+        await using var source = LoopbackHttp.Create(context =>
+        {
+            context.Response.StatusCode = responses.TryGetValue(context.Request.Path.Value!, out var body) ? 200 : 404;
+            return context.Response.WriteAsync(body ?? "", context.RequestAborted);
+        });
+        await source.StartAsync();
+        await using var target = await RegistrySite.StartAsync();
+        await target.RegisterAsync("taken", Order);
+
+        foreach (var summary in (string[])["Imported 1 version and 1 config.", "Imported 0 versions and 0 configs. Already present: 1."])
+        {
+            var report = await target.Cli.FailAsync($"schemas import --from {source.Urls.Single()}");
+            Assert.All(
+                [summary, "Problems: 4.", "Context '.test'", "'secret': Data contracts", "'taken': The target has", "compatibilityGroup"],
+                expected => Assert.Contains(expected, report, StringComparison.Ordinal));
+        }
+        Assert.Equal(100001, (int)(await target.Cli.QueryAsync("schemas get plain"))["id"]!);
+        Assert.Equal("mode: READWRITE\n", await target.Cli.RunAsync("schemas mode"));
+    }
+}

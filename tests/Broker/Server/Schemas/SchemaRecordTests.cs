@@ -1,0 +1,97 @@
+using System.Text.Json.Nodes;
+using static ActorBroker.Tests.Broker.Server.Schemas.RegistrySite;
+
+namespace ActorBroker.Tests.Broker.Server.Schemas;
+
+public sealed class SchemaRecordTests
+{
+    private const string First = "--from-beginning --max-messages 1";
+
+    [Fact]
+    public async Task Json_is_produced_with_each_format_and_decoded_again()
+    {
+        await using var site = await RegistrySite.StartAsync();
+        await site.RegisterAsync("avro", Order);
+        await site.RegisterAsync("avro", OrderWithNote);
+        await site.RegisterInvoiceAsync("protobuf");
+        var id = await site.RegisterAsync("json", """{"type":"object"}""", "json");
+
+        foreach (var (topic, flags, json) in ((string, string, string)[])
+        [
+            ("a", "--value-subject avro", """{"id":7,"note":"café"}"""),
+            ("b", "--value-subject avro --value-version 1", """{"id":7}"""),
+            ("c", "--value-subject protobuf --value-message Invoice", """{"total":{"cents":250}}"""),
+            ("d", $"--value-schema-id {id} --schema-registry {site.Url}", """{"any":[1]}"""),
+        ])
+        {
+            await site.Cli.RunAsync($"produce {topic} {flags}", json);
+            Assert.Equal($"{json}\n", await site.Cli.RunAsync($"consume {topic} {First} --decode"));
+            Assert.EndsWith($"\t{json}\n", await site.Cli.RunAsync($"search {topic}"), StringComparison.Ordinal);
+        }
+        Assert.Matches(
+            "Line 2: The value does not match schema 2: .*id",
+            await site.Cli.FailAsync("produce a --value-subject avro", "{\"id\":1}\n{\"id\":\"x\"}"));
+    }
+
+    [Fact]
+    public async Task Copying_records_keeps_their_bytes_unless_a_schema_is_specified()
+    {
+        await using var site = await RegistrySite.StartAsync();
+        await site.RegisterAsync("orders", Order);
+        await site.RegisterAsync("orders", OrderWithNote);
+        await site.Cli.RunAsync("produce orders --value-subject orders --value-version 1", """{"id":1}""");
+        Assert.Equal("\0\0\0\0\u0001\u0002\n", await site.Cli.RunAsync($"consume orders {First}"));
+
+        var record = await site.Cli.QueryAsync($"consume orders {First}");
+        Assert.Equal((1, 1), ((int)record["valueSchemaId"]!, (int)record["valueDecoded"]!["id"]!));
+        Assert.Null((await site.Cli.QueryAsync($"consume orders {First} --raw"))["valueDecoded"]);
+        await site.Cli.RunAsync("produce copy --input-format json", record.ToJsonString());
+        await site.Cli.RunAsync("produce upgraded --input-format json --value-subject orders", record.ToJsonString());
+
+        Assert.Equal("\0\0\0\0\u0001\u0002\n", await site.Cli.RunAsync($"consume copy {First}"));
+        Assert.Equal("\0\0\0\0\u0002\u0002\0\n", await site.Cli.RunAsync($"consume upgraded {First}"));
+        Assert.Contains("""{"id":1}""", await site.Cli.RunAsync("dlq show orders --values"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_search_sees_decoded_records_and_shows_other_bytes_as_before()
+    {
+        await using var site = await RegistrySite.StartAsync();
+        await site.RegisterAsync("orders-value", Order);
+        await site.RegisterAsync("orders-value", OrderWithNote);
+        await site.RegisterAsync("orders-key", "\"string\"");
+        var guid = Guid.Parse((string)(await site.Cli.QueryAsync("schemas get orders-value 1"))["guid"]!);
+        await site.Cli.RunAsync("topics create orders --partitions 1 --config key.index.enable=true");
+        JsonObject[] records =
+        [
+            RecordOf([0, 0, 0, 0, 9, 2]), RecordOf([0, 0, 0, 0, 1, 2]), RecordOf([0, 0, 0, 0, 2, 4, 0]), RecordOf([0, 0, 0, 0, 1, 2, 2]),
+            RecordOf([6], header: [1, .. guid.ToByteArray(bigEndian: true)]), RecordOf([0, 0, 0, 0, 1, 0, 0, 0]),
+        ];
+        await site.Cli.RunAsync("produce orders --input-format json", string.Join('\n', records.Select(record => record.ToJsonString())));
+        await site.Cli.RunAsync("produce orders --key-separator = --key-subject orders-key", "\"ann\"=text");
+
+        Assert.Equal(
+            [
+                "hex:000000000902", """{"id":1}""", """{"id":2,"note":""}""", "hex:00000000010202", """{"id":3}""", "int64:16777216",
+                "text",
+            ],
+            await ValuesAsync("search orders"));
+        Assert.Equal(["""{"id":3}"""], await ValuesAsync("search orders 3 --json-path $.id --match equals"));
+        Assert.Equal(["""{"id":2,"note":""}"""], await ValuesAsync("search orders note"));
+        Assert.Equal(["text"], await ValuesAsync("search orders ann --in key --match equals"));
+        Assert.Empty(await ValuesAsync("search orders note --raw"));
+        Assert.Contains(
+            "were not decoded", await site.Cli.FailAsync("search orders --schema-registry http://127.0.0.1:1"), StringComparison.Ordinal);
+
+        async Task<string[]> ValuesAsync(string line) =>
+            [.. (await site.Cli.RunAsync(line)).Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(row => row.Split('\t')[3])];
+    }
+
+    private static JsonObject RecordOf(byte[] value, byte[]? header = null) => new()
+    {
+        ["valueBase64"] = Convert.ToBase64String(value),
+        ["headers"] = header is null
+            ? null
+            : new JsonArray(new JsonObject { ["key"] = "__value_schema_id", ["valueBase64"] = Convert.ToBase64String(header) }),
+    };
+}
