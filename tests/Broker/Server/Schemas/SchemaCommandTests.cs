@@ -1,4 +1,5 @@
 using ActorBroker.Server.Schemas;
+using ActorBroker.Tests.Broker.Hosting;
 using ActorBroker.Tests.Broker.Server.Mirrors;
 using ActorBroker.Tests.Broker.Server.Support;
 using static ActorBroker.Tests.Broker.Server.Schemas.RegistrySite;
@@ -86,9 +87,9 @@ public sealed class SchemaCommandTests
         });
         await server.StartAsync();
         var url = prefix + new Uri(server.Urls.Single()).Authority;
+        var variables = new Dictionary<string, string> { ["ACTORBROKER_SCHEMA_REGISTRY_AUTH"] = variable };
 
-        var (exit, io) = await TestIo.RunAsync(
-            [], new() { ["ACTORBROKER_SCHEMA_REGISTRY_AUTH"] = variable }, ["schemas", "list", "--schema-registry", url]);
+        var (exit, io) = await TestIo.RunAsync([], variables, ["schemas", "list", "--schema-registry", url]);
 
         Assert.Equal($"Basic {Convert.ToBase64String("me:p@ss"u8)}", authorization);
         Assert.Equal((1, "error: The schema registry responded with HTTP status 502.\n"), (exit, io.Error));

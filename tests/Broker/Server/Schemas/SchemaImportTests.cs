@@ -1,3 +1,4 @@
+using ActorBroker.Tests.Broker.Hosting;
 using Microsoft.AspNetCore.Http;
 using static ActorBroker.Tests.Broker.Server.Schemas.RegistrySite;
 
