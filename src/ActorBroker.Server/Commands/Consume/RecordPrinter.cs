@@ -90,7 +90,19 @@ internal sealed class RecordPrinter
             if (value is null) return;
             if (value.Id is { } id) json[$"{name}SchemaId"] = id;
             else json[$"{name}SchemaGuid"] = value.Guid;
-            json[$"{name}Decoded"] = JsonElement.Parse(value.Json, new() { MaxDepth = MaxJsonDepth });
+            json[$"{name}Decoded"] = ElementOf(value.Json);
+        }
+    }
+
+    private static object ElementOf(byte[] json)
+    {
+        try
+        {
+            return JsonElement.Parse(json, new() { MaxDepth = MaxJsonDepth - 1, AllowDuplicateProperties = false });
+        }
+        catch (JsonException)
+        {
+            return Encoding.UTF8.GetString(json); // Produce rejects duplicate properties, but it must accept every line that is printed.
         }
     }
 

@@ -1,4 +1,6 @@
 using System.Text.Json.Nodes;
+using ActorBroker.Tests.Broker.Hosting;
+using ActorBroker.Tests.Broker.Server.Mirrors;
 using static ActorBroker.Tests.Broker.Server.Schemas.RegistrySite;
 
 namespace ActorBroker.Tests.Broker.Server.Schemas;
@@ -85,6 +87,45 @@ public sealed class SchemaRecordTests
 
         async Task<string[]> ValuesAsync(string line) =>
             [.. (await site.Cli.RunAsync(line)).Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(row => row.Split('\t')[3])];
+    }
+
+    [Fact]
+    public async Task A_json_record_with_duplicate_properties_can_be_copied()
+    {
+        await using var site = await RegistrySite.StartAsync();
+        await site.RegisterAsync("any", "{}", "json");
+        await site.Cli.RunAsync("produce t --input-format json", RecordOf([0, 0, 0, 0, 1, .. """{"a":1,"a":2}"""u8]).ToJsonString());
+        await site.Cli.RunAsync("produce copy --input-format json", await site.Cli.RunAsync($"consume t {First} --json"));
+        Assert.Equal(await site.Cli.RunAsync($"consume t {First}"), await site.Cli.RunAsync($"consume copy {First}"));
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task Commands_find_the_broker_with_the_registry_and_decode_only_what_the_user_may_read()
+    {
+        const string Listeners = "SASL_PLAINTEXT://127.0.0.1:0,SASL_AKKA://127.0.0.1:0";
+        await using var files = await RegistrySite.StartAsync();
+        await using var cluster = new BrokerCluster(
+            2, voters: 1, BrokerCluster.NoBrokerCrashes, ("listeners", Listeners), ("sasl.users.admin", "secret"),
+            ("sasl.users.alice", "secret"), ("sasl.inter.broker.username", "admin"), ("authorizer.class.name", "acls"),
+            ("super.users", "User:admin"));
+        await cluster.StartOneAsync(1);
+        cluster.Configs["listeners"] = $"{Listeners},SASL_REGISTRY://127.0.0.1:0";
+        await cluster.StartOneAsync(2);
+        var admin = SiteOf("admin");
+        await Waiting.UntilAsync(async () => (await admin.TryAsync("schemas list")).Exit == 0);
+        await admin.RunAsync("acls add --allow-principal User:alice --operation Read --topic orders");
+        await admin.RunAsync($"schemas register private {files.FileOf(Order)}");
+        await admin.RunAsync("produce orders --value-subject private", """{"id":1}""");
+
+        Assert.Contains("""{"id":1}""", await admin.RunAsync("search orders"), StringComparison.Ordinal);
+        var denied = await SiteOf("alice").FailAsync("search orders");
+        Assert.Contains("hex:000000000102", denied, StringComparison.Ordinal);
+        Assert.Contains("Records with schema 1 were not decoded", denied, StringComparison.Ordinal);
+
+        Site SiteOf(string user) => new(
+            cluster[1].BootstrapServers,
+            files.FileOf($"security.protocol=SASL_PLAINTEXT\nsasl.username={user}\nsasl.password=secret", "properties"));
     }
 
     private static JsonObject RecordOf(byte[] value, byte[]? header = null) => new()
