@@ -11,8 +11,10 @@ using ActorBroker.Modules;
 using ActorBroker.SchemaRegistry.Api;
 using ActorBroker.SchemaRegistry.Http;
 using ActorBroker.SchemaRegistry.Rules;
+using ActorBroker.SchemaRegistry.Sinks;
 using ActorBroker.SchemaRegistry.Storage;
 using ActorBroker.SchemaRegistry.Validation;
+using ActorBroker.Sinks;
 using Akka.Actor;
 
 namespace ActorBroker.SchemaRegistry;
@@ -40,9 +42,12 @@ internal sealed class SchemaRegistryModule : ISchemaRegistry
         _store = new(BrokerConfigs.SchemaRegistryMaxBytes.Of(parts.Options.Settings), time, log);
         _api = new(_store, cache, log);
         _validator = new(_store, cache, time);
+        SinkSchemas = new SinkSchemas(_store, cache, () => parts.Metadata.Current.MirrorOf(_topic.Name) is not null);
     }
 
     public ISchemaValidator Validator => _validator;
+
+    public ISinkSchemas SinkSchemas { get; }
 
     public IClientListener Bind(ListenerParts parts) => new RegistryListener(parts, _api);
 
@@ -50,7 +55,7 @@ internal sealed class SchemaRegistryModule : ISchemaRegistry
 
     public void Open(IActorRef gateway)
     {
-        _client = new(LocalClients.OptionsOf(_parts.Options, gateway) with
+        _client = new(LocalClients.OwnOptionsOf(_parts.Options, gateway) with
         {
             ClientId = $"schema-registry-{_parts.Options.Id}",
             RequestTimeout = RequestTimeout,

@@ -10,7 +10,8 @@ internal sealed class AclAdmin(KafkaClient client)
     public Task<List<Acl>> ListAsync(AclFilter filter, CancellationToken cancellation) =>
         Retry.RunAsync(client.Options, async token =>
         {
-            var response = await (await client.ControllerAsync(token)).SendAsync(new DescribeAclsRequest(filter), token);
+            var request = new DescribeAclsRequest(filter) { IncludeSubjects = true };
+            var response = await (await client.ControllerAsync(token)).SendAsync(request, token);
             KafkaException.ThrowIfError(response.ErrorCode, response.ErrorMessage);
             return response.Resources.SelectMany(r => r.Acls.Select(a => new Acl(
                 r.ResourceType, r.ResourceName, r.PatternType, a.Principal, a.Host, a.Operation, a.PermissionType))).ToList();
@@ -45,7 +46,8 @@ internal sealed class AclAdmin(KafkaClient client)
     public Task<List<Acl>> DeleteAsync(IEnumerable<AclFilter> filters, CancellationToken cancellation) =>
         Retry.RunAsync(client.Options, async token =>
         {
-            var response = await (await client.ControllerAsync(token)).SendAsync(new DeleteAclsRequest([.. filters]), token);
+            var request = new DeleteAclsRequest([.. filters]) { IncludeSubjects = true };
+            var response = await (await client.ControllerAsync(token)).SendAsync(request, token);
             foreach (var result in response.FilterResults) KafkaException.ThrowIfError(result.ErrorCode, result.ErrorMessage);
             return response.FilterResults.SelectMany(result => result.MatchingAcls).Select(found => found.Acl).Distinct().ToList();
         }, cancellation);

@@ -26,7 +26,11 @@ internal sealed class InProcessConnector(IActorRef firstGateway, Connect toOther
     /// <param name="Address">The address of this user without the port, or null for this process.</param>
     /// <param name="Throttled">See <see cref="InProcessConnector.Throttled"/>.</param>
     public sealed record Open(DuplexStream Stream, string? User = null, string? Address = null, Action<TimeSpan>? Throttled = null)
-        : INoSerializationVerificationNeeded;
+        : INoSerializationVerificationNeeded
+    {
+        /// <inheritdoc cref="InProcessConnector.IsBroker"/>
+        public bool IsBroker { get; init; }
+    }
 
     /// <summary>The broker serves the connection.</summary>
     /// <param name="Host">The host that, with <paramref name="Port"/>, names this broker in Metadata responses on this connection.</param>
@@ -37,6 +41,9 @@ internal sealed class InProcessConnector(IActorRef firstGateway, Connect toOther
 
     /// <summary>The broker in this process calls this with each pause that a quota imposes on the client.</summary>
     public Action<TimeSpan>? Throttled { get; init; }
+
+    /// <summary>True if the client is a part of the broker in this process, which then grants it all permissions.</summary>
+    public bool IsBroker { get; init; }
 
     /// <summary>Redirects the clients of an old gateway to the gateway of the broker's new actor system.</summary>
     public static void Replace(IActorRef old, IActorRef gateway)
@@ -62,7 +69,7 @@ internal sealed class InProcessConnector(IActorRef firstGateway, Connect toOther
         var (client, served) = InProcessStream.Create();
         try
         {
-            var answer = gateway.Ask(new Open(served, user, address, Throttled), cancellation);
+            var answer = gateway.Ask(new Open(served, user, address, Throttled) { IsBroker = IsBroker }, cancellation);
             if (await Task.WhenAny(answer, stopped).ConfigureAwait(false) == stopped)
                 throw new IOException("The in-process broker has stopped");
             switch (await answer.ConfigureAwait(false))

@@ -1,3 +1,5 @@
+using ActorBroker.Client;
+using ActorBroker.Protocol;
 using ActorBroker.SchemaRegistry.Rules;
 
 namespace ActorBroker.SchemaRegistry.Storage;
@@ -26,6 +28,9 @@ internal sealed class Deadline : IDisposable
         RegistryError.StoreError,
         _stop.IsCancellationRequested ? "The broker is shutting down."
         : Cause is null ? "The request timed out."
+        : Cause is KafkaException { Code: ErrorCode.TopicAuthorizationFailed }
+            ? "This broker may not use the schema registry's topic. Add the inter-broker user to super.users, or grant it Read and Write "
+                + "on the topic."
         : $"The schema registry's topic is unavailable: {Cause.Message}",
         Cause);
 

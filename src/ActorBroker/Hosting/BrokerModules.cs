@@ -59,7 +59,7 @@ internal sealed class BrokerModules
         Add(new SchedulingModule(parts, waiting, Positions.Skipped));
         Queues = Add(new QueuesModule(parts, controller, internalTopics, Positions, deadLetters)).Queues;
         Add(new ExchangesModule(parts, controller, Transactions.Gateways, Positions, Queues));
-        Add(new SinksModule(parts, controller, Positions, deadLetters, environment.SinkFiles, environment.Buckets));
+        Add(new SinksModule(parts, controller, Positions, deadLetters, environment.SinkFiles, environment.Buckets, Schemas?.SinkSchemas));
     }
 
     /// <summary>All modules, in the order in which they start.</summary>

@@ -13,6 +13,8 @@ internal interface ISchemaRegistry : IBrokerModule, IAsyncDisposable
 {
     Appending.ISchemaValidator Validator { get; }
 
+    Sinks.ISinkSchemas SinkSchemas { get; }
+
     /// <exception cref="System.Net.Sockets.SocketException">The address is in use, or does not belong to this machine.</exception>
     IClientListener Bind(ListenerParts parts);
 

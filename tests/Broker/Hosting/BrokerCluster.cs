@@ -183,6 +183,7 @@ internal sealed class BrokerCluster : IAsyncDisposable
             Time = _times[id],
             AmqpListener = AmqpListener.Bind,
             Buckets = Buckets.Create,
+            SchemaRegistry = Acceptance.TunneledRegistry.Create,
             ResolveOwnHost = ResolveOwnHost,
             FetchSources = (options, time) =>
                 new FirewalledSources(new SocketFetchSources(options, time), leader => BlocksFetch(id, leader.Port)),

@@ -15,6 +15,9 @@ namespace ActorBroker.Tests.Broker.Mirroring;
 /// <summary>A single broker that can be the source or the target of the mirror "m". It keeps its address when it restarts.</summary>
 internal sealed class MirrorBroker : IAsyncDisposable
 {
+    /// <summary>The config that enables the schema registry.</summary>
+    public static readonly (string, string) WithRegistry = ("listeners", "PLAINTEXT://$ADDRESS,REGISTRY://127.0.0.1:0");
+
     private readonly Dictionary<string, string?> _configs;
     private EmbeddedBroker? _broker;
 
@@ -59,7 +62,12 @@ internal sealed class MirrorBroker : IAsyncDisposable
 
     public async Task StartAgainAsync()
     {
-        var environment = BrokerEnvironment.Real(Disk, Log) with { Buckets = Buckets.Create, AmqpListener = AmqpListener.Bind };
+        var environment = BrokerEnvironment.Real(Disk, Log) with
+        {
+            Buckets = Buckets.Create,
+            AmqpListener = AmqpListener.Bind,
+            SchemaRegistry = TunneledRegistry.Create,
+        };
         _broker = await EmbeddedBroker.StartAsync(OptionsLoader.Load(null, _configs), environment);
         Client = await TestKafkaClient.ConnectAsync(Address);
     }

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Text.Json;
 using ActorBroker.Journal.Files;
 using ActorBroker.Protocol.Records;
@@ -155,9 +154,7 @@ public sealed class FileSinkTests : SinkTest
     [Trait("Category", "Process")]
     public async Task DuckDB_reads_the_files_of_both_formats_with_their_dates()
     {
-        var duckdb = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
-            .Select(folder => Path.Combine(folder, "duckdb")).FirstOrDefault(File.Exists);
-        Skip.If(duckdb is null, "duckdb is not installed");
+        var duckdb = DuckDb.Find();
         using var builder = new RecordBatchBuilder(new() { Codec = CompressionCodec.Gzip });
         builder.Append(BeforeMidnightMs, "k"u8.ToArray(), "{\n\"n\": 1}"u8.ToArray(), [new("h", "x"u8.ToArray()), new("h", null)]);
         builder.Append(BeforeMidnightMs + 1, OptionalBytes.Null, OptionalBytes.Null);
@@ -177,28 +174,16 @@ public sealed class FileSinkTests : SinkTest
                 "2024-03-01|t|0|1|1709251200000|NULL|NULL|[]",
                 "2100-01-01|t|0|2|NULL||\\xFF|[]",
             ],
-            await QueryAsync(
+            await duckdb.QueryAsync(
                 $"select date, topic, partition, \"offset\", epoch_ms(timestamp), key, value, headers from {parquet} order by 4 limit 3"));
         Assert.Equal(
             ["DATE|TIMESTAMP WITH TIME ZONE|5000|5000|10000"],
-            await QueryAsync("select any_value(typeof(date)), any_value(typeof(timestamp)), count(*), count(distinct \"offset\"), "
+            await duckdb.QueryAsync("select any_value(typeof(date)), any_value(typeof(timestamp)), count(*), count(distinct \"offset\"), "
                 + $"sum((decode(value)->>'n')::int) from {parquet} where date = '1970-01-01'"));
         Assert.Equal(
             ["1970-01-01|5000|10000|NULL", "2024-02-29|1|1|NULL", "2024-03-01|1|NULL|NULL", "2100-01-01|1|NULL|/w=="],
-            await QueryAsync("select date, count(*), sum(value.n), any_value(valueBase64) "
+            await duckdb.QueryAsync("select date, count(*), sum(value.n), any_value(valueBase64) "
                 + $"from read_json('{Root}/jsonl/*/*.jsonl', hive_partitioning = true, union_by_name = true) group by 1 order by 1"));
-
-        async Task<string[]> QueryAsync(string sql)
-        {
-            using var process = Process.Start(new ProcessStartInfo(duckdb!, ["-list", "-noheader", "-nullvalue", "NULL", "-c", sql])
-            {
-                RedirectStandardOutput = true,
-                RedirectStandardError = true,
-            })!;
-            var texts = await Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
-            Assert.True(texts[1].Length == 0, texts[1]);
-            return texts[0].Split('\n', StringSplitOptions.RemoveEmptyEntries);
-        }
     }
 
     /// <summary>Returns the folder, the offset in the name, and the values of each file, also of temporary files.</summary>

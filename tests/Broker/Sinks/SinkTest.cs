@@ -96,7 +96,13 @@ public abstract class SinkTest : IAsyncLifetime
 
     private async Task StartAsync()
     {
-        var environment = BrokerEnvironment.Real(LogDisk, Log) with { SinkFiles = Disk, Buckets = CreateBuckets, System = SharedSystem };
+        var environment = BrokerEnvironment.Real(LogDisk, Log) with
+        {
+            SinkFiles = Disk,
+            Buckets = CreateBuckets,
+            System = SharedSystem,
+            SchemaRegistry = TunneledRegistry.Create,
+        };
         Broker = await EmbeddedBroker.StartAsync(OptionsLoader.Load(null, Configs), environment);
         Client = await TestKafkaClient.ConnectAsync(Broker);
     }

@@ -10,17 +10,21 @@ namespace ActorBroker.Core.Backups;
 internal static class CutRules
 {
     /// <summary>Returns the topics to back up, in groups whose ends must be read one after the other: positions, then delayed
-    /// records and snapshots, and then everything else.</summary>
+    /// records and snapshots, then other records, and finally the schema registry.</summary>
     /// <remarks>The state of transactions isn't needed, because a restore aborts those that are open.</remarks>
-    public static IEnumerable<IEnumerable<TopicImage>> Stages(MetadataImage image) => image.Topics.Values
+    /// <param name="registry">The name of the schema registry's topic.</param>
+    public static IEnumerable<IEnumerable<TopicImage>> Stages(MetadataImage image, string registry) =>
+        TopicsOf(image).GroupBy(topic => StageOf(image, topic, registry)).OrderBy(stage => stage.Key);
+
+    /// <summary>Returns the topics to back up, ordered by name.</summary>
+    public static IEnumerable<TopicImage> TopicsOf(MetadataImage image) => image.Topics.Values
         .Where(topic => topic.Name is not TopicImage.TransactionState && !image.IsBeingRestored(topic.Name))
-        .OrderBy(topic => topic.Name, StringComparer.Ordinal)
-        .GroupBy(topic => StageOf(image, topic)).OrderBy(stage => stage.Key);
+        .OrderBy(topic => topic.Name, StringComparer.Ordinal);
 
     /// <summary>Returns the topics whose log starts must be read before any end. Such a start is a position too: it passes a record once
     /// its result is stored, and that may be after the end of the result's log has been read.</summary>
     public static IEnumerable<TopicImage> ConsumedTopics(MetadataImage image) =>
-        Stages(image).SelectMany(stage => stage).Where(topic => !topic.IsInternal && IsTransient(image, topic.Name));
+        TopicsOf(image).Where(topic => !topic.IsInternal && IsTransient(image, topic.Name));
 
     /// <param name="earlier">The bounds of the <see cref="ConsumedTopics"/> before the first stage.</param>
     public static List<LogBounds> WithEarlierStarts(List<LogBounds> cut, List<LogBounds> earlier)
@@ -51,7 +55,11 @@ internal static class CutRules
         image.RoleOf(topic).Kind is TopicKind.Internal or TopicKind.DelayLog or TopicKind.Repartition
         || TopicConfigs.RetentionConsumed.Of(image, topic);
 
-    /// <summary>A delayed record is marked as delivered after it is in its topic, and a snapshot is saved after its events.</summary>
-    private static int StageOf(MetadataImage image, TopicImage topic) =>
-        ScheduledTopic.Is(topic.Name) || image.RoleOf(topic.Name).Kind is TopicKind.Snapshots ? 1 : topic.IsInternal ? 0 : 2;
+    /// <summary>A delayed record is marked as delivered after it is in its topic, and a snapshot is saved after its events. A record is
+    /// produced after its schema is registered.</summary>
+    private static int StageOf(MetadataImage image, TopicImage topic, string registry) =>
+        topic.Name == registry ? 3
+        : ScheduledTopic.Is(topic.Name) || image.RoleOf(topic.Name).Kind is TopicKind.Snapshots ? 1
+        : topic.IsInternal ? 0
+        : 2;
 }

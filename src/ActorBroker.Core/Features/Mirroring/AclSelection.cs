@@ -5,13 +5,15 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Mirroring;
 
-/// <summary>Decides which of a source's ACLs a mirror copies: those for its topics, its groups and all transactional IDs. ACLs for the
-/// cluster are left out, because they would make the source's administrators administrators here.</summary>
+/// <summary>Decides which of a source's ACLs a mirror copies: those for its topics, its groups and all transactional IDs, and those for
+/// subjects if it follows the schema registry. ACLs for the cluster are left out, because they would make the source's administrators
+/// administrators here.</summary>
 internal static class AclSelection
 {
     /// <param name="topics">The names of the topics that the mirror follows.</param>
+    /// <param name="registry">The name of this cluster's schema registry topic.</param>
     public static (List<Acl> Created, List<Acl> Deleted) Changes(
-        MetadataImage image, MirrorImage mirror, IReadOnlySet<string> topics, IReadOnlyList<Acl> source, Findings findings)
+        MetadataImage image, MirrorImage mirror, IReadOnlySet<string> topics, string registry, IReadOnlyList<Acl> source, Findings findings)
     {
         var groups = new MirrorSettings(mirror.Options).GroupFilter();
         var foreign = image.Topics.Values.Where(topic => !topic.IsInternal && !topics.Contains(topic.Name))
@@ -20,11 +22,12 @@ internal static class AclSelection
         List<Acl> created = [];
         foreach (var acl in wanted.Where(acl => !image.Acls.All.Contains(acl)))
         {
-            if (AclRules.ProblemWith(acl) is not { } problem) created.Add(acl);
-            else findings.Warn($"An ACL for {acl.Principal} on {acl.ResourceType} '{acl.ResourceName}' is not copied. {problem}");
+            var result = AclRules.Check(image, acl);
+            if (result.IsOk) created.Add(acl);
+            else findings.Warn($"An ACL for {acl.Principal} on {acl.ResourceType} '{acl.ResourceName}' is not copied. {result.Message}");
         }
-        var others = source.Count(acl =>
-            acl.ResourceType is not (AclResourceType.Topic or AclResourceType.Group or AclResourceType.TransactionalId));
+        var others = source.Count(acl => acl.ResourceType
+            is not (AclResourceType.Topic or AclResourceType.Group or AclResourceType.TransactionalId or AclResourceType.Subject));
         if (others > 0) findings.Warn($"{others} ACL(s) for resources other than topics, groups and transactional IDs are not copied.");
 
         // A promoted topic keeps its ACLs when they are removed on the source.
@@ -32,7 +35,9 @@ internal static class AclSelection
             .Select(topic => image.Topic(topic.Topic)!.Name).ToHashSet();
         var present = source.Concat(wanted).ToHashSet();
         var removed = image.Acls.All.Where(acl => image.Mirrors.Acls.GetValueOrDefault(acl) == mirror.Name && !present.Contains(acl));
-        return (created, [.. removed.Where(acl => !IsForOnly(acl, kept))]);
+        return (created, [.. removed.Where(acl => !IsKept(acl))]);
+
+        bool IsKept(Acl acl) => acl.ResourceType is AclResourceType.Subject ? kept.Contains(registry) : IsForOnly(acl, kept);
 
         // A wildcard or a prefix must not grant access to this cluster's own topics.
         IEnumerable<Acl> Narrowed(Acl acl) =>
@@ -47,6 +52,7 @@ internal static class AclSelection
             AclResourceType.Topic => IsForOneName(acl) ? topics.Contains(acl.ResourceName) : topics.Any(name => acl.MatchesName(name)),
             AclResourceType.Group => !IsForOneName(acl) || groups(acl.ResourceName),
             AclResourceType.TransactionalId => true,
+            AclResourceType.Subject => topics.Contains(registry),
             _ => false,
         };
     }

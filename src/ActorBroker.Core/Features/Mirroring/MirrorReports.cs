@@ -104,7 +104,7 @@ internal static class MirrorReports
     {
         foreach (var acl in command.Created.Distinct().Where(acl => !image.Acls.All.Contains(acl)))
         {
-            if (AclRules.ProblemWith(acl) is { } problem) return new(ErrorCode.InvalidRequest, problem);
+            if (AclRules.Check(image, acl) is { IsOk: false } invalid) return invalid;
             events.Add(new AclCreated(acl));
             events.Add(new MirroredAclCreated(mirror.Name, acl));
         }

@@ -61,9 +61,8 @@ internal sealed class RestorePlan
     {
         var role = Source.RoleOf(topic.Name) is { Kind: not TopicKind.Plain } managed ? managed : TopicRole.Plain;
         var configs = Source.ConfigsOf(ConfigResource.Topic(topic.Name));
-        var origin = Source.Mirrors.OriginOf(topic.Id) is { IsNone: false } first ? first : topic.Id;
         var replicas = Math.Max(Math.Min(topic.ReplicationFactor, image.DataBrokers.Count()), 1);
-        var copy = new SourceTopic(NameOf(topic), topic.Id, origin, topic.Partitions.Length, replicas, role, configs);
+        var copy = new SourceTopic(NameOf(topic), topic.Id, OriginOf(topic), topic.Partitions.Length, replicas, role, configs);
         if (_settings.NewName is null) return copy with { Owner = CopiedOwners.DeclarationOf(Source, topic.Name) };
 
         // Reading a copy must not delete it.
@@ -97,8 +96,15 @@ internal sealed class RestorePlan
     }
 
     /// <summary>Returns what won't be as it was, one sentence each.</summary>
-    public IEnumerable<string> WarningsIn(MetadataImage image)
+    /// <param name="registry">The name of this cluster's schema registry topic.</param>
+    public IEnumerable<string> WarningsIn(MetadataImage image, string registry)
     {
+        foreach (var topic in Source.Topics.Values.Where(topic => CopiedRegistry.Is(topic.Name, Source.RoleOf(topic.Name).Kind, registry)))
+        {
+            var isSelected = Topics.Any(each => each.Id == topic.Id);
+            var name = isSelected ? NameOf(topic) : topic.Name;
+            if (CopiedRegistry.WarningFor(image, registry, name, OriginOf(topic), isSelected) is { } warning) yield return warning;
+        }
         var brokers = image.DataBrokers.Count();
         if (Topics.Count(topic => topic.ReplicationFactor > brokers) is > 0 and var reduced)
             yield return $"{reduced} topic(s) had more replicas than this cluster has brokers, and get only {brokers}.";
@@ -113,6 +119,8 @@ internal sealed class RestorePlan
                 yield return $"Queue '{queue.DisplayName()}' has a message TTL, so its older messages expire as soon as they are restored. "
                     + "To read them, restore the queue's topic under another name.";
     }
+
+    private TopicId OriginOf(TopicImage topic) => Source.Mirrors.OriginOf(topic.Id) is { IsNone: false } first ? first : topic.Id;
 
     /// <summary>A topic that was being restored or deleted lacks some of its logs in the point.</summary>
     private bool IsComplete(TopicImage topic) => topic.Partitions.All(partition => _chains.ContainsKey(new(topic.Id, partition.Index)))

@@ -16,6 +16,8 @@ internal sealed record Sink(string Name, Uri? Url, string? Format)
     public const string UrlKey = "url", FormatKey = "format", DeadLettersKey = "dead.letters", RecordsKey = "batch.records",
         BytesKey = "batch.bytes", LingerKey = "linger.ms", TimeoutKey = "timeout.ms", AttemptsKey = "max.attempts";
 
+    public const string SubjectsKey = "value.subjects";
+
     private const int MaxNameLength = 64;
 
     /// <summary>The range and the defaults of each number. A number without a default for files belongs only to HTTP.</summary>
@@ -36,6 +38,9 @@ internal sealed record Sink(string Name, Uri? Url, string? Format)
 
     /// <summary>The topic for the records that the HTTP server refuses, or null if the sink waits at such a record.</summary>
     public string? DeadLetterTopic { get; private init; }
+
+    /// <summary>The subjects whose schemas decode values into typed columns. If it is empty, values are not decoded.</summary>
+    public IReadOnlyList<string> Subjects { get; private init; } = [];
 
     /// <summary>A batch has at most this many records.</summary>
     public int BatchRecords { get; private init; }
@@ -83,6 +88,10 @@ internal sealed record Sink(string Name, Uri? Url, string? Format)
                 + $"{ObjectKeys.NameRule}.";
         string? deadLetters = null;
         if (url is not null) options.Remove(DeadLettersKey, out deadLetters);
+        var subjects = options.Remove(SubjectsKey, out var list) ? SubjectsOf(list) : [];
+        if (list is not null && format is not Parquet) return $"Sink option '{SubjectsKey}' requires '{FormatKey}' to be {Parquet}.";
+        if (subjects.Any(subject => subject is "" or "*"))
+            return $"Sink option '{SubjectsKey}' must be a comma-separated list of subject names, such as orders-value.";
         if (TakeNumbers(options, isHttp: url is not null, out var numbers) is { } problem) return problem;
         if (options.Count > 0) return $"A sink with '{(url is null ? FormatKey : UrlKey)}' does not support option "
             + $"'{options.Keys.First()}'.";
@@ -92,6 +101,7 @@ internal sealed record Sink(string Name, Uri? Url, string? Format)
         {
             Bucket = bucket,
             DeadLetterTopic = deadLetters,
+            Subjects = subjects,
             BatchRecords = numbers[RecordsKey],
             BatchBytes = numbers[BytesKey],
             Linger = TimeSpan.FromMilliseconds(numbers[LingerKey]),
@@ -100,6 +110,9 @@ internal sealed record Sink(string Name, Uri? Url, string? Format)
         };
         return null;
     }
+
+    /// <param name="list">The value of <see cref="SubjectsKey"/>.</param>
+    public static string[] SubjectsOf(string list) => list.Split(',', StringSplitOptions.TrimEntries);
 
     /// <summary>The name is also that of a folder. Hadoop ignores names that begin with _ or a dot, and some disks ignore case.</summary>
     private static bool IsName(string name) => name is [not ('-' or '_'), ..] && name.Length <= MaxNameLength

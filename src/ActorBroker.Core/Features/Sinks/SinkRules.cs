@@ -76,6 +76,8 @@ internal sealed class SinkRules : IControllerRules
     {
         if (sink.Bucket is not null && !image.Allows(MetadataVersion.V8))
             return VersionGate.Requires(MetadataVersion.V8, "A sink that writes to object storage").Message;
+        if (sink.Subjects.Count > 0 && !image.Allows(MetadataVersion.V9))
+            return VersionGate.Requires(MetadataVersion.V9, "A sink with typed columns").Message;
         if (SinkPolicy.ProblemWith(sink, settings) is { } forbidden) return $"Sink '{sink.Name}' is not allowed: {forbidden}.";
         if (sink.DeadLetterTopic is not { } deadLetterTopic) return null;
         if (deadLetterTopic == topic) return $"Sink '{sink.Name}' can't use its source topic '{topic}' as its dead-letter topic.";

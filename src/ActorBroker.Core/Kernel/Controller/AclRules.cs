@@ -21,9 +21,7 @@ internal static class AclRules
     /// <summary>Creates ACLs. An ACL that already exists is not an error.</summary>
     internal static Decision Create(MetadataImage image, ControllerCommand.CreateAcls command)
     {
-        var results = command.Acls.Select(
-            acl => ProblemWith(acl) is { } problem ? new ApiResult(ErrorCode.InvalidRequest, problem) : ApiResult.Ok)
-            .ToImmutableArray();
+        var results = command.Acls.Select(acl => Check(image, acl)).ToImmutableArray();
         var added = command.Acls.Where((acl, i) => results[i].IsOk && !image.Acls.All.Contains(acl)).Distinct();
         return new Decision(
             [.. added.Select(acl => new MetadataEvent.AclCreated(acl))], new ControllerCommand.CreateAcls.Answer(results));
@@ -50,8 +48,15 @@ internal static class AclRules
         ProblemWith(filter.ResourceTypeFilter) ?? ProblemWith(filter.PatternTypeFilter) ?? ProblemWith(filter.Operation)
         ?? ProblemWith(filter.PermissionType);
 
+    /// <summary>Checks a new ACL. An older broker would list the ACL of a subject to clients that can't parse it.</summary>
+    public static ApiResult Check(MetadataImage image, Acl acl) =>
+        ProblemWith(acl) is { } problem ? new(ErrorCode.InvalidRequest, problem)
+        : acl.ResourceType is AclResourceType.Subject && !image.Allows(MetadataVersion.V9)
+            ? VersionGate.Requires(MetadataVersion.V9, "An ACL for a subject")
+        : ApiResult.Ok;
+
     /// <summary>Returns null if the ACL is valid, and otherwise a sentence for the client.</summary>
-    public static string? ProblemWith(Acl acl) =>
+    private static string? ProblemWith(Acl acl) =>
         ProblemWith(acl.ResourceType) ?? ProblemWith(acl.PatternType) ?? ProblemWith(acl.Operation) ?? ProblemWith(acl.PermissionType)
         ?? acl switch
         {
@@ -104,6 +109,8 @@ internal static class AclRules
                 operation is AclOperation.Read or AclOperation.Delete or AclOperation.DescribeConfigs or AclOperation.AlterConfigs,
             AclResourceType.Cluster => operation is not (AclOperation.Read or AclOperation.Write or AclOperation.Delete),
             AclResourceType.TransactionalId => operation is AclOperation.Write,
+            AclResourceType.Subject => operation is AclOperation.Read or AclOperation.Write or AclOperation.Delete
+                or AclOperation.DescribeConfigs or AclOperation.AlterConfigs,
             _ => true,
         };
 

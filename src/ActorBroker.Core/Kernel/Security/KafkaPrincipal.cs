@@ -9,5 +9,8 @@ internal sealed record KafkaPrincipal(string Type, string Name)
     /// <summary>A client of a listener without authentication.</summary>
     public static readonly KafkaPrincipal Anonymous = new(User, "ANONYMOUS");
 
+    /// <summary>A part of the broker that is an in-process client. It has all permissions, and no authentication yields it.</summary>
+    public static readonly KafkaPrincipal Broker = new("Broker", "broker");
+
     public override string ToString() => $"{Type}:{Name}";
 }

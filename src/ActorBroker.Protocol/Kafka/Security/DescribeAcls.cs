@@ -2,7 +2,11 @@ namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>Lists the ACLs that a filter selects (KIP-140).</summary>
 [KafkaRequest<DescribeAclsResponse>(29, "1-3", Flexible = "2+")]
-internal sealed partial record DescribeAclsRequest([Inline] AclFilter Filter);
+internal sealed partial record DescribeAclsRequest([Inline] AclFilter Filter)
+{
+    /// <summary>True if the client knows <see cref="AclResourceType.Subject"/>. Kafka's clients reject a response with that type.</summary>
+    [Tag(10_000)] public bool IncludeSubjects { get; init; }
+}
 
 internal sealed partial record DescribeAclsResponse
 {

@@ -27,7 +27,8 @@ internal sealed class AclPermissions(Verb command, AclResources named)
     public List<Acl> Acls()
     {
         var permissions = Permissions();
-        if (permissions.Count == 0) throw new UsageException("Specify a resource: --topic, --group, --cluster or --transactional-id");
+        if (permissions.Count == 0)
+            throw new UsageException("Specify a resource: --topic, --group, --cluster, --transactional-id or --subject");
         var pattern = named.Pattern;
         var clients = Clients(_allow, _allowHosts, AclPermission.Allow).Concat(Clients(_deny, _denyHosts, AclPermission.Deny)).ToList();
         if (clients.Count == 0) throw new UsageException($"Specify {_allow.Name} or {_deny.Name}");
@@ -48,12 +49,14 @@ internal sealed class AclPermissions(Verb command, AclResources named)
         {
             Add(AclResourceType.Topic, AclOperation.Write, AclOperation.Describe, AclOperation.Create);
             Add(AclResourceType.TransactionalId, AclOperation.Write, AclOperation.Describe);
+            Add(AclResourceType.Subject, AclOperation.Read, AclOperation.Write);
             if (_idempotent.Value) permissions.Add((AclResourceType.Cluster, AclMatching.ClusterName, AclOperation.IdempotentWrite));
         }
         if (_consumer.Value)
         {
             Add(AclResourceType.Topic, AclOperation.Read, AclOperation.Describe);
             Add(AclResourceType.Group, AclOperation.Read);
+            Add(AclResourceType.Subject, AclOperation.Read);
         }
         if (_producer.Value || _consumer.Value) return permissions;
         var operations = _operations.Value is { Length: > 0 } names

@@ -11,6 +11,7 @@ internal sealed class AclResources(Verb command)
         (AclResourceType.Topic, command.Flag<string[]>("--topic", "The topic, or * for all topics", "TOPIC")),
         (AclResourceType.Group, command.Flag<string[]>("--group", "A consumer group", "GROUP")),
         (AclResourceType.TransactionalId, command.Flag<string[]>("--transactional-id", "A producer's transactional ID", "ID")),
+        (AclResourceType.Subject, command.Flag<string[]>("--subject", "A schema registry subject, or * for all subjects", "SUBJECT")),
         (AclResourceType.DelegationToken, command.Flag<string[]>("--delegation-token", "A delegation token", "TOKEN", hidden: true)),
         (AclResourceType.User, command.Flag<string[]>("--user-principal", "A delegation token owner", "PRINCIPAL", hidden: true)),
     ];

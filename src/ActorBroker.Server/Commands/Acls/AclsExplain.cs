@@ -21,6 +21,7 @@ internal static class AclsExplain
             (AclResourceType.Topic, command.Flag<string?>("--topic", "A topic", "TOPIC")),
             (AclResourceType.Group, command.Flag<string?>("--group", "A group", "GROUP")),
             (AclResourceType.TransactionalId, command.Flag<string?>("--transactional-id", "A transactional ID", "ID")),
+            (AclResourceType.Subject, command.Flag<string?>("--subject", "A schema registry subject", "SUBJECT")),
         ];
         var cluster = command.Switch("--cluster", "The cluster itself");
         var host = command.Flag<string?>("--host", "The client's IP address; default: an address not listed in any ACL", "ADDRESS");
@@ -29,7 +30,7 @@ internal static class AclsExplain
             var resources = named.Where(each => each.Flag.Value is not null).Select(each => (each.Type, each.Flag.Value!)).ToList();
             if (cluster.Value) resources.Add((AclResourceType.Cluster, AclMatching.ClusterName));
             if (resources is not [var (type, name)])
-                throw new UsageException("Specify exactly one resource: --topic, --group, --cluster or --transactional-id");
+                throw new UsageException("Specify exactly one resource: --topic, --group, --cluster, --transactional-id or --subject");
             var request = new CheckAccessRequest(
                 principal.Value, host.Value ?? AclMatching.Any, AclResources.Value<AclOperation>(operation.Name, operation.Value), type,
                 name);
@@ -91,6 +92,7 @@ internal static class AclsExplain
             case AclResourceType.Topic: Add("--topic", fix.ResourceName); break;
             case AclResourceType.Group: Add("--group", fix.ResourceName); break;
             case AclResourceType.TransactionalId: Add("--transactional-id", fix.ResourceName); break;
+            case AclResourceType.Subject: Add("--subject", fix.ResourceName); break;
             default: return null; // No request needs a permission on another type.
         }
         if (fix.PatternType is AclPatternType.Prefixed) Add("--resource-pattern-type", "prefixed");

@@ -13,6 +13,8 @@ internal sealed class SinkFlags(Verb command)
             "URL"),
         Option(command, Sink.FormatKey,
             "Write records to files in this format, under --url or the brokers' sinks.files.dir", "jsonl|parquet"),
+        Option(command, Sink.SubjectsKey,
+            "Parquet: decode values with the schemas of these comma-separated subjects, and add a typed column for each field", "SUBJECTS"),
         Option(command, Sink.RecordsKey, "Maximum number of records per batch; default: 500 for HTTP, 100000 for files"),
         Option(command, Sink.BytesKey, "Close a batch once it reaches this many bytes; default: 1 MiB for HTTP, 16 MiB for files"),
         Option(command, Sink.LingerKey, "Time in milliseconds to wait for a batch to fill; default: 100 for HTTP, 60000 for files"),

@@ -9,7 +9,7 @@ internal static class DashboardCommands
 {
     private const string DeadLetterOptions = "--vhost --origin --group --reason --key --since --until --offsets --cause";
     private const string OffsetTargets = "--topic --to-earliest --to-latest --to-offset --to-datetime --shift-by --execute";
-    private const string AclResources = "--topic --group --transactional-id --cluster";
+    private const string AclResources = "--topic --group --transactional-id --subject --cluster";
     private const string AclEntries = $"{AclResources} --resource-pattern-type --operation "
         + "--allow-principal --deny-principal --allow-host --deny-host";
     private const string QuotaEntities = "--user --user-defaults --client-id --client-defaults --ip --ip-defaults";

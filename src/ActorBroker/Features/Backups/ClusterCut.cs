@@ -1,4 +1,5 @@
 using ActorBroker.Core.Backups;
+using ActorBroker.Core.Configs;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Metadata;
 
@@ -21,12 +22,11 @@ internal sealed record ClusterCut(MetadataImage Image, long StartedMs, long Time
     {
         using var turn = await environment.Cuts.TakeAsync(cancellation).ConfigureAwait(false);
         var leaders = new ClusterLogs(environment);
-        if (isRetry)
-            await leaders.DescribeAsync(CutRules.Stages(environment.Image).SelectMany(stage => stage), cancellation).ConfigureAwait(false);
+        if (isRetry) await leaders.DescribeAsync(CutRules.TopicsOf(environment.Image), cancellation).ConfigureAwait(false);
 
         var startedMs = environment.NowMs;
         var before = environment.Image;
-        var stages = CutRules.Stages(before).ToList();
+        var stages = CutRules.Stages(before, BrokerConfigs.SchemaRegistryTopic.Of(environment.Parts.Options.Settings)).ToList();
         var starts = await leaders.DescribeAsync(CutRules.ConsumedTopics(before), cancellation).ConfigureAwait(false);
         var logs = await environment.Commits.RunAsync(before, async () =>
         {

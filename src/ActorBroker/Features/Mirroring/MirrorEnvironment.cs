@@ -25,6 +25,9 @@ internal sealed record MirrorEnvironment(
 
     public TopicIds Ids { get; } = new(Parts.Environment.NewId);
 
+    /// <summary>The name of this cluster's schema registry topic, which may not exist.</summary>
+    public string RegistryTopic => Core.Configs.BrokerConfigs.SchemaRegistryTopic.Of(Parts.Options.Settings);
+
     public MetadataImage Image => Parts.Metadata.Current;
 
     /// <summary>The clock for timeouts and retries, which no test stops.</summary>

@@ -39,7 +39,7 @@ internal sealed class MirrorSync : MirrorRounds
         // The phases are read before the source, so that a promotion only relies on what the source said after it was requested.
         var image = Environment.Image;
         var source = _source.Cluster;
-        var catalog = new SourceCatalog(source, image, Mirror, findings);
+        var catalog = new SourceCatalog(source, image, Mirror, Environment.RegistryTopic, findings);
         var metadata = await source.ListAsync(Stopped).ConfigureAwait(false);
         var copies = await catalog.TopicsAsync(metadata, Stopped).ConfigureAwait(false);
         var isSettled = await SyncDefinitionsAsync(image, metadata, catalog, copies, findings).ConfigureAwait(false);

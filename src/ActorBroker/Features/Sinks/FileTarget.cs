@@ -12,15 +12,20 @@ namespace ActorBroker.Sinks;
 /// <remarks>The files of a batch replace all files of the partition that begin within the batch. Such files exist after a reset of the
 /// offsets, or if compaction has removed the first record of a file before the repetition.</remarks>
 /// <param name="open">Opens the store. It runs with the first batch, so that a failure is reported as the sink's problem.</param>
+/// <param name="schemas">Null if this broker has no schema registry.</param>
 /// <param name="threads">The threads that open the store and encode files.</param>
 internal sealed class FileTarget(
-    Sink sink, TopicId topic, TopicPartition source, Func<IObjectStore> open, MessageDispatcher threads, ILogger log) : ISinkTarget
+    Sink sink, TopicId topic, TopicPartition source, Func<IObjectStore> open, ISinkSchemas? schemas, MessageDispatcher threads,
+    ILogger log) : ISinkTarget
 {
     public const string Dispatcher = "sink-dispatcher";
 
     private const int MaxKnownFolders = 2 * SinkBatch.MaxDates;
 
     private readonly SinkFiles _names = new(topic, source.Partition, sink.Format!);
+
+    /// <summary>Null unless the sink has typed columns.</summary>
+    private readonly TypedBatches? _typed = sink.Subjects.Count > 0 ? new(sink, schemas, threads) : null;
 
     /// <summary>For each folder that was listed, the first offsets of those files of earlier writers that a batch must still
     /// replace.</summary>
@@ -29,14 +34,18 @@ internal sealed class FileTarget(
     /// <summary>Null before the first batch and after a failure.</summary>
     private IObjectStore? _store;
     private bool _hasWarned;
+    private bool _hasWarnedAboutValues;
+
+    private delegate ReadOnlyMemory<byte> Encoder(IEnumerable<RecordCopy> records);
 
     public async Task<SinkFailure?> DeliverAsync(List<RecordCopy> records, Offset from, Offset end, CancellationToken stopped)
     {
         try
         {
             _store ??= await threads.RunAsync(open).ConfigureAwait(false);
+            var encode = await EncoderForAsync(records, stopped).ConfigureAwait(false);
             foreach (var ofDate in await threads.RunAsync(() => GroupByDate(records)).ConfigureAwait(false))
-                await WriteAsync(_store, ofDate, from, end, stopped).ConfigureAwait(false);
+                await WriteAsync(_store, ofDate, encode, from, end, stopped).ConfigureAwait(false);
             return null;
         }
         catch (Exception e) // The actor reports the failure and retries the batch. The target may have changed by then.
@@ -55,18 +64,35 @@ internal sealed class FileTarget(
     }
 
     private async Task WriteAsync(
-        IObjectStore store, IGrouping<DateOnly, RecordCopy> records, Offset from, Offset end, CancellationToken stopped)
+        IObjectStore store, IGrouping<DateOnly, RecordCopy> records, Encoder encode, Offset from, Offset end, CancellationToken stopped)
     {
         stopped.ThrowIfCancellationRequested();
         var folder = $"{sink.Name}/{SinkFiles.FolderOf(records.Key)}/";
         var first = records.First().Offset;
         var earlier = await EarlierFilesInAsync(store, folder, from, stopped).ConfigureAwait(false);
         var superseded = earlier.FindAll(other => other >= from && other < end && other != first).ConvertAll(KeyOf);
-        var content = await threads.RunAsync(() => Encode(records)).ConfigureAwait(false);
+        var content = await threads.RunAsync(() => encode(records)).ConfigureAwait(false);
         await store.ReplaceAsync(superseded, KeyOf(first), content, stopped).ConfigureAwait(false);
         earlier.RemoveAll(other => other < end);
 
         string KeyOf(Offset offset) => folder + _names.NameOf(offset);
+    }
+
+    private async Task<Encoder> EncoderForAsync(List<RecordCopy> records, CancellationToken stopped)
+    {
+        if (_typed is null) return Encode;
+        var decoder = await _typed.DecoderForAsync(records, stopped).ConfigureAwait(false);
+        var file = await threads.RunAsync(() => new TypedParquetFile(source, decoder)).ConfigureAwait(false);
+        return ofDate => Encode(file, ofDate);
+    }
+
+    private ReadOnlyMemory<byte> Encode(TypedParquetFile file, IEnumerable<RecordCopy> records)
+    {
+        var content = file.Of(records);
+        if (_hasWarnedAboutValues || file.FirstError is not var (offset, reason)) return content;
+        Log.NotDecoded(log, sink.Name, offset, source, reason.ReplaceLineEndings(" "));
+        _hasWarnedAboutValues = true;
+        return content;
     }
 
     private ReadOnlyMemory<byte> Encode(IEnumerable<RecordCopy> records) =>

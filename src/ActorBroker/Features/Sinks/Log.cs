@@ -22,4 +22,9 @@ internal static partial class Log
         "The record at offset {Offset} of {Partition} has an out-of-range timestamp ({TimestampMs}); sink '{Sink}' will write such "
         + "records to {Folder}")]
     public static partial void NoDate(ILogger log, Offset offset, TopicPartition partition, long timestampMs, string sink, string folder);
+
+    [LoggerMessage(13110, LogLevel.Warning,
+        "Sink '{Sink}' could not fully decode offset {Offset} of {Partition}; such records keep their raw value and have a decode_error: "
+        + "{Reason}")]
+    public static partial void NotDecoded(ILogger log, string sink, Offset offset, TopicPartition partition, string reason);
 }

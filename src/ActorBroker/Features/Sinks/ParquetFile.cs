@@ -3,22 +3,58 @@ using System.Text.Json.Serialization;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using Parquet;
+using Parquet.Schema;
 using Parquet.Serialization;
 using Parquet.Serialization.Attributes;
 
 namespace ActorBroker.Sinks;
 
-/// <summary>Encodes records as Parquet, with the columns of Spark's source for Kafka. Only this class uses Parquet.Net, so a broker loads
-/// that library with its first such file.</summary>
-internal static class ParquetFile
+/// <summary>Encodes records as Parquet, with the columns of Spark's source for Kafka. Only the classes for Parquet use Parquet.Net, so
+/// a broker loads that library with its first such file.</summary>
+internal sealed class ParquetFile
 {
+    private readonly ParquetSchema _schema = typeof(Row).GetParquetSchema(forWriting: false);
+
+    public static ParquetOptions Options => new() { CompressionMethod = CompressionMethod.Snappy };
+
+    /// <summary>The columns, for a file that adds others.</summary>
+    public IReadOnlyList<Field> Fields => _schema.Fields;
+
     public static ReadOnlyMemory<byte> Of(TopicPartition source, IEnumerable<RecordCopy> records)
     {
         using var bytes = new MemoryStream();
-        var options = new ParquetOptions { CompressionMethod = CompressionMethod.Snappy };
         // A stream in memory never waits, so the task is complete when the call returns.
-        ParquetSerializer.SerializeAsync(records.Select(record => RowOf(source, record.View)), bytes, options).GetAwaiter().GetResult();
+        ParquetSerializer.SerializeAsync(records.Select(record => RowOf(source, record.View)), bytes, Options).GetAwaiter().GetResult();
         return bytes.GetBuffer().AsMemory(0, (int)bytes.Length);
+    }
+
+    /// <summary>Writes the <see cref="Fields"/> of a row group. The serializer can't be used, because it writes only whole files.</summary>
+    public async Task WriteAsync(ParquetRowGroupWriter group, TopicPartition source, List<RecordCopy> records)
+    {
+        var rows = records.ConvertAll(record => RowOf(source, record.View));
+        var fields = _schema.GetDataFields();
+        await group.WriteAsync(fields[0], rows.ConvertAll(row => row.Topic)).ConfigureAwait(false);
+        await group.WriteAsync<int>(fields[1], rows.Select(row => row.Partition).ToArray()).ConfigureAwait(false);
+        await group.WriteAsync<long>(fields[2], rows.Select(row => row.Offset).ToArray()).ConfigureAwait(false);
+        await group.WriteAsync<DateTime>(fields[3], rows.Select(row => row.Timestamp).ToArray()).ConfigureAwait(false);
+        await group.WriteAsync(fields[4], rows.ConvertAll(row => row.Key)).ConfigureAwait(false);
+        await group.WriteAsync(fields[5], rows.ConvertAll(row => row.Value)).ConfigureAwait(false);
+        await WriteHeadersAsync(group, fields[6], fields[7], rows).ConfigureAwait(false);
+    }
+
+    /// <summary>In Parquet's encoding of lists, an empty list has one entry without a value, and repetition level 0 starts a row.</summary>
+    private async Task WriteHeadersAsync(ParquetRowGroupWriter group, DataField keyField, DataField valueField, List<Row> rows)
+    {
+        var emptyList = Fields[^1].MaxDefinitionLevel - 1;
+        var headers = rows.SelectMany(row => row.Headers.DefaultIfEmpty()).ToList();
+        var repetitions = rows.SelectMany(row => row.Headers.DefaultIfEmpty().Select((_, index) => Math.Min(index, 1))).ToArray();
+        var keys = headers.OfType<Header>().Select(header => header.Key.AsMemory()).ToArray();
+        var values = headers.Select(header => header?.Value).OfType<byte[]>().Select(value => new ReadOnlyMemory<byte>(value)).ToArray();
+        var keyLevels = headers.Select(header => header is null ? emptyList : keyField.MaxDefinitionLevel).ToArray();
+        var valueLevels = headers
+            .Select(header => header is null ? emptyList : valueField.MaxDefinitionLevel - (header.Value is null ? 1 : 0)).ToArray();
+        await group.WriteAllPartsAsync<ReadOnlyMemory<char>>(keyField, keys, keyLevels, repetitions, default).ConfigureAwait(false);
+        await group.WriteAllPartsAsync<ReadOnlyMemory<byte>>(valueField, values, valueLevels, repetitions, default).ConfigureAwait(false);
     }
 
     private static Row RowOf(TopicPartition source, in RecordView record)

@@ -100,7 +100,7 @@ internal sealed class SinkRunner : PartitionRunner
     {
         var threads = Context.System.Dispatchers.Lookup(FileTarget.Dispatcher);
         var open = sink.Bucket is { } url ? BucketOpener(url) : DirectoryOpener(threads);
-        return new(sink, topic, partition, open, threads, _environment.Log);
+        return new(sink, topic, partition, open, _environment.Schemas, threads, _environment.Log);
     }
 
     /// <summary>Without the package, no URL is allowed. <see cref="SinkPolicy"/> then stops the sink before it opens its store.</summary>
@@ -140,4 +140,7 @@ internal sealed record SinksEnvironment(
 {
     /// <summary>Null unless the application has the object storage package.</summary>
     public CreateBuckets? Buckets { get; init; }
+
+    /// <summary>Null unless the broker has a schema registry.</summary>
+    public ISinkSchemas? Schemas { get; init; }
 }

@@ -1,4 +1,5 @@
 using ActorBroker.Client.Connections;
+using ActorBroker.Core.Security;
 using ActorBroker.Kafka;
 using Akka.Actor;
 
@@ -22,8 +23,11 @@ internal sealed class InProcessGateway : ReceiveActor
                 Sender.Tell(new InProcessConnector.Refused($"The broker has too many connections ({limit})."));
             else
             {
-                connections.Serve(new InProcessSocket(open.Stream, open.User, open.Throttled), client, clientHost, host);
+                connections.Serve(new InProcessSocket(open.Stream, PrincipalOf(open), open.Throttled), client, clientHost, host);
                 Sender.Tell(new InProcessConnector.Opened(host, port));
             }
         });
+
+    private static KafkaPrincipal? PrincipalOf(InProcessConnector.Open open) =>
+        open.IsBroker ? KafkaPrincipal.Broker : open.User is { } user ? new(KafkaPrincipal.User, user) : null;
 }

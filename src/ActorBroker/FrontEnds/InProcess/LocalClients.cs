@@ -18,6 +18,15 @@ internal static class LocalClients
         return InProcessConnector.OptionsFor(gateway, settings, TlsTransport.ConnectorOf(settings), SuperUserOf(options));
     }
 
+    /// <summary>Like <see cref="OptionsOf"/>, but this broker allows everything even if <c>super.users</c> is empty. The client must
+    /// never send a request that a user has supplied.</summary>
+    public static ClientOptions OwnOptionsOf(BrokerOptions options, IActorRef gateway)
+    {
+        var settings = SettingsOf(options, options.InterBroker.User, isBroker: true);
+        var connector = new InProcessConnector(gateway, TlsTransport.ConnectorOf(settings)) { IsBroker = true };
+        return new(settings) { BootstrapServers = [InProcessConnector.Address], Connect = connector.ConnectAsync };
+    }
+
     /// <param name="login">The login at other brokers, or null for no login.</param>
     /// <param name="isBroker">True if the client uses the certificate of this broker.</param>
     public static ClientSettings SettingsOf(BrokerOptions options, SaslUser? login, bool isBroker)

@@ -15,6 +15,16 @@ public class BackupRulesTests
     private readonly Clusters _cluster = Clusters.Of(3);
 
     [Fact]
+    public void A_cut_reads_the_schema_registry_last_so_that_it_has_the_schemas_of_all_records()
+    {
+        var cluster = Clusters.Of(1);
+        foreach (var topic in (string[])["A", "_schemas", "a"]) cluster.Create(topic);
+        Assert.Equal(
+            ["A a", "_schemas"],
+            CutRules.Stages(cluster.Image, "_schemas").Select(stage => string.Join(' ', stage.Select(topic => topic.Name))));
+    }
+
+    [Fact]
     public void A_cluster_whose_upgrade_is_not_finalized_has_no_backups()
     {
         var cluster = Clusters.Of(1, versions: new(MetadataVersion.V7, MetadataVersion.V7));

@@ -1,4 +1,5 @@
 using ActorBroker.Core.Controller;
+using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 
@@ -26,6 +27,17 @@ public class AclRulesTests
             [wildcard, prefixed],
             Delete(cluster, AclFilter.All with { ResourceNameFilter = "orders", PatternTypeFilter = AclPatternType.Match }).Acls);
         Assert.Equal<Acl>([other], cluster.Image.Acls.All);
+    }
+
+    [Fact]
+    public void An_acl_for_a_subject_requires_upgraded_brokers_and_denies_only_operations_that_exist()
+    {
+        var denial = Read with { ResourceType = AclResourceType.Subject, ResourceName = "a b", PermissionType = AclPermission.Deny };
+        var old = Clusters.Of(1, versions: new(MetadataVersion.V8, MetadataVersion.V8));
+        Assert.Equal([ErrorCode.UnsupportedVersion, ErrorCode.None], Create(old, denial, Read).Select(result => result.Error));
+        Assert.Equal(
+            [ErrorCode.None, ErrorCode.InvalidRequest],
+            Create(Clusters.Of(1), denial, denial with { Operation = AclOperation.Create }).Select(result => result.Error));
     }
 
     [Fact]

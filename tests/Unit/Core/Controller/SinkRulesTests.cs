@@ -148,6 +148,19 @@ public sealed class SinkRulesTests
         Assert.True(Add("a", "other?format=jsonl").IsOk);
     }
 
+    [Theory]
+    [InlineData("s?format=jsonl&value.subjects=a-value", "to be parquet")]
+    [InlineData("s?format=parquet&value.subjects=a-value,", "list of subject names")]
+    [InlineData("s?format=parquet&value.subjects=*", "list of subject names")]
+    [InlineData("s?format=parquet&value.subjects=a-value", "metadata.version 9")]
+    public void Typed_columns_require_Parquet_named_subjects_and_upgraded_brokers(string sink, string problem)
+    {
+        var cluster = new Clusters { Policy = Allowing, Versions = new(MetadataVersion.V8, MetadataVersion.V8) };
+        cluster.Register(0);
+        cluster.Create("a");
+        Assert.Contains(problem, Change(cluster, SinkOperation.Create, "a", sink).Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void The_number_of_sinks_is_limited()
     {

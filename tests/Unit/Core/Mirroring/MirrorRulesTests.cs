@@ -61,14 +61,27 @@ public class MirrorRulesTests
     }
 
     [Fact]
+    public void The_acls_of_subjects_never_apply_to_a_registry_that_is_not_mirrored()
+    {
+        Acl all = new(AclResourceType.Subject, "*", AclPatternType.Literal, "User:a", "*", AclOperation.All, AclPermission.Allow);
+        Assert.Empty(AclSelection.Changes(_cluster.Image, Mirror, new HashSet<string> { "t" }, "_schemas", [all], new()).Created);
+        Assert.Single(AclSelection.Changes(_cluster.Image, Mirror, new HashSet<string> { "t" }, "t", [all], new()).Created);
+    }
+
+    [Fact]
+    public void A_registry_topic_with_another_name_needs_a_setting() => Assert.Contains(
+        "schema.registry.topic=ids", CopiedRegistry.WarningFor(_cluster.Image, "_schemas", "ids", new(1), isSelected: true),
+        StringComparison.Ordinal);
+
+    [Fact]
     public void A_wildcard_is_narrowed_if_it_would_grant_access_to_a_local_topic()
     {
         Acl all = new(AclResourceType.Topic, "*", AclPatternType.Literal, "User:a", "*", AclOperation.Read, AclPermission.Allow);
-        Assert.Equal([all], AclSelection.Changes(_cluster.Image, Mirror, new HashSet<string> { "t" }, [all], new()).Created);
+        Assert.Equal([all], AclSelection.Changes(_cluster.Image, Mirror, new HashSet<string> { "t" }, "_schemas", [all], new()).Created);
 
         var withLocal = _cluster.Image.Apply(new MetadataEvent.TopicCreated(_cluster.Image.Topic("t")! with { Name = "own", Id = new(7) }));
 
-        var (created, _) = AclSelection.Changes(withLocal, Mirror, new HashSet<string> { "t" }, [all], new());
+        var (created, _) = AclSelection.Changes(withLocal, Mirror, new HashSet<string> { "t" }, "_schemas", [all], new());
         Assert.Equal([all with { ResourceName = "t" }], created);
     }
 

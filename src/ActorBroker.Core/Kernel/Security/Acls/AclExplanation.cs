@@ -87,6 +87,7 @@ internal static class AclExplanation
         AclResourceType.Topic => "topic",
         AclResourceType.Group => "group",
         AclResourceType.TransactionalId => "transactional ID",
+        AclResourceType.Subject => "subject",
         _ => $"{type}",
     };
 }

@@ -54,6 +54,11 @@ internal static class AclMatching
         && (filter.Operation == AclOperation.Any || filter.Operation == acl.Operation)
         && (filter.PermissionType == AclPermission.Any || filter.PermissionType == acl.PermissionType);
 
+    /// <summary>True if a response to the filter may list the ACL. Kafka's clients fail on a resource type that they don't know.</summary>
+    /// <param name="includeSubjects">True if the client has asked for the ACLs of subjects.</param>
+    public static bool Lists(this AclFilter filter, Acl acl, bool includeSubjects) =>
+        acl.ResourceType is not AclResourceType.Subject || includeSubjects || filter.ResourceTypeFilter is AclResourceType.Subject;
+
     private static bool SelectsPattern(this AclFilter filter, Acl acl) => filter.PatternTypeFilter switch
     {
         AclPatternType.Match => filter.ResourceNameFilter is not { } name || acl.MatchesName(name),

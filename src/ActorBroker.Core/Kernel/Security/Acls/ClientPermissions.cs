@@ -41,7 +41,7 @@ internal sealed class ClientPermissions(
     private static readonly AclResourceType[] Types = Enum.GetValues<AclResourceType>();
 
     private readonly string _principal = principal.ToString();
-    private readonly bool _hasAll = policy.SuperUsers.Contains(principal.ToString());
+    private readonly bool _hasAll = principal == KafkaPrincipal.Broker || policy.SuperUsers.Contains(principal.ToString());
 
     /// <summary>Allowed operations as bits, by the resource's type and name. The name may be in UTF-8.</summary>
     private readonly Dictionary<string, int>.AlternateLookup<ReadOnlySpan<byte>>[] _allowed =

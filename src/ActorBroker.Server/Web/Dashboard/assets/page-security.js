@@ -6,7 +6,10 @@ import { actions, answer, badge, change, code, filter, heading, link, localTable
 
 const operations = ['Read', 'Write', 'Describe', 'Create', 'Delete', 'Alter', 'DescribeConfigs', 'AlterConfigs', 'ClusterAction', 'IdempotentWrite', 'All'];
 /** The flag of each resource type, and its name for people. */
-const resources = { Topic: ['topic', 'topic'], Group: ['group', 'group'], TransactionalId: ['transactional-id', 'transactional id'], Cluster: ['cluster', 'cluster'] };
+const resources = {
+  Topic: ['topic', 'topic'], Group: ['group', 'group'], TransactionalId: ['transactional-id', 'transactional id'],
+  Subject: ['subject', 'subject'], Cluster: ['cluster', 'cluster'],
+};
 const resourceOptions = Object.entries(resources).map(([type, [, text]]) => [type, text]);
 const resourceFlag = (type, name) => ({ [resources[type]?.[0] ?? 'topic']: type === 'Cluster' || name });
 const resourceText = (type, name) => type === 'Cluster' ? 'the cluster' : [`${resources[type]?.[1] ?? type} `, code(name)];

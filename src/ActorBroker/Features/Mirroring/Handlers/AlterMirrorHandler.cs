@@ -103,7 +103,7 @@ internal sealed class AlterMirrorHandler(MirrorEnvironment environment) : ApiHan
     {
         await using var source = new SourceCluster(mirror, environment);
         var metadata = await source.ListAsync(timeout).ConfigureAwait(false);
-        var catalog = new SourceCatalog(source, image, mirror, findings);
+        var catalog = new SourceCatalog(source, image, mirror, environment.RegistryTopic, findings);
         var topics = await catalog.TopicsAsync(metadata, timeout).ConfigureAwait(false);
         await catalog.GroupsAsync(timeout).ConfigureAwait(false); // This also reaches each of the source's brokers.
         await catalog.AclChangesAsync(topics, timeout).ConfigureAwait(false);

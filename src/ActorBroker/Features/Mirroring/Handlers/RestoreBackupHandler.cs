@@ -44,7 +44,7 @@ internal sealed class RestoreBackupHandler(MirrorEnvironment environment) : ApiH
             return new(ErrorCode.InvalidRequest, problem);
 
         var findings = new Findings();
-        foreach (var warning in plan.WarningsIn(image)) findings.Warn(warning);
+        foreach (var warning in plan.WarningsIn(image, environment.RegistryTopic)) findings.Warn(warning);
         if (settings.IsWholeCluster && plan.Source.Acls.All.Count > 0 && AclConfigs.PolicyOf(environment.Parts.Options.Settings) is null)
             findings.Warn($"This cluster has no {BrokerConfigs.AuthorizerClassName}, so the restored ACLs have no effect yet.");
         new RestoredDefinitions(plan, settings, image).AfterRecords(environment.Parts.Options.Settings, environment.Ids.Next, findings);

@@ -9,8 +9,9 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Mirroring.Source;
 
 /// <summary>Lists what a mirror selects on its source. <see cref="SourceCluster.IsFailure"/> recognizes the exceptions.</summary>
+/// <param name="registry">The name of this cluster's schema registry topic.</param>
 /// <param name="findings">Receives what can't be copied.</param>
-internal sealed class SourceCatalog(SourceCluster source, MetadataImage image, MirrorImage mirror, Findings findings)
+internal sealed class SourceCatalog(SourceCluster source, MetadataImage image, MirrorImage mirror, string registry, Findings findings)
 {
     private const int TopicsPerRequest = 500;
 
@@ -35,6 +36,7 @@ internal sealed class SourceCatalog(SourceCluster source, MetadataImage image, M
                 if (TopicSelection.CopyOf(image, mirror, topic, configs, findings) is { } copy) copies.Add(copy);
             }
         }
+        WarnAboutRegistries(metadata, copies);
         return copies.Exists(copy => TopicSelection.HasOwner(copy.Role.Kind))
             ? await WithOwnersAsync(copies, cancellation).ConfigureAwait(false)
             : copies;
@@ -58,7 +60,16 @@ internal sealed class SourceCatalog(SourceCluster source, MetadataImage image, M
     {
         if (!new MirrorSettings(mirror.Options).SyncsAcls) return ([], []);
         var acls = await new AclAdmin(source.Client).ListAsync(AclFilter.All, cancellation).ConfigureAwait(false);
-        return AclSelection.Changes(image, mirror, topics.Select(topic => topic.Name).ToHashSet(), acls, findings);
+        return AclSelection.Changes(image, mirror, topics.Select(topic => topic.Name).ToHashSet(), registry, acls, findings);
+    }
+
+    private void WarnAboutRegistries(MetadataResponse metadata, List<SourceTopic> copies)
+    {
+        foreach (var topic in metadata.Topics.Where(topic => CopiedRegistry.Is(topic.Name!, topic.Kind, registry)))
+        {
+            var isSelected = copies.Exists(copy => copy.Name == topic.Name);
+            if (CopiedRegistry.WarningFor(image, registry, topic.Name!, topic.FirstId(), isSelected) is { } warning) findings.Warn(warning);
+        }
     }
 
     private async Task<List<SourceTopic>> WithOwnersAsync(List<SourceTopic> copies, CancellationToken cancellation)

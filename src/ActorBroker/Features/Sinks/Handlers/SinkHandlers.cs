@@ -26,8 +26,10 @@ internal sealed class DescribeSinksHandler(MetadataCache metadata) : ApiHandler<
     }
 }
 
-/// <summary>A sink reads its topic and writes dead letters on behalf of the client, so the client needs these permissions itself.</summary>
-internal sealed class AlterSinkHandler(IController controller, TopicIds ids) : ApiHandler<AlterSinkRequest, AlterSinkResponse>
+/// <summary>A sink reads its topic and schemas and writes dead letters on behalf of the client, so the client needs these permissions
+/// itself.</summary>
+internal sealed class AlterSinkHandler(IController controller, TopicIds ids, bool hasRegistry)
+    : ApiHandler<AlterSinkRequest, AlterSinkResponse>
 {
     protected override Rule Permissions => new Rule()
         .Request(Permission.AlterTopicConfigs, request => request.Topic, Denied)
@@ -43,10 +45,20 @@ internal sealed class AlterSinkHandler(IController controller, TopicIds ids) : A
             if (options.ContainsKey(key)) return new(ErrorCode.InvalidRequest, $"Option '{key}' is specified more than once.");
             options.Add(key, value);
         }
+        if (options.TryGetValue(Sink.SubjectsKey, out var subjects) && CheckSubjects(subjects, context) is { } rejection) return rejection;
         var command = new ControllerCommand.ChangeSink(request.Operation, request.Name, request.Topic, ids.Next(), options.ToImmutable());
         var answer = await controller.AskAsync(context, command, timeoutMs: 0, failure => new ControllerCommand.ChangeSink.Answer(failure))
             .ConfigureAwait(false);
         return new(answer.Result.Error, answer.Result.Message);
+    }
+
+    private AlterSinkResponse? CheckSubjects(string subjects, RequestContext context)
+    {
+        if (!hasRegistry) return new(ErrorCode.InvalidConfig, $"Can't use '{Sink.SubjectsKey}': {TypedBatches.NoRegistry}.");
+        var read = new Permission(AclOperation.Read, AclResourceType.Subject);
+        return Array.Find(Sink.SubjectsOf(subjects), subject => context.Permissions?.Check(read, subject) is false) is { } denied
+            ? new(Need.ErrorOf(read.Type), $"The client does not have Read permission on subject '{denied}'.")
+            : null;
     }
 
     private static AlterSinkResponse Denied(AlterSinkRequest request, Need need) => new(need.Error, need.Message);

@@ -21,7 +21,7 @@ internal sealed class DescribeAclsHandler(MetadataCache metadata) : ApiHandler<D
             return new(new DescribeAclsResponse { ErrorCode = ErrorCode.SecurityDisabled, ErrorMessage = Authorizer.None.Message });
         if (AclRules.ProblemWith(request.Filter) is { } problem)
             return new(new DescribeAclsResponse { ErrorCode = ErrorCode.InvalidRequest, ErrorMessage = problem });
-        var found = metadata.Current.Acls.All.Where(request.Filter.Selects)
+        var found = metadata.Current.Acls.All.Where(request.Filter.Selects).Where(acl => request.Filter.Lists(acl, request.IncludeSubjects))
             .GroupBy(static acl => (acl.ResourceType, acl.ResourceName, acl.PatternType));
         return new(new DescribeAclsResponse
         {
@@ -61,9 +61,10 @@ internal sealed class DeleteAclsHandler(IController controller) : ApiHandler<Del
             ? All(Authorizer.None)
             : await controller.AskAsync(context, new ControllerCommand.DeleteAcls([.. request.Filters]), timeoutMs: 0, All)
                 .ConfigureAwait(false);
-        return new([.. answer.Results.Select(static result => new DeleteAclsResponse.FilterResult(
+        return new([.. answer.Results.Zip(request.Filters, (result, filter) => new DeleteAclsResponse.FilterResult(
             result.Result.Error, result.Result.Message,
-            [.. result.Acls.Select(static acl => new DeleteAclsResponse.MatchingAcl(ErrorCode.None, null, acl))]))]);
+            [.. result.Acls.Where(acl => filter.Lists(acl, request.IncludeSubjects))
+                .Select(static acl => new DeleteAclsResponse.MatchingAcl(ErrorCode.None, null, acl))]))]);
 
         ControllerCommand.DeleteAcls.Answer All(ApiResult outcome) =>
             new([.. request.Filters.Select(_ => new DeletedAcls(outcome, ImmutableArray<Acl>.Empty))]);
