@@ -10,7 +10,7 @@ internal sealed class AclAdmin(KafkaClient client)
     public Task<List<Acl>> ListAsync(AclFilter filter, CancellationToken cancellation) =>
         Retry.RunAsync(client.Options, async token =>
         {
-            var request = new DescribeAclsRequest(filter) { IncludeSubjects = true };
+            var request = DescribeAclsRequest.Of(filter) with { IncludeSubjects = true };
             var response = await (await client.ControllerAsync(token)).SendAsync(request, token);
             KafkaException.ThrowIfError(response.ErrorCode, response.ErrorMessage);
             return response.Resources.SelectMany(r => r.Acls.Select(a => new Acl(

@@ -105,7 +105,7 @@ public sealed class ApiVersionsTests : AcceptanceTest
         await EachVersionAsync(new DescribeTransactionsRequest(["x"]));
         await EachVersionAsync(new ListTransactionsRequest([], []));
         await EachVersionAsync(new UpdateFeaturesRequest([new(ApiVersionsResponse.MetadataVersion, 2)], 60_000));
-        await EachVersionAsync(new DescribeAclsRequest(AclFilter.All));
+        await EachVersionAsync(DescribeAclsRequest.Of(AclFilter.All));
         await EachVersionAsync(new CheckAccessRequest(Principal: null, "*", AclOperation.Read, AclResourceType.Topic, "t"));
         await EachVersionAsync(new DescribeDenialsRequest(Principal: null));
         await EachVersionAsync(new ListConfigResourcesRequest([]));

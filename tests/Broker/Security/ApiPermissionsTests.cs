@@ -176,11 +176,11 @@ public sealed class ApiPermissionsTests : IAsyncLifetime
         var acl = new Acl(AclResourceType.Group, "team-", AclPatternType.Prefixed, "User:bob", "*", AclOperation.Read, AclPermission.Allow);
         Assert.Equal(ErrorCode.None, Assert.Single((await _client.AskAsync(new CreateAclsRequest([acl]))).Results).ErrorCode);
         var filter = AclFilter.All with { PrincipalFilter = "User:bob" };
-        var described = Assert.Single((await _client.AskAsync(new DescribeAclsRequest(filter))).Resources);
+        var described = Assert.Single((await _client.AskAsync(DescribeAclsRequest.Of(filter))).Resources);
         Assert.Equal(("team-", AclPatternType.Prefixed), (described.ResourceName, described.PatternType));
         Assert.Equal(
             acl, Assert.Single(Assert.Single((await _client.AskAsync(new DeleteAclsRequest([filter]))).FilterResults).MatchingAcls).Acl);
-        Assert.Empty((await _client.AskAsync(new DescribeAclsRequest(filter))).Resources);
+        Assert.Empty((await _client.AskAsync(DescribeAclsRequest.Of(filter))).Resources);
     }
 
     [Fact]
@@ -188,7 +188,7 @@ public sealed class ApiPermissionsTests : IAsyncLifetime
     {
         await using var open = await EmbeddedBroker.StartAsync();
         using var client = await BrokerClient.ConnectAsync(open);
-        Assert.Equal(ErrorCode.SecurityDisabled, (await client.AskAsync(new DescribeAclsRequest(AclFilter.All))).ErrorCode);
+        Assert.Equal(ErrorCode.SecurityDisabled, (await client.AskAsync(DescribeAclsRequest.Of(AclFilter.All))).ErrorCode);
     }
 
     private async Task ChangeAsync(

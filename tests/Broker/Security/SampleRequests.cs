@@ -67,7 +67,7 @@ internal static class SampleRequests
         ApiKey.WriteTxnMarkers => FirstError(client, new WriteTxnMarkersRequest([new(1, 0, true, [new("t", [0])], 0)])),
         ApiKey.DescribeProducers => FirstError(client, new DescribeProducersRequest([new("t", [0])])),
         ApiKey.DescribeTransactions => FirstError(client, new DescribeTransactionsRequest(["x"])),
-        ApiKey.DescribeAcls => FirstError(client, new DescribeAclsRequest(AclFilter.All)),
+        ApiKey.DescribeAcls => FirstError(client, DescribeAclsRequest.Of(AclFilter.All)),
         ApiKey.CreateAcls => FirstError(client, new CreateAclsRequest([AnAcl])),
         ApiKey.DeleteAcls => FirstError(client, new DeleteAclsRequest([AclFilter.All with { PrincipalFilter = AnAcl.Principal }])),
         ApiKey.DescribeClientQuotas => FirstError(client, new DescribeClientQuotasRequest([])),

@@ -22,10 +22,10 @@ public sealed class SubjectAclAdminTests
         Assert.Equal(["Group", "Subject"], (await site.QueryAsync("acls list")).AsArray().Select(acl => $"{acl!["resourceType"]}"));
         foreach (var version in (short[])[1, 3])
         {
-            var described = await broker.Client.AskAsync(new DescribeAclsRequest(AclFilter.All), version);
+            var described = await broker.Client.AskAsync(DescribeAclsRequest.Of(AclFilter.All), version);
             Assert.Equal(AclResourceType.Group, Assert.Single(described.Resources).ResourceType);
         }
-        var ofSubjects = new DescribeAclsRequest(AclFilter.All with { ResourceTypeFilter = AclResourceType.Subject });
+        var ofSubjects = DescribeAclsRequest.Of(AclFilter.All with { ResourceTypeFilter = AclResourceType.Subject });
         Assert.Single((await broker.Client.AskAsync(ofSubjects)).Resources);
 
         var deleted = await broker.Client.AskAsync(new DeleteAclsRequest([AclFilter.All]));

@@ -19,9 +19,10 @@ internal sealed class DescribeAclsHandler(MetadataCache metadata) : ApiHandler<D
     {
         if (context.Permissions is null)
             return new(new DescribeAclsResponse { ErrorCode = ErrorCode.SecurityDisabled, ErrorMessage = Authorizer.None.Message });
-        if (AclRules.ProblemWith(request.Filter) is { } problem)
+        var filter = request.Filter();
+        if (AclRules.ProblemWith(filter) is { } problem)
             return new(new DescribeAclsResponse { ErrorCode = ErrorCode.InvalidRequest, ErrorMessage = problem });
-        var found = metadata.Current.Acls.All.Where(request.Filter.Selects).Where(acl => request.Filter.Lists(acl, request.IncludeSubjects))
+        var found = metadata.Current.Acls.All.Where(filter.Selects).Where(acl => filter.Lists(acl, request.IncludeSubjects))
             .GroupBy(static acl => (acl.ResourceType, acl.ResourceName, acl.PatternType));
         return new(new DescribeAclsResponse
         {
