@@ -64,6 +64,8 @@ public class RoundTripTests
         MetadataRequest metadata => metadata.IncludeKinds,
         DeleteRecordsRequest delete => delete.AsOwner,
         CreatePartitionsRequest create => create.AsOwner,
+        DescribeAclsRequest describe => describe.IncludeSubjects,
+        DeleteAclsRequest delete => delete.IncludeSubjects,
         ApiVersionsResponse => true,
         _ => false,
     };
