@@ -41,7 +41,7 @@ internal static class TypedColumns
 
     /// <summary>Readers derive the column <c>date</c> from the folder's name.</summary>
     private static readonly string[] Reserved =
-        ["topic", "partition", "offset", "timestamp", "key", "value", "headers", "date", SchemaId, Error];
+        ["", "topic", "partition", "offset", "timestamp", "key", "value", "headers", "date", SchemaId, Error];
 
     /// <returns>A column for each of the first <see cref="MaxColumns"/> field names, with a type that suits all its variants.</returns>
     public static List<(string Name, ValueField Field)> Of(IEnumerable<ValueField> fields)
@@ -74,7 +74,7 @@ internal static class TypedColumns
     private static string Rename(string field, HashSet<string> taken)
     {
         var name = Sanitize(field);
-        if (name.Length == 0 || taken.Contains(name)) name = Prefix + name;
+        if (taken.Contains(name)) name = Prefix + name;
         var unique = name;
         for (var number = 2; !taken.Add(unique); number++) unique = $"{name}_{number}";
         return unique;
