@@ -16,22 +16,20 @@ internal sealed class Queries(RegistryStore store, SchemaCache cache)
     /// <summary>Parsing and comparing schemas must not take all processors away from producers and consumers.</summary>
     private readonly SemaphoreSlim _processors = new(Math.Max(1, Environment.ProcessorCount / 4));
 
-    public Task<RegistryResponse> RunAsync(Func<RegistryState, RegistryResponse> query) =>
-        store.ReadAsync((state, _) => Task.FromResult(query(state)));
+    /// <param name="allowsStale">True only for lookups that producers and consumers need, which must survive an outage. Lists and
+    /// compatibility checks would be wrong rather than old.</param>
+    public Task<RegistryResponse> RunAsync(
+        RegistryRequest request, Func<RegistryState, RegistryResponse> query, bool allowsStale = false) => request.MayParse
+        ? RunExpensiveAsync(request, (state, _) => query(state), allowsStale)
+        : store.ReadAsync((state, _) => Task.FromResult(query(state)), allowsStale);
 
-    /// <summary>Runs a query that parses schemas, or whose cost grows with the whole registry.</summary>
-    public Task<T> RunExpensiveAsync<T>(Func<RegistryState, CancellationToken, T> query) => store.ReadAsync(async (state, cancellation) =>
-    {
-        await _processors.WaitAsync(cancellation).ConfigureAwait(false);
-        try
-        {
-            return query(state, cancellation);
-        }
-        finally
-        {
-            _processors.Release();
-        }
-    });
+    /// <summary>Runs a query that parses schemas, or whose cost grows with the whole registry. Users take turns.</summary>
+    /// <inheritdoc cref="RunAsync" path="/param"/>
+    public Task<T> RunExpensiveAsync<T>(
+        RegistryRequest request, Func<RegistryState, CancellationToken, T> query, bool allowsStale = false) => store.ReadAsync(
+        (state, cancellation) => HoldAsync(
+            request.Turn!, () => HoldAsync(_processors, () => Task.FromResult(query(state, cancellation)), cancellation), cancellation),
+        allowsStale);
 
     public static JsonArray ArrayOf(IEnumerable<int> numbers) => new([.. numbers.Select(number => JsonValue.Create(number))]);
 
@@ -63,5 +61,18 @@ internal sealed class Queries(RegistryStore store, SchemaCache cache)
                 throw RegistryException.Unsupported("Responses with format=resolved"),
             _ => definition.Text,
         };
+    }
+
+    private static async Task<T> HoldAsync<T>(SemaphoreSlim semaphore, Func<Task<T>> work, CancellationToken cancellation)
+    {
+        await semaphore.WaitAsync(cancellation).ConfigureAwait(false);
+        try
+        {
+            return await work().ConfigureAwait(false);
+        }
+        finally
+        {
+            semaphore.Release();
+        }
     }
 }

@@ -17,8 +17,8 @@ internal sealed class RegistrationEndpoints(RegistryStore store, Queries queries
         var registration = Read(request, subject);
 
         // Producers register their schema at every start. That must not queue behind changes, or fail while the log is unavailable.
-        var result = await queries.RunExpensiveAsync((state, cancellation) => registration.Decide(state, cache, cancellation))
-            .ConfigureAwait(false);
+        var result = await queries.RunExpensiveAsync(
+            request, (state, cancellation) => registration.Decide(state, cache, cancellation), allowsStale: true).ConfigureAwait(false);
         var (key, schema, _) = result.Result;
         if (!result.Records.IsEmpty)
         {
@@ -35,13 +35,13 @@ internal sealed class RegistrationEndpoints(RegistryStore store, Queries queries
     {
         request.Caller.Require(AclOperation.Read, subject);
         var wanted = Read(request, subject);
-        return queries.RunExpensiveAsync<RegistryResponse>((state, _) =>
+        return queries.RunExpensiveAsync<RegistryResponse>(request, (state, _) =>
         {
             Lookups.Versions(state, subject, request.IncludesDeleted);
             var version = Candidate.Of(state, subject, wanted.Schema, wanted.Normalize).Find(state, cache, request.IncludesDeleted)
                 ?? throw new RegistryException(RegistryError.SchemaNotFound, $"Schema not found under subject '{subject}'.");
             return queries.Describe(request, state, version);
-        });
+        }, allowsStale: true);
     }
 
     /// <param name="number">The version to compare with, or null for the check that a registration would make.</param>
@@ -49,7 +49,7 @@ internal sealed class RegistrationEndpoints(RegistryStore store, Queries queries
     {
         request.Caller.Require(AclOperation.Read, subject);
         var proposed = Read(request, subject);
-        return queries.RunExpensiveAsync<RegistryResponse>((state, cancellation) =>
+        return queries.RunExpensiveAsync<RegistryResponse>(request, (state, cancellation) =>
         {
             // Any schema is compatible with the latest version of a subject that has none.
             var isNew = number == Candidate.Latest && !state.VersionsOf(subject, includeDeleted: false).Any();

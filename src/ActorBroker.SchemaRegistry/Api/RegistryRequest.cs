@@ -48,6 +48,12 @@ internal sealed class RegistryRequest
 
     public Caller Caller { get; }
 
+    /// <summary>Is held by the one expensive query that the caller may run or queue. Null until the request has a slot.</summary>
+    public SemaphoreSlim? Turn { get; init; }
+
+    /// <summary>True if even returning a stored schema may require parsing it.</summary>
+    public bool MayParse => Text("format") is not null;
+
     public bool IncludesDeleted => Flag("deleted") || Flag("deletedOnly");
 
     /// <summary>Validates the name of a subject.</summary>

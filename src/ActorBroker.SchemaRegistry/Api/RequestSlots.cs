@@ -9,7 +9,7 @@ internal sealed class RequestSlots
     private const int MaxPerTenant = MaxRequests / 4;
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<string, int> _byTenant = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, (int Count, SemaphoreSlim Turn)> _byTenant = new(StringComparer.Ordinal);
     private int _count;
 
     /// <exception cref="RegistryException">No slot is free. Confluent's clients retry after this error.</exception>
@@ -17,14 +17,14 @@ internal sealed class RequestSlots
     {
         lock (_gate)
         {
-            var own = _byTenant.GetValueOrDefault(tenant);
+            var (own, turn) = _byTenant.TryGetValue(tenant, out var known) ? known : (0, new SemaphoreSlim(1));
             if (_count == MaxRequests || own == MaxPerTenant)
                 throw new RegistryException(
                     RegistryError.TooManyRequests,
                     $"The limit of {MaxRequests} concurrent requests, or {MaxPerTenant} per user, was reached.");
-            _byTenant[tenant] = own + 1;
+            _byTenant[tenant] = (own + 1, turn);
             _count++;
-            return new(this, tenant);
+            return new(this, tenant, turn);
         }
     }
 
@@ -33,12 +33,17 @@ internal sealed class RequestSlots
         lock (_gate)
         {
             _count--;
-            if (--_byTenant[tenant] == 0) _byTenant.Remove(tenant);
+            var (own, turn) = _byTenant[tenant];
+            if (own == 1) _byTenant.Remove(tenant);
+            else _byTenant[tenant] = (own - 1, turn);
         }
     }
 
-    public readonly struct Slot(RequestSlots slots, string tenant) : IDisposable
+    public readonly struct Slot(RequestSlots slots, string tenant, SemaphoreSlim turn) : IDisposable
     {
+        /// <summary>All requests of one tenant share it.</summary>
+        public SemaphoreSlim Turn => turn;
+
         public void Dispose() => slots.Release(tenant);
     }
 }

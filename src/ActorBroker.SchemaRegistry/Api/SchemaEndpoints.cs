@@ -19,44 +19,57 @@ internal sealed class SchemaEndpoints(RegistryStore store, Queries queries)
     public static SchemaId GuidOf(string text) => Guid.TryParse(text, out var guid) ? new(-1, guid) : throw NotFound(text);
 
     /// <summary>An ID never changes its schema, so a broker that knows the ID responds without consulting the log.</summary>
-    public Task<RegistryResponse> GetAsync(RegistryRequest request, SchemaId id, bool textOnly)
+    /// <returns>Null if the request needs more than that.</returns>
+    public RegistryResponse? TryGetKnown(RegistryRequest request)
     {
-        var subject = request.Text("subject") is { } name and not ":.:" ? RegistryRequest.SubjectOf(name) : null;
-        var withMaxId = request.Flag("fetchMaxId");
-        return !withMaxId && store.Current is { } known && Find(known, id) is { } found
-            && found.Uses.Any(use => request.Caller.May(AclOperation.Read, use.Subject))
-                ? Task.FromResult(Describe(known))
-                : queries.RunAsync(Describe);
-
-        // The subject selects only a context. Consumers pass their topic's subject even if the schema is registered under another.
-        RegistryResponse Describe(RegistryState state)
-        {
-            var entry = Require(request, state, id);
-            if (textOnly) return queries.OnlyText(request, state, entry.Schema);
-            var json = new JsonObject().With(entry.Schema, queries.TextOf(request, state, entry.Schema));
-            if (subject is not null && entry.IsUsedBy(subject) && request.Caller.May(AclOperation.Describe, subject))
-                json["subject"] = subject;
-            if (withMaxId) json["maxId"] = state.HighestId;
-            return json;
-        }
+        if (request.Path is not ["schemas", "ids" or "guids", var text] || request.MayParse || request.Flag("fetchMaxId")) return null;
+        var id = request.Path[1] == "ids" ? IdOf(text) : GuidOf(text);
+        return store.Current is { } state && Find(state, id) is { } entry
+            && entry.Uses.Any(use => request.Caller.May(AclOperation.Read, use.Subject))
+                ? Describe(request, state, entry)
+                : null;
     }
 
+    public Task<RegistryResponse> GetAsync(RegistryRequest request, SchemaId id, bool textOnly) => queries.RunAsync(
+        request,
+        state => textOnly
+            ? queries.OnlyText(request, state, Require(request, state, id).Schema)
+            : Describe(request, state, Require(request, state, id)),
+        allowsStale: !request.Flag("fetchMaxId"));
+
     public Task<RegistryResponse> ListSubjectsAsync(RegistryRequest request, SchemaId id) =>
-        queries.RunAsync(state => Queries.ArrayOf(request.Page(UsesOf(request, state, id).Select(use => use.Subject).Distinct())));
+        queries.RunAsync(request, state => Queries.ArrayOf(request.Page(UsesOf(request, state, id).Select(use => use.Subject).Distinct())));
 
-    public Task<RegistryResponse> ListVersionsAsync(RegistryRequest request, SchemaId id) => queries.RunAsync(state => new JsonArray(
-        [.. request.Page(UsesOf(request, state, id)).Select(use =>
-            new JsonObject { ["subject"] = use.Subject, ["version"] = use.Version })]));
+    public Task<RegistryResponse> ListVersionsAsync(RegistryRequest request, SchemaId id) => queries.RunAsync(request, state =>
+    {
+        var uses = request.Page(UsesOf(request, state, id));
+        return new JsonArray([.. uses.Select(use => new JsonObject { ["subject"] = use.Subject, ["version"] = use.Version })]);
+    });
 
-    public Task<RegistryResponse> ListAsync(RegistryRequest request) => queries.RunExpensiveAsync<RegistryResponse>((state, _) =>
+    public Task<RegistryResponse> ListAsync(RegistryRequest request) =>
+        queries.RunExpensiveAsync(request, (state, _) => List(request, state));
+
+    private RegistryResponse List(RegistryRequest request, RegistryState state)
     {
         var latestOnly = request.Flag("latestOnly");
-        var versions = request.Page(SubjectEndpoints.Matching(request, state, AclOperation.Read)
-            .SelectMany(subject => state.VersionsOf(subject, request.IncludesDeleted).TakeLast(latestOnly ? 1 : int.MaxValue))).ToList();
+        var servable = SubjectEndpoints.Matching(request, state, AclOperation.Read)
+            .SelectMany(subject => state.VersionsOf(subject, request.IncludesDeleted).TakeLast(latestOnly ? 1 : int.MaxValue))
+            .Where(version => !state.SchemaOf(version).HasDataContract);
+        var versions = request.Page(servable).ToList();
         if (versions.Sum(version => (long)state.SchemaOf(version).Definition.Text.Length + version.Key.Subject.Length) > MaxListBytes)
             throw new RegistryException(RegistryError.TooLarge, "The list is too large. Use the offset and limit parameters.");
         return new JsonArray([.. versions.Select(version => queries.Describe(request, state, version))]);
-    });
+    }
+
+    private RegistryResponse Describe(RegistryRequest request, RegistryState state, SchemaEntry entry)
+    {
+        var json = new JsonObject().With(entry.Schema, queries.TextOf(request, state, entry.Schema));
+        // The subject selects only a context. Consumers pass their topic's subject even if the schema is registered under another.
+        var subject = request.Text("subject") is { } name and not ":.:" ? RegistryRequest.SubjectOf(name) : null;
+        if (subject is not null && entry.IsUsedBy(subject) && request.Caller.May(AclOperation.Describe, subject)) json["subject"] = subject;
+        if (request.Flag("fetchMaxId")) json["maxId"] = state.HighestId;
+        return json;
+    }
 
     private static IEnumerable<VersionKey> UsesOf(RegistryRequest request, RegistryState state, SchemaId id) =>
         Require(request, state, id).Uses.Where(use =>

@@ -71,7 +71,7 @@ internal sealed class SettingsEndpoints(RegistryStore store, Queries queries)
     private Task<RegistryResponse> GetAsync(RegistryRequest request, string subject, Func<RegistryState, bool, JsonObject> describe)
     {
         request.Caller.Require(AclOperation.DescribeConfigs, subject);
-        return queries.RunAsync(state => describe(state, subject == RegistryRecord.Global || request.Flag("defaultToGlobal")));
+        return queries.RunAsync(request, state => describe(state, subject == RegistryRecord.Global || request.Flag("defaultToGlobal")));
     }
 
     private async Task<RegistryResponse> ChangeAsync<T>(

@@ -17,20 +17,20 @@ internal sealed class SubjectEndpoints(RegistryStore store, Queries queries)
             .Order(StringComparer.Ordinal).Where(subject => request.Caller.May(operation, subject));
     }
 
-    public Task<RegistryResponse> ListAsync(RegistryRequest request) => queries.RunExpensiveAsync<RegistryResponse>((state, _) =>
+    public Task<RegistryResponse> ListAsync(RegistryRequest request) => queries.RunExpensiveAsync(request, (state, _) =>
     {
         var deletedOnly = request.Flag("deletedOnly");
         var all = request.IncludesDeleted && !deletedOnly;
         var subjects = Matching(request, state, AclOperation.Describe)
             .Where(subject => all || state.VersionsOf(subject, includeDeleted: false).Any() != deletedOnly);
-        return Queries.ArrayOf(request.Page(subjects));
+        return (RegistryResponse)Queries.ArrayOf(request.Page(subjects));
     });
 
     public Task<RegistryResponse> ListVersionsAsync(RegistryRequest request, string subject)
     {
         request.Caller.Require(AclOperation.Describe, subject);
         var deletedOnly = request.Flag("deletedOnly");
-        return queries.RunAsync(state =>
+        return queries.RunAsync(request, state =>
         {
             var versions = Lookups.Versions(state, subject, request.IncludesDeleted).Where(version => !deletedOnly || version.IsDeleted);
             return Queries.ArrayOf(request.Page(versions).Select(version => version.Key.Version));
@@ -40,17 +40,17 @@ internal sealed class SubjectEndpoints(RegistryStore store, Queries queries)
     public Task<RegistryResponse> GetAsync(RegistryRequest request, string subject, int number, bool textOnly)
     {
         request.Caller.Require(AclOperation.Read, subject);
-        return queries.RunAsync(state =>
+        return queries.RunAsync(request, state =>
         {
             var version = Lookups.Version(state, subject, number, request.IncludesDeleted);
             return textOnly ? queries.OnlyText(request, state, state.SchemaOf(version)) : queries.Describe(request, state, version);
-        });
+        }, allowsStale: true);
     }
 
     public Task<RegistryResponse> ListReferrersAsync(RegistryRequest request, string subject, int number)
     {
         request.Caller.Require(AclOperation.Describe, subject);
-        return queries.RunAsync(state =>
+        return queries.RunAsync(request, state =>
         {
             var key = Lookups.Version(state, subject, number, includeDeleted: number != Candidate.Latest).Key;
             var live = state.ReferrersOf(key).Where(id => state.Schemas[id].Uses.Any(use => !state.Find(use)!.Value.IsDeleted));

@@ -12,6 +12,9 @@ internal sealed class HttpApplication(RegistryApi api, HttpLogins logins) : IHtt
 {
     private const string MediaType = "application/vnd.schemaregistry.v1+json";
 
+    /// <summary>A slow sender holds a request slot.</summary>
+    private static readonly TimeSpan BodyTimeout = TimeSpan.FromSeconds(15);
+
     public HttpContext CreateContext(IFeatureCollection contextFeatures) => new DefaultHttpContext(contextFeatures);
 
     public void DisposeContext(HttpContext context, Exception? exception)
@@ -50,7 +53,8 @@ internal sealed class HttpApplication(RegistryApi api, HttpLogins logins) : IHtt
         try
         {
             using var body = new MemoryStream();
-            await request.Body.CopyToAsync(body).ConfigureAwait(false);
+            using var limit = new CancellationTokenSource(BodyTimeout);
+            await request.Body.CopyToAsync(body, limit.Token).ConfigureAwait(false);
             return body.GetBuffer().AsMemory(0, (int)body.Length);
         }
         catch (Exception e) when (e is IOException or OperationCanceledException or ObjectDisposedException)

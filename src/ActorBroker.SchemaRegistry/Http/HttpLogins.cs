@@ -73,15 +73,18 @@ internal sealed class HttpLogins
     /// <returns>The user, or null.</returns>
     private async Task<string?> VerifyAsync(string authorization)
     {
-        var basic = _users is null ? null : BasicCredentials.Parse(authorization);
-        if (basic is var (known, secret) && _users!.IsVerified(known, secret)) return known;
+        if (_tokens is not null && authorization.StartsWith(Bearer, StringComparison.OrdinalIgnoreCase))
+        {
+            await Task.Yield(); // Checking a signature must not delay the thread that serves sockets.
+            await _tokens.PrepareAsync().ConfigureAwait(false);
+            return (_tokens.Check(authorization[Bearer.Length..].Trim()) as SaslStep.Accepted)?.User;
+        }
+        if (_users is null || BasicCredentials.Parse(authorization) is not var (user, password)) return null;
+        if (_users.IsVerified(user, password)) return user;
         await _checks.WaitAsync().ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         try
         {
-            if (basic is var (user, password)) return _users!.Matches(user, password) ? user : null;
-            if (_tokens is null || !authorization.StartsWith(Bearer, StringComparison.OrdinalIgnoreCase)) return null;
-            await _tokens.PrepareAsync().ConfigureAwait(false);
-            return (_tokens.Check(authorization[Bearer.Length..].Trim()) as SaslStep.Accepted)?.User;
+            return _users.Matches(user, password) ? user : null;
         }
         finally
         {

@@ -46,6 +46,19 @@ internal static class RecordCodec
         }
     }
 
+    /// <summary>Returns the schema ID in a value that <see cref="Decode(ReadOnlySpan{byte}, ReadOnlySpan{byte})"/> rejects, or 0.</summary>
+    public static int IdIn(ReadOnlySpan<byte> valueBytes)
+    {
+        try
+        {
+            return RegistryJson.Parse(valueBytes).Integer("id") ?? 0;
+        }
+        catch (Exception e) when (e is JsonException or FormatException)
+        {
+            return 0; // No registry could have assigned an ID with this record.
+        }
+    }
+
     public static JsonObject ValueOf(SubjectConfig config, string levelName = "compatibilityLevel")
     {
         var json = new JsonObject();

@@ -20,7 +20,7 @@ internal interface IRegistryLog
     /// <summary>True if this broker knows, without asking another, that the snapshot contains every acknowledged record.</summary>
     bool IsComplete(Snapshot snapshot);
 
-    /// <summary>Returns a snapshot that contains every record that was acknowledged before this call.</summary>
+    /// <summary>Returns a snapshot that contains every record that was acknowledged before this call. Calls must not overlap.</summary>
     Task<Snapshot> CatchUpAsync(Snapshot from, CancellationToken cancellation);
 
     /// <summary>Returns when the log has probably grown beyond a snapshot, or after a while.</summary>

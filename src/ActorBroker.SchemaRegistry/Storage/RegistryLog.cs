@@ -22,6 +22,9 @@ internal sealed class RegistryLog(KafkaClient client, RegistryTopic topic, Broke
     private readonly TopicPartition _partition = new(topic.Name, 0);
     private readonly ILogger _log = parts.LogOf<RegistryLog>();
 
+    /// <summary>How far a failed catch-up got, so that a large log doesn't have to be read in one attempt. Null after a success.</summary>
+    private Snapshot? _progress;
+
     /// <remarks>Only a broker without a cluster can be sure. In a cluster, even the leader's high watermark lags after an
     /// election.</remarks>
     public bool IsComplete(Snapshot snapshot) => !parts.Options.Cluster.IsClustered
@@ -30,6 +33,13 @@ internal sealed class RegistryLog(KafkaClient client, RegistryTopic topic, Broke
                 && replica.HighWatermark == snapshot.End));
 
     public async Task<Snapshot> CatchUpAsync(Snapshot from, CancellationToken cancellation)
+    {
+        var snapshot = await ReadToEndAsync(_progress ?? from, cancellation).ConfigureAwait(false);
+        _progress = null;
+        return snapshot;
+    }
+
+    private async Task<Snapshot> ReadToEndAsync(Snapshot from, CancellationToken cancellation)
     {
         if (!await topic.ExistsAsync(cancellation).ConfigureAwait(false)) return Restart(from, TopicId.None, Offset.Zero);
         var (id, leader) = await LocateAsync(cancellation).ConfigureAwait(false);
@@ -54,6 +64,7 @@ internal sealed class RegistryLog(KafkaClient client, RegistryTopic topic, Broke
             var before = snapshot.End;
             snapshot = Apply(snapshot, records.Span);
             if (snapshot.End >= end.Offset) return snapshot;
+            _progress = snapshot;
             if (snapshot.End == before) throw new IOException($"The leader returned no records at offset {before} of {_partition}.");
         }
     }
@@ -172,6 +183,7 @@ internal sealed class RegistryLog(KafkaClient client, RegistryTopic topic, Broke
             catch (FormatException e)
             {
                 Log.Skipped(_log, record.Offset, topic.Name, e.Message);
+                state = state with { HighestId = Math.Max(state.HighestId, RecordCodec.IdIn(record.Value)) };
             }
         }
         return state;

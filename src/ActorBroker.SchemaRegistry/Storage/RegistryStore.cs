@@ -68,17 +68,18 @@ internal sealed class RegistryStore(long maxBytes, TimeProvider time, ILogger lo
         return round;
     }
 
-    /// <summary>Runs a query on a state that contains all acknowledged changes. During an outage, it may use an older state, but never
-    /// reports an error from one: clients cache and act on "not found".</summary>
+    /// <summary>Runs a query on a state that contains all acknowledged changes.</summary>
+    /// <param name="allowsStale">True to use an older state during an outage. An error is never reported from one, because clients cache
+    /// and act on "not found".</param>
     /// <exception cref="RegistryException">The query has failed, or the log is unavailable.</exception>
-    public async Task<T> ReadAsync<T>(Func<RegistryState, CancellationToken, Task<T>> query)
+    public async Task<T> ReadAsync<T>(Func<RegistryState, CancellationToken, Task<T>> query, bool allowsStale)
     {
         using var deadline = new Deadline(RequestTimeout, time, _stop.Token);
         try
         {
             var fresh = CatchUpAsync(deadline);
             await ((Task)fresh.WaitAsync(StaleReadDelay, time)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (!fresh.IsCompletedSuccessfully && Current is { } stale)
+            if (allowsStale && !fresh.IsCompletedSuccessfully && Current is { } stale)
             {
                 var attempt = Task.Run(() => query(stale, deadline.Token));
                 await ((Task)attempt).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -167,7 +168,7 @@ internal sealed class RegistryStore(long maxBytes, TimeProvider time, ILogger lo
         if (_overflows.Occurred(out _)) Log.Full(log, maxBytes);
         throw new RegistryException(
             RegistryError.NotPermitted,
-            $"The registry has reached schema.registry.max.bytes = {maxBytes}. Permanently delete unused schemas, or raise the limit.");
+            $"The registry has reached schema.registry.max.bytes = {maxBytes}. Raise the limit, or permanently delete large schemas.");
     }
 
     private async Task<Snapshot> CatchUpAsync(Deadline deadline)

@@ -13,6 +13,9 @@ internal sealed class RecordValidator(RegistryStore store, SchemaCache cache, Ti
 {
     private const int MaxRecordErrors = 10;
 
+    /// <summary>One retry decides this many records with unknown schemas, so that isolating them doesn't take a retry for each.</summary>
+    private const int MaxUndecided = 1000;
+
     /// <summary>Reading the clock costs as much as checking an ID, so cheap records share one reading.</summary>
     private const int CheapRecordsPerClockReading = 64;
 
@@ -23,10 +26,9 @@ internal sealed class RecordValidator(RegistryStore store, SchemaCache cache, Ti
     /// <summary>Each payload has a bounded cost, but a batch can contain thousands of expensive ones.</summary>
     private static readonly TimeSpan MaxBatchTime = TimeSpan.FromSeconds(2);
 
+    /// <summary>This error makes writers split the batch, and a single record never gets it.</summary>
     private static readonly BatchError TooSlow =
-        new(ErrorCode.InvalidRecord, "Schema validation took too long. Send smaller batches, or simplify the schema.");
-
-    private static readonly BatchError Undecided = new(ErrorCode.NotEnoughReplicas, null);
+        new(ErrorCode.MessageTooLarge, "Schema validation took too long. Send smaller batches, or simplify the schema.");
 
     private readonly UnknownSchemas _unknown = new(store);
     private long _rejectedBatches;
@@ -36,33 +38,30 @@ internal sealed class RecordValidator(RegistryStore store, SchemaCache cache, Ti
     public BatchError Check(RecordBatchReader records, string topic, SchemaRules rules, out int costBytes)
     {
         costBytes = 0;
-        if (store.Current is not { } state) return Undecided;
+        if (store.Current is not { } state) return ISchemaValidator.Undecided;
         var keys = new FieldValidator(state, cache, topic, rules.Key, isKey: true);
         var values = new FieldValidator(state, cache, topic, rules.Value, isKey: false);
         var started = time.GetTimestamp();
         ImmutableArray<RecordError> errors = [];
+        var undecided = 0;
         foreach (var record in records)
         {
             var problem = record.HasKey ? keys.Check(record.Key, record) : null;
             if (problem is null && record.HasValue) problem = values.Check(record.Value, record);
             if (problem is not null)
             {
-                if (problem.UnknownId is { } id && !_unknown.IsConfirmed(topic, id, record.TimestampMs, state))
-                {
-                    if (errors.IsEmpty) return Undecided;
-                    break;
-                }
-                errors = errors.Add(new(record.OffsetDelta, problem.Message));
-                // Confirming each unknown schema would cost the producer another retry.
-                if (errors.Length == MaxRecordErrors || problem.UnknownId is not null) break;
+                if (problem.UnknownId is { } id && !_unknown.IsConfirmed(topic, id, record.TimestampMs, state)) undecided++;
+                else errors = errors.Add(new(record.OffsetDelta, problem.Message));
+                if (errors.Length == MaxRecordErrors || undecided == MaxUndecided) break;
             }
             var wasExpensive = keys.TakeExpensive() | values.TakeExpensive();
             if (!wasExpensive && (record.OffsetDelta + 1) % CheapRecordsPerClockReading != 0) continue;
             var elapsed = time.GetElapsedTime(started);
             costBytes = (int)Math.Min(int.MaxValue, elapsed.TotalMilliseconds * BytesPerMillisecond);
-            if (elapsed > MaxBatchTime) return Reject(TooSlow);
+            if (elapsed > MaxBatchTime && record.OffsetDelta < records.Header.LastOffsetDelta) return Reject(TooSlow);
         }
-        return errors.IsEmpty ? default : Reject(new(ErrorCode.InvalidRecord, errors[0].Message, errors));
+        if (!errors.IsEmpty) return Reject(new(ErrorCode.InvalidRecord, errors[0].Message, errors));
+        return undecided > 0 ? ISchemaValidator.Undecided : default;
     }
 
     private BatchError Reject(BatchError error)

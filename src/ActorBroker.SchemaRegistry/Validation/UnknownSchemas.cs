@@ -12,7 +12,7 @@ namespace ActorBroker.SchemaRegistry.Validation;
 internal sealed class UnknownSchemas(RegistryStore store)
 {
     /// <summary>At this size, the table is cleared, which costs the affected producers one more retry.</summary>
-    private const int MaxRecords = 10_000;
+    private const int MaxRecords = 100_000;
 
     private readonly ConcurrentDictionary<(string Topic, SchemaId Id, long TimestampMs), Task<bool>> _rounds = new();
     private int _count;

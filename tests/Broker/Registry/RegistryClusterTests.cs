@@ -86,6 +86,28 @@ public sealed class RegistryClusterTests
     }
 
     [Fact]
+    public async Task An_exchange_skips_records_with_unknown_schemas_without_repeating_its_round()
+    {
+        await using var cluster = await BrokerCluster.StartAsync(
+            1, Listeners, ("transaction.state.log.num.partitions", "1"), ("share.coordinator.state.topic.num.partitions", "1"));
+        using var rest = new RestClient(cluster[1]);
+        using var kafka = await TestKafkaClient.ConnectAsync(cluster[1]);
+        var id = await rest.RegisterAsync("t-value", RestClient.Record("R", "f"));
+        await kafka.CreateAsync("t", 1, ("value.schema.validation", "id"));
+        await kafka.CreateAsync("plain", 1);
+        await kafka.CreateExchangeAsync(new() { Name = "x", NumPartitions = 1 }, "t", "plain");
+        using var batch = new Protocol.Records.RecordBatchBuilder();
+        var nowMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+        for (var i = 0; i <= 50; i++) batch.Append(nowMs - i, default, SchemaId.Prefix(i == 50 ? id : 999, [0]));
+
+        await kafka.ProduceAsync("x", 0, batch.Build());
+
+        // The marker follows the valid record. An aborted round would have left its records in the other topic.
+        await UntilAsync(async () => (await kafka.BoundsAsync("t", 0)).End >= 2 && (await kafka.BoundsAsync("plain", 0)).End >= 52);
+        Assert.Equal(52, (await kafka.BoundsAsync("plain", 0)).End);
+    }
+
+    [Fact]
     public async Task The_topic_gets_more_replicas_as_brokers_join()
     {
         await using var cluster = new BrokerCluster(3, voters: 1, Listeners, BrokerCluster.NoBrokerCrashes);

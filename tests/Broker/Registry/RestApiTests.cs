@@ -222,6 +222,21 @@ public sealed class RestApiTests : RegistryTest
     }
 
     [Fact]
+    public async Task Schemas_of_another_registry_keep_their_ids_even_if_they_cannot_be_served()
+    {
+        await Kafka.CreateAsync("_schemas", 1, ("cleanup.policy", "compact"));
+        await WriteAsync("rules", """{"id":5,"schema":"\"int\"","ruleSet":{"domainRules":[{"type":"ENCRYPT"}]}}""");
+        await WriteAsync("plugin", """{"id":9,"schemaType":"XML","schema":"<a/>"}""");
+
+        Assert.Equal(10, await Rest.RegisterAsync("s", "\"int\""));
+        await Rest.ExpectErrorAsync(42205, "GET schemas/ids/5");
+        Assert.Single((await Rest.OkAsync("GET schemas")).AsArray());
+
+        Task WriteAsync(string subject, string value) => Kafka.ProduceAsync("_schemas", 0, ValidationTests.BatchOf(
+            Encoding.UTF8.GetBytes(value), Encoding.UTF8.GetBytes($$"""{"keytype":"SCHEMA","subject":"{{subject}}","version":1}""")));
+    }
+
+    [Fact]
     public async Task The_registry_is_off_by_default()
     {
         await using var plain = await EmbeddedBroker.StartAsync();

@@ -51,12 +51,15 @@ public sealed class RegistryStoreTests
         await store.RefreshAsync();
         _log.IsDown = true;
 
-        var known = store.ReadAsync((state, _) => Task.FromResult(Lookups.Versions(state, "known", includeDeleted: false)));
-        var unknown = store.ReadAsync((state, _) => Task.FromResult(Lookups.Versions(state, "unknown", includeDeleted: false)));
+        var known = store.ReadAsync((state, _) => Task.FromResult(Lookups.Versions(state, "known", false)), allowsStale: true);
+        var unknown = store.ReadAsync((state, _) => Task.FromResult(Lookups.Versions(state, "unknown", false)), allowsStale: true);
+        var list = store.ReadAsync((state, _) => Task.FromResult(state.Subjects.Count), allowsStale: false);
         await AdvanceUntilAsync(known);
         await AdvanceUntilAsync(unknown);
+        await AdvanceUntilAsync(list);
 
         Assert.Single(await known);
+        await Assert.ThrowsAsync<RegistryException>(() => list);
         var error = await Assert.ThrowsAsync<RegistryException>(() => unknown);
         Assert.Equal(RegistryError.StoreError, error.Error);
         Assert.Contains("The log is down.", error.Message);

@@ -7,8 +7,11 @@ namespace ActorBroker.Appending;
 /// writer's thread, so it must not block.</summary>
 internal interface ISchemaValidator
 {
+    /// <summary>The batch was certainly not appended, and a retry will get a decision.</summary>
+    static readonly BatchError Undecided = new(ErrorCode.NotEnoughReplicas, "The broker is catching up with the schema registry.");
+
     /// <param name="records">The records of a well-formed batch.</param>
     /// <param name="costBytes">The time that the check took, as the number of bytes that could have been decompressed instead.</param>
-    /// <returns><see cref="ErrorCode.InvalidRecord"/> with the reason, or a retriable error if this broker can't decide yet.</returns>
+    /// <returns>No error, a permanent error with its reason, or <see cref="Undecided"/>.</returns>
     BatchError Check(RecordBatchReader records, string topic, SchemaRules rules, out int costBytes);
 }

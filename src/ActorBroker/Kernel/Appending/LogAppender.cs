@@ -155,9 +155,10 @@ internal sealed class LogAppender(BrokerId self, LocalReplicas replicas, IDelaye
             RecordBatchReader.Over(header, decompressed is null ? batch[RecordBatchHeader.SizeBytes..] : decompressed.WrittenSpan);
         error = Schemas!.Check(records, replica.Partition.Topic, rules.Schemas!, out var costBytes);
         request.ScannedBytes = Math.Max(scannedBytes, costBytes);
-        if (error.Code is ErrorCode.None or ErrorCode.InvalidRecord) return error;
+        if (error.Code != ISchemaValidator.Undecided.Code) return error;
         // The replica must remember a retriable error, so that the producer's next batch does not overtake this one.
         request.Refusal = error.Code;
+        request.RefusalMessage = error.Message;
         return default;
     }
 

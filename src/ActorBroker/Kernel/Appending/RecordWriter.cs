@@ -137,7 +137,7 @@ internal sealed class RecordWriter(
                 break;
             case ErrorCode.NotLeaderOrFollower or ErrorCode.NotEnoughReplicas or ErrorCode.NotEnoughReplicasAfterAppend
                 or ErrorCode.RequestTimedOut or ErrorCode.KafkaStorageError or ErrorCode.CorruptMessage or ErrorCode.PolicyViolation:
-                outgoing.IsInDoubt = true;
+                outgoing.IsInDoubt |= append.Message != ISchemaValidator.Undecided.Message;
                 _failed.Add(outgoing);
                 Send();
                 return Outcome.Retriable;

@@ -34,6 +34,9 @@ internal abstract class AppendRequest(AppendOrigin origin)
     /// refusal (<see cref="Core.Replicas.RejectedBatches"/>).</summary>
     public ErrorCode Refusal { get; set; }
 
+    /// <summary>The reason for <see cref="Refusal"/>, or null.</summary>
+    public string? RefusalMessage { get; set; }
+
     /// <summary>The leader epoch in which the batch may be appended. None means any epoch.</summary>
     public Epoch KnownEpoch { get; set; } = Epoch.None;
 
@@ -101,6 +104,7 @@ internal abstract class AppendRequest(AppendOrigin origin)
     {
         IsAnswered = false;
         Refusal = ErrorCode.None;
+        RefusalMessage = null;
         RecordErrors = default;
         ScannedBytes = 0;
         TransactionalId = null;

@@ -207,7 +207,7 @@ internal sealed partial class ReplicaActor : UntypedActor, IWithTimers
             return;
         }
         if (error != ErrorCode.InvalidRequiredAcks) _refused.Add(append.Header, error, _environment.Now);
-        append.Refused(error, isFull ? DiskIsFull : null);
+        append.Refused(error, isFull ? DiskIsFull : append.RefusalMessage);
     }
 
     private void Read(ReadRequest read)
