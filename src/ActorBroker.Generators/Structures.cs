@@ -56,6 +56,8 @@ internal sealed class Structures
         foreach (var field in sent.Where(field => field.Tag is null)) AddField(field, sent, read, write);
 
         var tagged = sent.Where(field => field.Tag is not null).ToList();
+        if (tagged.Count > 0 && sent.Find(field => field.Attribute("Inline") is not null) is { } inlined)
+            throw new SchemaException(inlined.Symbol, "[Inline] brings its own tagged fields, so it can't be combined with [Tag]");
         if (tagged.Count > 0) AddTags(tagged, read, write);
         else if (endsWithTags && sent.LastOrDefault()?.Attribute("Inline") is null)
         {

@@ -21,6 +21,7 @@ public class CodecGeneratorTests
     [InlineData("\"0-1\"", "[Versions(\"2+\")] int A", "A: the API ends with version 1")]
     [InlineData("\"0\"", "[Before(\"B\")] int A", "A: [Before] must name another field")]
     [InlineData("\"0\"", "System.Guid A", "A: System.Guid has no encoding")]
+    [InlineData("\"0\", Flexible = \"0+\"", "[Inline] Acl A, [Tag(0)] int B", "A: [Inline] brings its own tagged fields")]
     [Trait("Category", "Slow")]
     public void A_wrong_declaration_is_refused_with_its_name(string versions, string fields, string error) =>
         Assert.StartsWith(error, Assert.Single(ErrorsOf(versions, fields)), StringComparison.Ordinal);
