@@ -13,8 +13,9 @@ namespace ActorBroker.SchemaRegistry.Api;
 [SuppressMessage("Design", "CA1001", Justification = "A semaphore that is only awaited holds no resources.")]
 internal sealed class Queries(RegistryStore store, SchemaCache cache)
 {
-    /// <summary>Parsing and comparing schemas must not take all processors away from producers and consumers.</summary>
-    private readonly SemaphoreSlim _processors = new(Math.Max(1, Environment.ProcessorCount / 4));
+    /// <summary>Parsing and comparing schemas must not take all processors away from producers and consumers. There are at least
+    /// two permits, so that one user's slow request doesn't stop the others.</summary>
+    private readonly SemaphoreSlim _processors = new(Math.Max(2, Environment.ProcessorCount / 4));
 
     /// <param name="allowsStale">True only for lookups that producers and consumers need, which must survive an outage. Lists and
     /// compatibility checks would be wrong rather than old.</param>

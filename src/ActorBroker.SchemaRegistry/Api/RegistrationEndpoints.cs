@@ -35,10 +35,11 @@ internal sealed class RegistrationEndpoints(RegistryStore store, Queries queries
     {
         request.Caller.Require(AclOperation.Read, subject);
         var wanted = Read(request, subject);
-        return queries.RunExpensiveAsync<RegistryResponse>(request, (state, _) =>
+        return queries.RunExpensiveAsync<RegistryResponse>(request, (state, cancellation) =>
         {
             Lookups.Versions(state, subject, request.IncludesDeleted);
-            var version = Candidate.Of(state, subject, wanted.Schema, wanted.Normalize).Find(state, cache, request.IncludesDeleted)
+            var candidate = Candidate.Of(state, subject, wanted.Schema, wanted.Normalize);
+            var version = candidate.Find(state, cache, request.IncludesDeleted, cancellation)
                 ?? throw new RegistryException(RegistryError.SchemaNotFound, $"Schema not found under subject '{subject}'.");
             return queries.Describe(request, state, version);
         }, allowsStale: true);

@@ -45,7 +45,9 @@ internal sealed class HttpApplication(RegistryApi api, HttpLogins logins) : IHtt
         if (await logins.AuthenticateAsync(request.Headers.Authorization.ToString(), connection).ConfigureAwait(false) is not { } client)
             return RegistryResponse.Of(new(RegistryError.Unauthenticated, "Unauthorized"));
         var target = context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
-        return await api.HandleAsync(request.Method, target, () => ReadBodyAsync(request), new(client)).ConfigureAwait(false);
+        if (!target.StartsWith('/') && Uri.TryCreate(target, UriKind.Absolute, out var absolute)) target = absolute.PathAndQuery;
+        var method = HttpMethods.IsHead(request.Method) ? HttpMethods.Get : request.Method; // Kestrel omits the body.
+        return await api.HandleAsync(method, target, () => ReadBodyAsync(request), new(client)).ConfigureAwait(false);
     }
 
     private static async Task<ReadOnlyMemory<byte>> ReadBodyAsync(HttpRequest request)

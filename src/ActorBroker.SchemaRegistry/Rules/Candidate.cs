@@ -24,7 +24,7 @@ internal sealed record Candidate(string Subject, ParsedSchema Parsed, SchemaDefi
     }
 
     /// <summary>Returns the newest version of the subject that has this schema, or null.</summary>
-    public SubjectVersion? Find(RegistryState state, SchemaCache cache, bool includeDeleted)
+    public SubjectVersion? Find(RegistryState state, SchemaCache cache, bool includeDeleted, CancellationToken cancellation)
     {
         var versions = state.VersionsOf(Subject, includeDeleted).Reverse().ToList();
         var ids = state.IdsOf(Definition.Fingerprint);
@@ -32,9 +32,13 @@ internal sealed record Candidate(string Subject, ParsedSchema Parsed, SchemaDefi
         if (index < 0) index = versions.FindIndex(version => IsEquivalent(state.SchemaOf(version)));
         return index < 0 ? null : versions[index];
 
-        bool IsEquivalent(RegisteredSchema schema) =>
-            !schema.HasDataContract && schema.Definition.Type == Definition.Type && cache.IdentityOf(state, schema) is { } identity
-            && (IsNormalized ? identity.Normalized : identity.Canonical) == Definition.Fingerprint;
+        bool IsEquivalent(RegisteredSchema schema)
+        {
+            if (schema.HasDataContract || schema.Definition.Type != Definition.Type || (schema.IsCanonical && !IsNormalized)) return false;
+            cancellation.ThrowIfCancellationRequested();
+            return cache.IdentityOf(state, schema) is { } identity
+                && (IsNormalized ? identity.Normalized : identity.Canonical) == Definition.Fingerprint;
+        }
     }
 
     /// <summary>True if the schema has exactly this text and these references.</summary>

@@ -22,7 +22,7 @@ internal sealed record Registration(
     {
         var candidate = Candidate.Of(state, Subject, Schema, Normalize);
         var isImport = state.ModeOf(Subject) is RegistryMode.Import;
-        if (candidate.Find(state, cache, includeDeleted: false) is { } existing && (Id ?? existing.Id) == existing.Id
+        if (candidate.Find(state, cache, includeDeleted: false, cancellation) is { } existing && (Id ?? existing.Id) == existing.Id
             && (!isImport || (Version ?? existing.Key.Version) == existing.Key.Version))
             return new([], new(existing.Key, state.SchemaOf(existing), IsDeleted: false));
 

@@ -9,22 +9,18 @@ namespace ActorBroker.SchemaRegistry.Rules;
 /// <remarks>A version can't be removed or replaced while a schema refers to it, so a parsed schema stays valid in later states.</remarks>
 internal sealed class SchemaCache
 {
-    /// <summary>The total text of the cached schemas. A parsed schema is tens of times larger than its text.</summary>
-    private const long MaxTextBytes = 16 << 20;
-
-    /// <summary>The number of a schema's direct and indirect references.</summary>
-    private const int MaxDependencies = 1000;
-
-    private const int MaxReferenceDepth = 100;
+    /// <summary>The cache is cleared when parsing its schemas has allocated this much, which is an upper bound on what they retain.
+    /// </summary>
+    private readonly long _maxBytes = Math.Min(512 << 20, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 8);
 
     private readonly ConcurrentDictionary<SchemaDefinition, (ParsedSchema? Schema, string? Problem)> _parsed = new();
     private readonly ConditionalWeakTable<SchemaDefinition, SchemaIdentity> _identities = [];
-    private long _textBytes;
+    private long _bytes;
 
     /// <summary>Parses a schema that is not registered, and doesn't cache it.</summary>
     /// <exception cref="InvalidSchemaException">The schema or one of its references is invalid.</exception>
     public static ParsedSchema Parse(RegistryState state, SchemaDefinition definition) =>
-        ParsedSchema.Parse(definition.Type, definition.Text, DependenciesOf(state, definition));
+        ParsedSchema.Parse(definition.Type, definition.Text, Dependencies.Of(state, definition));
 
     /// <exception cref="InvalidSchemaException">The schema was imported, and is not valid here.</exception>
     public ParsedSchema Of(RegistryState state, RegisteredSchema schema)
@@ -48,49 +44,32 @@ internal sealed class SchemaCache
         List<SchemaDependency> dependencies;
         try
         {
-            dependencies = DependenciesOf(state, definition);
+            dependencies = Dependencies.Of(state, definition);
         }
         catch (InvalidSchemaException e)
         {
             return (null, e.Message);
         }
-        if (Interlocked.Add(ref _textBytes, definition.Text.Length + dependencies.Sum(each => (long)each.Text.Length)) > MaxTextBytes)
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        var result = TryParse(definition, dependencies);
+        var cost = GC.GetAllocatedBytesForCurrentThread() - before;
+        if (Interlocked.Add(ref _bytes, cost) > _maxBytes)
         {
             _parsed.Clear();
-            Volatile.Write(ref _textBytes, 0);
+            Volatile.Write(ref _bytes, cost);
         }
+        return _parsed[definition] = result;
+    }
+
+    private static (ParsedSchema?, string?) TryParse(SchemaDefinition definition, List<SchemaDependency> dependencies)
+    {
         try
         {
-            return _parsed[definition] = (ParsedSchema.Parse(definition.Type, definition.Text, dependencies), null);
+            return (ParsedSchema.Parse(definition.Type, definition.Text, dependencies), null);
         }
         catch (InvalidSchemaException e)
         {
-            return _parsed[definition] = (null, e.Message);
-        }
-    }
-
-    private static List<SchemaDependency> DependenciesOf(RegistryState state, SchemaDefinition root)
-    {
-        List<SchemaDependency> dependencies = [];
-        HashSet<string> names = new(StringComparer.Ordinal);
-        Visit(root, depth: 0);
-        return dependencies;
-
-        void Visit(SchemaDefinition definition, int depth)
-        {
-            if (depth > MaxReferenceDepth) throw new InvalidSchemaException($"References are nested more than {MaxReferenceDepth} deep.");
-            // If several references have one name, a direct reference wins over those of the referenced schemas.
-            foreach (var (name, target) in definition.References.Where(reference => names.Add(reference.Name)).ToList())
-            {
-                if (names.Count > MaxDependencies)
-                    throw new InvalidSchemaException($"The schema has more than {MaxDependencies} direct and indirect references.");
-                var version = state.Find(target) ?? throw new InvalidSchemaException($"Reference '{name}': {target} does not exist.");
-                var referenced = state.SchemaOf(version).Definition;
-                if (referenced.Type != root.Type)
-                    throw new InvalidSchemaException($"Reference '{name}': {target} has the type {RegistryJson.NameOf(referenced.Type)}.");
-                Visit(referenced, depth + 1);
-                dependencies.Add(new(name, referenced.Text));
-            }
+            return (null, e.Message);
         }
     }
 }

@@ -101,7 +101,11 @@ internal static class RecordCodec
     private static RegisteredSchema SchemaOf(JsonElement json)
     {
         var definition = RegistryJson.ReadDefinition(json);
-        return new(IdOf(json), json.Guid() ?? definition.Fingerprint, definition, json.HasDataContract());
+        return new(IdOf(json), json.Guid() ?? definition.Fingerprint, definition, json.HasDataContract())
+        {
+            // Other registries compute GUIDs differently, if at all.
+            IsCanonical = json.Guid() == definition.Fingerprint,
+        };
     }
 
     private static JsonObject KeyOf(VersionKey key) =>
@@ -114,6 +118,8 @@ internal static class RecordCodec
     {
         var json = new JsonObject { ["subject"] = set.Key.Subject, ["version"] = set.Key.Version, ["id"] = set.Schema.Id }.With(set.Schema);
         json["deleted"] = set.IsDeleted;
+        // Rewriting another registry's record must not make its text look canonical.
+        if (!set.Schema.IsCanonical && set.Schema.Guid == set.Schema.Definition.Fingerprint) json.Remove("guid");
         return json;
     }
 }

@@ -43,7 +43,11 @@ internal sealed class SchemaDefinition(SchemaType type, string text, ImmutableAr
 
 /// <param name="HasDataContract">True if another registry stored metadata or rules with the schema. Clients would ignore those rules, such
 /// as field encryption, if this registry served the schema without them.</param>
-internal sealed record RegisteredSchema(int Id, Guid Guid, SchemaDefinition Definition, bool HasDataContract = false);
+internal sealed record RegisteredSchema(int Id, Guid Guid, SchemaDefinition Definition, bool HasDataContract = false)
+{
+    /// <summary>True if this registry produced the text, so that it can be compared without parsing it.</summary>
+    public bool IsCanonical { get; init; } = true;
+}
 
 /// <param name="IsDeleted">True after a soft delete. The schema can still be found by its ID.</param>
 internal readonly record struct SubjectVersion(VersionKey Key, int Id, bool IsDeleted);

@@ -13,7 +13,7 @@ using static ActorBroker.Tests.Support.GeneratedText;
 namespace ActorBroker.Tests.Broker.Docs;
 
 /// <summary>Generates the pages of APIs, metrics and commands in docs/reference.</summary>
-public sealed partial class ReferencePagesTests(WebFixture broker) : IClassFixture<WebFixture>
+public sealed partial class ReferencePagesTests
 {
     /// <summary>The page describes an option only once if at least this number of commands have it.</summary>
     private const int CommonOptionUses = 20;
@@ -24,7 +24,7 @@ public sealed partial class ReferencePagesTests(WebFixture broker) : IClassFixtu
     [Fact]
     public async Task The_page_has_the_metrics_of_the_broker_and_of_the_client()
     {
-        var scraped = Description().Matches(await broker.Http.GetStringAsync("/metrics"))
+        var scraped = Description().Matches(await ScrapeAsync())
             .Select(metric => (string[])[Code(metric.Groups[1].Value), metric.Groups[3].Value, Plain(metric.Groups[2].Value)]);
         var instruments = InstrumentsOfClient().Select(each => (string[])[Code(each.Name), Code(each.Unit), Plain(each.Description)]);
         Verify(
@@ -46,6 +46,22 @@ public sealed partial class ReferencePagesTests(WebFixture broker) : IClassFixtu
                 [$"[`{each.Path}`](#{each.Path})", Plain(each.Command.Description)]));
         var commonOptions = $"## Common options\n\n{Table(["Option", "Description"], common.Select(RowOf))}";
         Verify("cli.md", ("commands", overview + commonOptions + string.Concat(commands.Select(c => Describe(c.Path, c.Command, common)))));
+    }
+
+    private static async Task<string> ScrapeAsync()
+    {
+        var broker = new WebFixture { HasSchemaRegistry = true };
+        await broker.InitializeAsync();
+        try
+        {
+            // The registry's gauges appear once it has loaded.
+            using (var registry = new Registry.RestClient(broker.Broker)) await registry.OkAsync("GET subjects");
+            return await broker.Http.GetStringAsync("/metrics");
+        }
+        finally
+        {
+            await broker.DisposeAsync();
+        }
     }
 
     private static IEnumerable<(string Path, Command Command)> Below(Command parent, string prefix) =>

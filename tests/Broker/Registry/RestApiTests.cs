@@ -124,6 +124,48 @@ public sealed class RestApiTests : RegistryTest
         await Rest.ExpectErrorAsync(42201, "POST subjects/other/versions", list);
     }
 
+    [Theory]
+    [InlineData(false, "Item", "Money")]
+    [InlineData(false, "Money", "Item")]
+    [InlineData(true, "Money", "Item")]
+    public async Task The_order_of_references_does_not_matter(bool normalize, string first, string second)
+    {
+        await Rest.RegisterAsync("Money", RestClient.Record("Money", "cents"));
+        await Rest.OkAsync("POST subjects/Item/versions", Referring("Item", "Money"));
+        var order = Referring("Order", first, second);
+
+        await Rest.OkAsync($"POST subjects/Order/versions?normalize={normalize}", order);
+
+        await Rest.ExpectAsync("""{"is_compatible":true}""", "POST compatibility/subjects/Order/versions/1", order);
+
+        static JsonObject Referring(string name, params string[] types)
+        {
+            var fields = string.Join(',', types.Select(type => $$"""{"name":"a{{type}}","type":"{{type}}"}"""));
+            var body = Body($$"""{"type":"record","name":"{{name}}","fields":[{{fields}}]}""");
+            body["references"] = new JsonArray([.. types.Select(t => new JsonObject { ["name"] = t, ["subject"] = t, ["version"] = 1 })]);
+            return body;
+        }
+    }
+
+    [Fact]
+    public async Task A_schema_that_another_registry_has_formatted_differently_keeps_its_id()
+    {
+        await Kafka.CreateAsync("_schemas", 1, ("cleanup.policy", "compact"));
+        await Kafka.ProduceAsync("_schemas", 0, ValidationTests.BatchOf(
+            """{"id":5,"schema":"{ \"type\": \"int\" }"}"""u8.ToArray(), """{"keytype":"SCHEMA","subject":"s","version":1}"""u8.ToArray()));
+
+        Assert.Equal(5, await Rest.RegisterAsync("s", "\"int\""));
+    }
+
+    [Fact]
+    public async Task Health_checks_and_proxies_can_use_other_request_forms()
+    {
+        using var head = new HttpRequestMessage(HttpMethod.Head, "subjects");
+        Assert.True((await Rest.Http.SendAsync(head)).IsSuccessStatusCode);
+        using var proxied = new HttpClient(new HttpClientHandler { Proxy = new System.Net.WebProxy(Broker.SchemaRegistryUrl()) });
+        Assert.Equal("[]", await proxied.GetStringAsync("http://registry.example/subjects"));
+    }
+
     [Fact]
     public async Task Import_mode_keeps_ids_and_versions_but_never_overwrites()
     {

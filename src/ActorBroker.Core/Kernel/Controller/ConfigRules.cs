@@ -201,6 +201,8 @@ internal static class ConfigRules
         "sinks" => NotAConfig(name, "sinks create"),
         "exchange.type" or "exchange.alternate" => NotAConfig(name, "exchanges create"),
         "exchange.bindings" => NotAConfig(name, "exchanges bind"),
+        "confluent.key.schema.validation" or "confluent.value.schema.validation" =>
+            new(ErrorCode.InvalidConfig, $"Unknown topic config '{name}'. Use {name["confluent.".Length..]}=id instead."),
         _ => UnknownKey("topic", name, TopicConfigs.All.Select(k => k.Name)),
     };
 
