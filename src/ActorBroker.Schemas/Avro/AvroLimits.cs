@@ -10,6 +10,12 @@ internal static class AvroLimits
     /// the size of the text doesn't limit it.</summary>
     public const int MaxTotalNameLength = 16 << 20;
 
+    /// <summary>The total length of the full names and aliases that one text declares. They stay in memory with the schema.</summary>
+    public static long MaxDeclaredNameLength(int textLength) => 4096 + (8L * textLength);
+
+    /// <summary>The most steps that wide unions add to <see cref="MaxEncodingSteps"/>.</summary>
+    public const int MaxUnionSteps = 20_000_000;
+
     /// <summary>The types, fields, symbols and aliases that one compatibility check visits.</summary>
     public const int MaxResolutionSteps = 1_000_000;
 

@@ -5,7 +5,8 @@ namespace ActorBroker.Schemas.Avro;
 
 /// <summary>Converts JSON to Avro's binary encoding. Plain JSON doesn't name a union's branch, so the branches are tried in turn.</summary>
 /// <param name="maxSteps">The values and characters that this encoder may visit, in all calls together.</param>
-internal sealed class PayloadEncoder(long maxSteps)
+/// <param name="stepsPerBranch">The additional steps for each branch of the widest union, because a value may have to try them all.</param>
+internal sealed class PayloadEncoder(long maxSteps, long stepsPerBranch = 0)
 {
     /// <summary>Describing a problem takes longer than visiting a value.</summary>
     private const int StepsPerFailedBranch = 8;
@@ -17,14 +18,17 @@ internal sealed class PayloadEncoder(long maxSteps)
 
     private long _steps;
 
+    /// <summary>The additional steps for the widest union that was visited.</summary>
+    private long _unionSteps;
+
     /// <summary>Whether the encoder has run out of steps or space. Every value fails from then on.</summary>
-    public bool IsExhausted => _steps > maxSteps || _writer.Written.Length > AvroLimits.MaxOutputBytes;
+    public bool IsExhausted => _steps > maxSteps + _unionSteps || _writer.Written.Length > AvroLimits.MaxOutputBytes;
 
     /// <exception cref="InvalidPayloadException">The value doesn't match the type.</exception>
     public static byte[] Encode(AvroType root, JsonElement value)
     {
         if (value.ValueKind == JsonValueKind.Undefined) throw new InvalidPayloadException("The JSON value is missing.");
-        var encoder = new PayloadEncoder(AvroLimits.MaxEncodingSteps(value.SizeBytes()));
+        var encoder = new PayloadEncoder(AvroLimits.MaxEncodingSteps(value.SizeBytes()), stepsPerBranch: 4L * value.SizeBytes());
         try
         {
             var problem = encoder.Write(root, value, JsonForm.Plain, depth: 0);
@@ -153,6 +157,7 @@ internal sealed class PayloadEncoder(long maxSteps)
         if (_preferredBranches.TryGetValue(union, out var indexes)) return indexes;
         indexes = [.. Enumerable.Range(0, union.Branches.Length).OrderBy(index => Preference(union.Branches[index]))];
         _preferredBranches.Add(union, indexes);
+        _unionSteps = Math.Clamp(stepsPerBranch * indexes.Length, _unionSteps, AvroLimits.MaxUnionSteps);
         return indexes;
     }
 

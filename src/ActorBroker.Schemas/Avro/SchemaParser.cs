@@ -32,6 +32,12 @@ internal sealed class SchemaParser
     /// <summary>Counts toward <see cref="AvroLimits.MaxTotalNameLength"/>.</summary>
     private int _totalNameLength;
 
+    /// <summary>The length of the text that is being parsed.</summary>
+    private int _textLength;
+
+    /// <summary>Counts toward <see cref="AvroLimits.MaxDeclaredNameLength"/> for the text that is being parsed.</summary>
+    private int _declaredNameLength;
+
     /// <exception cref="InvalidSchemaException">The schema or one of its references is invalid.</exception>
     public static (AvroType Root, string Canonical, string Normalized) Parse(string text, IReadOnlyList<SchemaDependency> dependencies)
     {
@@ -42,6 +48,9 @@ internal sealed class SchemaParser
         RecordLayout.Assign(parser._records);
         var canonical = SchemaWriter.Write(root, parser._types, parser._document, normalize: false);
         var normalized = SchemaWriter.Write(root, parser._types, parser._document, normalize: true);
+
+        // The registry stores the canonical text, which may be shorter. It must be within the limit when it is parsed again.
+        parser.CheckDeclaredNames(canonical.Length);
         return (root, canonical, normalized);
     }
 
@@ -60,6 +69,8 @@ internal sealed class SchemaParser
 
     private AvroType ParseDocument(string text)
     {
+        _textLength = text.Length;
+        _declaredNameLength = 0;
         var root = ParseType(ParseJson(text), "", "the schema");
         foreach (var (earlier, later) in _redefinitions)
         {
@@ -249,7 +260,20 @@ internal sealed class SchemaParser
         if (AvroType.PrimitiveKind(name.Full) is not null)
             throw new InvalidSchemaException($"Invalid name '{name.Full}' in {owner}. A type can't be named after a primitive type.");
         var aliases = Aliases(json, owner).Select(alias => Resolve(alias, name.Namespace)).Distinct();
-        return new TypeDeclaration(name, json.GetValueOrDefault("doc").AsString(), [.. aliases], _document);
+        return new TypeDeclaration(Retain(name), json.GetValueOrDefault("doc").AsString(), [.. aliases.Select(Retain)], _document);
+    }
+
+    private AvroName Retain(AvroName name)
+    {
+        _declaredNameLength += name.Full.Length;
+        CheckDeclaredNames(_textLength);
+        return name;
+    }
+
+    private void CheckDeclaredNames(int textLength)
+    {
+        if (_declaredNameLength <= AvroLimits.MaxDeclaredNameLength(textLength)) return;
+        throw new InvalidSchemaException("The full names of the schema's types and aliases are too long in total. Shorten the namespace.");
     }
 
     private void Define(NamedType type)

@@ -21,6 +21,9 @@ internal sealed class CharacterSet
     private static readonly string[] CategoryNames =
         "Lu Ll Lt Lm Lo Mn Mc Me Nd Nl No Zs Zl Zp Cc Cf Cs Co Pc Pd Ps Pe Pi Pf Po Sm Sc Sk So Cn".Split(' ');
 
+    // Shared, because most of a pattern is literal text.
+    private static readonly CharacterSet[] Ascii = [.. Enumerable.Range(0, 128).Select(unit => new CharacterSet([(unit, unit)]))];
+
     // Sorted and disjoint.
     private readonly List<(int First, int Last)> _ranges = [];
 
@@ -42,7 +45,30 @@ internal sealed class CharacterSet
     /// <summary>The only member of the set, if there is exactly one.</summary>
     public int? OnlyMember => _ranges is [var (first, last)] && first == last && _categories == 0 && !_isNegated ? first : null;
 
-    public static CharacterSet Of(int codePoint) => new([(codePoint, codePoint)]);
+    public static CharacterSet Of(int codePoint) => codePoint < Ascii.Length ? Ascii[codePoint] : new([(codePoint, codePoint)]);
+
+    /// <summary>Returns a POSIX class, which contains only ASCII as in Java, or null if the name is unknown.</summary>
+    public static CharacterSet? Posix(string name, bool isNegated)
+    {
+        CharacterSet? set = name switch
+        {
+            "Lower" => new([('a', 'z')]),
+            "Upper" => new([('A', 'Z')]),
+            "Alpha" => new([('A', 'Z'), ('a', 'z')]),
+            "Digit" => Digit,
+            "Alnum" => new([('0', '9'), ('A', 'Z'), ('a', 'z')]),
+            "XDigit" => new([('0', '9'), ('A', 'F'), ('a', 'f')]),
+            "Punct" => new([('!', '/'), (':', '@'), ('[', '`'), ('{', '~')]),
+            "Graph" => new([('!', '~')]),
+            "Print" => new([(' ', '~')]),
+            "Blank" => new([('\t', '\t'), (' ', ' ')]),
+            "Space" => new([('\t', '\r'), (' ', ' ')]),
+            "Cntrl" => new([(0, 0x1F), (0x7F, 0x7F)]),
+            "ASCII" => new([(0, 0x7F)]),
+            _ => null,
+        };
+        return isNegated ? set?.Complement() : set;
+    }
 
     /// <summary>Returns a Unicode general category, such as L or Lu, or null if the name is unknown.</summary>
     public static CharacterSet? Category(string name, bool isNegated)
@@ -73,6 +99,15 @@ internal sealed class CharacterSet
         var firsts = _ranges.Select(range => range.Last + 1).Prepend(0);
         var lasts = _ranges.Select(range => range.First - 1).Append(LastCodePoint);
         return new(firsts.Zip(lasts));
+    }
+
+    /// <summary>Adds the other case of each ASCII letter in the ranges.</summary>
+    public CharacterSet WithBothCases()
+    {
+        const int Distance = 'a' - 'A';
+        var lower = _ranges.Select(range => (First: Math.Max(range.First, 'A') + Distance, Last: Math.Min(range.Last, 'Z') + Distance));
+        var upper = _ranges.Select(range => (First: Math.Max(range.First, 'a') - Distance, Last: Math.Min(range.Last, 'z') - Distance));
+        return new(_ranges.Concat(lower.Concat(upper).Where(range => range.First <= range.Last)), _categories, _isNegated);
     }
 
     public bool Contains(int codePoint) => (IsInRanges(codePoint) || IsInCategories(codePoint)) != _isNegated;

@@ -10,11 +10,13 @@ namespace ActorBroker.Schemas.Json;
 internal sealed class JsonSchemaDocument : ParsedSchema
 {
     private readonly Subschema _root;
+    private readonly long _size;
     private readonly string? _title;
 
-    private JsonSchemaDocument(JsonElement document, Subschema root)
+    private JsonSchemaDocument(JsonElement document, Subschema root, long size)
     {
         _root = root;
+        _size = size;
         _title = TitleOf(document);
         Canonical = CompactJson.InOriginalOrder(document);
         Normalized = CompactJson.Sorted(document);
@@ -28,8 +30,8 @@ internal sealed class JsonSchemaDocument : ParsedSchema
 
     public static ParsedSchema Parse(string text, IReadOnlyList<SchemaDependency> dependencies)
     {
-        var (document, root) = SchemaCompiler.Compile(text, dependencies);
-        return new JsonSchemaDocument(document, root);
+        var (document, root, size) = SchemaCompiler.Compile(text, dependencies);
+        return new JsonSchemaDocument(document, root, size);
     }
 
     public override IReadOnlyList<Incompatibility> CheckCanRead(ParsedSchema writer, SchemaRole newer) =>
@@ -65,7 +67,7 @@ internal sealed class JsonSchemaDocument : ParsedSchema
 
     private string? FindViolation(JsonElement value, int sizeBytes)
     {
-        var budget = new StepBudget(JsonLimits.ValidationSteps + (long)JsonLimits.ValidationStepsPerByte * sizeBytes);
+        var budget = new StepBudget(JsonLimits.ValidationSteps(sizeBytes, _size));
         try
         {
             return new JsonValidator(budget).Validate(_root, value)?.ToString();
@@ -73,6 +75,10 @@ internal sealed class JsonSchemaDocument : ParsedSchema
         catch (TooComplexException)
         {
             return "The value is too complex to validate against this schema. Simplify the schema's combinators and patterns.";
+        }
+        catch (UnsupportedPatternException e)
+        {
+            return $"The value can't be validated. {e.Message} Rewrite the pattern.";
         }
     }
 

@@ -10,6 +10,9 @@ internal sealed class JsonValidator(StepBudget budget)
 {
     private int _depth;
 
+    // The most recent equality key. The alternatives of a union tend to compare the same value with their constants.
+    private (JsonElement Value, string Key)? _lastKey;
+
     /// <summary>Returns null if the value is valid.</summary>
     /// <exception cref="TooComplexException">The budget or the depth limit was exceeded.</exception>
     public Violation? Validate(Subschema schema, JsonElement value)
@@ -46,9 +49,21 @@ internal sealed class JsonValidator(StepBudget budget)
     }
 
     private Violation? CheckValues(Subschema schema, JsonElement value) =>
-        schema.Values is { } values && !values.ContainsKey(CompactJson.EqualityKey(value, budget))
+        schema.Values is { } values && !values.ContainsKey(KeyOf(value))
             ? new($"is not one of the allowed values: {values.Keys}")
             : null;
+
+    private string KeyOf(JsonElement value)
+    {
+        // Spans are equal if they refer to the same memory.
+        if (_lastKey is var (last, key) && JsonMarshal.GetRawUtf8Value(last) == JsonMarshal.GetRawUtf8Value(value))
+        {
+            budget.SpendOnText(key.Length);
+            return key;
+        }
+        _lastKey = (value, CompactJson.EqualityKey(value, budget));
+        return _lastKey.Value.Key;
+    }
 
     private Violation? CheckTypeKeywords(Subschema schema, JsonElement value, JsonTypes type, HashSet<int>? evaluated) => type switch
     {

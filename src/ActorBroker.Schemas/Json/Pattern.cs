@@ -1,42 +1,50 @@
-using System.Buffers;
-using System.Text;
-
 namespace ActorBroker.Schemas.Json;
 
-internal enum PatternOperation
+/// <summary>A regular expression of a schema. One that can't be evaluated is still valid, and is compared by its text.</summary>
+internal sealed class Pattern
 {
-    Accept,
-    Character,
-    Split,
-    Start,
-    End,
-    WordBoundary,
-    NoWordBoundary,
-    Lookahead,
-    NegativeLookahead,
-}
+    // Exactly one of these three is set: the automaton, the term of an automaton that is too large to keep, or the reason for having none.
+    private readonly PatternAutomaton? _automaton;
+    private readonly PatternTerm? _term;
+    private readonly string? _unsupportedReason;
 
-/// <param name="Alternative">The second successor of a split.</param>
-/// <param name="Body">The expression inside a lookahead.</param>
-internal readonly record struct PatternState(
-    PatternOperation Operation, int Next, int Alternative = 0, CharacterSet? Set = null, Pattern? Body = null);
+    /// <exception cref="FormatException">The pattern is malformed. The message is a clause that says why.</exception>
+    public Pattern(string source)
+    {
+        Source = source;
+        try
+        {
+            var term = source.Length <= JsonLimits.MaxPatternStates ? PatternParser.Parse(source) : throw TooLarge();
+            var states = AutomatonBuilder.CountStates(term);
+            States = states <= JsonLimits.MaxPatternStates ? (int)states : throw TooLarge();
 
-/// <summary>A regular expression that follows all alternatives at once, and so never backtracks.</summary>
-/// <remarks>.NET's engines can be limited only by a timeout, which would reject valid records whenever the broker is paused or overloaded.
-/// Its non-backtracking engine also lacks lookahead, and has no limit on the time that it spends compiling a pattern.</remarks>
-internal sealed class Pattern(string source, PatternState[] states, int start)
-{
-    // Visiting a state is several times cheaper than the other kinds of steps.
-    private const int StatesPerStep = 4;
+            // A few characters can expand to thousands of states, and a schema's memory must stay proportional to its text.
+            if (States <= 8 + (4 * source.Length)) _automaton = AutomatonBuilder.Build(term);
+            else _term = term;
+        }
+        catch (NotSupportedException e)
+        {
+            _unsupportedReason = e.Message;
+        }
+    }
 
-    public string Source { get; } = source;
+    public string Source { get; }
+
+    /// <summary>An upper bound on the size of the automaton, or 0 if there is none.</summary>
+    public int States { get; }
 
     /// <summary>Whether any part of the text matches.</summary>
-    public bool IsMatch(string text, StepBudget budget) =>
-        Run(text, position: 0, isAnchored: states[start].Operation == PatternOperation.Start, budget);
+    /// <exception cref="UnsupportedPatternException">The pattern can't be evaluated.</exception>
+    public bool IsMatch(string text, StepBudget budget)
+    {
+        if (_automaton is not null) return _automaton.IsMatch(text, budget);
+        if (_term is null) throw new UnsupportedPatternException($"The pattern '{this}' can't be evaluated: {_unsupportedReason}.");
+        budget.Spend(4 * States);
+        return AutomatonBuilder.Build(_term).IsMatch(text, budget);
+    }
 
-    /// <summary>Whether the patterns begin with different literal text, like <c>^a_</c> and <c>^b_</c>, so that no string matches both.
-    /// </summary>
+    /// <summary>Whether the patterns are known to begin with different literal text, like <c>^a_</c> and <c>^b_</c>, so that no string
+    /// matches both.</summary>
     public bool Excludes(Pattern other, StepBudget budget) =>
         LiteralPrefix(budget).Zip(other.LiteralPrefix(budget)).Any(pair => pair.First != pair.Second);
 
@@ -48,94 +56,11 @@ internal sealed class Pattern(string source, PatternState[] states, int start)
 
     public override string ToString() => Excerpt.Of(Source);
 
-    private IEnumerable<int> LiteralPrefix(StepBudget budget)
-    {
-        if (states[start].Operation != PatternOperation.Start) yield break;
-        for (var state = states[states[start].Next]; state.Set?.OnlyMember is { } codePoint; state = states[state.Next])
-        {
-            budget.Spend();
-            yield return codePoint;
-        }
-    }
+    private IEnumerable<int> LiteralPrefix(StepBudget budget) => _automaton?.LiteralPrefix(budget) ?? [];
 
-    private bool Run(string text, int position, bool isAnchored, StepBudget budget)
-    {
-        budget.Spend(2 + states.Length / 256);
-        var memory = ArrayPool<int>.Shared.Rent(4 * states.Length + 1);
-        try
-        {
-            return Run(text, position, isAnchored, budget, memory);
-        }
-        finally
-        {
-            ArrayPool<int>.Shared.Return(memory);
-        }
-    }
-
-    private bool Run(string text, int position, bool isAnchored, StepBudget budget, Span<int> memory)
-    {
-        // The position at which each state was last visited.
-        var visitedAt = memory[..states.Length];
-        visitedAt.Fill(-1);
-
-        // The states that need the next character, and the states that are still to be visited at this position.
-        var waiting = new StateStack(memory.Slice(states.Length, states.Length));
-        var pending = new StateStack(memory[(2 * states.Length)..]);
-        pending.Push(start);
-        while (!pending.IsEmpty)
-        {
-            var visits = 0;
-            while (!pending.IsEmpty)
-            {
-                var index = pending.Pop();
-                if (visitedAt[index] == position) continue;
-                visitedAt[index] = position;
-                visits++;
-                ref readonly var state = ref states[index];
-                if (state.Operation == PatternOperation.Accept) break;
-                if (state.Operation == PatternOperation.Split) pending.Push(state.Alternative);
-                if (state.Operation == PatternOperation.Character) waiting.Push(index);
-                else if (Holds(state, text, position, budget)) pending.Push(state.Next);
-            }
-            budget.Spend(1 + visits / StatesPerStep);
-
-            // The accepting state is always the first.
-            if (visitedAt[0] == position) return true;
-            if (position == text.Length) return false;
-            var rune = Rune.GetRuneAt(text, position);
-            position += rune.Utf16SequenceLength;
-            while (!waiting.IsEmpty)
-            {
-                ref readonly var state = ref states[waiting.Pop()];
-                if (state.Set!.Contains(rune.Value)) pending.Push(state.Next);
-            }
-            if (!isAnchored) pending.Push(start);
-        }
-        return false;
-    }
-
-    private static bool Holds(in PatternState state, string text, int position, StepBudget budget) => state.Operation switch
-    {
-        PatternOperation.Start => position == 0,
-        PatternOperation.End => position == text.Length,
-        PatternOperation.WordBoundary => IsWord(text, position - 1) != IsWord(text, position),
-        PatternOperation.NoWordBoundary => IsWord(text, position - 1) == IsWord(text, position),
-        PatternOperation.Lookahead => state.Body!.Run(text, position, isAnchored: true, budget),
-        PatternOperation.NegativeLookahead => !state.Body!.Run(text, position, isAnchored: true, budget),
-        _ => true,
-    };
-
-    private static bool IsWord(string text, int index) => index >= 0 && index < text.Length && CharacterSet.Word.Contains(text[index]);
-
-    private ref struct StateStack(Span<int> items)
-    {
-        private readonly Span<int> _items = items;
-        private int _count;
-
-        public readonly bool IsEmpty => _count == 0;
-
-        public void Push(int state) => _items[_count++] = state;
-
-        public int Pop() => _items[--_count];
-    }
+    private static NotSupportedException TooLarge() => new($"it needs more than {JsonLimits.MaxPatternStates} states");
 }
+
+/// <summary>A value reached a pattern that can't be evaluated. It is not an ordinary mismatch, which <c>not</c> would turn into a match.
+/// </summary>
+internal sealed class UnsupportedPatternException(string message) : Exception(message);

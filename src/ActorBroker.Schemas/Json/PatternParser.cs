@@ -12,11 +12,24 @@ internal abstract record PatternTerm
     public sealed record Sequence(List<PatternTerm> Terms) : PatternTerm;
     public sealed record Alternation(List<PatternTerm> Alternatives) : PatternTerm;
     public sealed record Repetition(PatternTerm Body, CountRange Count) : PatternTerm;
+
+    /// <summary>A repetition of one character that is counted rather than expanded. The range is finite and excludes 0.</summary>
+    public sealed record Counter(CharacterSet Set, CountRange Count) : PatternTerm;
 }
 
-/// <summary>Parses the ECMA-262 regular expressions that JSON Schema prescribes, except for backreferences and lookbehind.</summary>
+/// <summary>Parses the ECMA-262 regular expressions that JSON Schema prescribes, except for backreferences and lookbehind. It also
+/// accepts the most common Java extensions, because Confluent's registry uses Java's engine.</summary>
 internal sealed class PatternParser(string source)
 {
+    private const string IgnoreCaseFlag = "(?i)";
+    private const int MaxExpandedCount = 16;
+
+    // Java's \Z.
+    private static readonly PatternTerm EndBeforeLineBreak = Parse(@"(?=(?:\r\n|[\n\r\u0085\u2028\u2029])?$)");
+
+    // As in Java, the flag applies only to ASCII letters.
+    private readonly bool _ignoresCase = source.StartsWith(IgnoreCaseFlag, StringComparison.Ordinal);
+
     private int _position;
 
     // The number of open groups.
@@ -24,10 +37,12 @@ internal sealed class PatternParser(string source)
 
     private ReadOnlySpan<char> Rest => source.AsSpan(_position);
 
-    /// <exception cref="FormatException">The pattern is malformed or unsupported. The message is a clause that says why.</exception>
+    /// <exception cref="FormatException">The pattern is malformed. The message is a clause that says why.</exception>
+    /// <exception cref="NotSupportedException">The pattern uses an unsupported feature. The message is such a clause too.</exception>
     public static PatternTerm Parse(string source)
     {
         var parser = new PatternParser(source);
+        parser.Skip(IgnoreCaseFlag);
         var term = parser.ReadAlternation();
         return parser.Rest.IsEmpty ? term : throw new FormatException("it has an unmatched ')'");
     }
@@ -47,35 +62,52 @@ internal sealed class PatternParser(string source)
 
     private PatternTerm ReadTerm()
     {
-        if (Skip("^")) return new PatternTerm.Assertion(PatternOperation.Start);
-        if (Skip("$")) return new PatternTerm.Assertion(PatternOperation.End);
+        if (Skip("^") || Skip(@"\A")) return new PatternTerm.Assertion(PatternOperation.Start);
+        if (Skip(@"\Z")) return EndBeforeLineBreak;
+        if (Skip("$") || Skip(@"\z")) return new PatternTerm.Assertion(PatternOperation.End);
         if (Skip(@"\b")) return new PatternTerm.Assertion(PatternOperation.WordBoundary);
         if (Skip(@"\B")) return new PatternTerm.Assertion(PatternOperation.NoWordBoundary);
         if (ReadQuantifier() is not null) throw new FormatException("a quantifier has nothing to repeat");
         var atom = ReadAtom();
         if (ReadQuantifier() is not { } count) return atom;
+        if (Skip("+")) throw new NotSupportedException("possessive quantifiers are not supported");
 
         // A lazy quantifier changes which text matches, but not whether there is a match.
         Skip("?");
-        return new PatternTerm.Repetition(atom, count);
+        return Repeat(atom, count);
+    }
+
+    private static PatternTerm Repeat(PatternTerm atom, CountRange count)
+    {
+        if (atom is not PatternTerm.Character(var set)) return new PatternTerm.Repetition(atom, count);
+        return count switch
+        {
+            ( > MaxExpandedCount and var min, int.MaxValue) =>
+                new PatternTerm.Sequence([new PatternTerm.Counter(set, new(min, min)), new PatternTerm.Repetition(atom, CountRange.Any)]),
+            (_, <= MaxExpandedCount or int.MaxValue) => new PatternTerm.Repetition(atom, count),
+            (0, var max) => new PatternTerm.Repetition(new PatternTerm.Counter(set, new(1, max)), new(0, 1)),
+            _ => new PatternTerm.Counter(set, count),
+        };
     }
 
     private PatternTerm ReadAtom()
     {
         if (Skip("(?=")) return new PatternTerm.Lookahead(ReadGroup(), IsNegated: false);
         if (Skip("(?!")) return new PatternTerm.Lookahead(ReadGroup(), IsNegated: true);
-        if (Skip("(?<=") || Skip("(?<!")) throw new FormatException("lookbehind is not supported");
-        if (Skip("(?<"))
+        if (Skip("(?<=") || Skip("(?<!")) throw new NotSupportedException("lookbehind is not supported");
+        if (Skip("(?<") || Skip("(?P<"))
         {
             ReadUntil('>');
             return ReadGroup();
         }
         if (Skip("(?:")) return ReadGroup();
-        if (Skip("(?")) throw new FormatException("inline options and atomic groups are not supported");
+        if (Skip("(?")) throw new NotSupportedException("inline options and atomic groups are not supported");
         if (Skip("(")) return ReadGroup();
         if (Skip("[")) return new PatternTerm.Character(ReadClass());
-        return new PatternTerm.Character(Skip(".") ? CharacterSet.Dot : ReadCharacter());
+        return new PatternTerm.Character(Skip(".") ? CharacterSet.Dot : FoldCase(ReadCharacter()));
     }
+
+    private CharacterSet FoldCase(CharacterSet set) => _ignoresCase ? set.WithBothCases() : set;
 
     private PatternTerm.Alternation ReadGroup()
     {
@@ -130,7 +162,7 @@ internal sealed class PatternParser(string source)
             else if (first <= last) members.Add(new([(first, last)]));
             else throw new FormatException("a character range is in reverse order");
         }
-        return CharacterSet.Union(members, isNegated);
+        return CharacterSet.Union(members.ConvertAll(FoldCase), isNegated);
     }
 
     private CharacterSet ReadCharacter()
@@ -153,8 +185,10 @@ internal sealed class PatternParser(string source)
     private CharacterSet ReadCategory(bool isNegated)
     {
         var name = ReadUntil('}');
-        return CharacterSet.Category(name, isNegated)
-            ?? throw new FormatException($"the Unicode property '{Excerpt.Of(name)}' is not supported");
+        if (_ignoresCase && name is "Lu" or "Ll" or "Lt" or "Lower" or "Upper")
+            throw new NotSupportedException($"the property '{name}' is not supported with '{IgnoreCaseFlag}'");
+        return CharacterSet.Posix(name, isNegated) ?? CharacterSet.Category(name, isNegated)
+            ?? throw new NotSupportedException($"the Unicode property '{Excerpt.Of(name)}' is not supported");
     }
 
     private int ReadEscapedCodePoint(int escape) => escape switch
@@ -167,10 +201,11 @@ internal sealed class PatternParser(string source)
         'v' => '\v',
         '0' when Rest is not [>= '0' and <= '9', ..] => 0,
         'c' when Rest is [var letter, ..] && char.IsAsciiLetter(letter) => ReadCodePoint() % 32,
-        'x' => ReadHex(2),
+        'x' => Skip("{") ? ParseHex(ReadUntil('}')) : ReadHex(2),
         'u' => Skip("{") ? ParseHex(ReadUntil('}')) : ReadUtf16Escape(),
-        'k' or (>= '1' and <= '9') => throw new FormatException("backreferences are not supported"),
-        < 128 when char.IsAsciiLetterOrDigit((char)escape) => throw new FormatException($@"the escape '\{(char)escape}' is not supported"),
+        'k' or (>= '1' and <= '9') => throw new NotSupportedException("backreferences are not supported"),
+        < 128 when char.IsAsciiLetterOrDigit((char)escape) =>
+            throw new NotSupportedException($@"the escape '\{(char)escape}' is not supported"),
         _ => escape,
     };
 

@@ -40,6 +40,10 @@ internal sealed class SchemaComparison
         {
             return [ComparisonMessages.TooComplex];
         }
+        catch (UnsupportedPatternException e)
+        {
+            return [new("#", e.Message, "Rewrite the pattern, or register the schema with the compatibility level NONE.")];
+        }
     }
 
     /// <summary>Compares the schemas of a whole value: the root, a property, a property name or an item.</summary>

@@ -14,8 +14,9 @@ internal sealed class SchemaCompiler
     private readonly Queue<(Subschema Owner, SchemaSource Reference, SchemaResource Resource)> _references = [];
     private readonly PatternCompiler _patterns = new();
 
+    /// <returns>The size is the number of subschemas, plus an equivalent for the states of the patterns.</returns>
     /// <exception cref="InvalidSchemaException">The schema is malformed, exceeds a limit, or has an unresolved reference.</exception>
-    public static (JsonElement Document, Subschema Root) Compile(string text, IReadOnlyList<SchemaDependency> dependencies)
+    public static (JsonElement Document, Subschema Root, long Size) Compile(string text, IReadOnlyList<SchemaDependency> dependencies)
     {
         var compiler = new SchemaCompiler();
         var document = ParseJson(text, "The schema");
@@ -24,7 +25,7 @@ internal sealed class SchemaCompiler
             compiler.CompileDocument(name, ParseJson(dependency, $"The referenced schema '{Excerpt.Of(name)}'"));
         compiler.ResolveReferences();
         TypeInference.Run(compiler._compiled.Values);
-        return (document, root);
+        return (document, root, compiler._compiled.Count + (compiler._patterns.TotalStates / 4));
     }
 
     private static JsonElement ParseJson(string text, string subject)

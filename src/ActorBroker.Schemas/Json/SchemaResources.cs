@@ -24,6 +24,9 @@ internal sealed class SchemaResources
     private readonly Dictionary<UriReference, SchemaResource> _byUri = [];
     private readonly Dictionary<string, SchemaResource> _byDependencyName = [];
 
+    // Counts toward JsonLimits.MaxExcessUriLength.
+    private int _excessUriLength;
+
     /// <param name="name">The name of a dependency, or empty for the schema itself.</param>
     public SchemaResource AddDocument(string name, SchemaSource root)
     {
@@ -79,7 +82,7 @@ internal sealed class SchemaResources
     private static SchemaSource? IdKeyword(SchemaSource source, Draft draft) =>
         draft <= Draft.V7 && source["$ref"] is not null ? null : source[draft == Draft.V4 ? "id" : "$id"];
 
-    private static UriReference? IdOf(SchemaSource source, Draft draft, UriReference baseUri)
+    private UriReference? IdOf(SchemaSource source, Draft draft, UriReference baseUri)
     {
         if (IdKeyword(source, draft) is not { } id) return null;
         var address = Split(id.AsString()).Address;
@@ -87,8 +90,11 @@ internal sealed class SchemaResources
         return Combine(baseUri, address) ?? throw id.Invalid($"a URI of at most {JsonLimits.MaxUriLength} characters");
     }
 
-    private static UriReference? Combine(UriReference baseUri, string address)
+    private UriReference? Combine(UriReference baseUri, string address)
     {
+        _excessUriLength += Math.Max(baseUri.Length - JsonLimits.OrdinaryUriLength, 0);
+        if (_excessUriLength > JsonLimits.MaxExcessUriLength)
+            throw new InvalidSchemaException("The schema's resolved URIs are too long in total. Shorten the enclosing '$id'.");
         var uri = baseUri.Resolve(UriReference.Parse(address));
         return uri.Length <= JsonLimits.MaxUriLength ? uri : null;
     }
@@ -106,7 +112,9 @@ internal sealed class SchemaResources
             "http://json-schema.org/draft-07/schema" or "http://json-schema.org/schema" => Draft.V7,
             "http://json-schema.org/draft/2019-09/schema" => Draft.V2019,
             "http://json-schema.org/draft/2020-12/schema" => Draft.V2020,
-            _ => throw declared.Invalid("the URI of draft 4, 6, 7, 2019-09 or 2020-12, such as 'http://json-schema.org/draft-07/schema#'"),
+
+            // A custom meta-schema, such as Snowplow's, is never fetched, so it doesn't select a draft.
+            _ => null,
         };
     }
 }

@@ -19,16 +19,21 @@ internal sealed class Linker
     /// <summary>The file itself, its imports, and what they import publicly.</summary>
     private readonly HashSet<ProtoFile> _visible;
 
-    private Linker(ProtoFile file, ParseBudget budget)
+    /// <summary>The characters left for full names. Each repeats its scope and stays in memory, so the text must pay for them.</summary>
+    private long _remainingNameLength;
+
+    private Linker(ProtoFile file, ParseBudget budget, int textLength)
     {
+        _remainingNameLength = 16_384 + (16L * textLength);
         _file = file;
         _budget = budget;
         _visible = [file];
     }
 
-    public static void Link(ProtoFile file, List<CustomOption> options, Func<string, ProtoFile?> findImport, ParseBudget budget)
+    public static void Link(
+        ProtoFile file, List<CustomOption> options, Func<string, ProtoFile?> findImport, ParseBudget budget, int textLength)
     {
-        var linker = new Linker(file, budget);
+        var linker = new Linker(file, budget, textLength);
         linker.Import(findImport);
         linker.DeclareTypes();
         linker.LinkTypes();
@@ -140,7 +145,7 @@ internal sealed class Linker
     private ProtoField LinkField(FieldDescriptorProto descriptor, string scope, DescriptorProto? owner)
     {
         var fullName = Qualify(scope, descriptor.Name);
-        _budget.Spend(fullName.Length / 4);
+        Retain(fullName);
         Require(descriptor.Number is >= 1 and <= ProtoField.MaxNumber, fullName, "must have a number from 1 to 536870911");
         Require(Enum.IsDefined(descriptor.Label) && Enum.IsDefined(descriptor.Type), fullName, "has an invalid label or type");
         Require(!_file.IsProto3 || descriptor.Label != Label.Required, fullName, "can't be required in proto3");
@@ -258,9 +263,17 @@ internal sealed class Linker
 
     private void Declare(string fullName, object symbol)
     {
-        _budget.Spend(fullName.Length / 4);
+        Retain(fullName);
         Require(Find(fullName) is null, fullName, "is declared more than once");
         _file.Symbols.Add(fullName, symbol);
+    }
+
+    private void Retain(string fullName)
+    {
+        _budget.Spend(fullName.Length / 4);
+        _remainingNameLength -= fullName.Length;
+        if (_remainingNameLength < 0)
+            throw new InvalidSchemaException("The schema's full names are too long in total. Shorten the package or the message names.");
     }
 
     private static InvalidSchemaException UnknownType(string name, string user) =>

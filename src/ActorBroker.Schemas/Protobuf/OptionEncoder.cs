@@ -12,6 +12,9 @@ internal static class OptionEncoder
     public static void Apply(OptionSyntax option, IMessage target, Func<string, ProtoField?> findExtension)
     {
         if (option is { IsExtension: false, Name.Text: "uninterpreted_option" }) throw option.Name.Error("This option name is reserved.");
+
+        // Protobuf has removed this option. It is omitted from a descriptor, so the source must lose it too to get the same ID.
+        if (target is Google.Protobuf.Reflection.FileOptions && option is { IsExtension: false, Name.Text: "php_generic_services" }) return;
         var writer = new ProtoWriter();
         Write(writer, option, BuiltInFiles.TypeOf(target), findExtension);
         try

@@ -45,7 +45,7 @@ internal static class ProtoLoader
         var (descriptor, options) = isDescriptor ? (ParseDescriptor(text), []) : SourceParser.Parse(text, budget);
         descriptor.Name = name;
         var file = new ProtoFile(descriptor, isBuiltIn);
-        Linker.Link(file, options, findImport, budget);
+        Linker.Link(file, options, findImport, budget, text.Length);
         return file;
     }
 

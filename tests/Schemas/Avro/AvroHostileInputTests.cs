@@ -89,9 +89,19 @@ public sealed class AvroHostileInputTests
     }
 
     [Fact]
-    public void An_inherited_namespace_cannot_multiply_the_size_of_a_schema()
+    public void Many_values_can_be_encoded_with_a_wide_union()
     {
-        var aliases = Join(50_000, index => $"'a{index}'");
+        var branches = Join(150, index => $"{{'type':'record','name':'R{index}','fields':[{{'name':'f{index}','type':'int'}}]}}");
+        var schema = Parse($"{{'type':'array','items':[{branches}]}}");
+        Assert.Null(schema.Validate(schema.EncodeText(Quoted($"[{Join(3000, _ => "{'f149':1}")}]"))));
+    }
+
+    [Theory]
+    [InlineData(16_500, 0)]
+    [InlineData(500, 100_000)]
+    public void An_inherited_namespace_cannot_multiply_the_size_of_a_schema(int count, int padding)
+    {
+        var aliases = Join(count, index => $"'a{index}'") + new string(' ', padding);
         var schema = $"{{'type':'fixed','name':'{new string('n', 900)}.F','size':1,'aliases':[{aliases}]}}";
         Assert.Contains("in total", Assert.Throws<InvalidSchemaException>(() => Parse(schema)).Message);
     }

@@ -65,6 +65,35 @@ public sealed class HostileJsonTests
     }
 
     [Fact]
+    public void The_budget_of_a_large_value_and_a_large_schema_is_capped()
+    {
+        var schema = Parse($"{{'items':{{'oneOf':[{Join(20_000, i => $"{{'const':{i}}}")}]}}}}");
+        Assert.Contains("too complex", schema.Validate(Utf8($"[{Join(400_000, _ => "1")}]")));
+    }
+
+    [Theory]
+    [InlineData("a|(((((((((b))))))))){2000}")]
+    [InlineData("a|(bc){9000}")]
+    public void Expanding_a_pattern_for_each_value_counts_toward_the_budget(string pattern) =>
+        Assert.Contains("too complex", Parse($"{{'items':{{'pattern':'{pattern}'}}}}").Validate(Utf8($"[{Join(100_000, _ => "'a'")}]")));
+
+    [Fact]
+    public void A_long_base_URI_cannot_multiply_the_size_of_a_schema()
+    {
+        var text = $"{{'$id':'http://x/{Repeat("a/", 1000)}','allOf':[{Join(5000, i => $"{{'$id':'{i}'}}")}]}}";
+        Assert.Contains("in total", Assert.Throws<InvalidSchemaException>(() => Parse(text)).Message);
+    }
+
+    [Fact]
+    public void Repetitions_are_not_expanded_when_a_schema_is_parsed()
+    {
+        Parse("{'pattern':'(ab){10}'}");
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        Parse("{'pattern':'(ab){10000}'}");
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 50_000);
+    }
+
+    [Fact]
     public void Shared_definitions_are_compared_once()
     {
         const string Link = "{'properties':{'a':NEXT,'b':NEXT}}";

@@ -23,7 +23,6 @@ public sealed class JsonSchemaTests
     [InlineData("[]", "Expected a schema")]
     [InlineData("{'properties':{'a':{'type':'text'}}}", "'#/properties/a/type'")]
     [InlineData("{'minimum':1,'exclusiveMinimum':true}", "Expected a number")]
-    [InlineData("{'$schema':'http://example.com/mine'}", "draft 4, 6, 7")]
     [InlineData("{'$ref':'http://localhost:1/a.json'}", "never fetched")]
     [InlineData("{'$ref':'file:///etc/passwd'}", "never fetched")]
     [InlineData(@"{'$id':'..|urn:','items':{'$id':'c://?','items':{'$ref':'//\u202e'}}}", "never fetched")]
@@ -35,9 +34,6 @@ public sealed class JsonSchemaTests
     [InlineData("{" + Draft2020 + ",'$dynamicRef':'#a'}", "'#/$dynamicRef' is not supported")]
     [InlineData("{" + Draft2019 + ",'$recursiveRef':'#'}", "'#/$recursiveRef' is not supported")]
     [InlineData("{'pattern':'(a'}", "')' is missing")]
-    [InlineData(@"{'pattern':'(a)\\1'}", "backreferences are not supported")]
-    [InlineData("{'pattern':'(?<=a)b'}", "lookbehind is not supported")]
-    [InlineData("{'pattern':'(((){999}){999}){999}'}", "states")]
     [InlineData("{'maximum':1e9999999999}", "exponent")]
     public void An_invalid_schema_is_rejected_with_the_reason(string schema, string reason) =>
         Assert.Contains(reason, Assert.Throws<InvalidSchemaException>(() => Parse(schema)).Message);
@@ -60,6 +56,7 @@ public sealed class JsonSchemaTests
     [InlineData("{" + Draft2019 + ",'$ref':'#/$defs/a','maximum':1,'$defs':{'a':{}}}", "1", "2", "at most 1")]
     [InlineData("{" + Draft2020 + ",'allOf':[{'properties':{'a':{}}}],'unevaluatedProperties':false}", "{'a':1}", "{'b':1}", "'/b'")]
     [InlineData("{}", "{'a':1}", "{'a':1,'a':2}", "not valid JSON")]
+    [InlineData("{'$schema':'http://example.com/mine','const':1}", "1", "2", "not one of the allowed values")]
     [InlineData("{}", " 1 ", "1 2", "not valid JSON")]
     [InlineData("{}", @"'\\ud800'", @"{'\ud800':1}", "unpaired surrogate")]
     public void Validation_names_the_field_and_the_reason(string text, string valid, string invalid, string message)
@@ -80,6 +77,18 @@ public sealed class JsonSchemaTests
         var schema = Parse(text, (name, Money));
         Assert.Null(schema.Validate("1"u8));
         Assert.NotNull(schema.Validate("null"u8));
+    }
+
+    [Theory]
+    [InlineData("{'const':'C#','title':'Country #'}", "'C#'", 250, 30)]
+    [InlineData("{'const':#}", "#", 5000, 30)]
+    [InlineData("{'properties':{'id':{'type':'integer'},'type':{'const':'e#'}},'required':['type']}", "{'id':#,'type':'e3'}", 150, 3000)]
+    public void Many_values_can_be_validated_against_a_wide_union(string alternative, string item, int alternatives, int items)
+    {
+        var schema = Parse($"{{'items':{{'oneOf':[{Join(alternatives, i => alternative.Replace("#", $"{i}"))}]}}}}");
+        var values = Join(items, i => item.Replace("#", $"{i}"));
+        Assert.Null(schema.Validate(Utf8($"[{values}]")));
+        Assert.Contains($"'/{items}'", schema.Validate(Utf8($"[{values},{{}}]")));
     }
 
     [Fact]

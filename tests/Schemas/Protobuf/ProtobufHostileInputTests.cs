@@ -77,8 +77,17 @@ public sealed class ProtobufHostileInputTests
     [Fact]
     public void A_schema_whose_canonical_text_would_be_too_large_is_rejected()
     {
-        var text = $"package {new string('p', 480)}; {Repeat(30, i => $"message M{i} {{ {Repeat(80, n => $"M1 f{n} = {n};")} }}")}";
+        var text = $"package {new string('p', 100)}; {Repeat(150, i => $"message M{i} {{ {Repeat(80, n => $"M1 f{n} = {n};")} }}")}";
         Assert.Contains("canonical form", Assert.Throws<InvalidSchemaException>(() => Declare(text)).Message);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(100_000)]
+    public void A_long_package_cannot_multiply_the_size_of_a_schema(int padding)
+    {
+        var text = $"package {new string('p', 480)}; enum E {{ Z = 0; {Repeat(2000, i => $"V{i} = {i};")} }}{new string(' ', padding)}";
+        Assert.Contains("in total", Assert.Throws<InvalidSchemaException>(() => Declare(text)).Message);
     }
 
     [Fact]

@@ -80,6 +80,10 @@ public sealed class ProtobufIdentityTests
         """;
 
     [Fact]
+    public void An_option_that_Protobuf_has_removed_is_omitted() =>
+        Assert.Equal(Declare("message A {}").Canonical, Declare("option php_generic_services = false; message A {}").Canonical);
+
+    [Fact]
     public void The_canonical_text_keeps_every_feature_through_a_descriptor()
     {
         Assert.Equal(AllFeatures, Parse(AllFeatures).Canonical);
