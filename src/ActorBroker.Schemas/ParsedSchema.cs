@@ -34,9 +34,6 @@ internal abstract class ParsedSchema
     /// </summary>
     public abstract string Normalized { get; }
 
-    /// <summary>The top-level fields of all values that <see cref="Decode"/> writes. Empty if those values aren't objects.</summary>
-    public abstract IReadOnlyList<SchemaField> Fields { get; }
-
     /// <param name="dependencies">All direct and indirect references, each listed after those that it refers to.</param>
     /// <exception cref="InvalidSchemaException">The schema is malformed, exceeds a limit, or has an unresolved reference.</exception>
     public static ParsedSchema Parse(SchemaType type, string text, IReadOnlyList<SchemaDependency>? dependencies = null)
@@ -63,6 +60,10 @@ internal abstract class ParsedSchema
     /// <summary>Returns the name that Confluent's RecordNameStrategy derives for a payload: the full name of the Avro type or the Protobuf
     /// message, or the title of the JSON Schema. Returns null if there is none. It doesn't allocate.</summary>
     public abstract string? RecordNameOf(ReadOnlySpan<byte> payload);
+
+    /// <summary>Returns the top-level fields of the value that <see cref="Decode"/> writes, or none if it isn't an object. Payloads with
+    /// the same <see cref="RecordNameOf"/> have the same fields.</summary>
+    public abstract IReadOnlyList<SchemaField> FieldsOf(ReadOnlySpan<byte> payload);
 
     /// <summary>Returns null if the payload is exactly one valid value, or else a sentence that names the invalid field.</summary>
     public abstract string? Validate(ReadOnlySpan<byte> payload);

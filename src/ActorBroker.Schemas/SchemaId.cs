@@ -7,12 +7,12 @@ namespace ActorBroker.Schemas;
 /// <param name="Number">The ID, or -1 if the schema is identified by <paramref name="Guid"/>.</param>
 internal readonly record struct SchemaId(int Number, Guid Guid = default)
 {
+    // These are constants so that code can use them without loading this assembly.
+    public const string KeyHeader = "__key_schema_id";
+    public const string ValueHeader = "__value_schema_id";
+
     private const int NumberBytes = 1 + sizeof(int);
     private const int GuidBytes = 1 + 16;
-
-    public static ReadOnlySpan<byte> KeyHeader => "__key_schema_id"u8;
-
-    public static ReadOnlySpan<byte> ValueHeader => "__value_schema_id"u8;
 
     public bool IsGuid => Number < 0;
 

@@ -99,6 +99,7 @@ internal sealed class RegistryApi
         ("GET" or "PUT" or "DELETE", ["config", var s]) => r => _settings.ConfigAsync(r, SubjectOf(s)),
         ("GET" or "PUT" or "DELETE", ["mode"] or ["mode", ":.:"]) => r => _settings.ModeAsync(r, Global),
         ("GET" or "PUT" or "DELETE", ["mode", var s]) => r => _settings.ModeAsync(r, SubjectOf(s)),
+        ("GET" or "PUT", ["actorbroker", "max-id"]) => _settings.MaxIdAsync,
 
         ("GET", ["contexts"]) => Constant(new JsonArray(".")),
         (_, ["contexts", _, ..]) => Unsupported("Schema contexts"),

@@ -7,7 +7,7 @@ using ActorBroker.SchemaRegistry.Storage;
 
 namespace ActorBroker.SchemaRegistry.Api;
 
-/// <summary>GET, PUT and DELETE of <c>/config</c> and <c>/mode</c>, for a subject or for <see cref="RegistryRecord.Global"/>.</summary>
+/// <summary>The config and the mode of a subject or of <see cref="RegistryRecord.Global"/>, and the highest ID.</summary>
 internal sealed class SettingsEndpoints(RegistryStore store, Queries queries)
 {
     public async Task<RegistryResponse> ConfigAsync(RegistryRequest request, string subject)
@@ -42,6 +42,20 @@ internal sealed class SettingsEndpoints(RegistryStore store, Queries queries)
         var force = request.Flag("force");
         return await ChangeAsync(request, subject, state => Settings.SetMode(state, subject, mode, force), Describe).ConfigureAwait(false);
     }
+
+    /// <summary>Reading needs no permission, because lookups by ID already reveal which IDs exist.</summary>
+    public async Task<RegistryResponse> MaxIdAsync(RegistryRequest request)
+    {
+        if (request.Method == "GET") return await queries.RunAsync(request, state => DescribeMaxId(state.HighestId)).ConfigureAwait(false);
+        request.Caller.Require(AclOperation.AlterConfigs, RegistryRecord.Global);
+        var maxId = request.ReadBody(
+            json => json.Integer("maxId") is >= 0 and var id ? id : throw RegistryJson.Missing("maxId"), RegistryError.BadRequest);
+        var highest = await store.WriteAsync((state, _) => Settings.ReserveIds(state, maxId)).ConfigureAwait(false);
+        request.Caller.Audit($"reservation of the schema IDs up to {maxId}");
+        return DescribeMaxId(highest);
+    }
+
+    private static JsonObject DescribeMaxId(int maxId) => new() { ["maxId"] = maxId };
 
     private static JsonObject Describe(RegistryMode mode) => new() { ["mode"] = RegistryJson.NameOf(mode) };
 

@@ -3,7 +3,7 @@ using static ActorBroker.SchemaRegistry.State.RegistryRecord;
 
 namespace ActorBroker.SchemaRegistry.Rules;
 
-/// <summary>Changes the config and the mode of a subject, or of <see cref="Global"/>.</summary>
+/// <summary>Changes the config and the mode of a subject, or of <see cref="Global"/>, and reserves IDs.</summary>
 internal static class Settings
 {
     public static void RequireWritable(RegistryState state, string subject)
@@ -43,6 +43,14 @@ internal static class Settings
     public static Change<RegistryMode> DeleteMode(RegistryState state, string subject) => Delete(
         subject, state.Modes.ContainsKey(subject), new ModeSet(subject, null),
         state.Modes.GetValueOrDefault(subject, RegistryMode.ReadWrite));
+
+    /// <returns>The highest ID afterward, which is never lower than before.</returns>
+    public static Change<int> ReserveIds(RegistryState state, int maxId)
+    {
+        if (state.ModeOf(Global) is not RegistryMode.Import)
+            throw new RegistryException(RegistryError.NotPermitted, "The registry is not in IMPORT mode, so you can't reserve IDs.");
+        return maxId > state.HighestId ? new([new IdsReserved(maxId)], maxId) : new([], state.HighestId);
+    }
 
     private static Change<T> Delete<T>(string subject, bool exists, RegistryRecord record, T result) =>
         exists ? new([record], result)

@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 using ActorBroker.Core.Sinks;
 using ActorBroker.Protocol.Records;
@@ -17,6 +18,10 @@ internal sealed class ValueDecoder : IValueDecoder
     private const int MaxTextBytes = 16 << 20;
 
     private readonly Dictionary<SchemaId, Found> _schemas = [];
+    private readonly HashSet<SchemaId> _unknownIds = [];
+
+    /// <summary>The fields of each record type that the batch uses. A Protobuf schema can have several types.</summary>
+    private readonly Dictionary<(int Id, string? Name), IReadOnlyList<SchemaField>> _fields = [];
     private readonly RegistryState _state;
     private readonly IReadOnlyList<string> _subjects;
 
@@ -27,19 +32,32 @@ internal sealed class ValueDecoder : IValueDecoder
         var textBytes = 0L;
         foreach (var record in records)
         {
-            if (!TryRead(record.View, out var id, out _) || _schemas.ContainsKey(id)) continue;
-            if (Find(id) is not { } schema) LacksSchemas = true;
-            else if (_schemas.Count < MaxSchemas && textBytes < MaxTextBytes)
+            if (!TryRead(record.View, out var id, out var payload)) continue;
+            if (!_schemas.TryGetValue(id, out var found))
             {
-                _schemas[id] = Parse(cache, schema);
+                if (Find(id) is not { } schema)
+                {
+                    LacksSchemas = true;
+                    if (!EntriesOf(id).Any()) _unknownIds.Add(id);
+                    continue;
+                }
+                if (_schemas.Count >= MaxSchemas || textBytes >= MaxTextBytes) continue;
+                found = Parse(cache, schema);
+                _schemas[id] = found;
                 textBytes += schema.Definition.Text.Length;
             }
+            if (found.Schema is not { } parsed) continue;
+            var type = (found.Id, parsed.RecordNameOf(payload));
+            if (!_fields.ContainsKey(type)) _fields[type] = parsed.FieldsOf(payload);
         }
     }
 
     public bool LacksSchemas { get; }
 
-    public IEnumerable<ValueField> Fields => _schemas.Values.OrderBy(found => found.Id).SelectMany(found => found.Schema?.Fields ?? [])
+    public IEnumerable<string> UnknownIds => _unknownIds.Select(id => id.ToString());
+
+    public IEnumerable<ValueField> Fields => _fields.OrderBy(type => type.Key.Id).ThenBy(type => type.Key.Name, StringComparer.Ordinal)
+        .SelectMany(type => type.Value)
         .Select(each => new ValueField(each.Name, Enum.Parse<ColumnType>($"{each.Type}"), each.Precision, each.Scale));
 
     public string? Decode(in RecordView record, Utf8JsonWriter json, out int? schemaId)
@@ -69,14 +87,15 @@ internal sealed class ValueDecoder : IValueDecoder
     {
         ReadOnlySpan<byte> last = default;
         foreach (var header in record.Headers)
-            if (header.Key.SequenceEqual(SchemaId.ValueHeader)) last = header.Value;
+            if (Ascii.Equals(header.Key, SchemaId.ValueHeader)) last = header.Value;
         return SchemaId.TryRead(record.Value, last, out id, out payload) && record.HasValue;
     }
 
     /// <summary>After an import, one GUID can belong to several IDs with the same content.</summary>
-    private RegisteredSchema? Find(SchemaId id) => (id.IsGuid ? _state.IdsOf(id.Guid) : [id.Number])
-        .Select(number => _state.Schemas.GetValueOrDefault(number))
-        .FirstOrDefault(entry => entry is not null && _subjects.Any(entry.IsUsedBy))?.Schema;
+    private IEnumerable<SchemaEntry> EntriesOf(SchemaId id) =>
+        (id.IsGuid ? _state.IdsOf(id.Guid) : [id.Number]).Select(number => _state.Schemas.GetValueOrDefault(number)).OfType<SchemaEntry>();
+
+    private RegisteredSchema? Find(SchemaId id) => EntriesOf(id).FirstOrDefault(entry => _subjects.Any(entry.IsUsedBy))?.Schema;
 
     private Found Parse(SchemaCache cache, RegisteredSchema schema)
     {

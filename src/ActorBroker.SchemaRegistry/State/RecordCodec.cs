@@ -12,6 +12,9 @@ internal static class RecordCodec
     /// <summary>Retired IDs are stored as no-ops, which other registries ignore.</summary>
     private const string RetiredPrefix = "retired-id:";
 
+    /// <summary>All reservations share one no-op key, because each is higher than the one before.</summary>
+    private const string ReservedKey = "reserved-ids";
+
     /// <returns>The value is null for a tombstone.</returns>
     public static (byte[] Key, byte[]? Value) Encode(RegistryRecord record)
     {
@@ -26,6 +29,7 @@ internal static class RecordCodec
                 (KeyOf("MODE", subject), mode is { } value ? new() { ["mode"] = RegistryJson.NameOf(value) } : null),
             IdRetired(var id, var fingerprint) =>
                 (KeyOf("NOOP", RetiredPrefix + id), new() { ["id"] = id, ["guid"] = fingerprint.ToString() }),
+            IdsReserved(var maxId) => (KeyOf("NOOP", ReservedKey), new() { ["id"] = maxId }),
             _ => throw new ArgumentOutOfRangeException(nameof(record)),
         };
         return (json.Key.ToUtf8(), json.Value?.ToUtf8());
@@ -84,6 +88,7 @@ internal static class RecordCodec
             ("MODE", _) => new ModeSet(subject, value is { } json ? Named<RegistryMode>(json, "mode") : null),
             ("NOOP", { } json) when subject.StartsWith(RetiredPrefix, StringComparison.Ordinal) =>
                 new IdRetired(IdOf(json), json.Guid() ?? throw RegistryJson.Missing("guid")),
+            ("NOOP", { } json) when subject == ReservedKey => new IdsReserved(IdOf(json)),
             ("NOOP" or "CLEAR_SUBJECT" or "CONTEXT", _) => null,
             _ => throw new FormatException("Unknown keytype."),
         };

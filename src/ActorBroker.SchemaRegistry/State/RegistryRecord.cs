@@ -46,4 +46,7 @@ internal abstract record RegistryRecord
     /// <summary>Keeps an ID in use after compaction has removed its schema.</summary>
     /// <param name="Fingerprint">Identifies the only schema that may be imported with this ID.</param>
     public sealed record IdRetired(int Id, Guid Fingerprint) : RegistryRecord;
+
+    /// <summary>Keeps registrations from taking the IDs up to <paramref name="MaxId"/>. Imports can still use them.</summary>
+    public sealed record IdsReserved(int MaxId) : RegistryRecord;
 }

@@ -44,7 +44,7 @@ internal sealed record RegistryState
     /// <summary>The fingerprints of permanently deleted schemas, by ID.</summary>
     public ImmutableDictionary<int, Guid> RetiredIds { get; private init; } = [];
 
-    /// <summary>The highest ID that has ever been used, or 0. It never decreases.</summary>
+    /// <summary>The highest ID that has ever been used or reserved, or 0. It never decreases.</summary>
     public int HighestId { get; init; }
 
     /// <summary>The approximate memory of this state.</summary>
@@ -106,6 +106,7 @@ internal sealed record RegistryState
             HighestId = Math.Max(HighestId, id),
             SizeBytes = SizeBytes + Growth("", existed: RetiredIds.ContainsKey(id), exists: true),
         },
+        IdsReserved(var maxId) => this with { HighestId = Math.Max(HighestId, maxId) },
         _ => this,
     };
 
@@ -119,6 +120,7 @@ internal sealed record RegistryState
         ConfigSet(var subject, var config) => Configs.GetValueOrDefault(subject) == config,
         ModeSet(var subject, var mode) => (Modes.TryGetValue(subject, out var current) ? current : null) == mode,
         IdRetired(var id, _) => RetiredIds.ContainsKey(id),
+        IdsReserved(var maxId) => HighestId >= maxId,
         _ => false,
     };
 

@@ -1,3 +1,4 @@
+using System.Text;
 using ActorBroker.Protocol.Records;
 using ActorBroker.SchemaRegistry.Rules;
 using ActorBroker.SchemaRegistry.State;
@@ -55,7 +56,7 @@ internal struct FieldValidator(RegistryState state, SchemaCache cache, string to
     {
         ReadOnlySpan<byte> last = default;
         foreach (var header in record.Headers)
-            if (header.Key.SequenceEqual(isKey ? SchemaId.KeyHeader : SchemaId.ValueHeader)) last = header.Value;
+            if (Ascii.Equals(header.Key, isKey ? SchemaId.KeyHeader : SchemaId.ValueHeader)) last = header.Value;
         return last;
     }
 

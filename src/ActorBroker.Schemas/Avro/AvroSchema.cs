@@ -8,13 +8,14 @@ namespace ActorBroker.Schemas.Avro;
 internal sealed class AvroSchema : ParsedSchema
 {
     private readonly AvroType _root;
+    private readonly SchemaField[] _fields;
 
     private AvroSchema(AvroType root, string canonical, string normalized)
     {
         _root = root;
         Canonical = canonical;
         Normalized = normalized == canonical ? canonical : normalized;
-        Fields = root is RecordType record ? [.. record.Fields.Values.Select(Describe)] : [];
+        _fields = root is RecordType record ? [.. record.Fields.Values.Select(Describe)] : [];
     }
 
     public override SchemaType Type => SchemaType.Avro;
@@ -22,8 +23,6 @@ internal sealed class AvroSchema : ParsedSchema
     public override string Canonical { get; }
 
     public override string Normalized { get; }
-
-    public override IReadOnlyList<SchemaField> Fields { get; }
 
     /// <inheritdoc cref="ParsedSchema.Parse"/>
     public static ParsedSchema Parse(string text, IReadOnlyList<SchemaDependency> dependencies)
@@ -43,6 +42,8 @@ internal sealed class AvroSchema : ParsedSchema
         var isValid = reader.Error is null && index >= 0 && index < union.Branches.Length;
         return isValid ? (union.Branches[index] as NamedType)?.Name.Full : null;
     }
+
+    public override IReadOnlyList<SchemaField> FieldsOf(ReadOnlySpan<byte> payload) => _fields;
 
     public override string? Validate(ReadOnlySpan<byte> payload) => PayloadValidator.Validate(_root, payload)?.Describe(_root);
 

@@ -12,6 +12,7 @@ internal sealed class JsonSchemaDocument : ParsedSchema
     private readonly Subschema _root;
     private readonly long _size;
     private readonly string? _title;
+    private readonly SchemaField[] _fields;
 
     private JsonSchemaDocument(JsonElement document, Subschema root, long size)
     {
@@ -20,13 +21,12 @@ internal sealed class JsonSchemaDocument : ParsedSchema
         _title = TitleOf(document);
         Canonical = CompactJson.InOriginalOrder(document);
         Normalized = CompactJson.Sorted(document);
-        Fields = FieldsOf(root);
+        _fields = ListFields(root);
     }
 
     public override SchemaType Type => SchemaType.Json;
     public override string Canonical { get; }
     public override string Normalized { get; }
-    public override IReadOnlyList<SchemaField> Fields { get; }
 
     public static ParsedSchema Parse(string text, IReadOnlyList<SchemaDependency> dependencies)
     {
@@ -38,6 +38,8 @@ internal sealed class JsonSchemaDocument : ParsedSchema
         SchemaComparison.Run(((JsonSchemaDocument)writer)._root, _root, newer);
 
     public override string? RecordNameOf(ReadOnlySpan<byte> payload) => _title;
+
+    public override IReadOnlyList<SchemaField> FieldsOf(ReadOnlySpan<byte> payload) => _fields;
 
     public override string? Validate(ReadOnlySpan<byte> payload)
     {
@@ -100,7 +102,7 @@ internal sealed class JsonSchemaDocument : ParsedSchema
         document.ValueKind == JsonValueKind.Object && document.TryGetProperty("title", out var title)
         && title.ValueKind == JsonValueKind.String ? title.GetString() : null;
 
-    private static SchemaField[] FieldsOf(Subschema root)
+    private static SchemaField[] ListFields(Subschema root)
     {
         if (root.PossibleTypes != JsonTypes.Object) return [];
         var fields = new OrderedDictionary<string, JsonTypes>();

@@ -15,13 +15,11 @@ internal sealed class ProtobufSchema : ParsedSchema
 
     private readonly ProtoFile _file;
     private readonly Lazy<string> _normalized;
-    private readonly Lazy<IReadOnlyList<SchemaField>> _fields;
 
     private ProtobufSchema(ProtoFile file, string canonical)
     {
         _file = file;
         _normalized = new(() => ProtoPrinter.Normalized(file));
-        _fields = new(ListFields);
         Canonical = canonical;
     }
 
@@ -33,9 +31,6 @@ internal sealed class ProtobufSchema : ParsedSchema
 
     /// <summary>The Base64 <c>FileDescriptorProto</c>, for <c>format=serialized</c>.</summary>
     public string Serialized => Convert.ToBase64String(_file.Descriptor.ToByteArray());
-
-    /// <summary>The fields of all messages, because a payload can select any of them. Those of the first message come first.</summary>
-    public override IReadOnlyList<SchemaField> Fields => _fields.Value;
 
     public static ProtobufSchema Parse(string text, IReadOnlyList<SchemaDependency> dependencies)
     {
@@ -55,6 +50,11 @@ internal sealed class ProtobufSchema : ParsedSchema
         ProtobufCompatibility.Check(_file, ((ProtobufSchema)writer)._file, newer);
 
     public override string? RecordNameOf(ReadOnlySpan<byte> payload) => MessageIndexes.Read(_file, payload, out _)?.FullName;
+
+    public override IReadOnlyList<SchemaField> FieldsOf(ReadOnlySpan<byte> payload) =>
+        MessageIndexes.Read(_file, payload, out _) is { Kind: not (MessageKind.Wrapper or MessageKind.Timestamp) } message
+            ? [.. message.Fields.Select(field => Describe(field.Name, field))]
+            : [];
 
     public override string? Validate(ReadOnlySpan<byte> payload) =>
         MessageIndexes.Read(_file, payload, out var body) is { } message ? PayloadValidator.Validate(message, body) : InvalidIndexes;
@@ -76,16 +76,6 @@ internal sealed class ProtobufSchema : ParsedSchema
             ?? _file.Symbols.GetValueOrDefault($"{_file.Descriptor.Package}.{name}") as ProtoMessage
             ?? throw new InvalidPayloadException($"The schema declares no message {Excerpt.Of(name)}.");
     }
-
-    private IReadOnlyList<SchemaField> ListFields() =>
-    [
-        .. _file.AllMessages.Where(message => message.Kind != MessageKind.MapEntry)
-            .SelectMany(message => message.Fields)
-            .Select(field => Describe(field.Name, field))
-            .Distinct()
-            .GroupBy(field => field.Name)
-            .Select(variants => variants.Count() == 1 ? variants.First() : new SchemaField(variants.Key, FieldType.Json)),
-    ];
 
     private static SchemaField Describe(string name, ProtoField field) => field.Type switch
     {

@@ -7,7 +7,7 @@ namespace ActorBroker.Server.Schemas;
 
 /// <summary>Copies one registry into another with the same IDs, GUIDs and versions. It writes only what differs, so it can be rerun to
 /// resume or to catch up. Each instance runs once.</summary>
-internal sealed class RegistryImport(RegistryClient source, RegistryClient target, ImportModes modes)
+internal sealed class RegistryImport(RegistryClient source, RegistryClient target, ImportModes modes, Action<string> warn)
 {
     private const int MaxReferenceDepth = 100;
 
@@ -19,6 +19,11 @@ internal sealed class RegistryImport(RegistryClient source, RegistryClient targe
 
     /// <summary>The versions to soft-delete at the end. A version is above its references, which can't be deleted before it.</summary>
     private readonly Stack<(string Subject, int Version)> _deletions = [];
+
+    private readonly RegistryIds _targetIds = new(target);
+
+    /// <summary>The highest ID that the target won't assign to a new schema. Null if the target can't reserve IDs.</summary>
+    private int? _reserved;
 
     public int Imported { get; private set; }
 
@@ -37,11 +42,11 @@ internal sealed class RegistryImport(RegistryClient source, RegistryClient targe
         foreach (var context in await source.FindAsync<string[]>("/contexts", cancellation) ?? [])
             if (context != ".") Problems.Add($"Context '{context}': schema contexts are not supported.");
         var subjects = await source.SubjectsAsync(includeDeleted: true, cancellation);
+        await ReserveSourceIdsAsync(subjects, cancellation);
         foreach (var subject in subjects)
             await TryAsync($"Subject '{subject}'", async () =>
             {
-                if (subject.StartsWith(":.", StringComparison.Ordinal))
-                    throw new InvalidDataException("Schema contexts are not supported.");
+                if (IsInContext(subject)) throw new InvalidDataException("Schema contexts are not supported.");
                 foreach (var version in await source.VersionsAsync(subject, includeDeleted: true, cancellation))
                     await VisitAsync(subject, version, depth: 0, cancellation);
                 await CopyConfigAsync(subject, cancellation);
@@ -56,6 +61,54 @@ internal sealed class RegistryImport(RegistryClient source, RegistryClient targe
         await TryAsync("Global config", () => CopyConfigAsync(subject: null, cancellation));
     }
 
+    /// <summary>Migrated records may use any ID of the source, even one that is deleted, hidden or skipped, or that an interrupted import
+    /// doesn't reach. A new schema with such an ID would be used to decode them.</summary>
+    private async Task ReserveSourceIdsAsync(IEnumerable<string> subjects, CancellationToken cancellation)
+    {
+        var highest = await new RegistryIds(source).HighestAsync(cancellation) ?? await HighestVisibleIdAsync(subjects, cancellation);
+        _reserved = await _targetIds.ReservedAsync(cancellation);
+        if (_reserved is null)
+            warn($"The target registry can't reserve IDs. Make sure that it assigns only IDs above {highest} to new schemas.");
+        await ReserveAsync(highest, cancellation);
+    }
+
+    private async Task<int> HighestVisibleIdAsync(IEnumerable<string> subjects, CancellationToken cancellation)
+    {
+        var highest = 0;
+        foreach (var subject in subjects.Where(subject => !IsInContext(subject)))
+            foreach (var version in await ReadAsync(source.VersionsAsync(subject, includeDeleted: true, cancellation)) ?? [])
+                highest = Math.Max(highest, (await ReadAsync(source.VersionAsync(subject, $"{version}", cancellation)))?.Id ?? 0);
+        if (highest > 0)
+            warn($"The source registry doesn't report its highest ID. Deleted or hidden schemas with IDs above {highest} may be missed.");
+        return highest;
+
+        static async Task<T?> ReadAsync<T>(Task<T> request)
+            where T : class
+        {
+            try
+            {
+                return await request;
+            }
+            catch (RegistryErrorException e) when (IsRejection(e))
+            {
+                return null; // Copying repeats the request, and reports the problem.
+            }
+        }
+    }
+
+    private async Task ReserveAsync(int maxId, CancellationToken cancellation)
+    {
+        if (_reserved is null || maxId <= _reserved) return;
+        await modes.EnterAsync(subject: null, cancellation);
+        await _targetIds.ReserveAsync(maxId, cancellation);
+        _reserved = maxId;
+    }
+
+    private static bool IsInContext(string subject) => subject.StartsWith(":.", StringComparison.Ordinal);
+
+    private static bool IsRejection(Exception e) =>
+        e is InvalidDataException or RegistryErrorException { Status: 403 or 404 or 409 or 413 or 422 };
+
     /// <summary>Records a rejection and continues. An outage or failed authentication affects everything, so it ends the import.</summary>
     private async Task<bool> TryAsync(string name, Func<Task> step)
     {
@@ -64,7 +117,7 @@ internal sealed class RegistryImport(RegistryClient source, RegistryClient targe
             await step();
             return true;
         }
-        catch (Exception e) when (e is InvalidDataException or RegistryErrorException { Status: 403 or 404 or 409 or 413 or 422 })
+        catch (Exception e) when (IsRejection(e))
         {
             Problems.Add($"{name}: {e.Message}");
             return false;
@@ -82,6 +135,7 @@ internal sealed class RegistryImport(RegistryClient source, RegistryClient targe
     private async Task CopyAsync(string subject, int version, int depth, CancellationToken cancellation)
     {
         var schema = await source.VersionAsync(subject, $"{version}", cancellation) with { Subject = null };
+        await ReserveAsync(schema.Id ?? 0, cancellation); // The source may have assigned this ID since the import began.
         if (JsonSerializer.SerializeToElement(schema, JsonSerializerOptions.Web).HasDataContract())
             throw new InvalidDataException("Data contracts (metadata, rules and field encryption) are not supported.");
         foreach (var reference in schema.References ?? [])

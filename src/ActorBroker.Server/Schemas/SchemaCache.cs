@@ -1,7 +1,7 @@
-using System.Buffers;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using ActorBroker.Schemas;
+using ActorBroker.Sinks;
 
 namespace ActorBroker.Server.Schemas;
 
@@ -10,16 +10,15 @@ internal sealed class SchemaCache(RegistryClient registry, TimeProvider time) : 
 {
     private const int MaxEntries = 2_000;
     private const long MaxTextLength = 16 << 20;
-
-    /// <summary>JSON repeats the field names, so a small payload can expand a thousandfold.</summary>
     private const int MaxJsonBytes = 32 << 20;
 
-    /// <summary>Binary data would otherwise cost a request for about one record in a hundred. See <see cref="IsAmbiguous"/>.</summary>
-    private const int MaxAmbiguousMisses = 50;
+    /// <summary>IDs this far above the highest one are still looked up, because they may have been assigned since it was read.</summary>
+    private const int RecentIds = 100;
 
     /// <summary>An ID never changes its schema, but the user can lose the permission to read it.</summary>
     private static readonly TimeSpan HitLifetime = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan MissLifetime = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan HighestIdLifetime = TimeSpan.FromSeconds(1);
     private static readonly JsonWriterOptions Style = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     private readonly Lock _lock = new();
@@ -27,11 +26,17 @@ internal sealed class SchemaCache(RegistryClient registry, TimeProvider time) : 
     /// <summary>Ordered from the oldest entry, which is evicted first.</summary>
     private readonly OrderedDictionary<SchemaId, Entry> _entries = [];
 
-    /// <summary>The timestamps of the latest failed lookups of ambiguous IDs, at most <see cref="MaxAmbiguousMisses"/>.</summary>
-    private readonly Queue<long> _ambiguousMisses = [];
+    private readonly RegistryIds _ids = new(registry);
+
+    /// <summary>The registry's highest ID, or null until a lookup has missed. Without it, binary data that begins like an ID, such as a
+    /// windowed key, would cost a request per record.</summary>
+    private HighestId? _highest;
 
     /// <summary>The sum of <see cref="ResolvedSchema.TextLength"/> over all entries.</summary>
     private long _textLength;
+
+    private HighestId? CurrentHighest =>
+        _highest is { } highest && time.GetElapsedTime(highest.Loaded) < HighestIdLifetime ? highest : null;
 
     public bool NeedsLoad(ReadOnlySpan<byte> field, ReadOnlySpan<byte> header, ref string? problem)
     {
@@ -44,8 +49,8 @@ internal sealed class SchemaCache(RegistryClient registry, TimeProvider time) : 
                 problem ??= entry.Problem;
                 return false;
             }
-            return entry?.Schema is not null || !IsAmbiguous(id, field, header) || _ambiguousMisses.Count < MaxAmbiguousMisses
-                || time.GetElapsedTime(_ambiguousMisses.Peek()) >= MissLifetime;
+            var isUnassigned = header.IsEmpty && !id.IsGuid && id.Number - RecentIds > CurrentHighest?.Number;
+            return !isUnassigned;
         }
     }
 
@@ -68,7 +73,9 @@ internal sealed class SchemaCache(RegistryClient registry, TimeProvider time) : 
         {
             problem = $"Records with schema {id} were not decoded. {e.Message}";
         }
-        Add(id, new(schema, problem, time.GetTimestamp()), IsAmbiguous(id, field, header));
+        if (stored is null && problem is null && !id.IsGuid && CurrentHighest is null)
+            _highest = new(await _ids.HighestAsync(cancellation), time.GetTimestamp());
+        Add(id, new(schema, problem, time.GetTimestamp()));
         return problem;
     }
 
@@ -78,13 +85,13 @@ internal sealed class SchemaCache(RegistryClient registry, TimeProvider time) : 
         ParsedSchema? schema;
         lock (_lock) schema = _entries.GetValueOrDefault(id)?.Schema?.Parsed;
         if (schema is null) return null;
-        var buffer = new JsonBuffer();
+        var buffer = new JsonBuffer(MaxJsonBytes);
         try
         {
             using var json = new Utf8JsonWriter(buffer, Style);
             schema.Decode(payload, json);
         }
-        catch (InvalidPayloadException)
+        catch (Exception e) when (e is InvalidPayloadException or InvalidDataException)
         {
             return null; // The caller shows the bytes instead, which may only have looked like an ID.
         }
@@ -94,25 +101,27 @@ internal sealed class SchemaCache(RegistryClient registry, TimeProvider time) : 
             SchemaType.Protobuf => "protobuf",
             _ => "json-schema",
         };
-        return new(format, id.IsGuid ? null : id.Number, id.IsGuid ? id.Guid : null, buffer.ToArray());
+        return new(format, id.IsGuid ? null : id.Number, id.IsGuid ? id.Guid : null, buffer.Written.ToArray());
     }
 
-    /// <summary>True if the bytes are more likely to be a 64-bit integer or random data than to begin with a schema ID.</summary>
-    private static bool IsAmbiguous(SchemaId id, ReadOnlySpan<byte> field, ReadOnlySpan<byte> header) =>
-        header.IsEmpty && (id.IsGuid || id.Number >= 1 << 24 || field.Length == sizeof(long));
-
-    private void Add(SchemaId id, Entry entry, bool isAmbiguous)
+    private void Add(SchemaId id, Entry entry)
     {
         lock (_lock)
         {
-            if (isAmbiguous && entry.Schema is null) _ambiguousMisses.Enqueue(entry.Loaded);
-            if (_ambiguousMisses.Count > MaxAmbiguousMisses) _ambiguousMisses.Dequeue();
             Remove(id);
+            if (_entries.Count >= MaxEntries) RemoveMisses();
             _entries.Add(id, entry);
             _textLength += entry.Schema?.TextLength ?? 0;
             // The last two entries always stay, because they may be the key's and the value's schema of the current record.
             while (_entries.Count > MaxEntries || (_textLength > MaxTextLength && _entries.Count > 2)) Remove(_entries.GetAt(0).Key);
         }
+    }
+
+    /// <summary>Binary data can supply any number of unknown IDs, which must not evict schemas.</summary>
+    private void RemoveMisses()
+    {
+        for (var i = _entries.Count - 1; i >= 0; i--)
+            if (_entries.GetAt(i).Value is { Schema: null, Problem: null }) _entries.RemoveAt(i);
     }
 
     private void Remove(SchemaId id)
@@ -124,18 +133,7 @@ internal sealed class SchemaCache(RegistryClient registry, TimeProvider time) : 
     /// <param name="Loaded">The timestamp of the lookup.</param>
     private sealed record Entry(ResolvedSchema? Schema, string? Problem, long Loaded);
 
-    private sealed class JsonBuffer : IBufferWriter<byte>
-    {
-        private readonly ArrayBufferWriter<byte> _bytes = new();
-
-        public byte[] ToArray() => _bytes.WrittenSpan.ToArray();
-
-        public void Advance(int count) => _bytes.Advance(count);
-
-        public Span<byte> GetSpan(int sizeHint = 0) => GetMemory(sizeHint).Span;
-
-        public Memory<byte> GetMemory(int sizeHint = 0) => _bytes.WrittenCount < MaxJsonBytes
-            ? _bytes.GetMemory(sizeHint)
-            : throw new InvalidPayloadException($"The value is larger than {MaxJsonBytes} bytes as JSON.");
-    }
+    /// <param name="Number">Null if the registry doesn't report it.</param>
+    /// <param name="Loaded">The timestamp of the response.</param>
+    private sealed record HighestId(int? Number, long Loaded);
 }

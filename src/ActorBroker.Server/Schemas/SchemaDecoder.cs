@@ -1,6 +1,8 @@
+using System.Text;
 using ActorBroker.Client;
 using ActorBroker.Client.Consuming;
 using ActorBroker.Protocol.Records;
+using ActorBroker.Schemas;
 
 namespace ActorBroker.Server.Schemas;
 
@@ -29,8 +31,6 @@ internal interface ISchemaCache
 internal sealed class SchemaDecoder(RegistryClient registry, TimeProvider time)
 {
     private const int MinIdBytes = 5;
-    private const string KeyHeader = "__key_schema_id";
-    private const string ValueHeader = "__value_schema_id";
     private static readonly TimeSpan LoadTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>After a failure, records are shown undecoded for this long, so that they don't all wait for the same timeout.</summary>
@@ -93,7 +93,7 @@ internal sealed class SchemaDecoder(RegistryClient registry, TimeProvider time)
     {
         byte[]? last = null;
         foreach (var header in record.Headers)
-            if (header.Key == (isKey ? KeyHeader : ValueHeader)) last = header.Value;
+            if (header.Key == (isKey ? SchemaId.KeyHeader : SchemaId.ValueHeader)) last = header.Value;
         return last;
     }
 
@@ -101,7 +101,7 @@ internal sealed class SchemaDecoder(RegistryClient registry, TimeProvider time)
     {
         ReadOnlySpan<byte> last = default;
         foreach (var header in record.Headers)
-            if (header.Key.SequenceEqual(isKey ? "__key_schema_id"u8 : "__value_schema_id"u8)) last = header.Value;
+            if (Ascii.Equals(header.Key, isKey ? SchemaId.KeyHeader : SchemaId.ValueHeader)) last = header.Value;
         return last;
     }
 

@@ -1,7 +1,9 @@
 using System.Diagnostics;
 using ActorBroker.Core.Quotas;
+using ActorBroker.Core.Security;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Security.Quotas;
 using ActorBroker.Tests.Broker.Acceptance;
 using ActorBroker.Tests.Broker.Hosting;
 
@@ -53,6 +55,17 @@ public sealed class QuotasTests : IAsyncLifetime
     {
         await SetAsync("user", "ANONYMOUS", QuotaConfigs.Request, 0.01); // A tenth of a millisecond per second.
         await UntilAsync(async () => (await _client.AskAsync(new MetadataRequest())).ThrottleTimeMs is > 0 and <= 1000);
+    }
+
+    [Fact]
+    public async Task The_brokers_own_client_is_exempt()
+    {
+        await SetAsync("user", null, QuotaConfigs.Producer, 1);
+        var quotas = new ConnectionQuotas(new(_broker.Host.Metadata, TimeProvider.System));
+        quotas.Identify(new(KafkaPrincipal.User, KafkaPrincipal.Broker.Name), "c");
+        Assert.NotEqual(TimeSpan.Zero, quotas.Produced(1_000));
+        quotas.Identify(KafkaPrincipal.Broker, "c");
+        Assert.Equal(TimeSpan.Zero, quotas.Produced(1_000));
     }
 
     [Fact]

@@ -35,6 +35,19 @@ public sealed class TypedBatchesTests : IDisposable
         _registry.HasSchema = false;
         for (var attempt = 0; attempt < 8; attempt++) await Assert.ThrowsAsync<IOException>(NextAsync);
         Assert.True((await NextAsync()).LacksSchemas);
+        Assert.True((await NextAsync()).LacksSchemas);
+
+        _registry.UnknownIds = ["9", "10"];
+        await Assert.ThrowsAsync<IOException>(NextAsync);
+    }
+
+    [Fact]
+    public async Task A_batch_does_not_wait_for_a_schema_that_the_mirror_has_copied_to_another_subject()
+    {
+        _registry.IsMirrored = true;
+        _registry.HasSchema = false;
+        _registry.UnknownIds = [];
+        Assert.True((await NextAsync()).LacksSchemas);
     }
 
     private Task<IValueDecoder> NextAsync() => _batches.DecoderForAsync([], CancellationToken.None);
@@ -45,11 +58,14 @@ public sealed class TypedBatchesTests : IDisposable
 
         public bool HasSchema { get; set; } = true;
 
+        public string[] UnknownIds { get; set; } = ["9"];
+
         public string? Outage { get; set; }
 
         public bool IsMirrored { get; set; }
 
-        public IValueDecoder DecoderFor(IReadOnlyList<RecordCopy> records, IReadOnlyList<string> subjects) => new Decoder(!_knowsSchema);
+        public IValueDecoder DecoderFor(IReadOnlyList<RecordCopy> records, IReadOnlyList<string> subjects) =>
+            new Decoder(!_knowsSchema, _knowsSchema ? [] : UnknownIds);
 
         public Task<string?> RefreshAsync(CancellationToken cancellation)
         {
@@ -58,7 +74,7 @@ public sealed class TypedBatchesTests : IDisposable
         }
     }
 
-    private sealed record Decoder(bool LacksSchemas) : IValueDecoder
+    private sealed record Decoder(bool LacksSchemas, IEnumerable<string> UnknownIds) : IValueDecoder
     {
         public IEnumerable<ValueField> Fields => [];
 

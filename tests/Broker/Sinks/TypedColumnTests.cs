@@ -93,6 +93,30 @@ public sealed class TypedColumnTests : SinkTest
     }
 
     [Fact]
+    public async Task A_protobuf_file_has_only_the_fields_of_the_messages_in_its_records()
+    {
+        const string proto = """syntax = "proto3"; message Order { string id = 1; Item item = 2; } message Item { int64 id = 1; }""";
+        var id = await Client.RegisterAsync("t-value", proto, "PROTOBUF");
+        await ProduceAsync(Encode(id, proto, """{"id":"a","item":{"id":7}}""", SchemaType.Protobuf));
+        Assert.Equal(["""a|{"id":7}"""], await DeliverAsync(1, "id", "item"));
+    }
+
+    [Fact]
+    public async Task Decoding_stops_at_the_size_limit_of_a_value()
+    {
+        var name = new string('A', 1000);
+        var id = await Client.RegisterAsync("t-value", $$$"""
+            {"type":"record","name":"R","fields":[{"name":"a","type":{"type":"array","items":
+              {"type":"record","name":"I","fields":[{"name":"{{{name}}}","type":{"type":"enum","name":"E","symbols":["{{{name}}}"]}}]}
+            }}]}
+            """);
+        // Decoding all items would use up the whole batch's limit of 1 GiB, and leave the next record undecoded.
+        await ProduceAsync(SchemaId.Prefix(id, [0x80, 0x80, 0x60, .. new byte[786_432], 0]), SchemaId.Prefix(id, [0]));
+        Assert.Equal(
+            ["1||The decoded value is larger than 16777216 bytes.", "1|[]|"], await DeliverAsync(2, "schema_id", "a", "decode_error"));
+    }
+
+    [Fact]
     public async Task A_header_may_identify_the_schema_by_its_guid()
     {
         await Client.RegisterAsync("t-value", OfN);

@@ -134,5 +134,5 @@ public sealed class AvroParsingTests
     [InlineData("{'type':'fixed','name':'F','size':1,'logicalType':'decimal','precision':3}", "Bytes")]
     [InlineData("{'type':'bytes','logicalType':'decimal','precision':9,'scale':2}", "Decimal", 9, 2)]
     public void Fields_have_the_type_of_their_decoded_values(string type, string expected, int precision = 0, int scale = 0) =>
-        Assert.Equal([new SchemaField("f", Enum.Parse<FieldType>(expected), precision, scale)], Parse(RecordOf(type)).Fields);
+        Assert.Equal([new SchemaField("f", Enum.Parse<FieldType>(expected), precision, scale)], Parse(RecordOf(type)).FieldsOf([]));
 }

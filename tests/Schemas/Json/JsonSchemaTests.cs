@@ -111,7 +111,7 @@ public sealed class JsonSchemaTests
         Assert.Equal("Order", schema.RecordNameOf([]));
         Assert.Equal(
             [FieldType.String, FieldType.Int64, FieldType.Double, FieldType.String, FieldType.Int64, FieldType.Json, FieldType.Json],
-            schema.Fields.Select(field => field.Type));
+            schema.FieldsOf([]).Select(field => field.Type));
 
         var order = new Order { Quantity = 1, Parent = new Order { Quantity = 2, Note = "gift", Tags = new() { ["a"] = 1 } } };
         Assert.Empty(generated.Validate(JsonSerializer.Serialize(order)));

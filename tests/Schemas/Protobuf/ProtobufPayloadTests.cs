@@ -109,12 +109,13 @@ public sealed class ProtobufPayloadTests
         Assert.Contains(reason, Assert.Throws<InvalidPayloadException>(() => Orders.FromJson(json)).Message);
 
     [Fact]
-    public void Fields_describe_the_decoded_JSON_of_every_message()
+    public void Fields_describe_the_decoded_JSON_of_the_message_that_the_payload_selects()
     {
-        Assert.Equal(
-            "order_id:Int64 line:Json at:Timestamp total:Decimal card:String state:String ratio:Float notes:Json sizes:Json sku:String",
-            string.Join(' ', Orders.Fields.Select(field => $"{field.Name}:{field.Type}")));
-        Assert.Equal([new SchemaField("a", FieldType.Json)], Declare("message A { bool a = 1; } message B { string a = 1; }").Fields);
+        Assert.Equal("order_id:Int64 line:Json at:Timestamp total:Decimal card:String state:String ratio:Float", Describe([0]));
+        Assert.Equal("notes:Json sizes:Json sku:String", Describe([2, 2]));
+        Assert.Equal("", Describe([2, 4]));
+
+        static string Describe(byte[] payload) => string.Join(' ', Orders.FieldsOf(payload).Select(field => $"{field.Name}:{field.Type}"));
     }
 
     [Fact]

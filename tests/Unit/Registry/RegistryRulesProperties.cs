@@ -21,7 +21,10 @@ public class RegistryRulesProperties
         {
             foreach (var record in TryDecide(state, cache, random))
             {
+                var highestId = state.HighestId;
                 state = state.Apply(record);
+                Assert.True(state.Reflects(record));
+                Assert.True(state.HighestId >= highestId);
                 var (key, value) = RecordCodec.Encode(record);
                 log.Add((Convert.ToHexString(key), key, value));
             }
@@ -47,7 +50,7 @@ public class RegistryRulesProperties
         var isImport = state.ModeOf(subject) is RegistryMode.Import;
         try
         {
-            return random.Next(12) switch
+            return random.Next(14) switch
             {
                 < 5 => new Registration(
                     subject, RandomSchema(random), Id: isImport ? random.Next(1, 12) : null, Version: isImport ? random.Next(1, 5) : null)
@@ -56,6 +59,9 @@ public class RegistryRulesProperties
                 < 10 => Deletion.OfSubject(state, subject, permanent: random.Next(2) == 0).Records,
                 10 => Settings.SetMode(
                     state, subject, random.Next(2) == 0 ? RegistryMode.Import : RegistryMode.ReadWrite, force: true).Records,
+                11 => Settings.SetMode(
+                    state, RegistryRecord.Global, random.Next(2) == 0 ? RegistryMode.Import : RegistryMode.ReadWrite, force: true).Records,
+                12 => Settings.ReserveIds(state, random.Next(20)).Records,
                 _ => Settings.SetConfig(state, subject, new(CompatibilityLevel.None, random.Next(2) == 0)).Records,
             };
         }

@@ -39,7 +39,7 @@ internal sealed class SchemaFlags(Verb command, string part)
         var schema = await ResolvedSchema.OfAsync(registry, stored, cancellation);
         var schemaId = stored.Id ?? throw new InvalidDataException("The schema registry did not return the schema's ID");
         var message = _message.Value;
-        var header = $"__{part}_schema_id";
+        var header = part == "key" ? SchemaId.KeyHeader : SchemaId.ValueHeader;
         return record =>
         {
             if ((part == "key" ? record.Key : record.Value) is not { } json) return record;

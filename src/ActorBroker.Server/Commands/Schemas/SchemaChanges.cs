@@ -79,7 +79,7 @@ internal static class SchemaChanges
                 io.Warn("The registry is already in IMPORT mode and will stay in it. To let applications register schemas, run: "
                     + "actorbroker schemas mode --set READWRITE");
             var modes = new ImportModes(target);
-            var import = new RegistryImport(source, target, modes);
+            var import = new RegistryImport(source, target, modes, io.Warn);
             try
             {
                 await import.RunAsync(cancellation);

@@ -25,7 +25,10 @@ internal interface IValueDecoder
     /// <summary>True if a newer state of the registry might decode more of the records.</summary>
     bool LacksSchemas { get; }
 
-    /// <summary>The fields of all schemas, ordered by schema ID. A name may occur several times.</summary>
+    /// <summary>The IDs and GUIDs in the batch that the registry has under no subject at all.</summary>
+    IEnumerable<string> UnknownIds { get; }
+
+    /// <summary>The fields of the records' types, ordered by schema ID. A name may occur several times.</summary>
     IEnumerable<ValueField> Fields { get; }
 
     /// <param name="record">A record of the batch that has a value.</param>

@@ -15,6 +15,11 @@ internal sealed class TypedBatches(Sink sink, ISinkSchemas? schemas, MessageDisp
     /// <summary>With the delays of <see cref="SinkRetries"/>, this is about a minute. A wrong ID must not stall the sink forever.</summary>
     private const int MaxWaitsForMirror = 8;
 
+    private const int MaxExpiredIds = 1_000;
+
+    /// <summary>The IDs that the mirror didn't bring in time. Later batches don't wait for them again.</summary>
+    private readonly HashSet<string> _expiredIds = [];
+
     /// <summary>The attempts of the current batch that have failed because a mirror might still bring a schema.</summary>
     private int _waitsForMirror;
 
@@ -29,9 +34,20 @@ internal sealed class TypedBatches(Sink sink, ISinkSchemas? schemas, MessageDisp
                 throw new IOException($"the schema registry is unavailable: {problem}");
             decoder = await threads.RunAsync(() => schemas.DecoderFor(records, sink.Subjects)).ConfigureAwait(false);
         }
-        if (decoder.LacksSchemas && schemas.IsMirrored && ++_waitsForMirror <= MaxWaitsForMirror)
-            throw new IOException("a record uses a schema that the mirror of the schema registry has not copied yet");
+        if (schemas.IsMirrored && !decoder.UnknownIds.All(_expiredIds.Contains))
+        {
+            _waitsForMirror++;
+            if (_waitsForMirror <= MaxWaitsForMirror)
+                throw new IOException("a record uses a schema that the mirror of the schema registry has not copied yet");
+            Expire([.. decoder.UnknownIds.Take(MaxExpiredIds)]);
+        }
         _waitsForMirror = 0;
         return decoder;
+    }
+
+    private void Expire(List<string> ids)
+    {
+        if (_expiredIds.Count + ids.Count > MaxExpiredIds) _expiredIds.Clear();
+        _expiredIds.UnionWith(ids);
     }
 }

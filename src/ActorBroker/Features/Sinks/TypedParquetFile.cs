@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Runtime.InteropServices;
 using System.Text.Encodings.Web;
 using System.Text.Json;
@@ -33,7 +32,7 @@ internal sealed class TypedParquetFile
     private readonly OrderedDictionary<string, ParquetColumn> _columnsByField = new(StringComparer.Ordinal);
     private readonly DataField _idField = new DataField<int?>(TypedColumns.SchemaId);
     private readonly DataField _errorField = new DataField<string>(TypedColumns.Error);
-    private readonly ArrayBufferWriter<byte> _json = new();
+    private readonly JsonBuffer _json = new(MaxValueBytes);
 
     /// <summary>The rows of the current row group. Their fields are buffered in the columns.</summary>
     private readonly List<(RecordCopy Record, int? SchemaId, string? Error)> _rows = [];
@@ -90,13 +89,21 @@ internal sealed class TypedParquetFile
     /// <returns>The first reason why the columns don't have the whole value, or null.</returns>
     private string? Decode(in RecordView record, out int? schemaId)
     {
-        _json.ResetWrittenCount();
+        _json.Reset();
+        schemaId = null;
         string? error;
-        using (var writer = new Utf8JsonWriter(_json, WriterOptions)) error = _decoder.Decode(record, writer, out schemaId);
-        _batchBytes += _json.WrittenCount;
+        try
+        {
+            using (var writer = new Utf8JsonWriter(_json, WriterOptions)) error = _decoder.Decode(record, writer, out schemaId);
+            _json.ThrowIfTooLarge();
+        }
+        catch (InvalidDataException e)
+        {
+            error = e.Message;
+        }
+        _batchBytes += _json.Written.Length;
         if (error is not null) return error;
-        if (_json.WrittenCount > MaxValueBytes) return $"The decoded value is larger than {MaxValueBytes} bytes.";
-        using var value = JsonDocument.Parse(_json.WrittenMemory, ReaderOptions);
+        using var value = JsonDocument.Parse(_json.Written, ReaderOptions);
         if (value.RootElement.ValueKind is not JsonValueKind.Object) return "The value has no fields, because it is not a record.";
 
         // If JSON repeats a property, the last one wins, as in most parsers.

@@ -37,6 +37,54 @@ public sealed class SchemaImportTests
     }
 
     [Fact]
+    public async Task An_import_reserves_the_id_of_a_permanently_deleted_schema()
+    {
+        await using var source = await RegistrySite.StartAsync();
+        await using var target = await RegistrySite.StartAsync();
+        await source.RegisterAsync("orders", Order);
+        await source.RegisterAsync("gone", OrderWithNote);
+        await source.Cli.RunAsync("schemas delete gone --permanent");
+        await target.Cli.RunAsync($"schemas import --from {source.Url}");
+        Assert.Equal(3, await target.RegisterAsync("names", "\"string\""));
+    }
+
+    [Fact]
+    public async Task An_interrupted_import_has_reserved_the_ids_of_the_source()
+    {
+        await using var source = LoopbackHttp.Create(context =>
+        {
+            (context.Response.StatusCode, var body) = context.Request.Path.Value switch
+            {
+                "/subjects" => (200, """["a"]"""),
+                "/schemas" => (200, """[{"id":3,"schema":"{}"}]"""),
+                "/schemas/ids/3" when context.Request.Query["fetchMaxId"] == "true" => (200, """{"schema":"{}","maxId":40}"""),
+                "/subjects/a/versions" => (401, ""),
+                _ => (404, ""),
+            };
+            return context.Response.WriteAsync(body, context.RequestAborted);
+        });
+        await source.StartAsync();
+        await using var target = await RegistrySite.StartAsync();
+        await target.Cli.FailAsync($"schemas import --from {source.Urls.Single()}");
+        Assert.Equal(41, await target.RegisterAsync("orders", Order));
+    }
+
+    [Fact]
+    public async Task An_import_warns_if_the_target_cannot_reserve_ids()
+    {
+        await using var target = LoopbackHttp.Create(context =>
+        {
+            context.Response.StatusCode = context.Request.Path == "/mode" ? 200 : 404;
+            return context.Response.WriteAsync("""{"mode":"READWRITE"}""", context.RequestAborted);
+        });
+        await target.StartAsync();
+        await using var source = await RegistrySite.StartAsync();
+        await source.RegisterAsync("orders", Order);
+        var report = await source.Cli.FailAsync($"schemas import --from {source.Url} --schema-registry {target.Urls.Single()}");
+        Assert.Contains("only IDs above 1 ", report, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task An_import_reports_conflicts_contexts_and_data_contracts_and_copies_the_rest()
     {
         Dictionary<string, string> responses = new()
@@ -47,7 +95,8 @@ public sealed class SchemaImportTests
             ["/subjects/secret/versions"] = "[1]",
             ["/subjects/taken/versions"] = "[1]",
             ["/subjects/plain/versions/1"] = """{"version":1,"id":100001,"schema":"{\"type\": \"int\"}"}""",
-            ["/subjects/secret/versions/1"] = """{"version":1,"id":7,"schema":"\"int\"","ruleSet":{"domainRules":[{"name":"encrypt"}]}}""",
+            ["/subjects/secret/versions/1"] =
+                """{"version":1,"id":200000,"schema":"\"int\"","ruleSet":{"domainRules":[{"name":"encrypt"}]}}""",
             ["/subjects/taken/versions/1"] = """{"version":1,"id":1,"schema":"\"long\""}""",
             ["/config/plain"] = """{"compatibilityLevel":"FULL","compatibilityGroup":"major"}""",
         };
@@ -69,5 +118,6 @@ public sealed class SchemaImportTests
         }
         Assert.Equal(100001, (int)(await target.Cli.QueryAsync("schemas get plain"))["id"]!);
         Assert.Equal("mode: READWRITE\n", await target.Cli.RunAsync("schemas mode"));
+        Assert.Equal(200001, await target.RegisterAsync("names", "\"string\""));
     }
 }

@@ -39,10 +39,14 @@ internal sealed class ConnectionQuotas(ClientQuotas quotas)
         _configs = image.Configs;
         _principal = principal;
         _clientId = clientId;
-        _producer = quotas.Find(QuotaConfigs.Producer, principal.Name, clientId);
-        _consumer = quotas.Find(QuotaConfigs.Consumer, principal.Name, clientId);
-        _work = quotas.Find(QuotaConfigs.Request, principal.Name, clientId, NanosecondsOfPercent);
-        _mutation = quotas.Find(QuotaConfigs.Mutation, principal.Name, clientId, PartsOfMutation);
+        _producer = Find(QuotaConfigs.Producer);
+        _consumer = Find(QuotaConfigs.Consumer);
+        _work = Find(QuotaConfigs.Request, NanosecondsOfPercent);
+        _mutation = Find(QuotaConfigs.Mutation, PartsOfMutation);
+
+        // The broker's own clients work for all users, so neither a default quota nor that of a user named "broker" applies to them.
+        RateQuota? Find(string key, double unit = 1) =>
+            principal == KafkaPrincipal.Broker ? null : quotas.Find(key, principal.Name, clientId, unit);
     }
 
     /// <returns>How long the client must wait before its next request.</returns>
