@@ -61,6 +61,7 @@ internal static class ScalarEncoder
     public static string Expected(AvroType type) => type switch
     {
         { Logical.IsTemporal: true } => $"a {type.Logical} such as \"{TemporalText.Format(0, type.Logical)}\"",
+        { Logical.Kind: LogicalKind.Decimal } => $"a {type.Logical} as a JSON number without quotes",
         { Logical.Kind: not LogicalKind.None } => $"a {type.Logical}",
         { Kind: AvroKind.Bytes } => "a Base64 string",
         FixedType fixedType => $"a Base64 string of {fixedType.SizeBytes} bytes",

@@ -213,12 +213,12 @@ internal static class Examples
         ],
         ["schemas check"] =
         [
-            "schemas check order.avsc --subject orders-value",
+            "schemas check order.avsc --subject orders-value --require-subject",
             "schemas check order.avsc --against v1.avsc --against v2.avsc --compatibility FULL_TRANSITIVE",
         ],
         ["schemas config"] = ["schemas config", "schemas config orders-value --compatibility FULL"],
         ["schemas mode"] = ["schemas mode", "schemas mode orders-value --set READONLY"],
-        ["schemas delete"] = ["schemas delete orders-value 3", "schemas delete orders-value --permanent"],
+        ["schemas delete"] = ["schemas delete orders-value 3", "schemas delete orders-value 3 --permanent"],
         ["schemas import"] = ["schemas import --from http://old-registry:8081"],
         ["profiles set"] =
         [

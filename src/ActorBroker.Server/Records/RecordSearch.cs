@@ -174,7 +174,7 @@ internal sealed class RecordSearch
             Warn($"{scan.Partition} was not searched from offset {scan.End} onward, because a transaction is still open there.");
     }
 
-    private void Warn(string text)
+    public void Warn(string text)
     {
         if (Warnings.Count < MaxWarnings) Warnings.Add(text);
         else if (Warnings.Count == MaxWarnings) Warnings.Add("Some additional records could not be searched.");

@@ -14,8 +14,11 @@ internal sealed class HttpRegistry : IRegistryTransport, IDisposable
     /// <summary>The URL without credentials, so that error messages can show it.</summary>
     private readonly string _root;
 
+    private readonly string _unauthorizedMessage;
+
     /// <param name="credentials"><c>USER:PASSWORD</c>, or null. Credentials in the URL take precedence.</param>
-    public HttpRegistry(Uri url, string? credentials)
+    /// <param name="credentialsHint">A sentence that tells the user how to pass credentials for this registry.</param>
+    public HttpRegistry(Uri url, string? credentials, string credentialsHint)
     {
         _root = url.GetComponents(UriComponents.SchemeAndServer | UriComponents.Path, UriFormat.UriEscaped).TrimEnd('/');
         // Following a redirect would drop the credentials, and can turn a POST into a GET.
@@ -27,6 +30,8 @@ internal sealed class HttpRegistry : IRegistryTransport, IDisposable
         _http.DefaultRequestHeaders.Accept.ParseAdd($"{MediaType}, application/json");
         if ((url.UserInfo.Length > 0 ? Uri.UnescapeDataString(url.UserInfo) : credentials) is { Length: > 0 } login)
             _http.DefaultRequestHeaders.Authorization = new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes(login)));
+        var problem = _http.DefaultRequestHeaders.Authorization is null ? "requires authentication" : "rejected the credentials";
+        _unauthorizedMessage = $"The schema registry at {_root} {problem}. {credentialsHint}";
     }
 
     public async Task<(int Status, byte[] Body)> SendAsync(string method, string target, byte[] body, CancellationToken cancellation)
@@ -38,7 +43,10 @@ internal sealed class HttpRegistry : IRegistryTransport, IDisposable
         try
         {
             using var response = await _http.SendAsync(request, cancellation);
-            return ((int)response.StatusCode, await response.Content.ReadAsByteArrayAsync(cancellation));
+            var status = (int)response.StatusCode;
+            var content = await response.Content.ReadAsByteArrayAsync(cancellation);
+            ThrowIfMisconfigured(status, content);
+            return (status, content);
         }
         catch (HttpRequestException e)
         {
@@ -51,4 +59,13 @@ internal sealed class HttpRegistry : IRegistryTransport, IDisposable
     }
 
     public void Dispose() => _http.Dispose();
+
+    /// <summary>The server's own messages for these errors say neither which URL failed nor what to change.</summary>
+    private void ThrowIfMisconfigured(int status, byte[] content)
+    {
+        if (status == 401) throw new RegistryErrorException(status, status, _unauthorizedMessage);
+        if (status == 404 && RegistryErrorException.Of(status, content).IsUnknownPath)
+            throw new RegistryErrorException(
+                status, status, $"{_root} doesn't look like a schema registry (HTTP status 404). Check the URL's port and path.");
+    }
 }

@@ -73,6 +73,20 @@ internal sealed class RegistryClient(IRegistryTransport transport) : IDisposable
         }
     }
 
+    /// <summary>True if the subject has a version that is not soft-deleted.</summary>
+    public async Task<bool> HasSubjectAsync(string subject, CancellationToken cancellation)
+    {
+        try
+        {
+            await GetAsync<int[]>(VersionsPath(subject), cancellation);
+            return true;
+        }
+        catch (RegistryErrorException e) when (e.IsNotFound && !e.IsUnknownPath)
+        {
+            return false;
+        }
+    }
+
     /// <summary>Returns all subjects in order. Some registries cap the size of a response, and others ignore paging.</summary>
     public async Task<SortedSet<string>> SubjectsAsync(bool includeDeleted, CancellationToken cancellation)
     {

@@ -18,6 +18,9 @@ internal sealed class RegistryErrorException(int status, int code, string messag
 
     public bool IsNotFound => status == 404;
 
+    /// <summary>True for a 404 without an error code that says which subject, version or schema is missing.</summary>
+    public bool IsUnknownPath => code == 404;
+
     public bool IsForbidden => status == 403;
 
     public static RegistryErrorException Of(int status, byte[] body)

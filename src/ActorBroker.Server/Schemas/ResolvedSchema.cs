@@ -13,16 +13,18 @@ internal sealed record ResolvedSchema(ParsedSchema Parsed, long TextLength)
     public static async Task<ResolvedSchema> OfAsync(RegistryClient registry, StoredSchema schema, CancellationToken cancellation)
     {
         List<SchemaDependency> dependencies = [];
-        HashSet<StoredSchema.Reference> seen = [];
+        HashSet<string> seen = [];
         long length = schema.Schema.Length;
         await AddReferencesAsync(schema, depth: 0);
         return new(Parse(schema, dependencies, $"Schema {schema.Id?.ToString() ?? schema.Guid}"), length);
 
         async Task AddReferencesAsync(StoredSchema referrer, int depth)
         {
-            foreach (var reference in referrer.References ?? [])
+            foreach (var own in (referrer.References ?? []).OrderBy(reference => reference.Name, StringComparer.Ordinal))
             {
-                if (!seen.Add(reference)) continue;
+                if (!seen.Add(own.Name)) continue;
+                // As in the registry, a direct reference wins over an indirect one with the same name.
+                var reference = schema.References!.FirstOrDefault(direct => direct.Name == own.Name, own);
                 if (seen.Count > MaxReferences || depth >= MaxReferenceDepth || length > SchemaLimits.MaxDependencyBytes)
                     throw new InvalidDataException($"The references of schema {schema.Id} are too many, too large or too deeply nested.");
                 var target = await registry.VersionAsync(reference.Subject, $"{reference.Version}", cancellation);

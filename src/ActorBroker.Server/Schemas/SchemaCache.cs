@@ -104,6 +104,24 @@ internal sealed class SchemaCache(RegistryClient registry, TimeProvider time) : 
         return new(format, id.IsGuid ? null : id.Number, id.IsGuid ? id.Guid : null, buffer.Written.ToArray());
     }
 
+    public UndecodedField? Explain(ReadOnlySpan<byte> field, ReadOnlySpan<byte> header, bool includesAmbiguous)
+    {
+        if (!SchemaId.TryRead(field, header, out var id, out var payload)) return null;
+        if (!includesAmbiguous && IsAmbiguous(id, field, header)) return null;
+        Entry? entry;
+        lock (_lock) entry = _entries.GetValueOrDefault(id);
+        var wasSkipped = entry is null && !id.IsGuid && id.Number - RecentIds > _highest?.Number;
+        if (entry is not { Problem: null } && !wasSkipped) return null;
+        var reason = entry?.Schema is null
+            ? "The registry has no such schema. It may have been deleted permanently."
+            : entry.Schema.Parsed.Validate(payload) ?? "They are too large as JSON.";
+        return new($"{id}", reason);
+    }
+
+    /// <summary>True if the bytes are more likely to be a 64-bit integer or random data than to begin with a schema ID.</summary>
+    private static bool IsAmbiguous(SchemaId id, ReadOnlySpan<byte> field, ReadOnlySpan<byte> header) =>
+        header.IsEmpty && (id.IsGuid || id.Number >= 1 << 24 || field.Length == sizeof(long));
+
     private void Add(SchemaId id, Entry entry)
     {
         lock (_lock)

@@ -12,6 +12,10 @@ namespace ActorBroker.Server.Schemas;
 /// <param name="Json">One JSON value in UTF-8, without line breaks.</param>
 internal sealed record SchemaValue(string Format, int? Id, Guid? Guid, byte[] Json);
 
+/// <summary>A key or value whose schema is unknown, or that doesn't match its schema.</summary>
+/// <param name="Schema">The schema's ID or GUID.</param>
+internal sealed record UndecodedField(string Schema, string Reason);
+
 /// <summary>Keeps the types of <see cref="SchemaCache"/> out of the code that runs without a registry.</summary>
 internal interface ISchemaCache
 {
@@ -22,6 +26,11 @@ internal interface ISchemaCache
     Task<string?> LoadAsync(byte[] field, byte[]? header, CancellationToken cancellation);
 
     SchemaValue? Decode(ReadOnlySpan<byte> field, ReadOnlySpan<byte> header);
+
+    /// <summary>Says why <see cref="Decode"/> has returned null.</summary>
+    /// <param name="includesAmbiguous">Whether to explain bytes that are more likely to be an integer or random data.</param>
+    /// <returns>Null if the field has no schema ID, or if loading its schema has already reported a problem.</returns>
+    UndecodedField? Explain(ReadOnlySpan<byte> field, ReadOnlySpan<byte> header, bool includesAmbiguous);
 }
 
 /// <summary>Decodes the keys and values that have a schema ID, on behalf of one user. Thread-safe.</summary>
@@ -45,6 +54,9 @@ internal sealed class SchemaDecoder(RegistryClient registry, TimeProvider time)
     /// <summary>True if the user has asked for decoding, so that a missing registry is a problem to report.</summary>
     public bool ExpectsRegistry { get; init; }
 
+    /// <summary>Is called for each field that was probably written with a schema but can't be decoded with it, or null.</summary>
+    public Action<UndecodedField>? OnUndecoded { get; init; }
+
     private Outage? CurrentOutage => _outage is { } outage && time.GetElapsedTime(outage.Began) < RetryInterval ? outage : null;
 
     /// <summary>True if the record may have a schema that must be fetched first.</summary>
@@ -57,8 +69,7 @@ internal sealed class SchemaDecoder(RegistryClient registry, TimeProvider time)
     }
 
     /// <summary>Fetches the schemas of a record, unless they are cached.</summary>
-    /// <returns>The reason why a schema is unusable, or null. An unknown ID is not a problem, because any binary value can look like one.
-    /// </returns>
+    /// <returns>The reason why a schema is unusable, or null. An unknown ID is left to <see cref="OnUndecoded"/>.</returns>
     public async ValueTask<string?> LoadAsync(ConsumedRecord record, CancellationToken cancellation)
     {
         var keyProblem = await LoadFieldAsync(record.Key, HeaderOf(record, isKey: true), cancellation);
@@ -83,11 +94,22 @@ internal sealed class SchemaDecoder(RegistryClient registry, TimeProvider time)
 
     /// <returns>Null if the field has no cached schema, or doesn't match it.</returns>
     public SchemaValue? Decode(ConsumedRecord record, bool isKey) =>
-        (isKey ? record.Key : record.Value) is { } field ? _cache?.Decode(field, HeaderOf(record, isKey)) : null;
+        (isKey ? record.Key : record.Value) is { } field ? Decode(field, HeaderOf(record, isKey), isKey) : null;
 
     /// <inheritdoc cref="Decode(ConsumedRecord, bool)"/>
     public SchemaValue? Decode(in RecordView record, bool isKey) =>
-        (isKey ? record.HasKey : record.HasValue) ? _cache?.Decode(isKey ? record.Key : record.Value, HeaderOf(record, isKey)) : null;
+        (isKey ? record.HasKey : record.HasValue) ? Decode(isKey ? record.Key : record.Value, HeaderOf(record, isKey), isKey) : null;
+
+    private SchemaValue? Decode(ReadOnlySpan<byte> field, ReadOnlySpan<byte> header, bool isKey)
+    {
+        if (_cache is null) return null;
+        var value = _cache.Decode(field, header);
+        if (value is not null || OnUndecoded is null) return value;
+        // Binary keys are common even in topics whose values have schemas, so a key needs stronger evidence than a value.
+        if (isKey && header.IsEmpty && !ExpectsRegistry) return null;
+        if (_cache.Explain(field, header, includesAmbiguous: ExpectsRegistry && !isKey) is { } undecoded) OnUndecoded(undecoded);
+        return null;
+    }
 
     private static byte[]? HeaderOf(ConsumedRecord record, bool isKey)
     {

@@ -191,6 +191,13 @@ public sealed class TypedColumnTests : SinkTest
     }
 
     [Fact]
+    public async Task A_subject_that_does_not_exist_causes_a_warning()
+    {
+        var created = await RunAsync("sinks create s --topic t --format parquet --value-subjects typo");
+        Assert.Contains("Subject 'typo' does not exist", created.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_creator_needs_permission_to_read_each_subject()
     {
         await RunAsync("acls add --allow-principal User:alice --operation Read --subject secret");

@@ -23,7 +23,8 @@ internal sealed class MirrorFlags(Verb command)
     private readonly Flag<string?> _excludedGroups = command.Flag<string?>(
         "--exclude-groups", "Regular expression for groups to leave out", "PATTERN");
 
-    private readonly Flag<bool?> _acls = command.Flag<bool?>("--acls", "Also copy the ACLs of topics, groups and transactional IDs");
+    private readonly Flag<bool?> _acls = command.Flag<bool?>(
+        "--acls", "Also copy the ACLs of topics, groups and transactional IDs, and of subjects if _schemas is mirrored");
 
     private readonly Flag<int?> _replicas = command.Flag<int?>(
         "--replication-factor", "Number of replicas for new topics; default: the same as the source");

@@ -59,7 +59,9 @@ internal sealed class SchemaFlags(Verb command, string part)
         }
         catch (JsonException e)
         {
-            throw new InvalidDataException($"The {part} is not valid JSON: {e.Message.TrimEnd('.')}", e);
+            throw new InvalidDataException(
+                $"The {part} is not valid JSON. Expected one JSON value per line; 'jq -c .' converts multi-line JSON. "
+                + e.Message.TrimEnd('.'), e);
         }
         catch (InvalidPayloadException e)
         {

@@ -23,20 +23,41 @@ internal sealed class DecodeFlags(CommandIo io, ClusterVerb command)
 }
 
 /// <summary>The decoder of one command. Not thread-safe.</summary>
-internal sealed class Decoding(CommandIo io, RegistryClient registry, bool expectsRegistry) : IDisposable
+internal sealed class Decoding : IDisposable
 {
     private const int MaxWarnings = 20;
 
-    private readonly HashSet<string> _warnings = [];
+    private readonly RegistryClient _registry;
 
-    public SchemaDecoder Decoder { get; } = new(registry, io.Time) { ExpectsRegistry = expectsRegistry };
+    /// <summary>The problems and the schema IDs that have had their warning.</summary>
+    private readonly HashSet<string> _reported = [];
+
+    public Decoding(CommandIo io, RegistryClient registry, bool expectsRegistry)
+    {
+        _registry = registry;
+        Warn = io.Warn;
+        Decoder = new(registry, io.Time)
+        {
+            ExpectsRegistry = expectsRegistry,
+            OnUndecoded = field => WarnOnce(field.Schema, $"Some records with schema {field.Schema} were not decoded. {field.Reason}"),
+        };
+    }
+
+    public SchemaDecoder Decoder { get; }
+
+    /// <summary>Receives the warnings. By default, they are printed immediately.</summary>
+    public Action<string> Warn { get; set; }
 
     /// <summary>Fetches the schemas of a record, and warns once about each problem.</summary>
     public async ValueTask LoadAsync(ConsumedRecord record, CancellationToken cancellation)
     {
-        if (await Decoder.LoadAsync(record, cancellation) is { } problem && _warnings.Count < MaxWarnings && _warnings.Add(problem))
-            io.Warn(problem);
+        if (await Decoder.LoadAsync(record, cancellation) is { } problem) WarnOnce(problem, problem);
     }
 
-    public void Dispose() => registry.Dispose();
+    public void Dispose() => _registry.Dispose();
+
+    private void WarnOnce(string key, string warning)
+    {
+        if (_reported.Count < MaxWarnings && _reported.Add(key)) Warn(warning);
+    }
 }

@@ -39,7 +39,8 @@ internal sealed class RegistryFlag(CommandIo io, ClusterVerb command)
     /// <exception cref="UsageException">The value is not an HTTP URL. The message omits it, because it may contain a password.</exception>
     public static RegistryClient Connect(CommandIo io, Flag<string?> flag, string variable) =>
         Uri.TryCreate(flag.Value, UriKind.Absolute, out var url) && url is { Scheme: "http" or "https", Query: "", Fragment: "" }
-            ? new(new HttpRegistry(url, io.Variables.GetValueOrDefault(variable)))
+            ? new(new HttpRegistry(
+                url, io.Variables.GetValueOrDefault(variable), $"Put USER:PASSWORD in the URL of {flag.Name}, or in {variable}."))
             : throw new UsageException($"{flag.Name}: expected a URL such as http://localhost:8081");
 
     /// <summary>Makes no request.</summary>

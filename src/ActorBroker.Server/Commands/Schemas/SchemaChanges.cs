@@ -12,19 +12,21 @@ internal static class SchemaChanges
     public const string SourceCredentials = "ACTORBROKER_SOURCE_REGISTRY_AUTH";
 
     private const int SubjectSoftDeleted = 40404;
+    private const int SubjectNotSoftDeleted = 40405;
     private const int VersionSoftDeleted = 40406;
+    private const int VersionNotSoftDeleted = 40407;
 
     public static Command Register(CommandIo io)
     {
         var command = new ClusterVerb(io, "register", "Register a schema as a subject's next version");
         var subject = command.Argument<string>("SUBJECT", "The subject, such as orders-value for the values of topic orders");
-        var file = new SchemaFile(command);
+        var file = new SchemaFile(io, command);
         return RegistryFlag.Runs(io, command, async (registry, output, cancellation) =>
         {
             var name = subject.Value;
             var schema = await file.ReadAsync(registry, cancellation);
-            var result = await registry.SendAsync<Registered>(
-                "POST", $"{RegistryClient.VersionsPath(name)}?{file.Normalize}", schema, cancellation);
+            var result = await file.WithHintsAsync(
+                registry.SendAsync<Registered>("POST", $"{RegistryClient.VersionsPath(name)}?{file.Normalize}", schema, cancellation));
             // Older versions of Confluent's registry return only the ID.
             if (result.Version is null)
                 result = await registry.SendAsync<Registered>(
@@ -41,29 +43,41 @@ internal static class SchemaChanges
         var subject = command.Argument<string>("SUBJECT", "The subject");
         var version = command.Argument<int?>("VERSION", "The version; omit it to delete all versions", ArgumentArity.ZeroOrOne);
         var permanent = command.Switch(
-            "--permanent", "Remove the schemas for good, which makes their records unreadable. By default, their IDs remain readable");
+            "--permanent", "Remove soft-deleted schemas for good, which makes their records unreadable. A soft delete keeps them readable");
+        var force = command.Switch("--force", "With --permanent: don't require an earlier soft delete");
         return RegistryFlag.Runs(io, command, async (registry, output, cancellation) =>
         {
             var name = subject.Value;
             if (version.Value < 1) throw new UsageException("VERSION must be at least 1");
+            if (force.Value && !permanent.Value) throw new UsageException($"{force.Name} requires {permanent.Name}");
             var path = version.Value is { } number
                 ? RegistryClient.VersionPath(name, $"{number}")
                 : RegistryClient.PathOf("subjects", name);
-            JsonNode? deleted;
+            var what = version.Value is null ? $"subject '{name}'" : $"version {version.Value} of subject '{name}'";
+            JsonNode deleted;
             try
             {
-                deleted = await registry.SendAsync<JsonNode>("DELETE", path, body: null, cancellation);
+                deleted = await DeleteAsync(permanent.Value);
             }
             catch (RegistryErrorException e) when (e.Code is SubjectSoftDeleted or VersionSoftDeleted)
             {
-                if (!permanent.Value) throw new InvalidDataException($"Already soft-deleted. Add {permanent.Name} to remove it", e);
-                deleted = null; // The soft deletion that a permanent one requires has happened earlier.
+                throw new InvalidDataException($"Already soft-deleted. Add {permanent.Name} to remove it", e);
             }
-            if (permanent.Value) deleted = await registry.SendAsync<JsonNode>("DELETE", $"{path}?permanent=true", body: null, cancellation);
-            var what = version.Value is null ? $"subject '{name}'" : $"version {version.Value} of subject '{name}'";
+            catch (RegistryErrorException e) when (e.Code is SubjectNotSoftDeleted or VersionNotSoftDeleted)
+            {
+                if (!force.Value)
+                    throw new InvalidDataException(
+                        $"Can't permanently delete {what}, because it is not soft-deleted. Delete it without {permanent.Name} first, or "
+                        + $"add {force.Name}", e);
+                await DeleteAsync(isPermanent: false);
+                deleted = await DeleteAsync(isPermanent: true);
+            }
             output.Result(
                 new { subject = name, versions = deleted as JsonArray ?? new JsonArray(deleted), permanent = permanent.Value },
                 $"{(permanent.Value ? "Permanently deleted" : "Soft-deleted")} {what}.");
+
+            Task<JsonNode> DeleteAsync(bool isPermanent) =>
+                registry.SendAsync<JsonNode>("DELETE", isPermanent ? $"{path}?permanent=true" : path, body: null, cancellation);
         });
     }
 

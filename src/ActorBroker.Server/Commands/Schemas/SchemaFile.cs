@@ -1,14 +1,18 @@
 using System.Globalization;
+using ActorBroker.Schemas;
 using ActorBroker.Server.Schemas;
 
 namespace ActorBroker.Server.Commands;
 
 /// <summary>The argument and flags that describe a schema in a file.</summary>
-internal sealed class SchemaFile(Verb command)
+internal sealed class SchemaFile(CommandIo io, Verb command)
 {
     private const int MaxBytes = 8 << 20;
+    private const int InvalidSchema = 42201;
+    private const string StandardInput = "-";
 
-    private readonly Operand<string> _path = command.Argument<string>("FILE", "The file that contains the schema");
+    private readonly Operand<string> _path = command.Argument<string>(
+        "FILE", "The file that contains the schema, or - for standard input, which requires --type");
     private readonly Flag<string?> _type = command.Flag<string?>(
         "--type", "avro, protobuf or json; default: based on the file's extension (.avsc, .proto or .json)", "TYPE");
     private readonly Flag<string[]> _references = command.Flag<string[]>(
@@ -17,7 +21,8 @@ internal sealed class SchemaFile(Verb command)
     private readonly Flag<bool> _normalize = command.Switch(
         "--normalize", "Ignore differences that have no meaning, such as the order of attributes");
 
-    public string Path => _path.Value;
+    /// <summary>Names the file in messages.</summary>
+    public string Name => _path.Value == StandardInput ? "stdin" : _path.Value;
 
     /// <summary>True if a flag was given that only a registry can honor.</summary>
     public bool NeedsRegistry => _references.IsGiven || _normalize.Value;
@@ -29,22 +34,22 @@ internal sealed class SchemaFile(Verb command)
     public static async Task<string> TextOfAsync(string path, CancellationToken cancellation)
     {
         using var file = File.OpenText(path);
-        var text = new char[MaxBytes + 1];
-        var length = await file.ReadBlockAsync(text, cancellation);
-        return length <= MaxBytes ? new(text, 0, length) : throw new InvalidDataException($"File '{path}' is too large for a schema");
+        return await TextOfAsync(file, path, cancellation);
     }
 
     /// <summary>Reads the schema without its references.</summary>
     public async Task<StoredSchema> ReadAsync(CancellationToken cancellation)
     {
-        var type = (_type.Value ?? System.IO.Path.GetExtension(Path)).ToUpperInvariant() switch
+        var type = (_type.Value ?? Path.GetExtension(_path.Value)).ToUpperInvariant() switch
         {
             "AVRO" or ".AVSC" => "AVRO",
             "PROTOBUF" or ".PROTO" => "PROTOBUF",
             "JSON" or ".JSON" => "JSON",
-            _ => throw new UsageException($"Specify the type of '{Path}' with {_type.Name} avro, protobuf or json"),
+            _ => throw new UsageException($"Specify the type of '{Name}' with {_type.Name} avro, protobuf or json"),
         };
-        return new(await TextOfAsync(Path, cancellation), type);
+        if (_path.Value != StandardInput) return new(await TextOfAsync(_path.Value, cancellation), type);
+        using var input = new StreamReader(io.In, leaveOpen: true);
+        return new(await TextOfAsync(input, Name, cancellation), type);
     }
 
     /// <summary>Reads the schema, and pins its references to versions.</summary>
@@ -63,5 +68,40 @@ internal sealed class SchemaFile(Verb command)
 
         async Task<int> LatestAsync(string subject) =>
             (await registry.VersionsAsync(subject, includeDeleted: false, cancellation)).LastOrDefault();
+    }
+
+    /// <summary>Awaits an operation on the schema. If the schema is invalid, the error names the flag that may fix it.</summary>
+    /// <param name="referenceUsage">How to supply a reference, or null for <c>--reference</c>.</param>
+    public async Task<T> WithHintsAsync<T>(Task<T> operation, string? referenceUsage = null)
+    {
+        try
+        {
+            return await operation;
+        }
+        catch (Exception e) when (IsInvalidSchema(e) && HintFor(e.Message, referenceUsage) is { } hint)
+        {
+            throw new InvalidDataException($"{e.Message.TrimEnd('.')}. {hint}", e);
+        }
+    }
+
+    private static bool IsInvalidSchema(Exception failure) =>
+        failure is RegistryErrorException { Code: InvalidSchema } or { InnerException: InvalidSchemaException };
+
+    private static async Task<string> TextOfAsync(TextReader file, string name, CancellationToken cancellation)
+    {
+        var text = new char[MaxBytes + 1];
+        var length = await file.ReadBlockAsync(text, cancellation);
+        return length <= MaxBytes ? new(text, 0, length) : throw new InvalidDataException($"File '{name}' is too large for a schema");
+    }
+
+    private string? HintFor(string message, string? referenceUsage)
+    {
+        // The REST API has one error code for all invalid schemas, so only the message identifies a missing reference.
+        if (message.Contains("add a reference", StringComparison.OrdinalIgnoreCase)
+            || message.Contains("in 'references'", StringComparison.Ordinal))
+            return $"To supply a reference, use {referenceUsage ?? $"{_references.Name} NAME=SUBJECT[:VERSION]"}";
+        return !_type.IsGiven && _path.Value.EndsWith(".json", StringComparison.OrdinalIgnoreCase)
+            ? $"'{Name}' was read as JSON Schema because of its extension. If it is an Avro schema, add {_type.Name} avro"
+            : null;
     }
 }

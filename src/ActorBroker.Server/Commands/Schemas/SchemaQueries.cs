@@ -14,7 +14,7 @@ internal static class SchemaQueries
     {
         var command = new ClusterVerb(io, "list", "List subjects");
         var filter = command.Flag<string?>("--filter", "List only subjects that contain this text, ignoring case", "TEXT");
-        var deleted = command.Switch("--deleted", "Include soft-deleted subjects");
+        var deleted = command.Switch("--deleted", "Include soft-deleted subjects, and mark them");
         var details = command.Switch("--details", "Show each subject's latest version, which takes one request per subject");
         var skip = command.Flag<int>("--skip", "Skip this many subjects");
         var limit = command.Flag<int?>("--limit", "List at most this many subjects");
@@ -24,17 +24,19 @@ internal static class SchemaQueries
             var text = filter.Value ?? "";
             var matches = (await registry.SubjectsAsync(deleted.Value, cancellation))
                 .Where(subject => subject.Contains(text, StringComparison.OrdinalIgnoreCase)).ToList();
+            var live = deleted.Value ? await registry.SubjectsAsync(includeDeleted: false, cancellation) : null;
             List<SubjectRow> rows = [];
             foreach (var subject in matches.Skip(skip.Value).Take(limit.Value ?? int.MaxValue))
             {
                 var latest = details.Value
                     ? await IfVisibleAsync(registry.VersionAsync(subject, RegistryClient.Latest, cancellation))
                     : null;
-                rows.Add(new(subject, latest?.SchemaType, latest?.Version, latest?.Id));
+                rows.Add(new(subject, latest?.SchemaType, latest?.Version, latest?.Id, IsDeleted: live?.Contains(subject) is false));
             }
             if (output.IsJson) output.Json(new { matches = matches.Count, subjects = rows });
-            else if (details.Value) output.Objects(["SUBJECT", "TYPE", "VERSION", "ID"], rows);
-            else rows.ForEach(row => output.Line(row.Subject));
+            else if (details.Value)
+                output.Table(["SUBJECT", "TYPE", "VERSION", "ID"], rows.Select(object?[] (r) => [LabelOf(r), r.Type, r.Version, r.Id]));
+            else rows.ForEach(row => output.Line(LabelOf(row)));
         });
     }
 
@@ -140,6 +142,8 @@ internal static class SchemaQueries
             [.. (schema.References ?? []).Select(reference => $"// reference {reference}"), .. SchemaText.LinesOf(schema)];
     }
 
+    private static string LabelOf(SubjectRow row) => row.IsDeleted ? $"{row.Subject} (deleted)" : row.Subject;
+
     private static void PrintChanges(Output output, List<DiffLine> lines)
     {
         var wasShown = true;
@@ -167,7 +171,7 @@ internal static class SchemaQueries
         }
     }
 
-    private sealed record SubjectRow(string Subject, string? Type, int? Version, int? Id);
+    private sealed record SubjectRow(string Subject, string? Type, int? Version, int? Id, bool IsDeleted);
 
     private sealed record VersionRow(int Version, int? Id, string? Guid, string Type, bool IsDeleted, StoredSchema.Reference[] References);
 }

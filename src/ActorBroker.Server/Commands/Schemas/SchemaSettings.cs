@@ -24,6 +24,7 @@ internal static class SchemaSettings
                 : null;
             await ChangeAsync(registry, path, change, reset, cancellation);
             var config = await registry.GetAsync<StoredConfig>($"{path}?defaultToGlobal=true", cancellation);
+            if (subject.Value is not null) await MissingSubjects.WarnAsync(io, registry, subject.Value, cancellation);
             output.Fields(
                 "", ("subject", subject.Value), ("compatibility", config.CompatibilityLevel), ("normalize", config.Normalize ?? false));
         });
@@ -43,6 +44,7 @@ internal static class SchemaSettings
             var change = mode.Value is { } name ? new StoredMode(name.ToUpperInvariant()) : null;
             await ChangeAsync(registry, force.Value ? $"{path}?force=true" : path, change, reset, cancellation);
             var current = await registry.GetAsync<StoredMode>($"{path}?defaultToGlobal=true", cancellation);
+            if (subject.Value is not null) await MissingSubjects.WarnAsync(io, registry, subject.Value, cancellation);
             output.Fields("", ("subject", subject.Value), ("mode", current.Mode));
         });
     }

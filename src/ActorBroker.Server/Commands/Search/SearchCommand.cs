@@ -45,6 +45,7 @@ internal static class SearchCommand
                     maxBytes.Value, includesLate.Value);
                 using var decoding = decodeFlags.Open(client);
                 var search = await RecordSearch.OpenAsync(client, query, decoding?.Decoder, cancellation);
+                decoding?.Warn = search.Warn; // A record that was not decoded may be a missed match.
                 return await RunAsync(io, output, search, decoding?.Decoder, cancellation);
             }
             catch (FormatException e)

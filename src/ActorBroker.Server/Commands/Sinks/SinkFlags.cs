@@ -1,4 +1,6 @@
+using ActorBroker.Client.Connections;
 using ActorBroker.Core.Sinks;
+using ActorBroker.Server.Schemas;
 
 namespace ActorBroker.Server.Commands;
 
@@ -27,6 +29,13 @@ internal sealed class SinkFlags(Verb command)
     /// <summary>The options that the command line sets.</summary>
     public IEnumerable<KeyValuePair<string, string>> Given =>
         _options.Where(option => option.Flag.IsGiven).Select(option => KeyValuePair.Create(option.Key, option.Flag.Value ?? ""));
+
+    public async Task WarnOfMissingSubjectsAsync(CommandIo io, KafkaClient client, CancellationToken cancellation)
+    {
+        if (!Given.ToDictionary().TryGetValue(Sink.SubjectsKey, out var list)) return;
+        using var registry = RegistryClient.Of(client);
+        foreach (var subject in Sink.SubjectsOf(list)) await MissingSubjects.WarnAsync(io, registry, subject, cancellation);
+    }
 
     private static (string, Flag<string?>) Option(Verb command, string key, string description, string valueName = "N") =>
         (key, command.Flag<string?>($"--{key.Replace('.', '-')}", description, valueName));

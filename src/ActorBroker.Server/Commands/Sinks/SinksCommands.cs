@@ -19,6 +19,7 @@ internal static class SinksCommands
         return command.Runs(async (client, output, cancellation) =>
         {
             await ChangeAsync(client, SinkOperation.Create, name.Required, topic.Value, options.Given.ToDictionary(), cancellation);
+            await options.WarnOfMissingSubjectsAsync(io, client, cancellation);
             output.Result(new { sink = name.Required, created = true }, $"Created sink {name.Required}.");
         });
     }
@@ -37,6 +38,7 @@ internal static class SinksCommands
                 if (!options.Remove(key)) throw new UsageException($"Option '{key}' is not set on sink '{sink.Name}'");
             foreach (var (key, value) in changes.Given) options[key] = value;
             await ChangeAsync(client, SinkOperation.Update, sink.Name, topic, options, cancellation);
+            await changes.WarnOfMissingSubjectsAsync(io, client, cancellation);
             output.Result(new { sink = sink.Name, altered = true }, $"Altered sink {sink.Name}.");
         });
     }

@@ -32,7 +32,15 @@ public sealed class SchemaCommandTests
         await RunAsync("delete a/b 2");
         Assert.Matches("AVRO +true", await RunAsync("describe a/b --deleted"));
         await RunAsync("delete a/b 2 --permanent");
-        Assert.Equal("{\"subject\":\"a/b\",\"versions\":[1],\"permanent\":true}\n", await RunAsync("delete a/b --permanent --json"));
+        foreach (var live in (string[])["a/b", "a/b 1"])
+            Assert.Contains("add --force", await site.Cli.FailAsync($"schemas delete {live} --permanent{via}"), StringComparison.Ordinal);
+        Assert.Equal("a/b\n", await RunAsync("list --deleted"));
+        Assert.Equal(
+            "{\"subject\":\"a/b\",\"versions\":[1],\"permanent\":true}\n", await RunAsync("delete a/b --permanent --force --json"));
+        await RunAsync($"register c {site.FileOf(Order)}");
+        await RunAsync("delete c");
+        Assert.Equal("c (deleted)\n", await RunAsync("list --deleted"));
+        await RunAsync("delete c --permanent --force");
         Assert.Empty(await RunAsync("list --deleted"));
 
         Task<string> RunAsync(string line) => site.Cli.RunAsync($"schemas {line}{via}");

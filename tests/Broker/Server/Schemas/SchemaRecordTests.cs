@@ -86,7 +86,44 @@ public sealed class SchemaRecordTests
             "were not decoded", await site.Cli.FailAsync("search orders --schema-registry http://127.0.0.1:1"), StringComparison.Ordinal);
 
         async Task<string[]> ValuesAsync(string line) =>
-            [.. (await site.Cli.RunAsync(line)).Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(row => row.Split('\t')[3])];
+            [.. (await site.Cli.TryAsync(line)).Io.Out.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(r => r.Split('\t')[3])];
+    }
+
+    [Theory]
+    [InlineData("consume t --from-beginning --max-messages 4 --decode", 0)]
+    [InlineData("search t absent", 1)]
+    public async Task Unknown_schemas_and_mismatched_payloads_cause_one_warning_per_schema(string line, int expectedExit)
+    {
+        await using var site = await RegistrySite.StartAsync();
+        await site.RegisterAsync("orders", Order);
+        byte[][] values = [[0, 0, 0, 0, 9, 2], [0, 0, 0, 0, 9, 4], [0, 0, 0, 0, 1, 2, 2], [0, 0, 0, 0, 1]];
+        await site.Cli.RunAsync("produce t --input-format json", string.Join('\n', values.Select(value => RecordOf(value).ToJsonString())));
+
+        var (exit, io) = await site.Cli.TryAsync(line);
+
+        Assert.Equal(expectedExit, exit);
+        Assert.Collection(
+            io.Error.Split('\n').Where(text => text.StartsWith("warning:", StringComparison.Ordinal)).Order(StringComparer.Ordinal),
+            warning => Assert.Contains("schema 1 were not decoded", warning, StringComparison.Ordinal),
+            warning => Assert.Contains("schema 9 were not decoded. The registry has no such schema", warning, StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("keyBase64", "AAAAAAkC", false, true)]
+    [InlineData("keyBase64", "AAAAAAkAAAA=", false, false)]
+    [InlineData("valueBase64", "AAAAAAkAAAA=", false, true)]
+    [InlineData("valueBase64", "AAAAAAkC", true, true)]
+    public async Task Bytes_that_may_only_resemble_an_id_cause_a_warning_only_on_request(
+        string field, string bytes, bool warnsByDefault, bool warnsOnRequest)
+    {
+        await using var site = await RegistrySite.StartAsync();
+        var record = new JsonObject { ["valueBase64"] = "YQ==", [field] = bytes };
+        await site.Cli.RunAsync("produce t --input-format json", record.ToJsonString());
+
+        Assert.Equal((warnsByDefault, warnsOnRequest), (await WarnsAsync("--json"), await WarnsAsync("--json --decode")));
+
+        async Task<bool> WarnsAsync(string flags) =>
+            (await site.Cli.TryAsync($"consume t {First} {flags}")).Io.Error.Contains("not decoded", StringComparison.Ordinal);
     }
 
     [Fact]
