@@ -1,4 +1,6 @@
 using System.Text;
+using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using ActorBroker.Protocol.Records;
 using ActorBroker.SchemaRegistry.Rules;
 using ActorBroker.SchemaRegistry.State;
@@ -30,9 +32,26 @@ internal struct FieldValidator(RegistryState state, SchemaCache cache, string to
     private readonly string Field => isKey ? "key" : "value";
 
     /// <returns>Null if the key or value is valid.</returns>
-    public FieldProblem? Check(ReadOnlySpan<byte> field, in RecordView record)
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public FieldProblem? Check(ReadOnlySpan<byte> field, in RecordView record) =>
+        rule.Validation is SchemaValidation.None || (record.HeaderCount == 0 && RepeatsAcceptedId(field)) ? null : CheckFully(
+            field, record);
+
+    /// <summary>Returns whether the checks since the last call could have taken much longer than reading their bytes.</summary>
+    public bool TakeExpensive()
     {
-        if (rule.Validation is SchemaValidation.None) return null;
+        var wasExpensive = _wasExpensive;
+        _wasExpensive = false;
+        return wasExpensive;
+    }
+
+    /// <summary>True if the ID alone decides, and the previous record with this ID was accepted.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private readonly bool RepeatsAcceptedId(ReadOnlySpan<byte> field) => _isRegistered && _parsed is null
+        && field is [0, < 0x80, _, _, _, ..] && BinaryPrimitives.ReadInt32BigEndian(field[1..]) == _id.Number;
+
+    private FieldProblem? CheckFully(ReadOnlySpan<byte> field, in RecordView record)
+    {
         var header = record.HeaderCount == 0 ? default : HeaderOf(record);
         if (!SchemaId.TryRead(header.IsEmpty ? field : header, out var id, out var payload))
             return new($"The {Field} has no schema ID, which topic '{topic}' requires. Use a schema registry serializer.");
@@ -42,14 +61,6 @@ internal struct FieldValidator(RegistryState state, SchemaCache cache, string to
         if (rule.Validation is SchemaValidation.Id) return null;
         _wasExpensive |= _parsed!.Type is SchemaType.Json;
         return _parsed.Validate(payload) is { } reason ? new($"The {Field} does not match schema {id}. {reason}") : null;
-    }
-
-    /// <summary>Returns whether the checks since the last call could have taken much longer than reading their bytes.</summary>
-    public bool TakeExpensive()
-    {
-        var wasExpensive = _wasExpensive;
-        _wasExpensive = false;
-        return wasExpensive;
     }
 
     private readonly ReadOnlySpan<byte> HeaderOf(in RecordView record)

@@ -88,7 +88,7 @@ internal static class SchemaCosts
             level == "id" ? 0.9 : null, () => MeasureAsync(topic), () => MeasureAsync($"{topic}-off"));
 
         Task<Sample> MeasureAsync(string name) => ProduceAgainstSocketToFile.MeasuredAsync(
-            broker, [KafkaFrames.Produce(name, 0, batch)], 128L << 20, window: 32, ProduceAgainstSocketToFile.Check);
+            broker, [KafkaFrames.Produce(name, 0, batch)], 256L << 20, window: 32, ProduceAgainstSocketToFile.Check);
     }
 
     /// <summary>Writes the registry's topic directly, because each registration would wait for the disk.</summary>

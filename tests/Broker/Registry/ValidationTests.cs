@@ -91,6 +91,20 @@ public sealed class ValidationTests : RegistryTest
     }
 
     [Fact]
+    public async Task An_accepted_id_does_not_admit_the_other_records_of_its_batch()
+    {
+        await Kafka.CreateAsync("t", 1, (Values, "id"));
+        var own = await Rest.RegisterAsync("t-value", Order);
+        var foreign = await Rest.RegisterAsync("other-value", "\"int\"");
+        using var batch = new RecordBatchBuilder();
+        foreach (var id in new[] { own, own, foreign, foreign, own, 99, own, -1 }) batch.Append(1, default, SchemaId.Prefix(id, [2]));
+
+        var result = await ProduceAsync(Kafka, "t", batch.Build());
+
+        Assert.Equal([2, 3, 5, 7], result.RecordErrors.Select(error => error.BatchIndex));
+    }
+
+    [Fact]
     public async Task Exchanges_and_delays_are_no_way_around_validation()
     {
         await Kafka.CreateAsync("t", 1, (Values, "id"));
