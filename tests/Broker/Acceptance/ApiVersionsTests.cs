@@ -72,6 +72,7 @@ public sealed class ApiVersionsTests : AcceptanceTest
         await EachVersionAsync(new DeleteExchangeRequest("x"));
         await EachVersionAsync(new CreateExchangeRequest(new() { Name = "t" }, Type: default, Alternate: null, Bindings: []));
         await EachVersionAsync(new DescribeSinksRequest(Name: null));
+        await EachVersionAsync(new SchemaRegistryRequest("GET", "/subjects", []));
         await EachVersionAsync(new AlterSinkRequest(SinkOperation.Delete, "s", "t", Options: []));
         await EachVersionAsync(new AlterMirrorRequest(MirrorOperation.Delete, "m"));
         await EachVersionAsync(new DescribeMirrorsRequest(Name: null));

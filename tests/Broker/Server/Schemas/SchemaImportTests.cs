@@ -43,7 +43,7 @@ public sealed class SchemaImportTests
         await using var target = await RegistrySite.StartAsync();
         await source.RegisterAsync("orders", Order);
         await source.RegisterAsync("gone", OrderWithNote);
-        await source.Cli.RunAsync("schemas delete gone --permanent");
+        await source.Cli.RunAsync("schemas delete gone --permanent --force");
         await target.Cli.RunAsync($"schemas import --from {source.Url}");
         Assert.Equal(3, await target.RegisterAsync("names", "\"string\""));
     }
