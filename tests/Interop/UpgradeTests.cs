@@ -95,14 +95,14 @@ public sealed class UpgradeTests(ITestOutputHelper output)
     {
         Assert.Contains("is not finalized", await RepeatAsync("actorbroker cluster status -b $B", bootstrap), StringComparison.Ordinal);
         foreach (var line in CommandsOf("## Finalize")) await RepeatAsync(line, bootstrap);
-        Assert.EndsWith("metadata.version: 8", await RepeatAsync("actorbroker cluster status -b $B", bootstrap), StringComparison.Ordinal);
+        Assert.EndsWith("metadata.version: 9", await RepeatAsync("actorbroker cluster status -b $B", bootstrap), StringComparison.Ordinal);
     }
 
     /// <summary>Starts the broker with the old executable, which must exit, and then with the new one again.</summary>
     private static async Task AssertCannotStartAsync(BrokerProcess broker, string old)
     {
         var failure = await Assert.ThrowsAsync<ProcessFailedException>(() => RestartAsync(broker, old));
-        Assert.Contains("metadata.version 8", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("metadata.version 9", failure.Message, StringComparison.Ordinal);
         broker.Executable = null;
         await broker.StartAgainAsync();
     }
