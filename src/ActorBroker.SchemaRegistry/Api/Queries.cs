@@ -32,6 +32,10 @@ internal sealed class Queries(RegistryStore store, SchemaCache cache)
             request.Turn!, () => HoldAsync(_processors, () => Task.FromResult(query(state, cancellation)), cancellation), cancellation),
         allowsStale);
 
+    /// <summary>True if <see cref="TextOf"/> would have to parse the schema.</summary>
+    public bool MustParse(RegistryRequest request, RegisteredSchema schema) =>
+        request.MayParse && schema.Definition.Type is SchemaType.Protobuf && !cache.Has(schema);
+
     public static JsonArray ArrayOf(IEnumerable<int> numbers) => new([.. numbers.Select(number => JsonValue.Create(number))]);
 
     public static JsonArray ArrayOf(IEnumerable<string> names) => new([.. names.Select(name => JsonValue.Create(name))]);

@@ -39,10 +39,12 @@ internal sealed class RegistryApi
     {
         try
         {
+            await Task.Yield(); // The caller may be on a thread that serves sockets.
+
             // Consumers need known schemas even while an outage has filled the slots with waiting requests.
             if (method == "GET" && _schemas.TryGetKnown(new(method, target, default, caller)) is { } known) return known;
             using var slot = Slots.Take(caller.Tenant);
-            // The caller may be on a thread that serves sockets.
+            // The body may arrive on a thread that serves sockets, too.
             var body = await readBody().ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             var request = new RegistryRequest(method, target, body, caller) { Turn = slot.Turn };
             return await (Route(method, request.Path) ?? throw NoRoute(request))(request).ConfigureAwait(false);

@@ -22,12 +22,12 @@ internal sealed class SchemaEndpoints(RegistryStore store, Queries queries)
     /// <returns>Null if the request needs more than that.</returns>
     public RegistryResponse? TryGetKnown(RegistryRequest request)
     {
-        if (request.Path is not ["schemas", "ids" or "guids", var text] || request.MayParse || request.Flag("fetchMaxId")) return null;
-        var id = request.Path[1] == "ids" ? IdOf(text) : GuidOf(text);
-        return store.Current is { } state && Find(state, id) is { } entry
-            && entry.Uses.Any(use => request.Caller.May(AclOperation.Read, use.Subject))
-                ? Describe(request, state, entry)
-                : null;
+        var path = request.Path;
+        if (path is not (["schemas", "ids" or "guids", _] or ["schemas", "ids", _, "schema"]) || request.Flag("fetchMaxId")) return null;
+        var id = path[1] == "ids" ? IdOf(path[2]) : GuidOf(path[2]);
+        if (store.Current is not { } state || Find(state, id) is not { } entry || queries.MustParse(request, entry.Schema)) return null;
+        if (!entry.Uses.Any(use => request.Caller.May(AclOperation.Read, use.Subject))) return null;
+        return path.Length == 4 ? queries.OnlyText(request, state, entry.Schema) : Describe(request, state, entry);
     }
 
     public Task<RegistryResponse> GetAsync(RegistryRequest request, SchemaId id, bool textOnly) => queries.RunAsync(

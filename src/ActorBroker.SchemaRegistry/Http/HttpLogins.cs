@@ -29,7 +29,10 @@ internal sealed class HttpLogins
     private readonly TokenCheck? _tokens;
 
     /// <summary>Checking a new password takes milliseconds, so unauthenticated clients could otherwise occupy all processors.</summary>
-    private readonly SemaphoreSlim _checks = new(2);
+    private readonly SemaphoreSlim _passwordChecks = new(2);
+
+    /// <summary>Tokens have their own limit, so that wrong passwords can't delay them.</summary>
+    private readonly SemaphoreSlim _tokenChecks = new(2);
 
     public HttpLogins(ListenerParts parts)
     {
@@ -75,20 +78,25 @@ internal sealed class HttpLogins
     {
         if (_tokens is not null && authorization.StartsWith(Bearer, StringComparison.OrdinalIgnoreCase))
         {
-            await Task.Yield(); // Checking a signature must not delay the thread that serves sockets.
             await _tokens.PrepareAsync().ConfigureAwait(false);
-            return (_tokens.Check(authorization[Bearer.Length..].Trim()) as SaslStep.Accepted)?.User;
+            var token = authorization[Bearer.Length..].Trim();
+            return await CheckAsync(_tokenChecks, () => (_tokens.Check(token) as SaslStep.Accepted)?.User).ConfigureAwait(false);
         }
         if (_users is null || BasicCredentials.Parse(authorization) is not var (user, password)) return null;
         if (_users.IsVerified(user, password)) return user;
-        await _checks.WaitAsync().ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        return await CheckAsync(_passwordChecks, () => _users.Matches(user, password) ? user : null).ConfigureAwait(false);
+    }
+
+    private static async Task<string?> CheckAsync(SemaphoreSlim checks, Func<string?> check)
+    {
+        await checks.WaitAsync().ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         try
         {
-            return _users.Matches(user, password) ? user : null;
+            return check();
         }
         finally
         {
-            _checks.Release();
+            checks.Release();
         }
     }
 }

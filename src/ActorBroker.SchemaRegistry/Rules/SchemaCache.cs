@@ -29,6 +29,8 @@ internal sealed class SchemaCache
         return known.Schema ?? throw new InvalidSchemaException($"Schema {schema.Id} can't be parsed: {known.Problem}");
     }
 
+    public bool Has(RegisteredSchema schema) => _parsed.ContainsKey(schema.Definition);
+
     /// <returns>Null if the schema can't be parsed, in which case it equals no schema that can.</returns>
     public SchemaIdentity? IdentityOf(RegistryState state, RegisteredSchema schema)
     {

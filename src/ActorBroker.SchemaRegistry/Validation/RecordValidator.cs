@@ -52,12 +52,12 @@ internal sealed class RecordValidator(RegistryStore store, SchemaCache cache, Ti
             {
                 if (problem.UnknownId is { } id && !_unknown.IsConfirmed(topic, id, record.TimestampMs, state)) undecided++;
                 else errors = errors.Add(new(record.OffsetDelta, problem.Message));
-                if (errors.Length == MaxRecordErrors || undecided == MaxUndecided) break;
             }
             var wasExpensive = keys.TakeExpensive() | values.TakeExpensive();
-            if (!wasExpensive && (record.OffsetDelta + 1) % CheapRecordsPerClockReading != 0) continue;
+            if (problem is null && !wasExpensive && (record.OffsetDelta + 1) % CheapRecordsPerClockReading != 0) continue;
             var elapsed = time.GetElapsedTime(started);
             costBytes = (int)Math.Min(int.MaxValue, elapsed.TotalMilliseconds * BytesPerMillisecond);
+            if (errors.Length == MaxRecordErrors || undecided == MaxUndecided) break;
             if (elapsed > MaxBatchTime && record.OffsetDelta < records.Header.LastOffsetDelta) return Reject(TooSlow);
         }
         if (!errors.IsEmpty) return Reject(new(ErrorCode.InvalidRecord, errors[0].Message, errors));

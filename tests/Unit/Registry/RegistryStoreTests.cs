@@ -123,6 +123,23 @@ public sealed class RegistryStoreTests
         }
     }
 
+    [Fact]
+    public async Task The_record_that_ends_a_rejected_batch_counts_toward_the_cost_of_its_request()
+    {
+        await using var store = Start();
+        var id = await RegisterAsync(store, 1, "t-value");
+        var time = new FakeTimeProvider { AutoAdvanceAmount = TimeSpan.FromMilliseconds(1) };
+        using var batch = new RecordBatchBuilder();
+        for (var i = 0; i < 9; i++) batch.Append(1, default, "no ID"u8);
+        batch.Append(1, default, SchemaId.Prefix(id, "{"u8));
+        var rules = new SchemaRules(default, new(SchemaValidation.Payload, default));
+
+        var error = new RecordValidator(store, _cache, time).Check(RecordBatchReader.Open(batch.Build(), 0), "t", rules, out var costBytes);
+
+        Assert.Equal(10, error.Records.Length);
+        Assert.True(costBytes > 0);
+    }
+
     private static SchemaRules Rules => new(default, new(SchemaValidation.Id, default));
 
     private static SchemaDefinition SchemaOf(int number) => new(SchemaType.Json, $$"""{"title":"t{{number}}"}""", []);
