@@ -45,6 +45,23 @@ public sealed class ProducerTests : AcceptanceTest
         Assert.Equal(10, (await Client.ReadAsync("t", 0)).Count);
     }
 
+    /// <summary>After MESSAGE_TOO_LARGE, the producer would split the batch and store its records again.</summary>
+    [Theory]
+    [InlineData("max.message.bytes", "70", ErrorCode.MessageTooLarge)]
+    [InlineData("value.schema.validation", "id", ErrorCode.InvalidRecord)]
+    public async Task A_repeated_batch_is_acknowledged_even_if_the_topic_would_now_reject_it(string config, string value, ErrorCode error)
+    {
+        await Client.CreateAsync("t", 1);
+        var producer = await Client.InitProducerAsync();
+        await Client.ProduceAsync("t", 0, Batch(producer, 0));
+        await Client.ProduceAsync("t", 0, Batch(producer, 2));
+        await Client.AlterAsync("t", config, value);
+
+        Assert.Equal(error, await Client.ErrorOfProduceAsync("t", 0, Batch(producer, 4)));
+        Assert.Equal(2, await Client.ProduceAsync("t", 0, Batch(producer, 2)));
+        Assert.Equal(4, (await Client.ReadAsync("t", 0)).Count);
+    }
+
     [Fact]
     public async Task A_gap_in_a_producers_sequence_is_refused()
     {

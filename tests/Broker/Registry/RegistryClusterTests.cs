@@ -108,6 +108,37 @@ public sealed class RegistryClusterTests
     }
 
     [Fact]
+    public async Task A_delayed_topic_stores_each_valid_record_once_after_a_record_with_an_unknown_schema()
+    {
+        await using var cluster = await BrokerCluster.StartAsync(3, Listeners, BrokerCluster.NoBrokerCrashes);
+        using var rest = new RestClient(cluster[1]);
+        var id = await rest.RegisterAsync("t-value", RestClient.Record("R", "f"));
+        using (var admin = await TestKafkaClient.ConnectAsync(cluster[1]))
+            await admin.CreateAsync("t", 1, ("value.schema.validation", "id"), ("delivery.delay.ms", "0"));
+        using var producer = new Confluent.Kafka.ProducerBuilder<Confluent.Kafka.Null, byte[]>(new Confluent.Kafka.ProducerConfig
+        {
+            BootstrapServers = cluster[1].BootstrapServers,
+            EnableIdempotence = true,
+            BatchNumMessages = 1,
+        }).SetLogHandler(static (_, _) => { }).Build();
+
+        await SendAsync(id, 0);
+        Task[] sends = [SendAsync(id, 1), SendAsync(999, 0), SendAsync(id, 2), SendAsync(id, 3)];
+        await Task.WhenAll(sends[0], sends[2], sends[3]).WaitAsync(TimeSpan.FromSeconds(30));
+        await Assert.ThrowsAnyAsync<Confluent.Kafka.KafkaException>(() => sends[1]);
+        await SendAsync(id, 4);
+
+        await using var client = await ActorBrokerClient.ConnectAsync(cluster[1].BootstrapServers);
+        await using var consumer = client.CreateConsumer<byte[]>("g");
+        consumer.Subscribe("t");
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        var stored = await consumer.ReadAsync(timeout.Token).Take(5).Select(record => (int)record.Value![^1]).ToListAsync(timeout.Token);
+        Assert.Equal([0, 1, 2, 3, 4], stored);
+
+        Task SendAsync(int schema, byte number) => producer.ProduceAsync("t", new() { Value = SchemaId.Prefix(schema, [number]) });
+    }
+
+    [Fact]
     public async Task The_topic_gets_more_replicas_as_brokers_join()
     {
         await using var cluster = new BrokerCluster(3, voters: 1, Listeners, BrokerCluster.NoBrokerCrashes);

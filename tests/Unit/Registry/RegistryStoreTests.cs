@@ -140,6 +140,23 @@ public sealed class RegistryStoreTests
         Assert.True(costBytes > 0);
     }
 
+    [Theory]
+    [InlineData(1, ErrorCode.None)]
+    [InlineData(2, ErrorCode.MessageTooLarge)]
+    public async Task A_batch_that_takes_too_long_is_rejected_only_if_it_can_be_split(int records, ErrorCode expected)
+    {
+        await using var store = Start();
+        var id = await RegisterAsync(store, 1, "t-value");
+        var time = new FakeTimeProvider { AutoAdvanceAmount = TimeSpan.FromSeconds(3) };
+        using var batch = new RecordBatchBuilder();
+        for (var i = 0; i < records; i++) batch.Append(1, default, SchemaId.Prefix(id, "{}"u8));
+        var rules = new SchemaRules(default, new(SchemaValidation.Payload, default));
+
+        var error = new RecordValidator(store, _cache, time).Check(RecordBatchReader.Open(batch.Build(), 0), "t", rules, out _);
+
+        Assert.Equal(expected, error.Code);
+    }
+
     private static SchemaRules Rules => new(default, new(SchemaValidation.Id, default));
 
     private static SchemaDefinition SchemaOf(int number) => new(SchemaType.Json, $$"""{"title":"t{{number}}"}""", []);

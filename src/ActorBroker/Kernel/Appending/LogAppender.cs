@@ -69,7 +69,9 @@ internal sealed class LogAppender(BrokerId self, LocalReplicas replicas, IDelaye
         // Another coordinator may serve the clients already. If this broker led again, records that no client has seen would take effect.
         if (request.Origin is AppendOrigin.Coordinator && !replicas.Lease.IsHeld)
             return new(ErrorCode.NotEnoughReplicas, "The broker can't reach the controller.");
-        request.Conditions?.Clear(); // The broker reuses a request when it retries after an error.
+        // The broker reuses a request when it retries after an error.
+        request.Conditions?.Clear();
+        request.Rejection = default;
         try
         {
             var error = request.Origin is AppendOrigin.Producer ? CheckProducer(request, replica, rules, permissions) : ReadHeader(request);
@@ -94,18 +96,18 @@ internal sealed class LogAppender(BrokerId self, LocalReplicas replicas, IDelaye
         }
     }
 
-    /// <summary>An earlier attempt with this batch may have received a retriable error. The replica that remembers that error would hold
-    /// back the producer's later batches until it expires.</summary>
-    private void Reject(AppendRequest request, LocalReplica replica, TopicRecordRules rules, BatchError error)
+    /// <summary>Lets the replica reject a batch that may be a retry. See <see cref="AppendRequest.Rejection"/>. The sequences of a delayed
+    /// topic are in another log, so its replica can't tell.</summary>
+    private static void Reject(AppendRequest request, LocalReplica replica, TopicRecordRules rules, BatchError error)
     {
         if (error.Code is ErrorCode.InvalidRecord or ErrorCode.InvalidTimestamp or ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge
-            && RecordBatchHeader.TryRead(request.Batch.Span, out var header) && header.HasProducerId)
+            && request.Origin is AppendOrigin.Producer && rules.DeliveryDelayMs < 0
+            && RecordBatchValidator.CheckProduce(request.Batch.Span, out var header).IsNone && header.HasProducerId)
         {
-            var target = rules.DeliveryDelayMs >= 0 ? delays.DelayLogOf(replica) : replica.Partition;
-            if (replicas.TryFind(target.Topic, target.Partition, out var remembering))
-                remembering.Actor.Tell(new Replica.BatchRejected(header), ActorRefs.NoSender);
+            request.Rejection = error;
+            replica.Actor.Tell(request, ActorRefs.NoSender);
         }
-        request.Refused(error);
+        else request.Refused(error);
     }
 
     /// <summary>Topics become writable one by one, so a promoted exchange or queue may have to retry a read-only target.</summary>
@@ -155,7 +157,8 @@ internal sealed class LogAppender(BrokerId self, LocalReplicas replicas, IDelaye
             RecordBatchReader.Over(header, decompressed is null ? batch[RecordBatchHeader.SizeBytes..] : decompressed.WrittenSpan);
         error = Schemas!.Check(records, replica.Partition.Topic, rules.Schemas!, out var costBytes);
         request.ScannedBytes = Math.Max(scannedBytes, costBytes);
-        if (error.Code != ISchemaValidator.Undecided.Code) return error;
+        // A delay log may have another leader. It detects the gap before the producer's next batch by itself.
+        if (error.Code != ISchemaValidator.Undecided.Code || rules.DeliveryDelayMs >= 0) return error;
         // The replica must remember a retriable error, so that the producer's next batch does not overtake this one.
         request.Refusal = error.Code;
         request.RefusalMessage = error.Message;

@@ -37,6 +37,10 @@ internal abstract class AppendRequest(AppendOrigin origin)
     /// <summary>The reason for <see cref="Refusal"/>, or null.</summary>
     public string? RefusalMessage { get; set; }
 
+    /// <summary>The permanent error with which the leader rejects the batch, unless its log already has it. A retry can fail a check that
+    /// the first attempt passed. The producer would then report a stored batch as failed, or split it and store it twice.</summary>
+    public BatchError Rejection { get; set; }
+
     /// <summary>The leader epoch in which the batch may be appended. None means any epoch.</summary>
     public Epoch KnownEpoch { get; set; } = Epoch.None;
 
@@ -105,6 +109,7 @@ internal abstract class AppendRequest(AppendOrigin origin)
         IsAnswered = false;
         Refusal = ErrorCode.None;
         RefusalMessage = null;
+        Rejection = default;
         RecordErrors = default;
         ScannedBytes = 0;
         TransactionalId = null;

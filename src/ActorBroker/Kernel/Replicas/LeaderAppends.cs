@@ -1,6 +1,7 @@
 using ActorBroker.Core;
 using ActorBroker.Core.Replicas;
 using ActorBroker.Journal;
+using ActorBroker.Journal.Producers;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using Akka.Actor;
@@ -69,7 +70,8 @@ internal sealed class LeaderAppends
     /// <summary>Checks the producer's sequence and the records' conditions, and stages the batch.</summary>
     public void Add(AppendRequest request)
     {
-        if (!_conditions.Delays(request)) Check(request);
+        if (!request.Rejection.IsNone) RejectUnlessStored(request);
+        else if (!_conditions.Delays(request)) Check(request);
     }
 
     /// <summary>Continues the appends that waited for the key index.</summary>
@@ -90,6 +92,20 @@ internal sealed class LeaderAppends
     /// <inheritdoc cref="ConditionalAppends.Forget"/>
     public void ForgetKeys() => _conditions.Forget();
 
+    private void RejectUnlessStored(AppendRequest request)
+    {
+        if (!PartitionLog.Config.IsMirrored && PartitionLog.Producers.Check(request.Header) is { IsDuplicate: true } result)
+        {
+            AnswerDuplicate(request, result);
+            return;
+        }
+        _refused.Abandoned(request.Header);
+        request.Refused(request.Rejection);
+    }
+
+    private void AnswerDuplicate(AppendRequest request, in SequenceCheck check) =>
+        AnswerAfter(new(request, check.Earlier.BaseOffset, check.Earlier.LastOffset + 1, Bytes: 0));
+
     private void Check(AppendRequest request)
     {
         if (PartitionLog.Config.IsMirrored || request.Origin is AppendOrigin.Mirror)
@@ -103,7 +119,7 @@ internal sealed class LeaderAppends
             return;
         }
         var result = PartitionLog.Producers.Check(request.Header);
-        if (result.IsDuplicate) AnswerAfter(new(request, result.Earlier.BaseOffset, result.Earlier.LastOffset + 1, Bytes: 0));
+        if (result.IsDuplicate) AnswerDuplicate(request, result);
         else if (request.TransactionalId is not null && _transactions.Delays(request)) return;
         else if (result.IsGap)
             request.Refused(_refused.ErrorForGap(request.Header, result.Earlier.LastOffset < _leader.EpochStart, _environment.Now));
