@@ -114,7 +114,7 @@ internal sealed class SchemaCache(RegistryClient registry, TimeProvider time) : 
         if (entry is not { Problem: null } && !wasSkipped) return null;
         var reason = entry?.Schema is null
             ? "The registry has no such schema. It may have been deleted permanently."
-            : entry.Schema.Parsed.Validate(payload) ?? "They are too large as JSON.";
+            : entry.Schema.Parsed.Validate(payload) ?? "The decoded JSON is too large.";
         return new($"{id}", reason);
     }
 

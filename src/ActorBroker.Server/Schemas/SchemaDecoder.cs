@@ -100,15 +100,23 @@ internal sealed class SchemaDecoder(RegistryClient registry, TimeProvider time)
     public SchemaValue? Decode(in RecordView record, bool isKey) =>
         (isKey ? record.HasKey : record.HasValue) ? Decode(isKey ? record.Key : record.Value, HeaderOf(record, isKey), isKey) : null;
 
+    /// <summary>Says why <see cref="Decode(ConsumedRecord, bool)"/> has returned null.</summary>
+    /// <returns>Null unless the field was probably written with a schema.</returns>
+    public UndecodedField? Explain(ConsumedRecord record, bool isKey) =>
+        (isKey ? record.Key : record.Value) is { } field ? Explain(field, HeaderOf(record, isKey), isKey) : null;
+
     private SchemaValue? Decode(ReadOnlySpan<byte> field, ReadOnlySpan<byte> header, bool isKey)
     {
-        if (_cache is null) return null;
-        var value = _cache.Decode(field, header);
-        if (value is not null || OnUndecoded is null) return value;
+        var value = _cache?.Decode(field, header);
+        if (value is null && OnUndecoded is not null && Explain(field, header, isKey) is { } undecoded) OnUndecoded(undecoded);
+        return value;
+    }
+
+    private UndecodedField? Explain(ReadOnlySpan<byte> field, ReadOnlySpan<byte> header, bool isKey)
+    {
         // Binary keys are common even in topics whose values have schemas, so a key needs stronger evidence than a value.
         if (isKey && header.IsEmpty && !ExpectsRegistry) return null;
-        if (_cache.Explain(field, header, includesAmbiguous: ExpectsRegistry && !isKey) is { } undecoded) OnUndecoded(undecoded);
-        return null;
+        return _cache?.Explain(field, header, includesAmbiguous: ExpectsRegistry && !isKey);
     }
 
     private static byte[]? HeaderOf(ConsumedRecord record, bool isKey)

@@ -114,9 +114,10 @@ internal static class PageRows
 
     /// <param name="Exact">The record in the JSON of <c>produce --input-format json</c>, or null if it is too large to edit.</param>
     /// <param name="Readers">The consumers of the topic.</param>
+    /// <param name="Warnings">The reasons why the key or value is not shown decoded with its schema.</param>
     public sealed record RecordDetails(
         string Topic, int Partition, long Offset, long Time, Field? Key, Field? Value, Header[] Headers, int HeaderCount, string? Exact,
-        Reader[] Readers);
+        Reader[] Readers, string[] Warnings);
 
     /// <param name="Forms">The ways to show the bytes, the most likely first.</param>
     public sealed record Field(int Size, DecodedField[] Forms);

@@ -97,13 +97,13 @@ internal sealed class RecordPages(KafkaClient client, ClusterObserver observer, 
     public async Task<PageRows.RecordDetails> DetailsAsync(TopicPartition partition, long offset, CancellationToken cancellation)
     {
         var record = await OneAsync(partition, offset, cancellation);
-        await schemas.LoadAsync(record, cancellation); // After a failure, the page offers only the other forms.
+        var schemaProblem = await schemas.LoadAsync(record, cancellation);
         await observer.LoadAsync(cancellation);
         var readers = observer.Read(history => (history.Topics.GetValueOrDefault(partition.Topic)?.Readers ?? [])
             .OrderBy(reader => reader.Key, StringComparer.Ordinal).Take(RowQuery.MaxRows).Select(reader => new PageRows.Reader(
                 reader.Consumer.Name, reader.Consumer.Noun, ClusterProblems.PageOf(reader),
                 reader.Progress.TryGetValue(partition, out var progress) ? progress.Offset > offset : null)).ToArray());
-        return rows.DetailsOf(record, readers);
+        return rows.DetailsOf(record, readers, schemaProblem);
     }
 
     /// <exception cref="BadHttpRequestException">The log has no committed record at this offset.</exception>

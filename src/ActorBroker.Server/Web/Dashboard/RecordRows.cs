@@ -24,18 +24,25 @@ internal sealed class RecordRows(RecordDecoders decoders, SchemaDecoder schemas)
         FormsOf(record, isKey: true, PreviewBytes).FirstOrDefault(), FormsOf(record, isKey: false, PreviewBytes).FirstOrDefault(),
         record.Value?.Length, HeadersOf(record, PreviewHeaders, PreviewHeaderBytes));
 
-    public PageRows.RecordDetails DetailsOf(ConsumedRecord record, PageRows.Reader[] readers)
+    /// <param name="schemaProblem">The reason why the record's schemas could not be loaded, or null.</param>
+    public PageRows.RecordDetails DetailsOf(ConsumedRecord record, PageRows.Reader[] readers, string? schemaProblem)
     {
         var size = (record.Key?.Length ?? 0L) + (record.Value?.Length ?? 0)
             + record.Headers.Sum(header => 1L + header.Key.Length + (header.Value?.Length ?? 0));
         return new(
             record.Partition.Topic, record.Partition.Partition, record.Offset.Value, record.TimestampMs, FieldOf(isKey: true),
             FieldOf(isKey: false), HeadersOf(record, DetailHeaders, DetailHeaderBytes), record.Headers.Length,
-            size <= DetailBytes ? JsonSerializer.Serialize(RecordPrinter.ToJson(record)) : null, readers);
+            size <= DetailBytes ? JsonSerializer.Serialize(RecordPrinter.ToJson(record)) : null, readers,
+            [.. new[] { schemaProblem, WhyUndecoded(record, isKey: true), WhyUndecoded(record, isKey: false) }.OfType<string>()]);
 
         PageRows.Field? FieldOf(bool isKey) =>
             (isKey ? record.Key : record.Value) is { } bytes ? new(bytes.Length, [.. FormsOf(record, isKey, DetailBytes)]) : null;
     }
+
+    private string? WhyUndecoded(ConsumedRecord record, bool isKey) =>
+        schemas.Decode(record, isKey) is null && schemas.Explain(record, isKey) is { } field
+            ? $"The {(isKey ? "key" : "value")} was not decoded with schema {field.Schema}. {field.Reason}"
+            : null;
 
     /// <summary>Returns the forms of a key or value, the most likely first. A null one has none.</summary>
     private IEnumerable<DecodedField> FormsOf(ConsumedRecord record, bool isKey, int maxBytes)

@@ -53,6 +53,7 @@ function recordPage(record) {
       el('a.button', { href: link('records', topic, { partition, from: Math.max(0, offset - 5) }) }, 'Nearby records'),
       el('a.button', { href: download('json'), download: true }, 'Download as JSON'), record.exact && change('produce', { topic, exact: record.exact }, 'Edit and produce again…')),
     figures([['Topic', topicLink(topic)], ['Partition', partition], ['Offset', number(offset)], ['Time (UTC)', time(record.time)]]),
+    ...record.warnings.map(warning => notice('warn', el('p', null, warning))),
     fieldSection('Key', record.key, download('key')), fieldSection('Value', record.value, download('value')),
     table(record.headerCount > record.headers.length ? `The first ${record.headers.length} of ${number(record.headerCount)} headers` : 'Headers',
       [{ title: 'Name', cell: header => code(header.key) }, { title: 'Value', cell: header => code(preview(header.value)) }], record.headers, null, 'The record has no headers.'),

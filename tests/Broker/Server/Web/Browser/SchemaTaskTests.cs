@@ -31,6 +31,7 @@ public sealed class SchemaTaskTests(BrowserFixture browser)
         for (var number = 0; number < 50; number++) await site.RegisterAsync($"a-{number}", "\"int\"");
         await site.Cli.RunAsync("topics create orders --partitions 1");
         await site.Cli.RunAsync("produce orders --value-subject orders-value", """{"id":4711,"note":"fragile"}""");
+        await site.Cli.RunAsync("produce orders --input-format json", """{"valueBase64":"AAAAAGMC"}""");
         await using var metrics = new GroupMetrics(site.Broker, NullLoggerFactory.Instance);
         await using var server = WebServer.Start(site.Broker, metrics, new HostAndPort("127.0.0.1", 0), NullLoggerFactory.Instance);
         var url = (await server.UrlAsync())!.TrimEnd('/');
@@ -55,6 +56,8 @@ public sealed class SchemaTaskTests(BrowserFixture browser)
         await visit.SeesAsync("""{"id":4711,"note":"fragile"}""");
         await visit.Page.GotoAsync($"{url}/#/record/orders/0/0");
         await visit.SeesAsync("\"note\": \"fragile\"");
+        await visit.Page.GotoAsync($"{url}/#/record/orders/0/1");
+        await visit.SeesAsync("The value was not decoded with schema 99. The registry has no such schema.");
         Assert.Empty(visit.Errors);
     }
 }
