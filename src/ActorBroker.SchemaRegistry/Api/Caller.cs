@@ -29,9 +29,11 @@ internal sealed class Caller(ClientContext client)
     }
 
     /// <summary>A schema may be read by anyone who may read one of its subjects.</summary>
+    public bool MayRead(SchemaEntry entry) => entry.Uses.Any(use => May(AclOperation.Read, use.Subject));
+
     public void RequireRead(SchemaEntry entry)
     {
-        if (entry.Uses.Any(use => May(AclOperation.Read, use.Subject))) return;
+        if (MayRead(entry)) return;
         // This logs the denial with a subject, which the response must not reveal.
         client.Permissions!.Check(new(AclOperation.Read, AclResourceType.Subject), entry.Uses.Min.Subject);
         throw new RegistryException(

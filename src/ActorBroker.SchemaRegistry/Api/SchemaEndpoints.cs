@@ -25,8 +25,8 @@ internal sealed class SchemaEndpoints(RegistryStore store, Queries queries)
         var path = request.Path;
         if (path is not (["schemas", "ids" or "guids", _] or ["schemas", "ids", _, "schema"]) || request.Flag("fetchMaxId")) return null;
         var id = path[1] == "ids" ? IdOf(path[2]) : GuidOf(path[2]);
-        if (store.Current is not { } state || Find(state, id) is not { } entry || queries.MustParse(request, entry.Schema)) return null;
-        if (!entry.Uses.Any(use => request.Caller.May(AclOperation.Read, use.Subject))) return null;
+        if (store.Current is not { } state || Find(state, id).FirstOrDefault(request.Caller.MayRead) is not { } entry) return null;
+        if (queries.MustParse(request, entry.Schema)) return null;
         return path.Length == 4 ? queries.OnlyText(request, state, entry.Schema) : Describe(request, state, entry);
     }
 
@@ -51,6 +51,7 @@ internal sealed class SchemaEndpoints(RegistryStore store, Queries queries)
 
     private RegistryResponse List(RegistryRequest request, RegistryState state)
     {
+        if (request.MayParse) throw RegistryException.Unsupported("Lists with a format");
         var latestOnly = request.Flag("latestOnly");
         var servable = SubjectEndpoints.Matching(request, state, AclOperation.Read)
             .SelectMany(subject => state.VersionsOf(subject, request.IncludesDeleted).TakeLast(latestOnly ? 1 : int.MaxValue))
@@ -77,14 +78,16 @@ internal sealed class SchemaEndpoints(RegistryStore store, Queries queries)
 
     private static SchemaEntry Require(RegistryRequest request, RegistryState state, SchemaId id)
     {
-        var entry = Find(state, id) ?? throw NotFound($"{id}");
+        var entries = Find(state, id);
+        var entry = entries.FirstOrDefault(request.Caller.MayRead) ?? entries.FirstOrDefault() ?? throw NotFound($"{id}");
         request.Caller.RequireRead(entry);
         return entry;
     }
 
-    private static SchemaEntry? Find(RegistryState state, SchemaId id) => id.IsGuid
-        ? state.IdsOf(id.Guid).Select(number => state.Schemas[number]).FirstOrDefault(entry => entry.Schema.Guid == id.Guid)
-        : state.Schemas.GetValueOrDefault(id.Number);
+    /// <summary>After an import, one GUID can belong to several IDs with the same content but different subjects.</summary>
+    private static SchemaEntry[] Find(RegistryState state, SchemaId id) => id.IsGuid
+        ? [.. state.IdsOf(id.Guid).Select(number => state.Schemas[number]).Where(entry => entry.Schema.Guid == id.Guid)]
+        : state.Schemas.TryGetValue(id.Number, out var only) ? [only] : [];
 
     private static RegistryException NotFound(string id) => new(RegistryError.SchemaNotFound, $"Schema {id} not found.");
 }

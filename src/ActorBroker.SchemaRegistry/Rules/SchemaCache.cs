@@ -55,12 +55,14 @@ internal sealed class SchemaCache
         var before = GC.GetAllocatedBytesForCurrentThread();
         var result = TryParse(definition, dependencies);
         var cost = GC.GetAllocatedBytesForCurrentThread() - before;
-        if (Interlocked.Add(ref _bytes, cost) > _maxBytes)
+        // Several threads may have parsed the same schema, but the cache retains only one result.
+        if (_parsed.TryAdd(definition, result) && Interlocked.Add(ref _bytes, cost) > _maxBytes)
         {
             _parsed.Clear();
+            _parsed[definition] = result;
             Volatile.Write(ref _bytes, cost);
         }
-        return _parsed[definition] = result;
+        return result;
     }
 
     private static (ParsedSchema?, string?) TryParse(SchemaDefinition definition, List<SchemaDependency> dependencies)

@@ -77,6 +77,9 @@ internal struct FieldValidator(RegistryState state, SchemaCache cache, string to
         _isRegistered = false;
         var number = !id.IsGuid ? id.Number : state.IdsOf(id.Guid) is { IsEmpty: false } ids ? ids.Min : -1;
         if (!state.Schemas.TryGetValue(number, out var entry)) return new($"The {Field} uses schema {id}, which is not registered.", id);
+        _id = id;
+        // A producer must not make the broker parse the schemas of other topics.
+        if (rule.Strategy is SubjectNameStrategy.TopicName && !IsRegistered(entry, _subject ??= SubjectOf(""))) return Unregistered();
         if (rule is not { Validation: SchemaValidation.Id, Strategy: SubjectNameStrategy.TopicName })
         {
             _wasExpensive = true;
@@ -90,13 +93,14 @@ internal struct FieldValidator(RegistryState state, SchemaCache cache, string to
             }
         }
         _entry = entry;
-        _id = id;
+        _isRegistered = rule.Strategy is SubjectNameStrategy.TopicName;
         return null;
     }
 
     private FieldProblem? CheckSubject(ReadOnlySpan<byte> payload)
     {
-        var recordName = rule.Strategy is SubjectNameStrategy.TopicName ? "" : _parsed!.RecordNameOf(payload);
+        if (rule.Strategy is SubjectNameStrategy.TopicName) return null;
+        var recordName = _parsed!.RecordNameOf(payload);
         if (recordName is null) return new($"The {Field} has no record name in schema {_id}, which its subject name strategy requires.");
         if (recordName != _recordName)
         {
@@ -104,17 +108,22 @@ internal struct FieldValidator(RegistryState state, SchemaCache cache, string to
             _subject = SubjectOf(recordName);
             _isRegistered = false;
         }
-        _isRegistered = _isRegistered || _entry!.IsUsedBy(_subject!) || (_id.IsGuid && HasRegisteredTwin());
-        return _isRegistered ? null : new($"The {Field} uses schema {_id}, which is not registered under subject '{_subject}'.", _id);
+        _isRegistered = _isRegistered || IsRegistered(_entry!, _subject!);
+        return _isRegistered ? null : Unregistered();
     }
 
-    /// <summary>After an import, one GUID can belong to several IDs with the same content.</summary>
-    private readonly bool HasRegisteredTwin()
+    private readonly bool IsRegistered(SchemaEntry entry, string subject)
     {
+        if (!_id.IsGuid) return entry.IsUsedBy(subject);
+        // After an import, one GUID can belong to several IDs with the same content.
         foreach (var id in state.IdsOf(_id.Guid))
-            if (state.Schemas[id].IsUsedBy(_subject!)) return true;
+            if (state.Schemas[id].IsUsedBy(subject)) return true;
         return false;
     }
+
+    /// <summary>The message omits the record name, because the producer may lack the permission to read the schema.</summary>
+    private readonly FieldProblem Unregistered() =>
+        new($"The {Field} uses schema {_id}, which is not registered under subject '{SubjectOf("<record name>")}'.", _id);
 
     private readonly string SubjectOf(string recordName) => rule.Strategy switch
     {

@@ -26,7 +26,7 @@ internal sealed class RecordValidator(RegistryStore store, SchemaCache cache, Ti
     /// <summary>Each payload has a bounded cost, but a batch can contain thousands of expensive ones.</summary>
     private static readonly TimeSpan MaxBatchTime = TimeSpan.FromSeconds(2);
 
-    /// <summary>This error makes writers split the batch, and a single record never gets it.</summary>
+    /// <summary>Java's producer and ours split the batch after this error, and a single record never gets it.</summary>
     private static readonly BatchError TooSlow =
         new(ErrorCode.MessageTooLarge, "Schema validation took too long. Send smaller batches, or simplify the schema.");
 

@@ -142,7 +142,8 @@ internal sealed class RegistryImport(RegistryClient source, RegistryClient targe
             if (depth >= MaxReferenceDepth || !await VisitAsync(reference.Subject, reference.Version, depth + 1, cancellation))
                 throw new InvalidDataException($"Its reference '{reference}' was not imported.");
 
-        if (!_liveVersions.ContainsKey(subject))
+        // The source may have registered this version since its list was cached.
+        if (!_liveVersions.TryGetValue(subject, out var live) || !live.Contains(version))
             _liveVersions[subject] = await source.FindAsync<int[]>(VersionsPath(subject), cancellation) ?? [];
         var isLive = _liveVersions[subject].Contains(version);
         var path = VersionPath(subject, $"{version}");

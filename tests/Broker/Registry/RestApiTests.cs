@@ -189,6 +189,9 @@ public sealed class RestApiTests : RegistryTest
     }
 
     [Fact]
+    public Task A_list_rejects_a_format_that_would_parse_all_its_schemas() => Rest.ExpectErrorAsync(42205, "GET schemas?format=serialized");
+
+    [Fact]
     public async Task A_subject_inherits_the_global_settings()
     {
         await Rest.ExpectAsync("""{"compatibilityLevel":"BACKWARD"}""", "GET config");

@@ -54,7 +54,7 @@ public sealed class ValidationTests : RegistryTest
     {
         await Kafka.CreateAsync("t", 1, (Values, "id"), ("value.subject.name.strategy", strategy));
         var value = SchemaId.Prefix(await Rest.RegisterAsync("t-value", Order), [2]);
-        Assert.Contains($"subject '{subject}'", await ProblemAsync(value));
+        Assert.Contains($"subject '{subject.Replace("Order", "<record name>", StringComparison.Ordinal)}'", await ProblemAsync(value));
 
         await Rest.RegisterAsync(subject, Order);
 

@@ -44,6 +44,8 @@ public sealed class SubjectAclTests : IAsyncLifetime
         ("PUT /config", Level, AlterConfigs, Cluster),
         ("GET /config", "", DescribeConfigs, Cluster),
         ("DELETE /config", "", AlterConfigs, Cluster),
+        ("PUT /mode?force=true", """{"mode":"IMPORT"}""", AlterConfigs, Cluster),
+        ("PUT /actorbroker/max-id", """{"maxId":40}""", AlterConfigs, Cluster),
         ("PUT /mode", Mode, AlterConfigs, Cluster),
         ("GET /mode", "", DescribeConfigs, Cluster),
         ("DELETE /mode", "", AlterConfigs, Cluster),
@@ -117,6 +119,21 @@ public sealed class SubjectAclTests : IAsyncLifetime
         }
         const string referring = """{"schema":"[\"null\",\"R\"]","references":[{"name":"R","subject":"secret","version":1}]}""";
         Assert.Equal(403, (await AsAliceAsync(overHttp, "POST /subjects/team-b/versions", referring)).Status);
+    }
+
+    [Fact]
+    public async Task A_guid_that_belongs_to_two_imported_ids_is_readable_through_either_subject()
+    {
+        var guid = Guid.NewGuid();
+        await TunnelAsync(_admin, "PUT /mode", """{"mode":"IMPORT"}""");
+        foreach (var (subject, id) in ((string, int)[])[("secret", 5), ("team", 9)])
+        {
+            var imported = $$"""{"schema":"\"int\"","id":{{id}},"guid":"{{guid}}"}""";
+            Assert.Equal(200, (await TunnelAsync(_admin, $"POST /subjects/{subject}/versions", imported)).Status);
+        }
+        await SetAclsAsync(Allow(Read, "team"));
+
+        Assert.Equal(200, (await AsAliceAsync(overHttp: true, $"GET /schemas/guids/{guid}")).Status);
     }
 
     private static Acl Allow(AclOperation operation, string name) => new(

@@ -49,6 +49,36 @@ public sealed class SchemaImportTests
     }
 
     [Fact]
+    public async Task A_version_that_the_source_registers_during_the_import_is_not_taken_for_a_deleted_one()
+    {
+        var hasSecondVersion = false;
+        await using var source = LoopbackHttp.Create(context =>
+        {
+            var path = context.Request.Path.Value;
+            hasSecondVersion |= path == "/config/a"; // This is the last request for subject "a", which refers to "b".
+            (context.Response.StatusCode, var body) = path switch
+            {
+                "/actorbroker/max-id" => (200, """{"maxId":3}"""),
+                "/subjects" => (200, """["a","b"]"""),
+                "/subjects/a/versions" => (200, "[1]"),
+                "/subjects/b/versions" => (200, hasSecondVersion ? "[1,2]" : "[1]"),
+                "/subjects/a/versions/1" =>
+                    (200, """{"id":2,"version":1,"schema":"\"int\"","references":[{"name":"b","subject":"b","version":1}]}"""),
+                "/subjects/b/versions/1" => (200, """{"id":1,"version":1,"schema":"{\"type\":\"fixed\",\"name\":\"b\",\"size\":1}"}"""),
+                "/subjects/b/versions/2" => (200, """{"id":3,"version":2,"schema":"\"long\""}"""),
+                _ => (404, ""),
+            };
+            return context.Response.WriteAsync(body, context.RequestAborted);
+        });
+        await source.StartAsync();
+        await using var target = await RegistrySite.StartAsync();
+
+        var result = await target.Cli.QueryAsync($"schemas import --from {source.Urls.Single()}");
+
+        Assert.Equal("""{"imported":3,"existing":0,"deleted":0,"configs":0,"problems":[]}""", result.ToJsonString());
+    }
+
+    [Fact]
     public async Task An_interrupted_import_has_reserved_the_ids_of_the_source()
     {
         await using var source = LoopbackHttp.Create(context =>
