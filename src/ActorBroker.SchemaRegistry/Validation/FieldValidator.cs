@@ -1,6 +1,6 @@
-using System.Text;
 using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
+using System.Text;
 using ActorBroker.Protocol.Records;
 using ActorBroker.SchemaRegistry.Rules;
 using ActorBroker.SchemaRegistry.State;
