@@ -26,10 +26,6 @@ internal sealed class RecordValidator(RegistryStore store, SchemaCache cache, Ti
     /// <summary>Each payload has a bounded cost, but a batch can contain thousands of expensive ones.</summary>
     private static readonly TimeSpan MaxBatchTime = TimeSpan.FromSeconds(2);
 
-    /// <summary>Java's producer and ours split the batch after this error, and a single record never gets it.</summary>
-    private static readonly BatchError TooSlow =
-        new(ErrorCode.MessageTooLarge, "Schema validation took too long. Send smaller batches, or simplify the schema.");
-
     private readonly UnknownSchemas _unknown = new(store);
     private long _rejectedBatches;
 
@@ -58,7 +54,7 @@ internal sealed class RecordValidator(RegistryStore store, SchemaCache cache, Ti
             var elapsed = time.GetElapsedTime(started);
             costBytes = (int)Math.Min(int.MaxValue, elapsed.TotalMilliseconds * BytesPerMillisecond);
             if (errors.Length == MaxRecordErrors || undecided == MaxUndecided) break;
-            if (elapsed > MaxBatchTime && record.OffsetDelta < records.Header.LastOffsetDelta) return Reject(TooSlow);
+            if (elapsed > MaxBatchTime && record.OffsetDelta < records.Header.LastOffsetDelta) return Reject(ISchemaValidator.TooSlow);
         }
         if (!errors.IsEmpty) return Reject(new(ErrorCode.InvalidRecord, errors[0].Message, errors));
         return undecided > 0 ? ISchemaValidator.Undecided : default;

@@ -77,6 +77,7 @@ internal sealed class LogAppender(BrokerId self, LocalReplicas replicas, IDelaye
             var error = request.Origin is AppendOrigin.Producer ? CheckProducer(request, replica, rules, permissions) : ReadHeader(request);
             if (!error.IsNone || request.Origin is AppendOrigin.Control or AppendOrigin.Mirror || request.Refusal != ErrorCode.None)
                 return error;
+            if (!request.Rejection.IsNone) return default;
             if (rules.HasKeyIndex && ReadConditions(request, rules) is { IsNone: false } invalid) return invalid;
             if (rules.Stored is { } stored && stored.Codec != request.Header.Attributes.Codec)
             {
@@ -96,18 +97,18 @@ internal sealed class LogAppender(BrokerId self, LocalReplicas replicas, IDelaye
         }
     }
 
-    /// <summary>Lets the replica reject a batch that may be a retry. See <see cref="AppendRequest.Rejection"/>. The sequences of a delayed
-    /// topic are in another log, so its replica can't tell.</summary>
-    private static void Reject(AppendRequest request, LocalReplica replica, TopicRecordRules rules, BatchError error)
+    /// <summary>An earlier attempt with this batch may have received a retriable error. The replica that remembers that error would hold
+    /// back the producer's later batches until it expires.</summary>
+    private void Reject(AppendRequest request, LocalReplica replica, TopicRecordRules rules, BatchError error)
     {
         if (error.Code is ErrorCode.InvalidRecord or ErrorCode.InvalidTimestamp or ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge
-            && request.Origin is AppendOrigin.Producer && rules.DeliveryDelayMs < 0
-            && RecordBatchValidator.CheckProduce(request.Batch.Span, out var header).IsNone && header.HasProducerId)
+            && RecordBatchHeader.TryRead(request.Batch.Span, out var header) && header.HasProducerId)
         {
-            request.Rejection = error;
-            replica.Actor.Tell(request, ActorRefs.NoSender);
+            var target = rules.DeliveryDelayMs >= 0 ? delays.DelayLogOf(replica) : replica.Partition;
+            if (replicas.TryFind(target.Topic, target.Partition, out var remembering))
+                remembering.Actor.Tell(new Replica.BatchRejected(header), ActorRefs.NoSender);
         }
-        else request.Refused(error);
+        request.Refused(error);
     }
 
     /// <summary>Topics become writable one by one, so a promoted exchange or queue may have to retry a read-only target.</summary>
@@ -157,8 +158,13 @@ internal sealed class LogAppender(BrokerId self, LocalReplicas replicas, IDelaye
             RecordBatchReader.Over(header, decompressed is null ? batch[RecordBatchHeader.SizeBytes..] : decompressed.WrittenSpan);
         error = Schemas!.Check(records, replica.Partition.Topic, rules.Schemas!, out var costBytes);
         request.ScannedBytes = Math.Max(scannedBytes, costBytes);
-        // A delay log may have another leader. It detects the gap before the producer's next batch by itself.
-        if (error.Code != ISchemaValidator.Undecided.Code || rules.DeliveryDelayMs >= 0) return error;
+        // A delayed topic's sequences are in another log, so its replica can't recognize a retry.
+        if (error.Code == ISchemaValidator.TooSlow.Code && header.HasProducerId && rules.DeliveryDelayMs < 0)
+        {
+            request.Rejection = error;
+            return default;
+        }
+        if (error.Code != ISchemaValidator.Undecided.Code) return error;
         // The replica must remember a retriable error, so that the producer's next batch does not overtake this one.
         request.Refusal = error.Code;
         request.RefusalMessage = error.Message;
@@ -195,6 +201,6 @@ internal sealed class LogAppender(BrokerId self, LocalReplicas replicas, IDelaye
         }
         // That replica remembers the refusal, so that the producer's next batch does not overtake this one.
         else if (replicas.TryFind(target.Topic, target.Partition, out var waits)) waits.Actor.Tell(request, ActorRefs.NoSender);
-        else request.Refused(request.Refusal);
+        else request.Refused(request.Refusal, request.RefusalMessage);
     }
 }

@@ -37,8 +37,8 @@ internal abstract class AppendRequest(AppendOrigin origin)
     /// <summary>The reason for <see cref="Refusal"/>, or null.</summary>
     public string? RefusalMessage { get; set; }
 
-    /// <summary>The permanent error with which the leader rejects the batch, unless its log already has it. A retry can fail a check that
-    /// the first attempt passed. The producer would then report a stored batch as failed, or split it and store it twice.</summary>
+    /// <summary>The error with which the leader rejects the batch, unless its log already has it. It is for checks that a retry can fail
+    /// by chance after the first attempt passed. The producer would then split a stored batch and store its records twice.</summary>
     public BatchError Rejection { get; set; }
 
     /// <summary>The leader epoch in which the batch may be appended. None means any epoch.</summary>

@@ -1,7 +1,6 @@
 using ActorBroker.Core;
 using ActorBroker.Core.Replicas;
 using ActorBroker.Journal;
-using ActorBroker.Journal.Producers;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using Akka.Actor;
@@ -70,8 +69,7 @@ internal sealed class LeaderAppends
     /// <summary>Checks the producer's sequence and the records' conditions, and stages the batch.</summary>
     public void Add(AppendRequest request)
     {
-        if (!request.Rejection.IsNone) RejectUnlessStored(request);
-        else if (!_conditions.Delays(request)) Check(request);
+        if (!_conditions.Delays(request)) Check(request);
     }
 
     /// <summary>Continues the appends that waited for the key index.</summary>
@@ -92,20 +90,6 @@ internal sealed class LeaderAppends
     /// <inheritdoc cref="ConditionalAppends.Forget"/>
     public void ForgetKeys() => _conditions.Forget();
 
-    private void RejectUnlessStored(AppendRequest request)
-    {
-        if (!PartitionLog.Config.IsMirrored && PartitionLog.Producers.Check(request.Header) is { IsDuplicate: true } result)
-        {
-            AnswerDuplicate(request, result);
-            return;
-        }
-        _refused.Abandoned(request.Header);
-        request.Refused(request.Rejection);
-    }
-
-    private void AnswerDuplicate(AppendRequest request, in SequenceCheck check) =>
-        AnswerAfter(new(request, check.Earlier.BaseOffset, check.Earlier.LastOffset + 1, Bytes: 0));
-
     private void Check(AppendRequest request)
     {
         if (PartitionLog.Config.IsMirrored || request.Origin is AppendOrigin.Mirror)
@@ -119,8 +103,9 @@ internal sealed class LeaderAppends
             return;
         }
         var result = PartitionLog.Producers.Check(request.Header);
-        if (result.IsDuplicate) AnswerDuplicate(request, result);
+        if (result.IsDuplicate) AnswerAfter(new(request, result.Earlier.BaseOffset, result.Earlier.LastOffset + 1, Bytes: 0));
         else if (request.TransactionalId is not null && _transactions.Delays(request)) return;
+        else if (!request.Rejection.IsNone) Reject(request);
         else if (result.IsGap)
             request.Refused(_refused.ErrorForGap(request.Header, result.Earlier.LastOffset < _leader.EpochStart, _environment.Now));
         else if (!result.MayAppend) request.Refused(result.Error);
@@ -128,6 +113,12 @@ internal sealed class LeaderAppends
         else if (request.Conditions is { Count: > 0 } && _conditions.Accept(request) is { IsNone: false } conflict)
             AnswerAfter(new(request, Offset.None, PartitionLog.NextOffset, Bytes: 0, conflict.Records[0]));
         else Stage(request);
+    }
+
+    private void Reject(AppendRequest request)
+    {
+        _refused.Abandoned(request.Header);
+        request.Refused(request.Rejection);
     }
 
     /// <summary>Continues the batches of a transaction that waited for the coordinator's answer.</summary>

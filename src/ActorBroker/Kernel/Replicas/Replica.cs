@@ -59,6 +59,9 @@ internal static class Replica
     /// <param name="At">An offset to verify, or none if the log's damage has the offsets already.</param>
     public sealed record CorruptionFound(Offset At);
 
+    /// <summary>A producer's batch has been rejected permanently, so the producer won't send it again.</summary>
+    public sealed record BatchRejected(Protocol.Records.RecordBatchHeader Header);
+
     /// <summary>Lends the log to a step of its repair. The answer is <see cref="RepairStepDone"/>.</summary>
     public sealed record RepairStep(PartitionLog Log, Func<bool> Work);
 

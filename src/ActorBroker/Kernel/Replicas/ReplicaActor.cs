@@ -127,6 +127,7 @@ internal sealed partial class ReplicaActor : UntypedActor, IWithTimers
         switch (message)
         {
             case AppendRequest append: Append(append); break;
+            case Replica.BatchRejected rejected: _refused.Abandoned(rejected.Header); break;
             case LeaderAppends.WriteStaged: _leaderAppends!.Write(); break;
             case TransactionVerifier.Verified verified: _leaderAppends!.Verified(verified); break;
             case ConditionalAppends.Found found: _leaderAppends!.KeysFound(found); break;
