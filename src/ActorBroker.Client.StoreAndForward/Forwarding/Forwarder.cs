@@ -214,6 +214,9 @@ internal sealed class Forwarder(
                 or ErrorCode.InvalidTopicException:
                 await RefuseAsync(partition, answer.ErrorCode, answer.ErrorMessage);
                 return null;
+            // The broker may have rejected this batch before a restart, and stored its halves, which it recognizes only as such.
+            case ErrorCode.OutOfOrderSequenceNumber when partition.TryHalve():
+                return null;
             case ErrorCode.OutOfOrderSequenceNumber or ErrorCode.InvalidProducerEpoch or ErrorCode.UnknownProducerId:
                 // After a power cut the saved window may be older than what the broker has. Some records may be stored twice then.
                 partition.ChangeProducer(await ProducerIdentity.RequestAsync(client, stopping));

@@ -62,21 +62,21 @@ internal sealed class PartitionBatches(int partition, ProducerIdentity identity,
 
     /// <summary>Handles a permanent refusal of the next batch by halving it.</summary>
     /// <returns>The refused batch if it has only one record, otherwise null. The caller disposes it.</returns>
-    public RecordBatchBuilder? Refuse()
+    public RecordBatchBuilder? Refuse() => TryHalve() ? null : _batches.Pop();
+
+    /// <summary>Replaces the next batch with its two halves, unless it has only one record.</summary>
+    public bool TryHalve()
     {
-        var refused = _batches.Pop();
-        if (refused.RecordCount == 1) return refused;
-        using (refused)
-        {
-            refused.Options = RecordBatchOptions.Default;
-            var first = new RecordBatchBuilder();
-            var second = new RecordBatchBuilder();
-            using var records = RecordBatchReader.Open(refused.BuildInPlace().Span, int.MaxValue);
-            foreach (var record in records) (record.OffsetDelta < refused.RecordCount / 2 ? first : second).Append(record);
-            _batches.Push(second);
-            _batches.Push(first);
-        }
-        return null;
+        if (_batches.Peek().RecordCount == 1) return false;
+        using var whole = _batches.Pop();
+        whole.Options = RecordBatchOptions.Default;
+        var first = new RecordBatchBuilder();
+        var second = new RecordBatchBuilder();
+        using var records = RecordBatchReader.Open(whole.BuildInPlace().Span, int.MaxValue);
+        foreach (var record in records) (record.OffsetDelta < whole.RecordCount / 2 ? first : second).Append(record);
+        _batches.Push(second);
+        _batches.Push(first);
+        return true;
     }
 
     /// <summary>Moves the remaining records to the partitions of a topic that no longer has this partition.</summary>

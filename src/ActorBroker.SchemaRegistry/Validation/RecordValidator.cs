@@ -54,7 +54,9 @@ internal sealed class RecordValidator(RegistryStore store, SchemaCache cache, Ti
             var elapsed = time.GetElapsedTime(started);
             costBytes = (int)Math.Min(int.MaxValue, elapsed.TotalMilliseconds * BytesPerMillisecond);
             if (errors.Length == MaxRecordErrors || undecided == MaxUndecided) break;
-            if (elapsed > MaxBatchTime && record.OffsetDelta < records.Header.LastOffsetDelta) return Reject(ISchemaValidator.TooSlow);
+            if (elapsed <= MaxBatchTime || record.OffsetDelta == records.Header.LastOffsetDelta) continue;
+            if (errors.IsEmpty) return Reject(ISchemaValidator.TooSlow);
+            break;
         }
         if (!errors.IsEmpty) return Reject(new(ErrorCode.InvalidRecord, errors[0].Message, errors));
         return undecided > 0 ? ISchemaValidator.Undecided : default;

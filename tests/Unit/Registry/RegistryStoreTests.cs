@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using ActorBroker.SchemaRegistry.Rules;
@@ -141,15 +142,16 @@ public sealed class RegistryStoreTests
     }
 
     [Theory]
-    [InlineData(1, ErrorCode.None)]
-    [InlineData(2, ErrorCode.MessageTooLarge)]
-    public async Task A_batch_that_takes_too_long_is_rejected_only_if_it_can_be_split(int records, ErrorCode expected)
+    [InlineData(1, "{}", ErrorCode.None)]
+    [InlineData(2, "{}", ErrorCode.MessageTooLarge)]
+    [InlineData(2, "{", ErrorCode.InvalidRecord)]
+    public async Task A_batch_that_takes_too_long_is_too_large_only_if_splitting_it_can_help(int records, string value, ErrorCode expected)
     {
         await using var store = Start();
         var id = await RegisterAsync(store, 1, "t-value");
         var time = new FakeTimeProvider { AutoAdvanceAmount = TimeSpan.FromSeconds(3) };
         using var batch = new RecordBatchBuilder();
-        for (var i = 0; i < records; i++) batch.Append(1, default, SchemaId.Prefix(id, "{}"u8));
+        for (var i = 0; i < records; i++) batch.Append(1, default, SchemaId.Prefix(id, Encoding.UTF8.GetBytes(value)));
         var rules = new SchemaRules(default, new(SchemaValidation.Payload, default));
 
         var error = new RecordValidator(store, _cache, time).Check(RecordBatchReader.Open(batch.Build(), 0), "t", rules, out _);

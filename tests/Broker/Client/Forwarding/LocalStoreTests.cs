@@ -279,6 +279,25 @@ public sealed class LocalStoreTests : IAsyncLifetime
         Assert.Equal(5, store.RejectedRecords);
     }
 
+    /// <summary>The broker rejects a batch whose schema validation takes too long, and may be faster the next time.</summary>
+    [Fact]
+    public async Task A_restart_does_not_duplicate_a_batch_that_was_split_and_would_now_be_accepted_whole()
+    {
+        await using (var store = Open())
+            for (var i = 0; i < 4; i++) await store.CreateProducer<string>().SendAsync(new("t", null, $"{i}"));
+        await using var broker = new StoringBroker(partitions: 1);
+        broker.Refuse = batch => batch.RecordCount > 2 ? ErrorCode.MessageTooLarge
+            : batch.BaseSequence > 0 ? ErrorCode.NotEnoughReplicas
+            : ErrorCode.None;
+        await using var client = new KafkaClient(_client.Options with { BootstrapServers = [broker.Address] });
+        await using (new LocalStore(client, _options)) await UntilAsync(() => broker.ValuesOf(0).Count == 2);
+
+        broker.Refuse = _ => ErrorCode.None;
+        await using (var store = new LocalStore(client, _options)) await store.FlushAsync().WaitAsync(MaxWait);
+
+        Assert.Equal(["0", "1", "2", "3"], broker.ValuesOf(0));
+    }
+
     [Fact]
     public async Task A_dead_letter_names_its_topic_and_the_reason()
     {
