@@ -15,6 +15,7 @@ public sealed class DifferentialTests(AmqpBroker broker, Oracle rabbit) : IClass
     [MemberData(nameof(Seeds))]
     [InlineData(635923196)] // A channel closes while it holds messages from both basic.get and a consumer.
     [InlineData(990525216)] // A requeued message overflows a priority queue whose head has a higher priority.
+    [InlineData(929256780)] // A queue is bound twice with the same arguments, and unbound once.
     public void A_random_sequence_gets_the_same_answers(int seed) => Compare(seed, (choose, known) => new Sequence(choose, known));
 
     [SkippableTheory]

@@ -103,10 +103,15 @@ internal sealed class Sequence(Choices choose, Session known) : ISequence
         return Steps.DeclareExchange(at, name, choose.Percent(60) ? shape : choose.Vary(shape), passive: choose.Percent(15));
     }
 
+    /// <summary>Only RabbitMQ distinguishes two bindings by the types of their arguments, so such a binding repeats the earlier one.
+    /// </summary>
     private Step Bind(Place at)
     {
-        _bindings.Add(choose.Binding());
+        var binding = choose.Binding();
+        _bindings.Add(_bindings.Find(earlier => AsText(earlier) == AsText(binding)) ?? binding);
         return Steps.Bind(at, _bindings[^1]);
+
+        static string AsText(Binding b) => $"{b.ToQueue}|{b.Target}|{b.Source}|{b.Key}|{string.Join(',', b.Arguments)}";
     }
 
     /// <summary>In RabbitMQ, a global limit that has stopped a queue also stops its later consumers without acknowledgements.</summary>
