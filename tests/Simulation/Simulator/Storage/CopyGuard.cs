@@ -89,9 +89,11 @@ internal sealed class CopyGuard(IReadOnlyList<SimulatedBroker> brokers)
         if (_partitions.Values.Any(partition => IsOnlyEligible(victim, partition))) return true;
         // A partition that has moved since the backup is in two directories.
         if (after.PartitionFolders.CountBy(path => Path.GetFileName(path)).Any(each => each.Value > 1)) return true;
+        if (!_partitions.ContainsKey(Path.GetFileName(folder))) return false;
+        // The directory shows no power cut, so a torn write in the old folder looks like corruption. No replica may have those records.
+        if (after.HasInvalidBytesInLastSegment(folder)) return true;
         // The directory's high watermark makes an old folder's truncated records look committed.
-        return _partitions.ContainsKey(Path.GetFileName(folder))
-            && after.IntactBatches().Except(_intact[victim]).Any(batch => IsReplacedElsewhere(victim, batch));
+        return after.IntactBatches().Except(_intact[victim]).Any(batch => IsReplacedElsewhere(victim, batch));
     }
 
     /// <summary>Returns whether some offset of a compacted log would be on no replica. Compaction may have removed its record, but no

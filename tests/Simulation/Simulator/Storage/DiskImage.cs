@@ -74,6 +74,9 @@ internal sealed record DiskImage(ImmutableSortedDictionary<string, byte[]> Files
     public bool IsAtEndOfLog(string path, Range range) =>
         path == In(Path.GetDirectoryName(path)!).LastOrDefault(IsSegment) && range.End.Value > Files[path].Length / PageBytes * PageBytes;
 
+    public bool HasInvalidBytesInLastSegment(string folder) => In(folder).LastOrDefault(IsSegment) is { } path
+        && IntactBatchesOf(Files[path]).Sum(batch => batch.Header.TotalBytes) < Files[path].Length;
+
     /// <summary>The intact batches of all segments that survive a crash, including those of the controller's journal.</summary>
     public HashSet<BatchId> IntactBatches() =>
         [.. Files.Keys.Where(IsSegment).GroupBy(path => Path.GetDirectoryName(path)!).SelectMany(log => IntactBatchesIn(log.Key, log))];
