@@ -91,7 +91,7 @@ internal sealed class CopyGuard(IReadOnlyList<SimulatedBroker> brokers)
         if (after.PartitionFolders.CountBy(path => Path.GetFileName(path)).Any(each => each.Value > 1)) return true;
         if (!_partitions.ContainsKey(Path.GetFileName(folder))) return false;
         // The directory shows no power cut, so a torn write in the old folder looks like corruption. No replica may have those records.
-        if (after.HasInvalidBytesInLastSegment(folder)) return true;
+        if (after.HasHoleInLastSegment(folder)) return true;
         // The directory's high watermark makes an old folder's truncated records look committed.
         return after.IntactBatches().Except(_intact[victim]).Any(batch => IsReplacedElsewhere(victim, batch));
     }

@@ -74,8 +74,23 @@ internal sealed record DiskImage(ImmutableSortedDictionary<string, byte[]> Files
     public bool IsAtEndOfLog(string path, Range range) =>
         path == In(Path.GetDirectoryName(path)!).LastOrDefault(IsSegment) && range.End.Value > Files[path].Length / PageBytes * PageBytes;
 
-    public bool HasInvalidBytesInLastSegment(string folder) => In(folder).LastOrDefault(IsSegment) is { } path
-        && IntactBatchesOf(Files[path]).Sum(batch => batch.Header.TotalBytes) < Files[path].Length;
+    /// <summary>Returns whether an intact batch follows invalid bytes in a log's last segment.</summary>
+    public bool HasHoleInLastSegment(string folder)
+    {
+        if (In(folder).LastOrDefault(IsSegment) is not { } path) return false;
+        var segment = Files[path];
+        var end = 0;
+        while (IntactLengthAt(end) is { } length) end += length;
+        return Enumerable.Range(end, segment.Length - end).Any(position => IntactLengthAt(position) is not null);
+
+        int? IntactLengthAt(int position)
+        {
+            var rest = segment.AsSpan(position);
+            if (!RecordBatchHeader.TryRead(rest, out var header) || header.TotalBytes <= 0 || header.TotalBytes > rest.Length) return null;
+            var length = (int)header.TotalBytes;
+            return RecordBatchHeader.IsWholeBatch(rest[..length]) ? length : null;
+        }
+    }
 
     /// <summary>The intact batches of all segments that survive a crash, including those of the controller's journal.</summary>
     public HashSet<BatchId> IntactBatches() =>
