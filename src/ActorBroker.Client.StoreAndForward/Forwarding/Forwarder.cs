@@ -214,7 +214,7 @@ internal sealed class Forwarder(
                 or ErrorCode.InvalidTopicException:
                 await RefuseAsync(partition, answer.ErrorCode, answer.ErrorMessage);
                 return null;
-            // The broker may have rejected this batch before a restart, and stored its halves, which it recognizes only as such.
+            // This batch may have been split before a restart. The broker detects duplicates only if it is split the same way again.
             case ErrorCode.OutOfOrderSequenceNumber when partition.TryHalve():
                 return null;
             case ErrorCode.OutOfOrderSequenceNumber or ErrorCode.InvalidProducerEpoch or ErrorCode.UnknownProducerId:

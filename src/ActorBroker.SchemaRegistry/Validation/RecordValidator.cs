@@ -55,6 +55,7 @@ internal sealed class RecordValidator(RegistryStore store, SchemaCache cache, Ti
             costBytes = (int)Math.Min(int.MaxValue, elapsed.TotalMilliseconds * BytesPerMillisecond);
             if (errors.Length == MaxRecordErrors || undecided == MaxUndecided) break;
             if (elapsed <= MaxBatchTime || record.OffsetDelta == records.Header.LastOffsetDelta) continue;
+            // An invalid record takes precedence over the time limit, so that a retry gets the same error.
             if (errors.IsEmpty) return Reject(ISchemaValidator.TooSlow);
             break;
         }
