@@ -1,5 +1,5 @@
-# docker build -f ops/Dockerfile -t actorbroker:0.2.0 .        (from the repository root)
-# docker run -p 127.0.0.1:9092:9092 -p 127.0.0.1:9192:9192 -p 127.0.0.1:8080:8080 -v actorbroker:/var/lib/actorbroker actorbroker:0.2.0
+# docker build -f ops/Dockerfile -t actorbroker:0.3.0 .        (from the repository root)
+# docker run -p 127.0.0.1:9092:9092 -p 127.0.0.1:9192:9192 -p 127.0.0.1:8080:8080 -v actorbroker:/var/lib/actorbroker actorbroker:0.3.0
 # AMQP is disabled by default. To enable it and let 'guest' connect from outside the container, publish port 5672 and use this command:
 #   serve --config /etc/actorbroker/standalone.conf --http 0.0.0.0:8080 --amqp 0.0.0.0:5672 --set amqp.loopback.users=none
 # The schema registry is also disabled by default. To enable it, add: -e ENABLE_SCHEMA_REGISTRY=true -p 127.0.0.1:8081:8081

@@ -8,7 +8,7 @@
 name: actorbroker
 
 x-broker: &broker
-  image: actorbroker:0.2.0
+  image: actorbroker:0.3.0
   build: { context: .., dockerfile: ops/Dockerfile }
   command:
     - serve

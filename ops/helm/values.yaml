@@ -1,5 +1,5 @@
 # No image is published. Build one with ops/Dockerfile and push it to your registry.
-image: actorbroker:0.2.0
+image: actorbroker:0.3.0
 # For example: [{ name: registry-credentials }]
 imagePullSecrets: []
 
