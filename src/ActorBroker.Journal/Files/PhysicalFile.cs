@@ -55,11 +55,11 @@ internal sealed class PhysicalFile(string path, SafeFileHandle handle, PageCache
 
     public void SetLength(long lengthBytes) => RandomAccess.SetLength(handle, lengthBytes);
 
-    public void StartFlush() => UnixCalls.StartWriteback(handle);
+    public void StartFlush() => DiskFlush.StartWriteBack(handle);
 
-    public void WriteBack(long position, long count) => UnixCalls.WriteBack(handle, path, position, count);
+    public void WriteBack(long position, long count) => DiskFlush.WriteBack(handle, path, position, count);
 
-    public void Flush() => RandomAccess.FlushToDisk(_slowHandle);
+    public void Flush() => DiskFlush.FlushFile(_slowHandle, path);
 
     public void Dispose()
     {

@@ -158,11 +158,7 @@ internal sealed class PhysicalFileSystem : ILogFileSystem
 
     public void DeleteDirectory(string path) => SharingViolations.RetryChange(path, () => Directory.Delete(path, recursive: true));
 
-    public void FlushDirectory(string path)
-    {
-        if (OperatingSystem.IsWindows()) WindowsCalls.FlushDirectory(path);
-        else UnixCalls.FlushDirectory(path);
-    }
+    public void FlushDirectory(string path) => DiskFlush.FlushDirectory(path);
 
     public DiskSpace SpaceOf(string directory)
     {

@@ -3,20 +3,14 @@ using Microsoft.Win32.SafeHandles;
 
 namespace ActorBroker.Journal.Files;
 
-/// <summary>System calls that .NET does not have: flush a folder, write a part of a file back, read only from the page cache, check what
-/// the page cache has, and read the limit of open files.</summary>
+/// <summary>System calls that .NET does not have: open a folder, read only from the page cache, check what the page cache has, and read
+/// the limit of open files.</summary>
 internal static unsafe partial class UnixCalls
 {
     private const int ReadOnlyCloseOnExec = 0x80000;
-    private const uint SyncFileRangeWrite = 2;
-    private const uint SyncFileRangeWriteAndWait = 7;
     private const int ReadWithoutWaiting = 8;
-    private const int NotPermitted = 1;
     private const int WouldWait = 11;
-    private const int NoSuchCall = 38;
-    private const int NotSupported = 95;
     private const int SetStatusFlags = 4;
-    private const int FullSyncOfMacOS = 51;
     private const int DirectOfX64 = 0x4000;
     private const int DirectOfArm64 = 0x10000;
     private const int OpenFilesOfLinux = 7;
@@ -26,37 +20,12 @@ internal static unsafe partial class UnixCalls
     private const int SampleDistance = 128 << 10;
 
     /// <summary>The calls with positions are declared for 64 bits.</summary>
-    private static bool IsLinux64 => OperatingSystem.IsLinux() && Environment.Is64BitProcess;
+    public static bool IsLinux64 => OperatingSystem.IsLinux() && Environment.Is64BitProcess;
 
-    public static void FlushDirectory(string path)
+    public static SafeFileHandle OpenDirectory(string path)
     {
         var descriptor = Open(path, OperatingSystem.IsLinux() ? ReadOnlyCloseOnExec : 0);
-        if (descriptor < 0) throw Failed("open", path);
-        try
-        {
-            // On macOS, fsync leaves the changes in the drive's cache. Not every file system there supports the stronger call.
-            if (OperatingSystem.IsMacOS() && FileControl(descriptor, FullSyncOfMacOS) == 0) return;
-            if (FSync(descriptor) != 0) throw Failed("fsync", path);
-        }
-        finally
-        {
-            _ = Close(descriptor);
-        }
-    }
-
-    /// <summary>Gives the kernel only a hint. The next flush reports errors.</summary>
-    public static void StartWriteback(SafeFileHandle file)
-    {
-        if (!OperatingSystem.IsLinux()) return;
-        _ = SyncFileRange(file, 0, 0, SyncFileRangeWrite);
-    }
-
-    /// <summary>Returns when the disk has received the bytes. Does nothing if the system lacks the call.</summary>
-    /// <exception cref="IOException">The kernel reports a failed write only once, so the next flush may succeed nevertheless.</exception>
-    public static void WriteBack(SafeFileHandle file, string path, long position, long count)
-    {
-        if (!IsLinux64 || SyncFileRange(file, position, count, SyncFileRangeWriteAndWait) == 0) return;
-        if (Marshal.GetLastPInvokeError() is not (NoSuchCall or NotSupported or NotPermitted)) throw Failed("sync_file_range", path);
+        return descriptor < 0 ? throw Failed("open", path) : new(descriptor, ownsHandle: true);
     }
 
     /// <summary>Reads the bytes from the position on that are in the page cache.</summary>
@@ -123,23 +92,11 @@ internal static unsafe partial class UnixCalls
     [LibraryImport("libc", EntryPoint = "open", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int Open(string path, int flags);
 
-    [LibraryImport("libc", EntryPoint = "fsync", SetLastError = true)]
-    private static partial int FSync(int descriptor);
-
-    [LibraryImport("libc", EntryPoint = "close", SetLastError = true)]
-    private static partial int Close(int descriptor);
-
-    [LibraryImport("libc", EntryPoint = "sync_file_range", SetLastError = true)]
-    private static partial int SyncFileRange(SafeFileHandle file, long offset, long count, uint flags);
-
     [LibraryImport("libc", EntryPoint = "preadv2", SetLastError = true)]
     private static partial nint PReadV2(SafeFileHandle file, Vector* vectors, int count, long offset, int flags);
 
     [LibraryImport("libc", EntryPoint = "fcntl")]
     private static partial int FileControl(SafeFileHandle file, int command, int argument);
-
-    [LibraryImport("libc", EntryPoint = "fcntl")]
-    private static partial int FileControl(int descriptor, int command);
 
     [LibraryImport("libc", EntryPoint = "getrlimit")]
     private static partial int GetResourceLimit(int resource, out ResourceLimit limit);

@@ -15,13 +15,12 @@ internal static partial class WindowsCalls
     private const int AccessDenied = 5;
     private const int NotSupported = 50;
 
-    /// <summary>Makes the renames and deletions in a directory durable. Does nothing on a file system that can't flush directories, such
-    /// as some network shares.</summary>
-    public static void FlushDirectory(string path)
-    {
-        using var directory = SharingViolations.RetryOpen(path, () => OpenDirectory(path));
-        if (!directory.IsInvalid && !FlushFileBuffers(directory)) ThrowUnlessUnsupported(path);
-    }
+    /// <summary>Opens a directory in order to flush it.</summary>
+    /// <returns>An invalid handle if the file system does not support that.</returns>
+    public static SafeFileHandle OpenDirectory(string path) => SharingViolations.RetryOpen(path, () => OpenDirectoryOnce(path));
+
+    /// <summary>Returns whether the error means that the file system can't flush directories.</summary>
+    public static bool IsUnsupported(int error) => error is InvalidFunction or AccessDenied or NotSupported;
 
     /// <summary>Unlike <see cref="DriveInfo"/>, this supports network shares and volumes that are mounted in a directory.</summary>
     public static DiskSpace SpaceOf(string directory) => GetDiskFreeSpace($@"{LongPath(directory)}\", out var usable, out var total, out _)
@@ -35,18 +34,12 @@ internal static partial class WindowsCalls
             ? second
             : null;
 
-    private static SafeFileHandle OpenDirectory(string path)
+    private static SafeFileHandle OpenDirectoryOnce(string path)
     {
         var handle = CreateFile(
             $@"{LongPath(path)}\", GenericWrite, FileShare.ReadWrite | FileShare.Delete, 0, FileMode.Open, BackupSemantics, 0);
-        if (handle.IsInvalid) ThrowUnlessUnsupported(path);
-        return handle;
-    }
-
-    private static void ThrowUnlessUnsupported(string path)
-    {
         var error = Marshal.GetLastPInvokeError();
-        if (error is not (InvalidFunction or AccessDenied or NotSupported)) throw Failed(path, error);
+        return handle.IsInvalid && !IsUnsupported(error) ? throw Failed(path, error) : handle;
     }
 
     /// <summary>Adds the prefix that lifts the limit of 260 characters, which a topic name alone can nearly reach.</summary>
@@ -66,10 +59,6 @@ internal static partial class WindowsCalls
 
     [LibraryImport("kernel32")]
     private static partial SafeFileHandle ReOpenFile(SafeFileHandle file, uint access, FileShare share, uint flags);
-
-    [LibraryImport("kernel32", SetLastError = true)]
-    [return: MarshalAs(UnmanagedType.Bool)]
-    private static partial bool FlushFileBuffers(SafeFileHandle file);
 
     [LibraryImport("kernel32", EntryPoint = "GetDiskFreeSpaceExW", SetLastError = true, StringMarshalling = StringMarshalling.Utf16)]
     [return: MarshalAs(UnmanagedType.Bool)]

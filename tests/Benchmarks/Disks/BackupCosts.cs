@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using ActorBroker.Client;
+using ActorBroker.Journal.Files;
 using ActorBroker.Tests.Benchmarks.Harness;
 using ActorBroker.Tests.Benchmarks.Sockets;
 
@@ -76,7 +77,8 @@ internal static class BackupCosts
                 using var from = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
                 using var to = File.Create(Path.Combine(folder.FullName, $"{index}.log"));
                 from.CopyTo(to, bufferSize: 1 << 20);
-                to.Flush(flushToDisk: true);
+                to.Flush();
+                DiskFlush.FlushFile(to.SafeFileHandle, to.Name);
             }
             var sample = SampleSince(started);
             folder.Delete(recursive: true);

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.InteropServices;
+using ActorBroker.Journal.Files;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Tests.Benchmarks.Sockets;
@@ -65,7 +66,7 @@ internal static partial class Neighbours
         foreach (var path in Directory.EnumerateFiles(folder))
         {
             using var file = File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
-            RandomAccess.FlushToDisk(file);
+            DiskFlush.FlushFile(file, path);
             if (Advise(file, 0, 0, DontNeed) != 0) throw new IOException($"{path} stays in the page cache.");
         }
     }

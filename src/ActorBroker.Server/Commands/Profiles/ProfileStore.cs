@@ -1,4 +1,5 @@
 using System.Text.Json;
+using ActorBroker.Journal.Files;
 
 namespace ActorBroker.Server.Commands;
 
@@ -98,10 +99,12 @@ internal sealed class ProfileStore(string path)
             using (var file = new FileStream(temporary, options))
             {
                 JsonSerializer.Serialize(file, content, Style);
-                file.Flush(flushToDisk: true);
+                file.Flush();
+                DiskFlush.FlushFile(file.SafeFileHandle, temporary);
             }
 
             File.Move(temporary, path, overwrite: true);
+            DiskFlush.FlushDirectory(directory);
         }
         finally
         {
