@@ -15,12 +15,7 @@ namespace ActorBroker.Protocol.Kafka;
 [KafkaRequest<RedriveQueueResponse>(1050, "0-1", Flexible = "0+")]
 internal sealed partial record RedriveQueueRequest(
     string Queue, DeadLetterFilter Filter, string[] Targets, long MaxExamined, int MaxReturned, int TimeoutMs,
-    [Versions("1+")] int MaxValueBytes = 0, [Versions("1+")] bool Discards = false, [Versions("1+")] byte[]? Replacement = null)
-{
-    /// <summary>The oldest version that has all fields in use. An older one would drop them, and so select more messages.</summary>
-    public short MinVersion =>
-        this is { Filter: { Cause: null, Offsets: null }, MaxValueBytes: 0, Discards: false, Replacement: null } ? (short)0 : (short)1;
-}
+    [Versions("1+")] int MaxValueBytes = 0, [Versions("1+")] bool Discards = false, [Versions("1+")] byte[]? Replacement = null);
 
 /// <param name="Messages">The ready messages at the start of the scan.</param>
 /// <param name="Examined">The messages that the scan has reached.</param>

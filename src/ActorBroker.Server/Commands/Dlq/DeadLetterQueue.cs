@@ -42,19 +42,9 @@ internal sealed class DeadLetterQueue(KafkaClient client, DescribeExchangesRespo
     public RedriveQueueRequest Request(DeadLetterFilter filter) =>
         new(queue.Name, filter, Targets: [], MaxExamined: long.MaxValue, MaxReturned: 0, ScanMs);
 
-    /// <exception cref="KafkaException">The broker has rejected the request, or is too old for it.</exception>
+    /// <exception cref="KafkaException">The broker has rejected the request.</exception>
     public Task<RedriveQueueResponse> ScanAsync(RedriveQueueRequest request, CancellationToken cancellation) => client.SendAsync(
-        async token =>
-        {
-            var connection = await ConnectAsync(token);
-            return connection.Versions.Pick(ApiKey.RedriveQueue) >= request.MinVersion
-                ? connection
-                : throw new KafkaException(
-                    ErrorCode.UnsupportedVersion,
-                    $"The broker hosting queue '{DisplayName}' does not support discard, --cause, --offsets, --values or --edit. Upgrade "
-                    + "the broker");
-        },
-        request, response => KafkaException.ThrowIfError(response.ErrorCode, response.ErrorMessage), cancellation);
+        ConnectAsync, request, response => KafkaException.ThrowIfError(response.ErrorCode, response.ErrorMessage), cancellation);
 
     public static long CountSelected(RedriveQueueResponse scan) => scan.Outcomes.Sum(outcome => outcome.Count);
 

@@ -60,7 +60,7 @@ public sealed class QueueRedriveProperties
     }).Check(Runs.Of(100));
 
     [Fact]
-    public void A_request_that_an_older_broker_would_widen_needs_version_1_and_a_contradictory_one_is_rejected()
+    public void A_contradictory_request_is_rejected()
     {
         var plain = new RedriveQueueRequest("parked", new(Origin: "open"), ["open"], long.MaxValue, 0, 0);
         RedriveQueueRequest[] invalid =
@@ -68,10 +68,8 @@ public sealed class QueueRedriveProperties
             plain with { Discards = true }, plain with { Replacement = [1] },
             plain with { Filter = new(Offsets: new DeadLetterFilter.Position[DeadLetterFilter.MaxOffsets + 1]) },
         ];
-        Assert.Equal(0, plain.MinVersion);
         Assert.Null(QueueRedrive.ProblemWith(plain));
         Assert.All(invalid, request => Assert.NotNull(QueueRedrive.ProblemWith(request)));
-        Assert.All(invalid.Append(plain with { Filter = new(Cause: "c") }), request => Assert.Equal(1, request.MinVersion));
     }
 
     [Fact]
