@@ -106,6 +106,18 @@ public class ArchitectureTests
         Assert.Empty(ids.GroupBy(id => id).Where(same => same.Count() > 1).Select(same => same.Key));
     }
 
+    /// <summary>Otherwise <c>.ci/long</c> could miss a property test. See <see cref="CaseCounts"/>.</summary>
+    [Fact]
+    public void There_is_one_way_to_configure_a_property_test()
+    {
+        string[] ways = ["QuickCheck", "VerboseCheck", "Check.Quick", "Config.Quick", "(Config.Default", "_LONG_TESTS\""];
+        Assert.Equal(
+            ["ArchitectureTests.cs", "CaseCounts.cs", "Runs.cs"],
+            SourcesIn(Repository.PathOf("tests"))
+                .Where(file => File.ReadAllText(file) is var text && ways.Any(way => text.Contains(way, StringComparison.Ordinal)))
+                .Select(Path.GetFileName).Order(StringComparer.Ordinal));
+    }
+
     [Fact]
     public void No_line_is_longer_than_140_characters()
     {

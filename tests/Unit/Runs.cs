@@ -1,4 +1,3 @@
-using System.Globalization;
 using FsCheck;
 
 namespace ActorBroker.Tests.Unit;
@@ -8,7 +7,7 @@ namespace ActorBroker.Tests.Unit;
 internal static class Runs
 {
     public static Config Of(int cases) =>
-        int.TryParse(Environment.GetEnvironmentVariable("ACTORBROKER_PROPERTY_RUNS"), CultureInfo.InvariantCulture, out var factor)
+        CaseCounts.SearchFactor() is { } factor
             ? Config.QuickThrowOnFailure.WithMaxTest(cases * factor)
             : Config.QuickThrowOnFailure.WithMaxTest(cases).WithReplay(seed: 1, gamma: 0x9e3779b97f4a7c15);
 }

@@ -1,6 +1,7 @@
 using ActorBroker.Gateway.Remoting;
 using ActorBroker.Messages;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Tests.Unit;
 using static ActorBroker.Gateway.Remoting.AkkaFrames;
 using static ActorBroker.Tests.Actors.Gateway.RawPeer;
 
@@ -26,11 +27,12 @@ public sealed class AkkaAllowListTests
     }
 
     [Fact]
+    [Trait("Category", "Property")]
     public void Whatever_a_peer_sends_Akka_gets_only_encoded_messages_for_the_actor_of_its_connection()
     {
         var random = new Random(1);
         byte[][] frames = [.. Hostile.Values.Append(Tell(new InitProducer())).Append(Hello).Select(frame => frame[SizeBytes..])];
-        var cases = Environment.GetEnvironmentVariable("ACTORBROKER_LONG_TESTS") == "1" ? 1_000_000 : 10_000;
+        var cases = CaseCounts.FuzzCases(10_000, 1_000_000);
         for (var i = 0; i < cases; i++)
         {
             var frame = Damaged(random.GetItems(frames, 1)[0], random.GetItems(frames, 1)[0], random);

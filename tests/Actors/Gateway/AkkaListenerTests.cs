@@ -5,6 +5,7 @@ using ActorBroker.Gateway;
 using ActorBroker.Gateway.Remoting;
 using ActorBroker.Messages;
 using ActorBroker.Protocol;
+using ActorBroker.Tests.Unit;
 using static ActorBroker.Tests.Actors.Gateway.RawPeer;
 
 namespace ActorBroker.Tests.Actors.Gateway;
@@ -13,15 +14,15 @@ namespace ActorBroker.Tests.Actors.Gateway;
 [Collection(nameof(GatewayFixture))]
 public sealed class AkkaListenerTests(GatewayFixture fixture)
 {
-    private static readonly int Cases = Environment.GetEnvironmentVariable("ACTORBROKER_LONG_TESTS") == "1" ? 20_000 : 200;
-
     [Fact]
+    [Trait("Category", "Property")]
     public async Task Hostile_and_damaged_frames_affect_only_their_own_connection()
     {
         using (var stranger = await ConnectAsync(fixture.Port, [Hello, .. Hostile.Values, Tell(new InitProducer())]))
             Assert.True(await ReceivesAsync(stranger, "initialized1"));
         var random = new Random(1);
-        for (var i = 0; i < Cases; i++)
+        var cases = CaseCounts.FuzzCases(200, 20_000);
+        for (var i = 0; i < cases; i++)
         {
             byte[][] frames = [Hello, Tell(new DescribeTopic("t")), AkkaFrames.Command(AkkaFrames.Heartbeat)];
             var at = random.Next(frames.Length);

@@ -10,6 +10,7 @@ using LibrarySchema = Avro.Schema;
 
 namespace ActorBroker.Tests.Schemas.Avro;
 
+[Trait("Category", "Property")]
 public sealed class AvroProperties
 {
     private static readonly string LogicalTypes = Quoted(Record(

@@ -15,6 +15,7 @@ namespace ActorBroker.Tests.Schemas.Json;
 public sealed class JsonSchemaProperties
 {
     [Fact]
+    [Trait("Category", "Property")]
     public void The_library_reads_the_writers_values_whenever_the_reader_is_compatible()
     {
         var pairs = 0;
@@ -40,6 +41,7 @@ public sealed class JsonSchemaProperties
     }
 
     [Fact]
+    [Trait("Category", "Property")]
     public void Validate_Encode_and_Decode_agree_with_the_library() => ForAll(600, random =>
     {
         var text = random.Schema().ToJsonString();
@@ -56,6 +58,7 @@ public sealed class JsonSchemaProperties
     });
 
     [Fact]
+    [Trait("Category", "Property")]
     public void Canonical_and_normalized_forms_are_stable_and_mean_the_same() => ForAll(300, random =>
     {
         var schema = Parse(random.Schema().ToJsonString(new JsonSerializerOptions { WriteIndented = true }));
@@ -66,6 +69,7 @@ public sealed class JsonSchemaProperties
     });
 
     [Fact]
+    [Trait("Category", "Property")]
     public void Patterns_match_like_those_of_dotnet() => ForAll(1500, random =>
     {
         var source = random.Regex();
@@ -76,6 +80,7 @@ public sealed class JsonSchemaProperties
     });
 
     [Fact]
+    [Trait("Category", "Property")]
     public void A_corrupt_schema_is_either_rejected_or_usable() => ForAll(3000, random =>
     {
         var original = random.Schema();
@@ -94,6 +99,7 @@ public sealed class JsonSchemaProperties
     });
 
     [Fact]
+    [Trait("Category", "Property")]
     public void A_corrupt_payload_causes_only_the_documented_errors() => ForAll(3000, random =>
     {
         var schema = Parse(random.Schema().ToJsonString());

@@ -12,6 +12,7 @@ using static ActorBroker.Tests.Schemas.Protobuf.Protos;
 
 namespace ActorBroker.Tests.Schemas.Protobuf;
 
+[Trait("Category", "Property")]
 public sealed class ProtobufPropertyTests
 {
     private static readonly string[] JsonValues =

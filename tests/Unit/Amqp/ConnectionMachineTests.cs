@@ -9,6 +9,7 @@ namespace ActorBroker.Tests.Unit.Amqp;
 public class ConnectionMachineTests
 {
     [Fact]
+    [Trait("Category", "Property")]
     public void Messages_arrive_whole_however_the_bytes_are_split() => AnyAmqp.ForAll(200, random =>
     {
         var connection = new Connection();
@@ -21,6 +22,7 @@ public class ConnectionMachineTests
     });
 
     [Fact]
+    [Trait("Category", "Property")]
     public void No_input_causes_an_exception_or_a_second_close() => AnyAmqp.ForAll(1000, random =>
     {
         var connection = new Connection();
@@ -49,6 +51,7 @@ public class ConnectionMachineTests
     }
 
     [Fact]
+    [Trait("Category", "Property")]
     public void Connections_that_compete_for_memory_complete_all_their_messages() => AnyAmqp.ForAll(100, random =>
     {
         var budget = Requests(random.Pick(1000, 6000, 20_000));

@@ -8,6 +8,7 @@ namespace ActorBroker.Tests.Unit.Amqp;
 public class LedgerTests
 {
     [Fact]
+    [Trait("Category", "Property")]
     public void A_client_learns_the_outcome_of_each_publish_once_and_at_once() => AnyAmqp.ForAll(300, random =>
     {
         var confirms = new Confirms();
@@ -50,6 +51,7 @@ public class LedgerTests
     }
 
     [Fact]
+    [Trait("Category", "Property")]
     public void Deliveries_are_settled_like_the_items_of_a_list() => AnyAmqp.ForAll(100, random =>
     {
         var unsettled = new Unsettled<long>();

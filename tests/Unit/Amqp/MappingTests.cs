@@ -11,6 +11,7 @@ namespace ActorBroker.Tests.Unit.Amqp;
 public class MappingTests
 {
     [Fact]
+    [Trait("Category", "Property")]
     public void A_message_returns_from_a_log_with_the_same_bytes() => AnyAmqp.ForAll(1000, random =>
     {
         var properties = AnyProperties(random);
@@ -28,6 +29,7 @@ public class MappingTests
     });
 
     [Fact]
+    [Trait("Category", "Property")]
     public void Each_record_gives_valid_properties_within_a_frame() => AnyAmqp.ForAll(1000, random =>
     {
         string[] names =

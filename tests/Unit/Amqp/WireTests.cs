@@ -16,6 +16,7 @@ public class WireTests
     }
 
     [Fact]
+    [Trait("Category", "Property")]
     public void Each_method_is_read_as_it_was_written_and_never_from_a_part() => AnyAmqp.ForAll(1000, random =>
     {
         var method = random.AnyMethod();

@@ -16,16 +16,19 @@ public class HostileInputTests
     ];
 
     [Fact]
+    [Trait("Category", "Property")]
     public void Random_text() =>
         Prop.ForAll(ArbMap.Default.ArbFor<string>(), text => Survives(text ?? ""))
             .Check(Runs.Of(2000));
 
     [Fact]
+    [Trait("Category", "Property")]
     public void Random_pieces_of_hocon() =>
         Prop.ForAll(Gen.Elements(Pieces).ListOf().Select(string.Concat).ToArbitrary(), Survives)
             .Check(Runs.Of(10_000).WithEndSize(60));
 
     [Fact]
+    [Trait("Category", "Property")]
     public void A_valid_text_with_removed_or_added_parts() =>
         Prop.ForAll(
             (from at in Gen.Choose(0, Good.Length)

@@ -4,6 +4,7 @@ using Hocon.Syntax;
 
 namespace ActorBroker.Tests.Unit.Hocon;
 
+[Trait("Category", "Property")]
 public class RoundTripTests
 {
     private static readonly Gen<string> AnyText = Gen.OneOf(

@@ -6,6 +6,7 @@ using FsCheck.Fluent;
 
 namespace ActorBroker.Tests.Unit.Registry;
 
+[Trait("Category", "Property")]
 public class RegistryRulesProperties
 {
     /// <summary>Each step continues from a replay of the compacted log, as a restarted broker would.</summary>

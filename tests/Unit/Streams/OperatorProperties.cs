@@ -6,6 +6,7 @@ namespace ActorBroker.Tests.Unit.Streams;
 
 /// <summary>Each operator gives the results of a naive model that sees all records at once, whatever commits and crashes happen.</summary>
 [Trait("Category", "Slow")]
+[Trait("Category", "Property")]
 public sealed class OperatorProperties
 {
     /// <summary>The last record of each input has this key and closes all windows of the other keys.</summary>

@@ -7,6 +7,7 @@ using FsCheck.Fluent;
 namespace ActorBroker.Tests.Unit.Streams;
 
 /// <summary>A random topology is changed and redeployed several times while records arrive.</summary>
+[Trait("Category", "Property")]
 public sealed partial class RedeploymentProperties
 {
     [Fact]

@@ -8,6 +8,7 @@ namespace ActorBroker.Tests.Unit.Streams;
 public sealed class TableRowsProperties
 {
     [Fact]
+    [Trait("Category", "Property")]
     public void A_table_has_the_last_write_of_each_key_in_whatever_order_it_reads_the_partitions() =>
         Prop.ForAll(Gen.Choose(0, int.MaxValue - 1).ToArbitrary(), seed =>
         {

@@ -11,6 +11,7 @@ public sealed class GroupMemberTests
     private static readonly TopicId Topic = new(1);
 
     [Fact]
+    [Trait("Category", "Property")]
     public void No_two_members_have_a_partition_and_all_reach_their_assignments_although_answers_are_lost()
     {
         var act = from kind in Gen.Choose(0, 4) from member in Gen.Choose(0, 2) from seed in Gen.Choose(0, 999) select (kind, member, seed);

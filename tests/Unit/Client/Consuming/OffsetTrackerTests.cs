@@ -35,6 +35,7 @@ public sealed class OffsetTrackerTests
     }
 
     [Fact]
+    [Trait("Category", "Property")]
     public void All_records_before_the_offset_to_commit_are_finished_and_the_next_one_is_not()
     {
         // Positive: receive a record after a gap of so many offsets. Negative: finish one of the unfinished records.

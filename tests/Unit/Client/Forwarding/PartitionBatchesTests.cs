@@ -31,6 +31,7 @@ public sealed class PartitionBatchesTests
 
     /// <summary>The broker refuses some records for good, and accepts each batch without one of them.</summary>
     [Fact]
+    [Trait("Category", "Property")]
     public void Each_record_is_accepted_or_refused_once_and_in_order() => Prop.ForAll(
         Gen.Choose(1, 40).SelectMany(count => Gen.Elements(false, false, true).ArrayOf(count)).ToArbitrary(),
         isBad =>

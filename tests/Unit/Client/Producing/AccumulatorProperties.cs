@@ -17,6 +17,7 @@ public sealed class AccumulatorProperties
     /// <summary>The same as the broker's log, which has the rules of KIP-98: a gap or a repeated sequence would show.</summary>
     [Fact]
     [Trait("Category", "Slow")]
+    [Trait("Category", "Property")]
     public void Each_record_is_stored_once_and_in_order_or_has_an_error()
     {
         var delivered = 0;

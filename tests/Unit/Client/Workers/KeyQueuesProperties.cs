@@ -7,6 +7,7 @@ namespace ActorBroker.Tests.Unit.Client.Workers;
 
 /// <summary>Whatever happens in whatever order: records of a key are processed in order and one at a time, there are not too many workers,
 /// and in the end each record is processed, or the failure policy has handled it.</summary>
+[Trait("Category", "Property")]
 public sealed class KeyQueuesProperties
 {
     [Theory]

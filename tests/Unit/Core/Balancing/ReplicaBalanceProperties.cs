@@ -28,6 +28,7 @@ public class ReplicaBalanceProperties
     private static Arbitrary<ClusterLoad> AnyLoad => Gen.Choose(0, 3).SelectMany(Loads).ToArbitrary();
 
     [Fact]
+    [Trait("Category", "Property")]
     public void A_plan_keeps_the_number_of_replicas_empties_leaving_brokers_and_spreads_over_racks() => Prop.ForAll(AnyLoad, load =>
     {
         var usable = load.Brokers.Where(b => b.Use == BrokerUse.Usable).ToList();
@@ -45,6 +46,7 @@ public class ReplicaBalanceProperties
     }).Check(Runs.Of(300));
 
     [Fact]
+    [Trait("Category", "Property")]
     public void Without_racks_the_numbers_of_replicas_differ_by_one_at_most() => Prop.ForAll(Loads(racks: 0).ToArbitrary(), load =>
     {
         var counts = Sums(After(load, ReplicaBalance.Plan(load)), _ => 1);
@@ -52,15 +54,18 @@ public class ReplicaBalanceProperties
     }).Check(Runs.Of(300));
 
     [Fact]
+    [Trait("Category", "Property")]
     public void A_second_plan_is_empty() =>
         Prop.ForAll(AnyLoad, load => Assert.Empty(ReplicaBalance.Plan(After(load, ReplicaBalance.Plan(load))))).Check(Runs.Of(300));
 
     [Fact]
+    [Trait("Category", "Property")]
     public void The_order_of_the_partitions_does_not_change_the_plan() => Prop.ForAll(AnyLoad, load => Assert.Equal(
         Show(ReplicaBalance.Plan(load)), Show(ReplicaBalance.Plan(load with { Partitions = [.. load.Partitions.Reverse()] }))))
         .Check(Runs.Of(100));
 
     [Fact]
+    [Trait("Category", "Property")]
     public void A_repair_moves_only_the_replicas_of_leaving_brokers() => Prop.ForAll(AnyLoad, load =>
     {
         var leaving = load.Brokers.Where(b => b.Use == BrokerUse.Leaving).Select(b => b.Id);
@@ -68,6 +73,7 @@ public class ReplicaBalanceProperties
     }).Check(Runs.Of(200));
 
     [Fact]
+    [Trait("Category", "Property")]
     public void Partitions_of_one_size_move_only_to_the_brokers_that_lack_replicas() => Prop.ForAll(Loads(racks: 0).ToArbitrary(), load =>
     {
         load = new(

@@ -11,6 +11,7 @@ public sealed class ReplicaResizeProperties
     private const int Racks = 3;
 
     [Fact]
+    [Trait("Category", "Property")]
     public void A_new_replication_factor_keeps_leaders_and_replicas_and_uses_as_many_racks_as_it_can() => Prop.ForAll<int>(seed =>
     {
         var random = new Random(seed);

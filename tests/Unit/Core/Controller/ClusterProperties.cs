@@ -10,6 +10,7 @@ namespace ActorBroker.Tests.Unit.Core.Controller;
 public class ClusterProperties
 {
     [Fact]
+    [Trait("Category", "Property")]
     public void A_new_topic_spreads_its_leaders_and_replicas_over_all_brokers() =>
         Prop.ForAll(
             (from brokers in Gen.Choose(1, 7)
@@ -37,6 +38,7 @@ public class ClusterProperties
     }
 
     [Fact]
+    [Trait("Category", "Property")]
     public void The_same_events_give_the_same_state() =>
         Prop.ForAll(AnyCommands.All.ToArbitrary(), commands =>
         {
@@ -55,6 +57,7 @@ public class ClusterProperties
         }).Check(Runs.Of(100));
 
     [Fact]
+    [Trait("Category", "Property")]
     public void Events_and_snapshots_are_equal_after_a_round_trip() =>
         Prop.ForAll(AnyCommands.All.ToArbitrary(), commands =>
         {

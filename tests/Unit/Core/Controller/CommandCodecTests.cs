@@ -12,6 +12,7 @@ namespace ActorBroker.Tests.Unit.Core.Controller;
 public class CommandCodecTests
 {
     [Fact]
+    [Trait("Category", "Property")]
     public void Any_command_and_its_answer_are_equal_after_a_round_trip() => Prop.ForAll(AnyCommands.All.ToArbitrary(), commands =>
     {
         var state = Clusters.Of(3).State;

@@ -34,6 +34,7 @@ public sealed class FairQueueTests
     }
 
     [Fact]
+    [Trait("Category", "Property")]
     public void Below_its_limits_the_queue_returns_every_item_once_and_in_the_order_of_its_connection() =>
         Prop.ForAll(Gen.Choose(-4, 8).ArrayOf(60).ToArbitrary(), steps =>
         {

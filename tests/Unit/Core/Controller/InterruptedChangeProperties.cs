@@ -10,6 +10,7 @@ namespace ActorBroker.Tests.Unit.Core.Controller;
 public class InterruptedChangeProperties
 {
     [Fact]
+    [Trait("Category", "Property")]
     public void After_a_part_of_a_brokers_change_was_stored_the_next_controller_can_complete_it() =>
         Prop.ForAll(AnyCommands.All.ToArbitrary(), commands => InterruptEachChange(Clusters.Of(3), commands)).Check(Runs.Of(100));
 

@@ -5,6 +5,7 @@ using FsCheck.Fluent;
 namespace ActorBroker.Tests.Unit.Core.Controller;
 
 /// <summary>Invariants of each partition, after any commands.</summary>
+[Trait("Category", "Property")]
 public class PartitionProperties
 {
     private const int MinInSync = 2;

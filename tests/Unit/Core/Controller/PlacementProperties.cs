@@ -7,6 +7,7 @@ namespace ActorBroker.Tests.Unit.Core.Controller;
 public class PlacementProperties
 {
     [Fact]
+    [Trait("Category", "Property")]
     public void With_racks_of_equal_size_replicas_and_leaders_spread_evenly_over_brokers_and_racks() =>
         Prop.ForAll(
             (from racks in Gen.Choose(1, 5)
@@ -33,6 +34,7 @@ public class PlacementProperties
             }).Check(Runs.Of(300));
 
     [Fact]
+    [Trait("Category", "Property")]
     public void With_racks_of_any_size_replicas_are_on_as_many_racks_as_possible() =>
         Prop.ForAll(
             (from racks in Gen.Choose(0, 4).NonEmptyListOf()
@@ -50,6 +52,7 @@ public class PlacementProperties
             }).Check(Runs.Of(100));
 
     [Fact]
+    [Trait("Category", "Property")]
     public void New_partitions_of_a_topic_restore_the_balance() =>
         Prop.ForAll(
             (from brokers in Gen.Choose(2, 6)

@@ -7,6 +7,7 @@ using FsCheck.Fluent;
 
 namespace ActorBroker.Tests.Unit.Core.Controller;
 
+[Trait("Category", "Property")]
 public sealed class RouteProperties
 {
     [Fact]

@@ -13,6 +13,7 @@ public sealed class DeadLetterFlowProperties
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Category", "Property")]
     public void Memory_is_bounded_and_only_at_most_once_finishes_an_original_without_its_dead_letter(bool isAtMostOnce) =>
         Prop.ForAll<int[]>(steps =>
         {

@@ -15,6 +15,7 @@ public sealed class DeadLetterFormatProperties
     ];
 
     [Fact]
+    [Trait("Category", "Property")]
     public void A_dead_letter_says_only_what_its_writer_said_whatever_headers_the_original_had() => Prop.ForAll<int>(seed =>
     {
         var random = new Random(seed);
@@ -41,6 +42,7 @@ public sealed class DeadLetterFormatProperties
     }).Check(Runs.Of(300));
 
     [Fact]
+    [Trait("Category", "Property")]
     public void Any_headers_can_be_read() => Prop.ForAll<int>(seed =>
     {
         var headers = AnyHeaders(new(seed));

@@ -15,6 +15,7 @@ public sealed class QueueRedriveProperties
     private static readonly string[] Origins = ["open", "full", "unnamed", "managed"];
 
     [Fact]
+    [Trait("Category", "Property")]
     public void Only_selected_dead_letters_of_permitted_origins_move_and_each_selected_message_has_one_outcome() =>
         Prop.ForAll<byte[]>(messages =>
         {
@@ -42,6 +43,7 @@ public sealed class QueueRedriveProperties
         }).Check(Runs.Of(100));
 
     [Fact]
+    [Trait("Category", "Property")]
     public void A_discard_removes_only_the_selected_offsets_and_ends_after_the_last() => Prop.ForAll<byte, byte[]>((first, others) =>
     {
         long[] selected = [.. others.Append(first).Distinct().Order().Select(offset => (long)offset)];

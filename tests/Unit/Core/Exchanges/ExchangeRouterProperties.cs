@@ -30,6 +30,7 @@ public sealed class ExchangeRouterProperties
         select new Binding(target, key, [.. headers.Take(3).Distinct()], any && headers.Count > 0);
 
     [Fact]
+    [Trait("Category", "Property")]
     public void Records_go_to_the_topics_of_all_bindings_that_match() =>
         Prop.ForAll(
             (from type in Gen.Elements(Enum.GetValues<ExchangeType>())
@@ -52,6 +53,7 @@ public sealed class ExchangeRouterProperties
             }).Check(Runs.Of(3000));
 
     [Fact]
+    [Trait("Category", "Property")]
     public void A_binding_is_the_same_after_it_was_written_as_text() =>
         Prop.ForAll(
             (from type in Gen.Elements(Enum.GetValues<ExchangeType>())

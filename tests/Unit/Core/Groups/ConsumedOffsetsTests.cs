@@ -13,6 +13,7 @@ public sealed class ConsumedOffsetsTests
 
     /// <summary>Each group is a list of commits, and belongs to one of two coordinators.</summary>
     [Fact]
+    [Trait("Category", "Property")]
     public void Records_go_when_each_group_with_offsets_in_the_topic_has_them() => Prop.ForAll<(byte Partition, byte Offset)[][]>(groups =>
     {
         var committed = groups.Select(group => group.GroupBy(each => each.Partition % Partitions)

@@ -6,6 +6,7 @@ namespace ActorBroker.Tests.Unit.Core.Groups;
 
 /// <summary>Runs clients of both protocols in one group, which come, go, lose responses and are slow, while topics change, appends fail and
 /// the coordinator restarts.</summary>
+[Trait("Category", "Property")]
 public class ConsumerGroupProperties
 {
     [Fact]

@@ -8,6 +8,7 @@ using ActorBroker.Protocol.Assignors;
 namespace ActorBroker.Tests.Unit.Core.Groups;
 
 /// <summary>Checks invariants of a group under random requests, slow and failing appends, and restarts.</summary>
+[Trait("Category", "Property")]
 public class GroupProperties
 {
     /// <param name="brokerAssigns">The coordinator assigns the partitions, and topics change.</param>

@@ -114,6 +114,7 @@ public class OffsetsRecordCodecTests
     public void A_malformed_record_throws_a_WireException(string key, string value) => Assert.Throws<WireException>(() => Read(key, value));
 
     [Fact]
+    [Trait("Category", "Property")]
     public void Written_records_are_read_back() => Prop.ForAll(Records().ToArbitrary(), record =>
     {
         var (key, value) = OffsetsRecordCodec.Write(record);

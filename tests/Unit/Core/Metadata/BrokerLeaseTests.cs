@@ -186,6 +186,7 @@ public class BrokerLeaseTests
     }
 
     [Fact]
+    [Trait("Category", "Property")]
     public void The_lease_ends_at_the_latest_when_the_limit_has_passed_since_the_last_answered_request() =>
         Prop.ForAll(Gen.Choose(0, int.MaxValue).ToArbitrary(), seed =>
         {

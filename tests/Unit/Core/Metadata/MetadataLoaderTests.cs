@@ -14,6 +14,7 @@ public class MetadataLoaderTests
     private const int Events = 60;
 
     [Fact]
+    [Trait("Category", "Property")]
     public void After_lost_repeated_and_reordered_messages_the_image_is_an_earlier_one_until_the_gap_is_closed() => Prop.ForAll(
         Gen.Choose(0, int.MaxValue).ToArbitrary(), seed =>
     {

@@ -12,6 +12,7 @@ namespace ActorBroker.Tests.Unit.Core.Mirroring;
 public class CopiedBatchesTests
 {
     [Fact]
+    [Trait("Category", "Property")]
     public void A_copy_has_each_batch_of_its_source_and_no_holes() =>
         Prop.ForAll<byte, (byte Gap, byte Count)[]>(CheckCopy).Check(Runs.Of(200));
 

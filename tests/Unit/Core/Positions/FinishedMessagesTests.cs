@@ -59,6 +59,7 @@ public sealed class FinishedMessagesTests
     }
 
     [Fact]
+    [Trait("Category", "Property")]
     public void Compaction_removes_only_messages_that_the_next_leader_would_not_deliver() => ForAnySeed(seed =>
     {
         const int Count = 60;

@@ -6,6 +6,7 @@ using FsCheck.Fluent;
 
 namespace ActorBroker.Tests.Unit.Core.Positions;
 
+[Trait("Category", "Property")]
 public sealed class PositionStoreProperties
 {
     private const int LogLength = 300;

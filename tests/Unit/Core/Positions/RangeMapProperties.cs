@@ -4,6 +4,7 @@ using FsCheck.Fluent;
 
 namespace ActorBroker.Tests.Unit.Core.Positions;
 
+[Trait("Category", "Property")]
 public sealed class RangeMapProperties
 {
     /// <summary>The map grows to several chunks, and then larger changes remove and join them.</summary>

@@ -12,6 +12,7 @@ public sealed class AdmissionsTests
 
     /// <summary>Publishers ask, append and release in any order, while a consumer takes messages.</summary>
     [Fact]
+    [Trait("Category", "Property")]
     public void The_queue_never_exceeds_its_limits_and_rejects_only_what_does_not_fit() =>
         Prop.ForAll(Gen.Choose(0, int.MaxValue).ToArbitrary(), seed =>
         {

@@ -15,14 +15,17 @@ namespace ActorBroker.Tests.Unit.Core.Queues;
 public sealed class PriorityProperties
 {
     [Fact]
+    [Trait("Category", "Property")]
     public void Each_leader_delivers_by_priority_with_exact_counts_and_a_small_position() =>
         Prop.ForAll(Gen.Choose(0, int.MaxValue).ToArbitrary(), seed => new Run(new(seed), deletes: false).ToEnd()).Check(Runs.Of(100));
 
     [Fact]
+    [Trait("Category", "Property")]
     public void Deleted_records_leave_the_queue_and_its_position() =>
         Prop.ForAll(Gen.Choose(0, int.MaxValue).ToArbitrary(), seed => new Run(new(seed), deletes: true).ToEnd()).Check(Runs.Of(100));
 
     [Fact]
+    [Trait("Category", "Property")]
     public void Messages_that_a_scan_holds_survive_a_failover_with_their_counts() =>
         Prop.ForAll(Gen.Choose(0, int.MaxValue).ToArbitrary(), seed => new Run(new(seed), deletes: false, scans: true).ToEnd())
             .Check(Runs.Of(100));

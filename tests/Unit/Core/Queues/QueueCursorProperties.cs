@@ -10,6 +10,7 @@ namespace ActorBroker.Tests.Unit.Core.Queues;
 public sealed class QueueCursorProperties
 {
     [Fact]
+    [Trait("Category", "Property")]
     public void Each_leader_counts_and_loads_exactly_the_unfinished_records_of_a_log_with_gaps() =>
         Prop.ForAll(Gen.Choose(0, int.MaxValue).ToArbitrary(), seed =>
         {
@@ -41,6 +42,7 @@ public sealed class QueueCursorProperties
 
     /// <summary>The lanes respond in any order, and retention deletes records at any time.</summary>
     [Fact]
+    [Trait("Category", "Property")]
     public void Each_record_is_delivered_in_order_or_counted_as_deleted() => Prop.ForAll(Gen.Choose(0, int.MaxValue).ToArbitrary(), seed =>
     {
         var random = new Random(seed);

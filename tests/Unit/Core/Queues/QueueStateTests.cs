@@ -10,6 +10,7 @@ namespace ActorBroker.Tests.Unit.Core.Queues;
 public sealed class QueueStateTests
 {
     [Fact]
+    [Trait("Category", "Property")]
     public void Each_message_is_waiting_or_held_once_or_accepted_or_dead_and_frees_its_memory() =>
         Prop.ForAll(Gen.Choose(0, int.MaxValue).ToArbitrary(), seed =>
         {

@@ -5,6 +5,7 @@ namespace ActorBroker.Tests.Unit.Core.Quorum;
 
 /// <summary>Voters and rival candidates with faults of all kinds; <see cref="QuorumWorld"/> checks the invariants after every
 /// step.</summary>
+[Trait("Category", "Property")]
 public sealed class QuorumProperties
 {
     [Fact]

@@ -12,6 +12,7 @@ public sealed class FollowerSessionTests
     private static readonly TimeSpan Backoff = TimeSpan.FromMilliseconds(20);
 
     [Fact]
+    [Trait("Category", "Property")]
     public void The_leader_always_knows_the_wanted_partitions_and_their_fetch_offsets() =>
         Prop.ForAll<int[]>(steps =>
         {

@@ -6,6 +6,7 @@ using FsCheck.Fluent;
 
 namespace ActorBroker.Tests.Unit.Core.Replication;
 
+[Trait("Category", "Property")]
 public sealed class KeySequencesTests
 {
     /// <summary>The model copies all numbers for each batch, and keeps the copy only if each record's conditions hold.</summary>

@@ -8,6 +8,7 @@ using static ActorBroker.Tests.Unit.Core.Replication.TestPartition;
 namespace ActorBroker.Tests.Unit.Core.Replication;
 
 /// <summary>Random events at a leader with two followers.</summary>
+[Trait("Category", "Property")]
 public sealed class LeaderStateProperties
 {
     [Fact]

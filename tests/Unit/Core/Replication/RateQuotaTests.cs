@@ -10,6 +10,7 @@ public sealed class RateQuotaTests
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
     [Fact]
+    [Trait("Category", "Property")]
     public void In_any_time_no_more_bytes_pass_than_the_rate_allows() =>
         Prop.ForAll(
             (from rate in Gen.Choose(1, 10_000)

@@ -3,6 +3,7 @@ using FsCheck.Fluent;
 
 namespace ActorBroker.Tests.Unit.Core.Replication;
 
+[Trait("Category", "Property")]
 public sealed class ReplicationProperties
 {
     /// <summary><see cref="ReplicationWorld"/> checks its invariants after every step.</summary>

@@ -9,6 +9,7 @@ public class ScheduleProperties
 {
     /// <summary>Random records, rounds, restarts and deletions of the log's start, with a clock that also jumps back.</summary>
     [Fact]
+    [Trait("Category", "Property")]
     public void Each_record_leaves_once_in_due_order_and_never_early_although_leaders_change() =>
         Check.One(
             Runs.Of(2000),

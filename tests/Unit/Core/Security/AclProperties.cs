@@ -24,6 +24,7 @@ public class AclProperties
         select new Acl(type, name, pattern, principal, host, operation, permission);
 
     [Fact]
+    [Trait("Category", "Property")]
     public void Permissions_are_those_that_a_search_of_all_acls_finds() =>
         Prop.ForAll(
             (from acls in AnyAcl.ListOf()
@@ -54,6 +55,7 @@ public class AclProperties
             }).Check(Runs.Of(3000));
 
     [Fact]
+    [Trait("Category", "Property")]
     public void A_permission_for_any_topic_exists_if_there_is_a_name_with_this_permission() =>
         Prop.ForAll(
             (from acls in AnyAcl.ListOf()

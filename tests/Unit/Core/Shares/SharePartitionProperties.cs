@@ -11,6 +11,7 @@ using FsCheck.Fluent;
 namespace ActorBroker.Tests.Unit.Core.Shares;
 
 /// <summary>Random members acquire, acknowledge, lose and forget records. A model has the state of each single record.</summary>
+[Trait("Category", "Property")]
 public sealed class SharePartitionProperties
 {
     [Fact]

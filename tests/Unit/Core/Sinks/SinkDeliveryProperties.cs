@@ -8,6 +8,7 @@ using static ActorBroker.Core.Sinks.SinkEffect;
 
 namespace ActorBroker.Tests.Unit.Core.Sinks;
 
+[Trait("Category", "Property")]
 public sealed class SinkDeliveryProperties
 {
     /// <summary>The target fails or rejects records, reads fail, retention deletes records, and leaders change at any step.</summary>

@@ -184,6 +184,7 @@ public sealed class TransactionalProducerTests
 
     /// <summary>Several producers use the id, the log refuses appends, markers get lost, and the coordinator restarts.</summary>
     [Fact]
+    [Trait("Category", "Property")]
     public void Each_transaction_ends_in_one_way_in_all_its_partitions() =>
         Prop.ForAll(Gen.Choose(0, int.MaxValue).ToArbitrary(), Run).Check(Runs.Of(100));
 

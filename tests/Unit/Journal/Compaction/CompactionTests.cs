@@ -361,6 +361,7 @@ public sealed class CompactionTests
 
     /// <summary>Random appends, compactions, truncations and restarts, with tables of keys that are too small.</summary>
     [Fact]
+    [Trait("Category", "Property")]
     public void The_log_has_what_a_simple_model_keeps() => ForAnySeed(seed =>
     {
         var random = new Random(seed);

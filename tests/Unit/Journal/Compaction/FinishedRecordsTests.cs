@@ -94,6 +94,7 @@ public sealed class FinishedRecordsTests
 
     /// <summary>Random batches, transactions, leader epochs, finished ranges and restarts. The twin log is never compacted.</summary>
     [Fact]
+    [Trait("Category", "Property")]
     public void A_log_and_its_copy_keep_all_unfinished_records_transactions_producers_and_epochs() => ForAnySeed(seed =>
     {
         var random = new Random(seed);

@@ -19,6 +19,7 @@ public sealed class RepairTests
     private readonly TestDisk _otherDisk = new();
 
     [Fact]
+    [Trait("Category", "Property")]
     public void Two_logs_that_are_damaged_in_different_places_repair_each_other() => Seeds.ForAnySeed(seed =>
     {
         var random = new Random(seed);

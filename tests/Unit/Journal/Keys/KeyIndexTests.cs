@@ -29,6 +29,7 @@ public sealed class KeyIndexTests
 
     /// <summary>The model is a scan of the whole log.</summary>
     [Fact]
+    [Trait("Category", "Property")]
     public void The_index_finds_what_a_scan_finds_after_truncations_compactions_power_cuts_and_damage() => Seeds.ForAnySeed(seed =>
     {
         var random = new Random(seed);

@@ -210,6 +210,7 @@ public sealed class ProducerStatesTests
     }
 
     [Fact]
+    [Trait("Category", "Property")]
     public void Sequence_checks_equal_those_of_a_model_that_keeps_all_batches() => ForAnySeed(seed =>
     {
         var random = new Random(seed);

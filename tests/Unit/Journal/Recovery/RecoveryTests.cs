@@ -17,6 +17,7 @@ public sealed class RecoveryTests
     private readonly TestDisk _disk = new();
 
     [Fact]
+    [Trait("Category", "Property")]
     public void A_log_that_is_truncated_anywhere_recovers_to_a_prefix_of_its_batches() => ForAnySeed(seed =>
     {
         var disk = new TestDisk();
@@ -34,6 +35,7 @@ public sealed class RecoveryTests
     });
 
     [Fact]
+    [Trait("Category", "Property")]
     public void A_log_with_a_flipped_bit_anywhere_recovers_to_a_prefix_of_its_batches() => ForAnySeed(seed =>
     {
         var disk = new TestDisk();
@@ -56,6 +58,7 @@ public sealed class RecoveryTests
     });
 
     [Fact]
+    [Trait("Category", "Property")]
     public void A_flushed_log_that_is_truncated_anywhere_reports_the_damage_and_keeps_its_later_segments() => ForAnySeed(seed =>
     {
         var disk = new TestDisk();
@@ -78,6 +81,7 @@ public sealed class RecoveryTests
     });
 
     [Fact]
+    [Trait("Category", "Property")]
     public void After_a_power_cut_all_flushed_batches_exist_and_no_batch_is_torn() => ForAnySeed(seed =>
     {
         var disk = new TestDisk();
@@ -110,6 +114,7 @@ public sealed class RecoveryTests
     });
 
     [Fact]
+    [Trait("Category", "Property")]
     public void Records_that_recovery_has_truncated_do_not_come_back_after_another_power_cut() => ForAnySeed(seed =>
     {
         var disk = new TestDisk();
@@ -120,6 +125,7 @@ public sealed class RecoveryTests
     });
 
     [Fact]
+    [Trait("Category", "Property")]
     public void Records_of_a_failed_write_do_not_come_back_after_a_power_cut() => ForAnySeed(seed =>
     {
         var disk = new TestDisk();

@@ -13,6 +13,7 @@ public sealed class TruncationTests
     /// <summary>The simulation found a log with a truncated batch, followed by the new leader's batches. The last leader epoch was
     /// right, so the follower saw no divergence.</summary>
     [Fact]
+    [Trait("Category", "Property")]
     public void A_truncated_batch_does_not_return_after_a_power_cut() => ForAnySeed(seed =>
     {
         var disk = new TestDisk();
@@ -28,6 +29,7 @@ public sealed class TruncationTests
     });
 
     [Fact]
+    [Trait("Category", "Property")]
     public void After_appends_truncations_and_restarts_in_any_order_the_log_equals_a_list_of_batches() => ForAnySeed(seed =>
     {
         var random = new Random(seed);

@@ -140,6 +140,7 @@ public sealed class RetentionTests
     }
 
     [Fact]
+    [Trait("Category", "Property")]
     public void Retention_equals_that_of_a_simple_model() => ForAnySeed(seed =>
     {
         var random = new Random(seed);

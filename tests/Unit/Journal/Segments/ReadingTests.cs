@@ -12,6 +12,7 @@ public sealed class ReadingTests
     private readonly TestDisk _disk = new();
 
     [Fact]
+    [Trait("Category", "Property")]
     public void Any_read_finds_the_same_batches_as_a_linear_scan()
     {
         var question =

@@ -11,6 +11,7 @@ public sealed class TimestampTests
     private readonly TestDisk _disk = new();
 
     [Fact]
+    [Trait("Category", "Property")]
     public void The_search_for_a_timestamp_finds_the_same_record_as_a_linear_scan() => ForAnySeed(seed =>
     {
         var random = new Random(seed);

@@ -18,6 +18,7 @@ public sealed class TransactionTests
     /// <summary>A consumer with isolation level read_committed, which skips records as clients do, reads what was committed, whatever
     /// happened to the log.</summary>
     [Fact]
+    [Trait("Category", "Property")]
     public void Consumers_read_only_committed_records_before_the_last_stable_offset() => ForAnySeed(ReadsOnlyCommitted);
 
     /// <summary>Recovery empties the index, the process is killed, the next one stops cleanly, and a power cut brings back the
@@ -68,6 +69,7 @@ public sealed class TransactionTests
     }
 
     [Fact]
+    [Trait("Category", "Property")]
     public void Compaction_keeps_the_last_committed_record_of_each_key() => ForAnySeed(seed =>
     {
         var random = new Random(seed);

@@ -12,6 +12,7 @@ public sealed class AssignorProperties
     [InlineData("range")]
     [InlineData("roundrobin")]
     [InlineData("sticky")]
+    [Trait("Category", "Property")]
     public void Each_partition_has_one_owner_that_subscribes_to_it(string name) =>
         ForAll((topics, members) => AssertOwners(topics, members, AssignorList.Find(name)!.Assign(topics, members)));
 
@@ -47,10 +48,12 @@ public sealed class AssignorProperties
     }
 
     [Fact]
+    [Trait("Category", "Property")]
     public void Sticky_is_as_even_as_subscriptions_allow() =>
         ForAll((topics, members) => AssertEven(members, new StickyAssignor().Assign(topics, members)));
 
     [Fact]
+    [Trait("Category", "Property")]
     public void Sticky_keeps_the_assignment_if_members_and_topics_are_the_same() =>
         ForAll((topics, members) =>
         {
@@ -62,6 +65,7 @@ public sealed class AssignorProperties
 
     /// <summary>Members keep at least their even share of the partitions that they owned.</summary>
     [Fact]
+    [Trait("Category", "Property")]
     public void Sticky_members_keep_their_even_share_through_joins_and_leaves() =>
         Prop.ForAll<int>(seed =>
         {

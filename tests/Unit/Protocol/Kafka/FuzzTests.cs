@@ -7,15 +7,16 @@ namespace ActorBroker.Tests.Unit.Protocol.Kafka;
 /// Random and damaged bytes for the request header and each decoder: they cause only a <see cref="WireException"/>, and
 /// allocations proportional to the input. 50,000 cases; a million with ACTORBROKER_LONG_TESTS=1.
 /// </summary>
+[Trait("Category", "Property")]
 public class FuzzTests
 {
-    private static readonly int Cases = Environment.GetEnvironmentVariable("ACTORBROKER_LONG_TESTS") == "1" ? 1_000_000 : 50_000;
+    private static int Cases() => CaseCounts.FuzzCases(50_000, 1_000_000);
 
     [Fact]
     public void Random_bytes_after_any_header_are_read_or_refused()
     {
         var random = new Random(1);
-        for (var i = 0; i < Cases; i++)
+        for (int i = 0, cases = Cases(); i < cases; i++)
         {
             var codec = Codecs.All[random.Next(Codecs.All.Length)];
             var body = new byte[random.Next(200)];
@@ -30,7 +31,7 @@ public class FuzzTests
     public void Damaged_messages_are_read_or_refused()
     {
         var messages = new RandomMessages(seed: 2);
-        for (var i = 0; i < Cases;)
+        for (int i = 0, cases = Cases(); i < cases;)
         {
             var codec = Codecs.All[messages.Random.Next(Codecs.All.Length)];
             var version = (short)messages.Random.Next(codec.Min, codec.Max + 1);
@@ -43,7 +44,7 @@ public class FuzzTests
     public void Random_frames_are_read_or_refused()
     {
         var random = new Random(3);
-        for (var i = 0; i < Cases; i++)
+        for (int i = 0, cases = Cases(); i < cases; i++)
         {
             var frame = new byte[random.Next(100)];
             random.NextBytes(frame);
@@ -62,7 +63,7 @@ public class FuzzTests
     {
         var codec = Codecs.All.Single(codec => codec.Message == typeof(ProduceRequest));
         var messages = new RandomMessages(seed: 4);
-        for (var i = 0; i < Cases / 5; i++)
+        for (int i = 0, cases = Cases() / 5; i < cases; i++)
         {
             var version = (short)messages.Random.Next(codec.Min, codec.Max + 1);
             var bytes = Damaged(codec.Write(messages.Next(codec, version), version), messages.Random);

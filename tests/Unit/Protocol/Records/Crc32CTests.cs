@@ -40,6 +40,7 @@ public sealed class Crc32CTests
     }
 
     [Fact]
+    [Trait("Category", "Property")]
     public void The_crc_of_any_two_parts_equals_that_of_the_definition() =>
         Prop.ForAll<byte[], int>((bytes, cut) =>
         {

@@ -11,6 +11,7 @@ public sealed class RecordBatchRoundTripTests
 
     [Theory]
     [MemberData(nameof(Codecs))]
+    [Trait("Category", "Property")]
     internal void Any_records_round_trip(CompressionCodec codec) =>
         Prop.ForAll<NonEmptyArray<Written>>(nonEmpty =>
         {

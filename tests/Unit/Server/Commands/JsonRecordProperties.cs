@@ -13,6 +13,7 @@ public sealed class JsonRecordProperties
     private static readonly string[] Awkward = ["a", "\"", "\\", "\n", "\r", "\0", "\u007F", "\u0085", "\u2028", "\u202E", "\uFEFF", "😀"];
 
     [Fact]
+    [Trait("Category", "Property")]
     public void A_record_that_consume_prints_is_parsed_into_the_same_bytes() => Prop.ForAll<int>(seed =>
     {
         var random = new Random(seed);

@@ -8,6 +8,7 @@ namespace ActorBroker.Tests.Unit.Server.Commands;
 public sealed class RedriveProgressProperties
 {
     [Fact]
+    [Trait("Category", "Property")]
     public void The_stored_progress_knows_each_dead_letter_and_its_position_is_the_first_pending_one() =>
         Prop.ForAll<bool[], byte>((pending, start) =>
         {
@@ -20,6 +21,7 @@ public sealed class RedriveProgressProperties
         }).Check(Runs.Of(200));
 
     [Fact]
+    [Trait("Category", "Property")]
     public void Runs_without_gaps_are_exactly_the_pending_dead_letters_and_joined_runs_cover_them() => Prop.ForAll<bool[]>(pending =>
     {
         var expected = pending.Index().Where(each => each.Item).Select(each => each.Index).ToList();
@@ -31,6 +33,7 @@ public sealed class RedriveProgressProperties
     }).Check(Runs.Of(200));
 
     [Fact]
+    [Trait("Category", "Property")]
     public void Foreign_metadata_never_makes_a_redrive_skip_a_dead_letter() => Prop.ForAll<byte[], string>((bytes, text) =>
     {
         foreach (var metadata in new[] { Convert.ToBase64String(bytes), text, Build([true, false, true], start: 0).ToMetadata() })

@@ -12,6 +12,7 @@ public sealed class AlarmTableTests
     private long _nowMs;
 
     [Fact]
+    [Trait("Category", "Property")]
     public void The_receivers_get_starts_in_turn_with_ends_and_finally_know_the_truth() =>
         Prop.ForAll<(bool? Exists, bool IsReachable, bool Restarts)[], bool>((readings, existsAtLast) =>
         {

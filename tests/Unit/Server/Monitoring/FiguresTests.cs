@@ -16,6 +16,7 @@ public sealed class FiguresTests
     private readonly Readings _readings = new();
 
     [Fact]
+    [Trait("Category", "Property")]
     public void The_true_lag_is_always_within_the_bounds_and_exact_only_if_everything_is_known() =>
         Prop.ForAll<(byte End, byte Read, bool IsCommitted, bool HasLeader)[]>(partitions =>
         {

@@ -53,6 +53,7 @@ public sealed class HistoryFilesTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Property")]
     public void A_torn_write_or_a_flipped_bit_loses_only_its_own_sample() => Prop.ForAll<byte, bool>((at, isTorn) =>
     {
         var samples = Enumerable.Range(0, 3).Select(i => SampleFormat.Write(new(i, new() { [Lag.Hash] = i, [5] = 9 }, true))).ToList();

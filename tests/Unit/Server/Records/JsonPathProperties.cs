@@ -11,6 +11,7 @@ public sealed class JsonPathProperties
     private static readonly string[] Segments = [".a", ".b", "['a']", "[0]", "[1]", ".*", "[*]", "..a", "..b", "..*", "..[1]"];
 
     [Fact]
+    [Trait("Category", "Property")]
     public void One_pass_selects_the_same_values_as_a_walk_of_the_tree() => Prop.ForAll<int>(seed =>
     {
         var random = new Random(seed);
@@ -30,6 +31,7 @@ public sealed class JsonPathProperties
     }).Check(Runs.Of(200));
 
     [Fact]
+    [Trait("Category", "Property")]
     public void No_bytes_and_no_path_cause_another_error_than_a_rejection() => Prop.ForAll<byte[], int>((bytes, seed) =>
     {
         var random = new Random(seed);

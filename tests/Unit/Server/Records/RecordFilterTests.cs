@@ -66,6 +66,7 @@ public sealed class RecordFilterTests
         Assert.Equal(new(format, text), RecordDecoders.BuiltIn.Detect("t", Convert.FromHexString(hex), maxBytes: 100));
 
     [Fact]
+    [Trait("Category", "Property")]
     public void Any_bytes_can_be_shown_within_the_limit() => Prop.ForAll<byte[], UnicodeString, byte>((bytes, text, limit) =>
     {
         Assert.Equal("hex", RecordDecoders.BuiltIn.Decode("t", bytes, limit).Last().Format);
