@@ -28,7 +28,7 @@ internal sealed class DurableState
         var rest = new List<NameChange>();
         foreach (var change in _unflushed)
         {
-            if (Path.GetDirectoryName(change.Path) != path && (change.To is null || Path.GetDirectoryName(change.To) != path))
+            if (!IsIn(path, change.Path) && (change.To is null || !IsIn(path, change.To)))
             {
                 rest.Add(change);
                 continue;
@@ -113,6 +113,8 @@ internal sealed class DurableState
     }
 
     private static List<string> Under(IEnumerable<string> paths, string directory) => [.. paths.Where(path => IsUnder(directory, path))];
+
+    private static bool IsIn(string directory, string path) => Path.GetDirectoryName(path.AsSpan()).SequenceEqual(directory);
 
     private static bool IsUnder(string directory, string path) =>
         path.StartsWith(directory, StringComparison.Ordinal)

@@ -191,7 +191,9 @@ internal sealed partial class FaultyFileSystem : ILogFileSystem
         BeforeChange(from);
         lock (_gate)
         {
+            var replaced = FileAt(to);
             _disk.Rename(from, to);
+            if (replaced != FileAt(to)) Forget(replaced);
             _durable?.Rename(from, to);
         }
     }
@@ -211,6 +213,7 @@ internal sealed partial class FaultyFileSystem : ILogFileSystem
         BeforeChange(path);
         lock (_gate)
         {
+            Forget(FileAt(path));
             _disk.DeleteFile(path);
             _durable?.Delete(path);
         }
@@ -251,6 +254,16 @@ internal sealed partial class FaultyFileSystem : ILogFileSystem
             if (held is not null) _locks.Add(held);
             return held;
         }
+    }
+
+    /// <returns>Null if there is no such file, or if this disk does not track what is durable.</returns>
+    private ILogFile? FileAt(string path) =>
+        _durable is not null && _disk.FileExists(path) ? _disk.Open(path, LogFileMode.OpenExisting) : null;
+
+    /// <summary>Lets the garbage collector free a file that has lost its name. A simulation deletes thousands of them.</summary>
+    private void Forget(ILogFile? file)
+    {
+        if (file is not null) _durableFiles.Remove(file);
     }
 
     /// <summary>A file that the process may not use is still there; one on a failed disk is not.</summary>

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+using Akka.Actor;
 using Akka.Dispatch;
 
 namespace ActorBroker.Tests.Simulation.Simulator.World;
@@ -110,10 +112,13 @@ internal sealed partial class SimulatedWorld
     private void RunWork((SimulatedNode Node, IRunnable Run) work, int choice)
     {
         Note(work.Node, choice);
-        if (Trace is not null) Say(work.Node, (work.Run as Mailbox)?.ToString() ?? "runs a piece of work");
+        if (Trace is not null) Say(work.Node, work.Run is Mailbox mailbox ? $"runs {ActorOf(mailbox)?.Self.Path}" : "runs a piece of work");
         SimulatedNode.Current = work.Node;
         work.Run.Run();
     }
+
+    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "get_Actor")]
+    private static extern ActorCell? ActorOf(Mailbox mailbox);
 
     private void Note(SimulatedNode? node, int choice)
     {
