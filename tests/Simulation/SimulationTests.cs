@@ -6,48 +6,38 @@ namespace ActorBroker.Tests.Simulation;
 /// <summary>
 /// Simulates clusters under random faults. <c>ACTORBROKER_SIMULATION_SEEDS=10000</c> runs more seeds,
 /// <c>ACTORBROKER_SIMULATION_FROM=300</c> starts with another seed, and <c>ACTORBROKER_SIMULATION_SEED=17</c> runs a single one
-/// with a trace in a file.
+/// with a trace in a file. <c>ACTORBROKER_SIMULATION_SECONDS=600</c> searches for that long, and prefers seeds with disk faults.
 /// </summary>
 public sealed class SimulationTests(Simulators simulators, ITestOutputHelper output) : IClassFixture<Simulators>
 {
     private const int DefaultSeeds = 2;
-    private const int MinSeedsOfACase = 6;
 
-    /// <summary>A case must end within the test runner's timeout, also on a busy machine.</summary>
-    private const int MaxSeedsOfACase = 24;
-
-    /// <summary>First and last seed of each case.</summary>
-    public static TheoryData<int, int> Ranges()
+    [Fact]
+    public async Task A_cluster_keeps_its_promises_under_the_faults_of_seeds()
     {
-        if (Number("ACTORBROKER_SIMULATION_SEED") is { } only) return new() { { only, only } };
         var first = Number("ACTORBROKER_SIMULATION_FROM") ?? 0;
-        var end = first + (Number("ACTORBROKER_SIMULATION_SEEDS") ?? DefaultSeeds);
-        var ranges = new TheoryData<int, int>();
-        // One simulator is idle at the end of each case, so a long run has larger cases.
-        var size = Math.Clamp((end - first) / 4, MinSeedsOfACase, MaxSeedsOfACase);
-        for (var from = first; from < end; from += size) ranges.Add(from, Math.Min(from + size, end) - 1);
-        return ranges;
-    }
-
-    [Theory]
-    [MemberData(nameof(Ranges))]
-    public async Task A_cluster_keeps_its_promises_under_the_faults_of_seeds(int from, int to)
-    {
-        var isTraced = Number("ACTORBROKER_SIMULATION_SEED") is not null;
-        var commands = Enumerable.Range(from, to - from + 1).Select(seed => isTraced ? $"{seed} {TraceOf(seed)}" : $"{seed}");
-        var (passed, failed) = await simulators.RunAsync(commands);
-        output.WriteLine(passed);
-        if (isTraced) output.WriteLine($"Trace: {TraceOf(from)}");
-        Assert.True(failed.Length == 0, failed);
+        if (Number("ACTORBROKER_SIMULATION_SEED") is { } only)
+        {
+            output.WriteLine($"Trace: {TraceOf(only)}");
+            AssertPassed(await simulators.RunAsync([$"{only} {TraceOf(only)}"]));
+        }
+        else if (Number("ACTORBROKER_SIMULATION_SECONDS") is { } seconds)
+        {
+            var search = new TimedSearch(TimeSpan.FromSeconds(seconds));
+            var reports = await simulators.RunAsync(search.SeedsFrom(first).Select(seed => $"aimed {seed}"));
+            simulators.Announce(search.Summary(reports.Passed.Length + reports.Failed.Length, $"simulation seeds (from {first})"));
+            AssertPassed(reports);
+        }
+        else
+        {
+            var seeds = Enumerable.Range(first, Number("ACTORBROKER_SIMULATION_SEEDS") ?? DefaultSeeds);
+            AssertPassed(await simulators.RunAsync(seeds.Select(seed => $"{seed}")));
+        }
     }
 
     [Fact]
     [Trait("Category", "Slow")]
-    public async Task Earlier_failures_of_the_simulation_do_not_return()
-    {
-        var (_, failed) = await simulators.RunAsync(["regressions"]);
-        Assert.True(failed.Length == 0, failed);
-    }
+    public async Task Earlier_failures_of_the_simulation_do_not_return() => AssertPassed(await simulators.RunAsync(["regressions"]));
 
     /// <summary>So a failure in CI can be reproduced elsewhere.</summary>
     [Theory]
@@ -63,6 +53,13 @@ public sealed class SimulationTests(Simulators simulators, ITestOutputHelper out
         var runs = await simulators.RunEachAsync($"{seed}", $"{seed} {trace}");
         File.Delete(trace);
         Assert.Equal(runs[0], runs[1]);
+    }
+
+    private void AssertPassed((string[] Passed, string[] Failed) reports)
+    {
+        if (reports.Failed.Length > 0) Assert.Fail(string.Concat(reports.Failed));
+        Assert.NotEmpty(reports.Passed);
+        output.WriteLine(string.Concat(reports.Passed));
     }
 
     private static string TraceOf(int seed) => Path.Combine(Path.GetTempPath(), $"actorbroker-simulation-{seed}.log");

@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text;
+using Xunit.Abstractions;
+using Xunit.Sdk;
 
 namespace ActorBroker.Tests.Simulation;
 
@@ -8,9 +10,12 @@ namespace ActorBroker.Tests.Simulation;
 /// after a crash.</summary>
 internal sealed class SimulatorProcess : IDisposable
 {
-    /// <summary>A seed takes about two seconds, but up to a hundred times as long on a busy machine. The limit is shorter than
-    /// the test runner's own timeout, so that the report names the seed.</summary>
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(7);
+    /// <summary>The CPU time that a command may use without printing a line. A seed needs a few seconds. Elapsed time says little,
+    /// because the CI scripts give the simulators only idle time.</summary>
+    private static readonly TimeSpan CpuLimit = TimeSpan.FromMinutes(3);
+
+    /// <summary>A command that uses no CPU time for this long is deadlocked.</summary>
+    private static readonly TimeSpan IdleLimit = TimeSpan.FromMinutes(5);
 
     private static readonly string Program = Repository.TestProgram("Simulation", "Simulator");
 
@@ -23,22 +28,21 @@ internal sealed class SimulatorProcess : IDisposable
         if (_process is null or { HasExited: true }) Start();
         await _process!.StandardInput.WriteLineAsync(command);
         var report = new StringBuilder();
-        using var limit = new CancellationTokenSource(Limit);
         try
         {
-            while (await _process.StandardOutput.ReadLineAsync(limit.Token) is { } line)
+            while (await ReadLineAsync(_process) is { } line)
             {
                 if (line == "passed") return (true, report.ToString());
                 report.AppendLine(line);
                 if (line.StartsWith("failed", StringComparison.Ordinal)) return (false, report.ToString());
             }
-            await _process.WaitForExitAsync(limit.Token);
+            await _process.WaitForExitAsync().WaitAsync(IdleLimit);
             return (false, $"{report}{command}: the program ended with {_process.ExitCode}\n{_errors}");
         }
-        catch (OperationCanceledException)
+        catch (TimeoutException e)
         {
             Dispose();
-            return (false, $"{report}{command}: not done after {Limit}");
+            return (false, $"{report}{command}: {e.Message}");
         }
     }
 
@@ -48,6 +52,29 @@ internal sealed class SimulatorProcess : IDisposable
         _process.Kill();
         _process.Dispose();
         _process = null;
+    }
+
+    /// <exception cref="TimeoutException">The process is deadlocked or in an endless loop.</exception>
+    private static async Task<string?> ReadLineAsync(Process process)
+    {
+        var line = process.StandardOutput.ReadLineAsync();
+        var first = CpuTimeOf(process);
+        var last = first;
+        while (await Task.WhenAny(line, Task.Delay(IdleLimit)) != line)
+        {
+            var now = CpuTimeOf(process);
+            if (now == last) throw new TimeoutException($"deadlocked for {IdleLimit}");
+            if (now - first > CpuLimit) throw new TimeoutException($"not done after {now - first} of CPU time");
+            last = now;
+        }
+        return await line;
+    }
+
+    /// <returns>Null if the process has exited.</returns>
+    private static TimeSpan? CpuTimeOf(Process process)
+    {
+        process.Refresh();
+        return process.HasExited ? null : process.TotalProcessorTime;
     }
 
     private void Start()
@@ -66,24 +93,33 @@ internal sealed class SimulatorProcess : IDisposable
 }
 
 /// <summary>Two simulators, which all tests share.</summary>
-public sealed class Simulators : IDisposable
+public sealed class Simulators(IMessageSink console) : IDisposable
 {
     private readonly SimulatorProcess[] _all = [new(), new()];
 
-    /// <summary>Runs commands in parallel, each on the next free simulator.</summary>
-    /// <returns>The reports of the passed and of the failed commands.</returns>
-    public async Task<(string Passed, string Failed)> RunAsync(IEnumerable<string> commands)
+    /// <summary>Runs commands in parallel. Each is taken from the sequence only when a simulator is free.</summary>
+    /// <returns>The reports of the passed and of the failed commands, except empty ones.</returns>
+    public async Task<(string[] Passed, string[] Failed)> RunAsync(IEnumerable<string> commands)
     {
-        var left = new ConcurrentQueue<string>(commands);
+        using var left = commands.GetEnumerator();
+        var gate = new Lock();
         var reports = new ConcurrentQueue<(bool Passed, string Report)>();
         await Task.WhenAll(_all.Select(async simulator =>
         {
-            while (left.TryDequeue(out var command)) reports.Enqueue(await simulator.RunAsync(command));
+            while (Next() is { } command) reports.Enqueue(await simulator.RunAsync(command));
         }));
         return (Reports(true), Reports(false));
 
-        string Reports(bool passed) => string.Concat(reports.Where(r => r.Passed == passed).Select(r => r.Report));
+        string? Next()
+        {
+            lock (gate) return left.MoveNext() ? left.Current : null;
+        }
+
+        string[] Reports(bool passed) => [.. reports.Where(r => r.Passed == passed && r.Report.Length > 0).Select(r => r.Report)];
     }
+
+    /// <summary>Prints a line even if the test passes.</summary>
+    public void Announce(string line) => console.OnMessage(new DiagnosticMessage(line));
 
     /// <summary>Runs one command on each simulator.</summary>
     /// <returns>Both reports.</returns>

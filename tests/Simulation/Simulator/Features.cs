@@ -108,6 +108,15 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
         bool Has(string feature, int percent) => Draw(seed, feature, 100) < percent;
     }
 
+    /// <summary>Returns whether a search runs a seed. Nearly all failures involve disks, so a search keeps every seed with lying disks,
+    /// half of the others that have failing disks, and a sixth of the rest. What a seed does is the same either way.</summary>
+    public static bool IsAimedAt(int seed) => Of(seed) switch
+    {
+        { LyingDisks: true } => true,
+        { Disks: > 1 } => Draw(seed, nameof(IsAimedAt), 2) == 0,
+        _ => Draw(seed, nameof(IsAimedAt), 6) == 0,
+    };
+
     /// <summary>A generator that is independent of the world's, for the faults of one feature.</summary>
     public static Random RandomOf(int seed, string feature) => new(Draw(seed, $"{feature} faults", int.MaxValue));
 

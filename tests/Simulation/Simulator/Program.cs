@@ -7,8 +7,9 @@ namespace ActorBroker.Tests.Simulation.Simulator;
 /// <summary>
 /// Runs simulations. A command is <c>17</c> (one seed), <c>17 FILE</c> (with a trace in a file), <c>300-999</c> (a range of
 /// seeds), <c>lying-disks 300-999</c>, <c>windows 300-999</c>, <c>mirrors 300-999</c> or <c>backups 300-999</c> (only the seeds with
-/// that feature), <c>partitions 100000</c> (<see cref="ManyPartitions"/>) or <c>regressions [PART OF A NAME]</c>. The last line of the
-/// output is <see cref="Passed"/>, or starts with <see cref="Failed"/> and names the failed seeds.
+/// that feature), <c>aimed 300-999</c> (<see cref="Features.IsAimedAt"/>), <c>partitions 100000</c> (<see cref="ManyPartitions"/>) or
+/// <c>regressions [PART OF A NAME]</c>. The last line of the output is <see cref="Passed"/>, or starts with <see cref="Failed"/> and
+/// names the failed seeds.
 /// </summary>
 /// <remarks>The command is on the command line, and the exit code is 0 or 1. Without arguments, commands are read from standard
 /// input, one in each line, so that a test can run many seeds in one process.</remarks>
@@ -31,6 +32,7 @@ internal static class Program
         {
             ["regressions"] => RunRegressions(""),
             ["regressions", var part] => RunRegressions(part),
+            ["aimed", var seeds] => RunSeeds([.. seeds.Split('-').Select(Number)], Features.IsAimedAt),
             ["lying-disks", var seeds] => RunSeeds([.. seeds.Split('-').Select(Number)], seed => Features.Of(seed).LyingDisks),
             ["windows", var seeds] => RunSeeds([.. seeds.Split('-').Select(Number)], seed => Features.Of(seed).Windows),
             ["mirrors", var seeds] => RunSeeds([.. seeds.Split('-').Select(Number)], seed => Features.Of(seed).Mirror),
@@ -80,10 +82,13 @@ internal static class Program
 
     private static List<string> RunRegressions(string partOfName)
     {
+        var regressions = Array.FindAll(
+            typeof(Regressions).GetMethods(BindingFlags.Public | BindingFlags.Static),
+            regression => regression.Name.Contains(partOfName, StringComparison.Ordinal));
+        if (regressions.Length == 0) return [$"no regression has '{partOfName}' in its name"];
         var failed = new List<string>();
-        foreach (var regression in typeof(Regressions).GetMethods(BindingFlags.Public | BindingFlags.Static))
+        foreach (var regression in regressions)
         {
-            if (!regression.Name.Contains(partOfName, StringComparison.Ordinal)) continue;
             try
             {
                 regression.Invoke(null, null);

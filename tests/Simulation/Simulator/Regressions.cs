@@ -190,6 +190,17 @@ internal static partial class Regressions
         }
     }
 
+    public static void A_search_prefers_lying_disks_and_still_runs_the_other_kinds_of_seed()
+    {
+        Features[] aimed = [.. Enumerable.Range(0, 2000).Where(Features.IsAimedAt).Select(Features.Of)];
+        Assert.InRange(PercentOf(features => features.LyingDisks), 65, 80);
+        Assert.InRange(PercentOf(features => features.Windows), 5, 15);
+        Assert.InRange(PercentOf(features => features is { LyingDisks: false, Disks: 2 }), 10, 20);
+        Assert.InRange(PercentOf(features => features is { LyingDisks: false, Disks: 1 }), 10, 20);
+
+        int PercentOf(Func<Features, bool> has) => 100 * aimed.Count(has) / aimed.Length;
+    }
+
     private static long[] MembersAt(SimulatedBroker broker) =>
         [.. Akka.Cluster.Cluster.Get(broker.Node!.System).State.Members.Select(member => (long)member.UniqueAddress.Uid)];
 

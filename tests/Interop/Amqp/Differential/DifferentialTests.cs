@@ -1,3 +1,5 @@
+using Xunit.Abstractions;
+
 namespace ActorBroker.Tests.Interop.Amqp.Differential;
 
 /// <summary>The same methods get the same answers from RabbitMQ and from this broker. The sequences avoid the differences that
@@ -7,21 +9,27 @@ public sealed class DifferentialTests(AmqpBroker broker, Oracle rabbit) : IClass
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(Setting("TIMEOUT", 30));
     private static readonly Step[] _mistakes = Mistakes.All(new(0, 1));
 
-    public static TheoryData<int> Seeds { get; } = [.. Enumerable.Range(Setting("FROM", 0), Setting("SEEDS", 30))];
+    /// <summary>If this is set, a theory has one case, which continues with the following seeds for this long.</summary>
+    private static readonly int _searchSeconds = Setting("SECONDS", 0);
+
+    public static TheoryData<int> Seeds { get; } = [.. Enumerable.Range(Setting("FROM", 0), _searchSeconds > 0 ? 1 : Setting("SEEDS", 30))];
 
     public static TheoryData<int> MistakeNumbers { get; } = [.. Enumerable.Range(0, _mistakes.Length)];
 
     [SkippableTheory]
-    [MemberData(nameof(Seeds))]
     [InlineData(635923196)] // A channel closes while it holds messages from both basic.get and a consumer.
     [InlineData(990525216)] // A requeued message overflows a priority queue whose head has a higher priority.
     [InlineData(929256780)] // A queue is bound twice with the same arguments, and unbound once.
-    public void A_random_sequence_gets_the_same_answers(int seed) => Compare(seed, (choose, known) => new Sequence(choose, known));
+    public void An_earlier_mismatch_does_not_return(int seed) => CompareRandom(seed);
+
+    [SkippableTheory]
+    [MemberData(nameof(Seeds))]
+    public void A_random_sequence_gets_the_same_answers(int seed) => CompareFrom(seed, CompareRandom);
 
     [SkippableTheory]
     [MemberData(nameof(Seeds))]
     public void Transactions_priorities_and_limits_of_a_classic_or_quorum_queue_get_the_same_answers(int seed) =>
-        Compare(seed, (choose, known) => new SingleQueueSequence(choose, known, isQuorum: seed % 3 == 0), ignoresConsumers: true);
+        CompareFrom(seed, CompareSingleQueue);
 
     [SkippableTheory]
     [MemberData(nameof(MistakeNumbers))]
@@ -43,6 +51,35 @@ public sealed class DifferentialTests(AmqpBroker broker, Oracle rabbit) : IClass
         Assert.DoesNotContain(names, name => !page.Contains($"| `{name}` |", StringComparison.Ordinal));
     }
 
+    /// <summary>A search ends at its first failure, which may have left queues or bindings behind.</summary>
+    private void CompareFrom(int first, Action<int> compare)
+    {
+        if (_searchSeconds == 0)
+        {
+            compare(first);
+            return;
+        }
+        var search = new TimedSearch(TimeSpan.FromSeconds(_searchSeconds));
+        var count = 0;
+        try
+        {
+            foreach (var seed in search.SeedsFrom(first))
+            {
+                count++;
+                compare(seed);
+            }
+        }
+        finally
+        {
+            rabbit.Announce(search.Summary(count, $"AMQP sequences (seeds {first} to {first + count - 1})"));
+        }
+    }
+
+    private void CompareRandom(int seed) => Compare(seed, (choose, known) => new Sequence(choose, known));
+
+    private void CompareSingleQueue(int seed) =>
+        Compare(seed, (choose, known) => new SingleQueueSequence(choose, known, isQuorum: seed % 3 == 0), ignoresConsumers: true);
+
     private void Compare(int seed, Func<Choices, Session, ISequence> sequenceOf, bool ignoresConsumers = false)
     {
         using var comparison = new Comparison(rabbit.Uri, broker, _timeout) { IgnoresConsumers = ignoresConsumers };
@@ -58,13 +95,16 @@ public sealed class DifferentialTests(AmqpBroker broker, Oracle rabbit) : IClass
 }
 
 /// <summary>The RabbitMQ that all sequences share.</summary>
-public sealed class Oracle : IAsyncLifetime
+public sealed class Oracle(IMessageSink console) : IAsyncLifetime
 {
     private RabbitServer? _server;
 
     public Uri Uri => Server.Uri;
 
     internal RabbitServer Server => _server ?? throw new SkipException(RabbitServer.Missing);
+
+    /// <summary>Prints a line even if the test passes.</summary>
+    public void Announce(string line) => console.OnMessage(new Xunit.Sdk.DiagnosticMessage(line));
 
     public async Task InitializeAsync() => _server = RabbitServer.IsInstalled ? await RabbitServer.StartAsync() : null;
 
