@@ -88,6 +88,9 @@ internal sealed class BatchWalk(ILogFile file, WalkBounds bounds) : IDisposable
     /// <summary>True if the disk has failed to read a block, which the walk has then treated as corrupt.</summary>
     public bool HasUnreadableBlocks => _chunk.HasUnreadableBlocks;
 
+    /// <inheritdoc cref="ChunkReader.UnreadableEnd"/>
+    public long UnreadableEnd => _chunk.UnreadableEnd;
+
     /// <summary>The current batch's bytes, which are valid until the next call.</summary>
     public ReadOnlySpan<byte> Bytes => _chunk.At(Position, (int)Header.TotalBytes)[..(int)Header.TotalBytes];
 

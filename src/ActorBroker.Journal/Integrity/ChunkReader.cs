@@ -22,6 +22,9 @@ internal sealed class ChunkReader(ILogFile file, long end, long? neededEnd = nul
 
     public bool HasUnreadableBlocks => _unreadableBlocks > 0;
 
+    /// <summary>The position after the last block that the disk has failed to read, or 0 if there is none.</summary>
+    public long UnreadableEnd { get; private set; }
+
     /// <summary>Returns the buffered bytes from the position on, which are valid until the next call.</summary>
     /// <returns>At least <paramref name="atLeast"/> bytes, unless the file ends before.</returns>
     /// <exception cref="IOException">The disk has failed.</exception>
@@ -73,6 +76,7 @@ internal sealed class ChunkReader(ILogFile file, long end, long? neededEnd = nul
             catch (IOException e) when (LogStorageException.IsOfDisk(e) && ++_unreadableBlocks <= MaxUnreadableBlocks)
             {
                 block.Fill(byte.MaxValue);
+                UnreadableEnd = Math.Max(UnreadableEnd, position + done + block.Length);
             }
             done += block.Length;
         }

@@ -227,6 +227,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
                 segment.Seal();
                 return true;
             }
+            RejectUnreadableTail(segment, batches);
             TruncateTail(segment, file);
             return false;
         }
@@ -281,6 +282,17 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
         foreach (var hidden in _savedEpochs.Epochs.Entries.Where(entry => gap.Contains(entry.StartOffset)))
             _epochs = _epochs.Assign(hidden.Epoch, hidden.StartOffset);
         return true;
+    }
+
+    /// <summary>The next read may succeed, so a read error must not truncate the only copy of flushed or committed records.</summary>
+    /// <remarks>Later records count as torn. After a failed flush, ext4 fails to read their blocks until it is mounted again.</remarks>
+    private void RejectUnreadableTail(LogSegment segment, BatchWalk batches)
+    {
+        if (config.IsReplicated || batches.UnreadableEnd <= segment.SizeBytes) return;
+        if (_logEnd >= Offset.Max(FlushedEnd, checkpoint.HighWatermark)) return;
+        throw new LogStorageException(LogStorageFailure.Corrupt, segment.Path,
+            $"Failed to read '{segment.Path}' after byte {segment.SizeBytes}, and there is no other copy of its records. Repair the "
+            + $"disk, or discard the records from offset {_logEnd} on by truncating the file to that size.");
     }
 
     private void TruncateTail(LogSegment segment, ILogFile file)

@@ -81,6 +81,20 @@ public sealed partial class CorruptionTests
         Assert.Null(log.Damage.LostTail);
     }
 
+    [Fact]
+    public void Recovery_does_not_truncate_the_only_copy_of_a_log_because_of_a_read_error()
+    {
+        using (var filled = _disk.Open()) filled.AppendMany(200);
+        _disk.Files.MakeUnreadable(_disk.PathOf(0), (199 * BatchBytes)..(200 * BatchBytes));
+        var committed = CheckpointedOffsets.None with { HighWatermark = new(200) };
+        var failure = Assert.Throws<LogStorageException>(() => _disk.Open(checkpoint: committed));
+        Assert.Contains("Failed to read", failure.Message, StringComparison.Ordinal);
+
+        _disk.Files.MakeUnreadable(_disk.PathOf(0), 0..0);
+        using var log = _disk.Open(checkpoint: committed);
+        Assert.Equal(200, log.ReadAll().Count);
+    }
+
     [Theory]
     [InlineData(0, 20)]
     [InlineData(30, 8192)]
