@@ -246,7 +246,7 @@ public sealed class LocalStore : IAsyncDisposable
 
     private LocalQueue Open(TopicPartition name)
     {
-        var queue = new LocalQueue(_directory, _options.Files, name, _config, _time.GetUtcNow().ToUnixTimeMilliseconds());
+        var queue = new LocalQueue(_directory, _options.Files, name, _config, _time.GetUtcNow().ToUnixTimeMilliseconds(), _logger);
         _queues[name] = queue;
         _storedBytes += queue.Journal.SizeBytes;
         if (name.Topic == Refused) return queue;

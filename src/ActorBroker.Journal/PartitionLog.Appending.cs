@@ -109,7 +109,7 @@ internal sealed partial class PartitionLog
         catch (Exception e) when (LogStorageException.IsStorageError(e))
         {
             DropStaged();
-            throw LogStorageException.From(e, Directory, "Appending to");
+            throw Failed(e, "Appending to");
         }
     }
 

@@ -154,7 +154,7 @@ internal sealed partial class PartitionLog
         }
         catch (Exception e) when (LogStorageException.IsStorageError(e))
         {
-            throw LogStorageException.From(e, Directory, "Maintaining");
+            throw Failed(e, "Maintaining");
         }
     }
 

@@ -377,8 +377,16 @@ internal sealed partial class PartitionLog : IDisposable
         }
         catch (Exception e) when (LogStorageException.IsStorageError(e))
         {
-            throw LogStorageException.From(e, Directory, doing);
+            throw Failed(e, doing);
         }
+    }
+
+    /// <summary>Wraps a storage error. A failed flush of any of the log's files takes the log offline, so that no retry can
+    /// succeed.</summary>
+    private LogStorageException Failed(Exception cause, string doing)
+    {
+        if (!IsOffline && LogStorageException.IsFailedFlush(cause)) Fail(cause);
+        return LogStorageException.From(cause, Directory, doing);
     }
 
     private void ThrowIfUnusable()

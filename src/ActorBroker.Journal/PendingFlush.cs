@@ -95,7 +95,7 @@ internal sealed class PendingFlush
     {
         // A step is not worth a file handle, and a failure to get one would take the log offline.
         if (Step is { File.IsOpen: true } step) WriteInPieces(step);
-        foreach (var file in _written) Do(file, static (shared, _) => shared.Sync(static opened => opened.Flush()));
+        foreach (var file in _written) Do(file, static (shared, _) => shared.Flush());
         Epochs?.Flush();
         _progressed?.Invoke();
         if (FlushesNames) _files.FlushDirectory(_directory);

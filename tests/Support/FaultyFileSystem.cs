@@ -344,7 +344,7 @@ internal sealed partial class FaultyFileSystem : ILogFileSystem
             if (disk.FailFlush?.Invoke(path) == true)
             {
                 lock (disk._gate) durable?.FailFlush();
-                throw InputOutputError(path);
+                throw new FailedFlushException($"Failed to flush '{path}' to disk: Input/output error", 5);
             }
             file.Flush();
             lock (disk._gate) durable?.Flush();

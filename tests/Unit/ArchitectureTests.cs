@@ -1,4 +1,5 @@
 using System.Reflection;
+using System.Text.RegularExpressions;
 using Microsoft.Extensions.Logging;
 using Mono.Cecil;
 
@@ -82,6 +83,31 @@ public class ArchitectureTests
     [Fact]
     public void The_broker_does_not_use_its_own_client_to_append_or_read() =>
         Assert.Equal(["PeerClients", "SourceCluster"], CallersOf("ActorBroker.Client.Connections.KafkaClient", ".ctor"));
+
+    /// <summary>.NET's own ways to flush report success after <c>fsync</c> has failed, or bypass the handling of that failure.</summary>
+    [Fact]
+    public void There_is_one_way_to_flush_to_disk()
+    {
+        var flush = new Regex(
+            @"FlushToDisk\b|flushToDisk|\.Flush\(true\)|FileOptions\.WriteThrough|FlushFileBuffers"
+            + "|\"(fsync|fdatasync|msync|syncfs|sync_file_range)\"|(extern|partial) int f(data)?sync");
+        string[] folders = ["src", "tests", "docs"];
+        Assert.Equal(
+            ["ArchitectureTests.cs", "DiskFlush.cs"],
+            folders.SelectMany(folder => SourcesIn(Repository.PathOf(folder))).Where(file => flush.IsMatch(File.ReadAllText(file)))
+                .Select(Path.GetFileName).Order(StringComparer.Ordinal));
+
+        // Only the compiled code shows which overload a variable selects.
+        var assemblies = Directory.GetFiles(
+            AppContext.BaseDirectory, "ActorBroker*.dll", new EnumerationOptions { MatchCasing = MatchCasing.CaseInsensitive });
+        Assert.NotEmpty(assemblies);
+        Assert.All(assemblies, assembly =>
+        {
+            using var module = ModuleDefinition.ReadModule(assembly);
+            Assert.DoesNotContain(
+                module.GetMemberReferences(), member => member.FullName == "System.Void System.IO.FileStream::Flush(System.Boolean)");
+        });
+    }
 
     /// <summary>Akka finds the serializer of a received message by its identifier.</summary>
     [Fact]

@@ -6,6 +6,7 @@ using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Integrity;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
+using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Client.Forwarding;
 
@@ -24,14 +25,16 @@ internal sealed class LocalQueue : IDisposable
 
     private readonly Func<long, PartitionLog> _open;
     private readonly ILogFile _windowFile;
+    private readonly ILogger _logger;
     private PartitionLog _journal;
     private List<PendingBatch> _pending = [];
     private long _end;
     private long _forwarded;
 
-    public LocalQueue(LogDirectory directory, ILogFileSystem files, TopicPartition name, LogConfig config, long nowMs)
+    public LocalQueue(LogDirectory directory, ILogFileSystem files, TopicPartition name, LogConfig config, long nowMs, ILogger logger)
     {
         Name = name;
+        _logger = logger;
         _open = now =>
         {
             var journal = directory.OpenLog(name, TopicId.None, config, now);
@@ -128,8 +131,29 @@ internal sealed class LocalQueue : IDisposable
     private void Reopen(long nowMs)
     {
         Journal.Dispose();
-        Volatile.Write(ref _journal, _open(nowMs));
+        var journal = _open(nowMs);
+        if (journal.LogEndOffset < StoredEnd) SkipLostOffsets(journal, nowMs);
+        Volatile.Write(ref _journal, journal);
         Journal.TruncateTo(StoredEnd, nowMs);
+    }
+
+    /// <summary>Without <c>store.flush</c>, a failed flush can lose stored records. The forwarder may have passed their offsets already,
+    /// and would skip new records that got them.</summary>
+    private void SkipLostOffsets(PartitionLog journal, long nowMs)
+    {
+        var from = journal.LogEndOffset;
+        try
+        {
+            var empty = RecordBatchHeader.EmptyBatch(from, StoredEnd, Epoch.Zero);
+            RecordBatchHeader.TryRead(empty, out var header);
+            journal.Append(empty, header, Epoch.Zero, nowMs);
+        }
+        catch // The next write opens the log again.
+        {
+            journal.Dispose();
+            throw;
+        }
+        Log.Damaged(_logger, journal.Directory, from.Value, StoredEnd.Value);
     }
 
     private void Append(RecordBatchBuilder records, long nowMs)

@@ -15,6 +15,7 @@ internal static partial class DiskFlush
     private const int NotSupportedOfMacOS = 45;
     private const int NotSupportedOfLinux = 95;
     private const int FullSyncOfMacOS = 51;
+    private const int DontNeed = 4;
     private const uint SyncFileRangeWrite = 2;
     private const uint SyncFileRangeWriteAndWait = 7;
 
@@ -28,7 +29,9 @@ internal static partial class DiskFlush
             return;
         }
         var error = OperatingSystem.IsLinux() ? ErrorOf(file, FDataSync) : SyncWithMetadata(file);
-        if (error != 0) throw Failed(path, error);
+        if (error == 0) return;
+        EvictCleanPages(file);
+        throw Failed(path, error);
     }
 
     /// <summary>Returns when the new, renamed and deleted names in a directory survive a power cut. On Windows, it does nothing if the file
@@ -59,7 +62,16 @@ internal static partial class DiskFlush
     {
         if (!UnixCalls.IsLinux64) return;
         var error = ErrorOf((file, position, count), static at => SyncFileRange(at.file, at.position, at.count, SyncFileRangeWriteAndWait));
-        if (error is not (0 or NoSuchCallOfLinux or NotSupportedOfLinux or NotPermitted)) throw Failed(path, error);
+        if (error is 0 or NoSuchCallOfLinux or NotSupportedOfLinux or NotPermitted) return;
+        EvictCleanPages(file);
+        throw Failed(path, error);
+    }
+
+    /// <summary>Linux keeps the pages that it has failed to write, and marks them as clean. Recovery, even in the next process, would read
+    /// them from the cache and flush them without effect. After the eviction, it reads what the disk really holds.</summary>
+    private static void EvictCleanPages(SafeFileHandle file)
+    {
+        if (UnixCalls.IsLinux64) _ = Advise(file, 0, 0, DontNeed); // The caller reports the flush's error in any case.
     }
 
     /// <summary>On macOS, <c>fsync</c> leaves the changes in the drive's cache. It replaces the stronger call only on a file system that
@@ -95,6 +107,9 @@ internal static partial class DiskFlush
 
     [LibraryImport("libc", EntryPoint = "sync_file_range", SetLastError = true)]
     private static partial int SyncFileRange(SafeFileHandle file, long offset, long count, uint flags);
+
+    [LibraryImport("libc", EntryPoint = "posix_fadvise")]
+    private static partial int Advise(SafeFileHandle file, long offset, long length, int advice);
 
     [LibraryImport("kernel32", SetLastError = true)]
     [return: MarshalAs(UnmanagedType.Bool)]

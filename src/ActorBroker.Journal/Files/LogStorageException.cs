@@ -71,6 +71,7 @@ public sealed class LogStorageException : IOException
         LogStorageException known => known.Failure,
         FileNotFoundException or DirectoryNotFoundException or PathTooLongException or UnauthorizedAccessException =>
             LogStorageFailure.Inaccessible,
+        FailedFlushException => LogStorageFailure.InputOutput, // Even on a full disk, because callers retry after that failure.
         IOException => SystemErrors.KindOf(failure.HResult),
         _ => LogStorageFailure.InputOutput,
     };
@@ -86,6 +87,8 @@ public sealed class LogStorageException : IOException
 
     /// <summary>Returns whether an error of a scrub makes the log unusable. A single missing file is repaired instead.</summary>
     internal static bool IsOfLog(Exception failure) => IsOfDisk(failure) || failure.GetBaseException() is DirectoryNotFoundException;
+
+    internal static bool IsFailedFlush(Exception failure) => failure.GetBaseException() is FailedFlushException;
 
     internal static bool IsFull(Exception failure) => KindOf(failure) == LogStorageFailure.DiskFull;
 

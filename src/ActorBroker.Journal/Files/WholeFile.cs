@@ -12,7 +12,7 @@ internal static class WholeFile
         using (var file = files.Open(path + Temporary, LogFileMode.CreateEmpty))
         {
             file.Write(content, 0);
-            if (durable) file.Flush();
+            if (durable) FlushTemporary(file);
         }
         files.Rename(path + Temporary, path);
         if (durable) files.FlushDirectory(Path.GetDirectoryName(path)!);
@@ -37,6 +37,19 @@ internal static class WholeFile
     {
         using var file = files.Open(path, LogFileMode.ReadExisting);
         return ReadAll(file);
+    }
+
+    /// <summary>A retry writes a new file, so here a flush that finds no space loses nothing and counts as an ordinary full disk.</summary>
+    private static void FlushTemporary(ILogFile file)
+    {
+        try
+        {
+            file.Flush();
+        }
+        catch (FailedFlushException e) when (SystemErrors.KindOf(e.HResult) == LogStorageFailure.DiskFull)
+        {
+            throw new IOException(e.Message, e.HResult);
+        }
     }
 
     private static byte[] ReadAll(ILogFile file)

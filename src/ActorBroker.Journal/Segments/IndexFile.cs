@@ -126,7 +126,7 @@ internal sealed class IndexFile : IDisposable
     public void Flush()
     {
         WriteOut();
-        Change(file => file.Flush());
+        Change(_ => _file.Flush());
     }
 
     /// <summary>Removes all entries.</summary>

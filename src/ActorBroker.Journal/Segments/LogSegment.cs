@@ -220,7 +220,7 @@ internal sealed partial class LogSegment : ISegmentFacts, IDisposable
             Offsets.Truncate(nextOffset);
             Times.Truncate(nextOffset);
             file.SetLength(position);
-            file.Flush(); // Otherwise a power cut could bring back a truncated batch before the next records, and the log would look valid.
+            _log.Flush(); // Otherwise a power cut could bring back a truncated batch before the next records, and the log would look valid.
             _bytesSinceIndexEntry = position - (Offsets.Last?.Position ?? 0);
             ReadTimestamps(file);
         }
@@ -320,10 +320,10 @@ internal sealed partial class LogSegment : ISegmentFacts, IDisposable
 
     public void Flush()
     {
-        var file = Acquire();
+        Acquire();
         try
         {
-            file.Flush();
+            _log.Flush();
         }
         finally
         {

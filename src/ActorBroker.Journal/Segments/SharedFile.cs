@@ -68,7 +68,7 @@ internal sealed class SharedFile : IDisposable
     {
         lock (LazyInitializer.EnsureInitialized(ref _syncing, static () => new Lock()))
         {
-            if (_syncFailure is { } earlier) throw new IOException(earlier.Message, earlier.HResult);
+            if (_syncFailure is { } earlier) throw new FailedFlushException(earlier.Message, earlier.HResult);
             try
             {
                 sync(_file!);
@@ -80,6 +80,9 @@ internal sealed class SharedFile : IDisposable
             }
         }
     }
+
+    /// <summary>Flushes the acquired file through <see cref="Sync"/>.</summary>
+    public void Flush() => Sync(static file => file.Flush());
 
     /// <summary>Closes the file if it was not used since the last call.</summary>
     public void CloseIfIdle()

@@ -269,7 +269,7 @@ internal sealed partial class DataDirectories : IDataDirectories
             _withDeleted.Add(home);
         }
         // In a failed directory, the next start renames the folder as a stray.
-        if (!HasFailed(home.Path)) home.Delete(partition, topic);
+        if (!HasFailed(home.Path)) FailIfFlushFails(home, () => home.Delete(partition, topic));
     }
 
     /// <summary>The directories with their open logs, in the order of <c>log.dirs</c>.</summary>
@@ -317,7 +317,7 @@ internal sealed partial class DataDirectories : IDataDirectories
         if (!directory.HasDeferred()) return;
         try
         {
-            directory.RetryDeferred();
+            FailIfFlushFails(directory, directory.RetryDeferred);
         }
         catch (LogStorageException e)
         {
@@ -333,7 +333,7 @@ internal sealed partial class DataDirectories : IDataDirectories
             if (!_withDeleted.Remove(directory)) return;
         try
         {
-            directory.RemoveDeleted();
+            FailIfFlushFails(directory, directory.RemoveDeleted);
         }
         catch (LogStorageException e)
         {
@@ -417,6 +417,20 @@ internal sealed partial class DataDirectories : IDataDirectories
         catch (LogStorageException e) when (LogStorageException.IsOfDirectory(e))
         {
             Fail(directory, e);
+        }
+    }
+
+    /// <summary>Runs work that is retried or left to the next start if it fails. A failed flush can't be made up for in that way.</summary>
+    private void FailIfFlushFails(LogDirectory directory, Action work)
+    {
+        try
+        {
+            work();
+        }
+        catch (LogStorageException e) when (LogStorageException.IsFailedFlush(e))
+        {
+            Fail(directory, e);
+            throw;
         }
     }
 

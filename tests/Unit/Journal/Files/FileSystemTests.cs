@@ -168,7 +168,7 @@ public sealed class FileSystemTests : IDisposable
         using var file = files.Open(In("file"), LogFileMode.OpenExisting);
         file.Write(" lost"u8, 4);
         files.FailFlush = static _ => true;
-        Assert.Throws<IOException>(file.Flush);
+        Assert.Throws<FailedFlushException>(file.Flush);
         files.FailFlush = null;
         Assert.Equal("kept lost", Text(file));
         file.Flush();

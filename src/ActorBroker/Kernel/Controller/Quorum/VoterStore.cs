@@ -59,6 +59,7 @@ internal sealed partial class VoterStore : IDisposable
         var directory = LogDirectory.Open(files, folder, Owner, logger);
         try
         {
+            if (!directory.WasClosedCleanly) SaveStateAgain(files, folder);
             var config = new LogConfig
             {
                 SegmentBytes = SegmentBytes,
@@ -170,6 +171,23 @@ internal sealed partial class VoterStore : IDisposable
     {
         _mark.Dispose();
         _directory.Dispose();
+    }
+
+    /// <summary>A crash or a failed flush may have left the rename of the state or the snapshot only in the cache, and the voter will
+    /// vouch for both. Replacing the state changes their directory again, so that its flush has an effect.</summary>
+    private static void SaveStateAgain(ILogFileSystem files, string folder)
+    {
+        var path = Path.Combine(folder, StateFile);
+        var state = files.FileExists(path) ? WholeFile.ReadUnlessCorrupt(files, path) : [];
+        if (Content(state) is null) return; // Load reports a corrupt file.
+        try
+        {
+            WholeFile.Write(files, path, state, durable: true);
+        }
+        catch (IOException e) when (LogStorageException.IsFull(e))
+        {
+            files.FlushDirectory(folder); // The journal must open on a full disk.
+        }
     }
 
     /// <summary>All journals have the same identity, so any other content of <c>meta.properties</c> is corruption.</summary>

@@ -1,0 +1,40 @@
+using ActorBroker.Controller.Quorum;
+using ActorBroker.Core.Controller.Quorum;
+using ActorBroker.Journal.Files;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace ActorBroker.Tests.Unit.Controller;
+
+public sealed class VoterStoreTests
+{
+    private const string Folder = "quorum";
+
+    private static readonly VoterMeta Vote = VoterMeta.New(1) with { VotedEpoch = new(5), VotedFor = new(new(2), 1) };
+
+    private readonly FaultyFileSystem _disk = new(TimeProvider.System);
+
+    /// <summary>A voter that finds its vote answers a retried request without saving the vote again.</summary>
+    [Theory]
+    [InlineData(long.MaxValue)]
+    [InlineData(0)]
+    public void A_vote_that_is_found_after_a_failed_directory_flush_survives_a_power_cut(long freeBytes)
+    {
+        var store = Open();
+        store.Run(new VoterEffect.SaveMeta(VoterMeta.New(1)));
+        _disk.Fault = path => path == Folder ? new FailedFlushException($"Failed to flush '{path}'", 5) : null;
+        Assert.Throws<FailedFlushException>(() => store.Run(new VoterEffect.SaveMeta(Vote)));
+        store.Abandon();
+        _disk.Fault = null;
+        _disk.FreeBytes = freeBytes;
+
+        store = Open();
+        Assert.Equal(Vote, store.Load()?.Meta);
+        store.Abandon();
+        _disk.CutPower();
+        _disk.FreeBytes = long.MaxValue;
+        using var afterPowerCut = Open();
+        Assert.Equal(Vote, afterPowerCut.Load()?.Meta);
+    }
+
+    private VoterStore Open() => VoterStore.Open(_disk, Folder, static () => 1000, NullLogger.Instance);
+}
