@@ -73,7 +73,7 @@ install_programs() {
   apt-get update -qq &&
     apt-get install -y -qq --no-install-recommends kcat python3-kafka python3-confluent-kafka python3-pika python3-celery \
       python3-lz4 python3-snappy python3-zstandard postgresql prometheus redis-server rsyslog rsyslog-kafka chromium iproute2 \
-      burrow libzookeeper-java default-jre-headless >/dev/null
+      burrow libzookeeper-java default-jre-headless gcc libc6-dev e2fsprogs >/dev/null
   status=$?
   if "$own_policy"; then rm "$policy"; fi
   [ "$status" -eq 0 ] || abort "apt-get failed."
