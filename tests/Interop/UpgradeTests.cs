@@ -1,3 +1,4 @@
+using ActorBroker.Core.Metadata;
 using ActorBroker.Tests.Interop.Chaos;
 using ActorBroker.Tests.Interop.Clients;
 using ActorBroker.Tests.Interop.Processes;
@@ -6,26 +7,31 @@ using Xunit.Abstractions;
 
 namespace ActorBroker.Tests.Interop;
 
-/// <summary>Upgrades from the executable, the configuration and the data of the last release, by the commands of
+/// <summary>Upgrades from the executable, the configuration and the data of an earlier release, by the commands of
 /// docs/how-to/upgrading.md.</summary>
+/// <remarks>The last release may already have this build's level, which leaves nothing to finalize. The tests therefore also start from
+/// the latest release with a lower level.</remarks>
 [Collection(Alone.Name)]
 public sealed class UpgradeTests(ITestOutputHelper output)
 {
     private const string Topic = "chaos";
     private const int Partitions = 6;
     private static readonly TimeSpan _healing = TimeSpan.FromSeconds(90);
+    private static readonly short _level = (short)MetadataVersions.Supported.Max;
 
-    [SkippableFact]
-    public async Task A_cluster_is_upgraded_under_load_and_loses_no_record()
+    [SkippableTheory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_cluster_is_upgraded_under_load_and_loses_no_record(bool fromLowerLevel)
     {
         ExternalClient.Confluent.OrSkip();
         ExternalClient.KafkaJs.OrSkip();
-        var release = await LastReleaseAsync();
+        var release = await ReleaseAsync(fromLowerLevel);
         using var folder = new TempFolder();
         await using var cluster = await ChaosCluster.StartAsync(release, folder, Workers.Settings);
         try
         {
-            await UnderLoadAsync(cluster, load => UpgradeAsync(cluster, load, Path.Combine(release, "actorbroker")));
+            await UnderLoadAsync(cluster, load => UpgradeAsync(cluster, load, Path.Combine(release, "actorbroker"), fromLowerLevel));
         }
         catch
         {
@@ -35,13 +41,14 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         }
     }
 
-    /// <summary>The second file is that of Kafka's quickstart.</summary>
+    /// <summary>The last file is that of Kafka's quickstart.</summary>
     [Theory]
-    [InlineData("")]
-    [InlineData("process.roles=broker,controller\nnode.id=1\ncontroller.quorum.voters=1@localhost:PORT\n")]
-    public async Task A_single_broker_can_go_back_to_the_last_release_until_its_upgrade_is_finalized(string properties)
+    [InlineData("", false)]
+    [InlineData("", true)]
+    [InlineData("process.roles=broker,controller\nnode.id=1\ncontroller.quorum.voters=1@localhost:PORT\n", true)]
+    public async Task A_single_broker_can_go_back_to_the_last_release_until_its_upgrade_is_finalized(string properties, bool fromLowerLevel)
     {
-        var old = Path.Combine(await LastReleaseAsync(), "actorbroker");
+        var old = Path.Combine(await ReleaseAsync(fromLowerLevel), "actorbroker");
         using var folder = new TempFolder();
         await File.WriteAllTextAsync(folder["server.properties"], properties.Replace("PORT", $"{Ports.Free()}", StringComparison.Ordinal));
         await using var broker = await BrokerProcess.StartAsync(
@@ -52,20 +59,28 @@ public sealed class UpgradeTests(ITestOutputHelper output)
             await ChildProcess.RunAsync(Repository.Broker, ["produce", "t", "-b", broker.Bootstrap], [record]);
             await RestartAsync(broker, next);
         }
-        await FinalizeAsync(broker.Bootstrap);
-        await AssertCannotStartAsync(broker, old);
+        if (fromLowerLevel)
+        {
+            await FinalizeAsync(broker.Bootstrap);
+            await AssertCannotStartAsync(broker, old);
+        }
         Assert.Equal(
             ["a", "b", "c"],
             await ChildProcess.RunAsync(
                 Repository.Broker, ["consume", "t", "--from-beginning", "--max-messages", "3", "-b", broker.Bootstrap]));
     }
 
-    private async Task UpgradeAsync(ChaosCluster cluster, Load load, string old)
+    private async Task UpgradeAsync(ChaosCluster cluster, Load load, string old, bool fromLowerLevel)
     {
         // The controller comes last, so two new brokers register with an old controller. It also goes back once, which an operator may do.
         int[] order = [.. cluster.Ids.OrderBy(id => id == cluster.Controller())];
         foreach (var (id, executable) in new[] { (order[0], null), (order[1], null), (order[2], null), (order[2], old) })
             await ReplaceAsync(id, executable);
+        if (!fromLowerLevel)
+        {
+            await ReplaceAsync(order[2], null);
+            return;
+        }
         var (code, text) = await RunAsync("actorbroker cluster upgrade -b $B", cluster[order[0]].Address.ToString());
         Assert.True(code == 1 && text.Contains($"broker {order[2]} supports 7", StringComparison.Ordinal), text);
         await ReplaceAsync(order[2], null);
@@ -95,14 +110,15 @@ public sealed class UpgradeTests(ITestOutputHelper output)
     {
         Assert.Contains("is not finalized", await RepeatAsync("actorbroker cluster status -b $B", bootstrap), StringComparison.Ordinal);
         foreach (var line in CommandsOf("## Finalize")) await RepeatAsync(line, bootstrap);
-        Assert.EndsWith("metadata.version: 9", await RepeatAsync("actorbroker cluster status -b $B", bootstrap), StringComparison.Ordinal);
+        Assert.EndsWith(
+            $"metadata.version: {_level}", await RepeatAsync("actorbroker cluster status -b $B", bootstrap), StringComparison.Ordinal);
     }
 
     /// <summary>Starts the broker with the old executable, which must exit, and then with the new one again.</summary>
     private static async Task AssertCannotStartAsync(BrokerProcess broker, string old)
     {
         var failure = await Assert.ThrowsAsync<ProcessFailedException>(() => RestartAsync(broker, old));
-        Assert.Contains("metadata.version 9", failure.Message, StringComparison.Ordinal);
+        Assert.Contains($"metadata.version {_level}", failure.Message, StringComparison.Ordinal);
         broker.Executable = null;
         await broker.StartAgainAsync();
     }
@@ -178,10 +194,10 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         Assert.Empty(failed);
     }
 
-    /// <summary>The folder with the executable of the last release. The first call on a machine builds it.</summary>
-    private static async Task<string> LastReleaseAsync()
+    /// <summary>The folder with the executable of an earlier release. The first call on a machine builds it.</summary>
+    private static async Task<string> ReleaseAsync(bool hasLowerLevel)
     {
-        await using var script = ChildProcess.Start(Repository.PathOf(".ci", "last-release"), []);
+        await using var script = ChildProcess.Start(Repository.PathOf(".ci", "last-release"), hasLowerLevel ? ["--lower-level"] : []);
         Assert.True(await script.ExitAsync(TimeSpan.FromMinutes(10)) == 0, script.Errors);
         return (await script.NextLineAsync())!;
     }
