@@ -48,14 +48,18 @@ internal static class DirectoryOwnership
     private static void CheckIsNew(ILogFileSystem files, string path)
     {
         if (MetaProperties.IsReserved(files, path) || files.DirectoryExists(Path.Combine(path, MetadataFolder))) return;
-        foreach (var entry in files.List(path))
-            if (entry.IsDirectory && (PartitionFolderName.TryParse(entry.Name, out _) || PartitionFolderName.IsDeleted(entry.Name))
-                && files.List(Path.Combine(path, entry.Name)).Any(IsOfLog))
-                throw new LogStorageException(LogStorageFailure.Directory, path,
-                    $"{path} contains partition {entry.Name} but no {MetaProperties.FileName} identifying its owner. If the directory "
-                    + "belongs to this broker, create that file with the lines version=1, cluster.id=ID and node.id=ID, in that order. "
-                    + "Otherwise, correct log.dirs.");
+        if (FindPartition(files, path, includesDeleted: true) is { } name)
+            throw new LogStorageException(LogStorageFailure.Directory, path,
+                $"{path} contains partition {name} but no {MetaProperties.FileName} identifying its owner. If the directory "
+                + "belongs to this broker, create that file with the lines version=1, cluster.id=ID and node.id=ID, in that order. "
+                + "Otherwise, correct log.dirs.");
     }
+
+    /// <summary>Returns the name of a folder with the files of a log, or null if the directory has none.</summary>
+    public static string? FindPartition(ILogFileSystem files, string path, bool includesDeleted) => files.List(path)
+        .Where(entry => entry.IsDirectory).Select(entry => entry.Name)
+        .Where(name => PartitionFolderName.TryParse(name, out _) || (includesDeleted && PartitionFolderName.IsDeleted(name)))
+        .FirstOrDefault(name => files.List(Path.Combine(path, name)).Any(IsOfLog));
 
     /// <summary>Returns whether a folder only has the name of a partition, such as <c>backup-2026</c>: it has files, but none of a
     /// log.</summary>

@@ -160,6 +160,10 @@ internal sealed class BrokerHost : IAsyncDisposable
         var topicIds = new TopicIds(environment.NewId);
         var foundId = DataDirectories.ClusterIdOf(environment.Files, options.Logs.Directories);
         var newId = foundId ?? BrokerConfigs.ClusterId.Of(options.Settings) ?? topicIds.Next().ToString();
+        // Opening the directories changes them, so everything that can reject them comes first.
+        if (foundId is not null) BrokerJoining.CheckConfiguredId(options, foundId);
+        DataDirectories.CheckOwners(environment.Files, options.Logs.Directories, options.Id, foundId);
+        ControllerStorage.Check(environment.Files, options);
         // New directories get the cluster's id from the controller's journal.
         var directories = DataDirectories.Open(
             environment.Files, options.Logs.Directories, options.Id, foundId,

@@ -38,10 +38,7 @@ internal sealed class BrokerJoining(
         // These checks precede the registration: a broker of another cluster must not replace this cluster's broker with the same id.
         var image = await UnlessStopped(parts.FirstImage.Task, stopped).ConfigureAwait(false);
         if (foundId is not null && image.ClusterId.Length > 0) CheckIs(foundId, image.ClusterId);
-        if (BrokerConfigs.ClusterId.Of(_options.Settings) is { } wanted && (image.ClusterId.Length > 0 ? image.ClusterId : newId) is var id
-            && id != wanted)
-            throw new BrokerConfigException(
-                [$"cluster.id = {wanted}: the actual cluster ID is {id}. Correct or remove this setting (or CLUSTER_ID)."]);
+        CheckConfiguredId(_options, image.ClusterId.Length > 0 ? image.ClusterId : newId);
         if (image.ClusterId.Length == 0) ControllerStorage.CheckIsNew(parts.Directories);
         else if (!image.Brokers.ContainsKey(_options.Id)) ControllerStorage.CheckIsKnown(parts.Directories, image);
         var directories = parts.Directories.Identify(image, _options.Id);
@@ -52,6 +49,14 @@ internal sealed class BrokerJoining(
         parts.Directories.Join(answer.ClusterId);
         await UnlessStopped(WaitUntilUnfencedAsync(), stopped).ConfigureAwait(false);
         return answer.ClusterId;
+    }
+
+    /// <exception cref="BrokerConfigException">The configuration names another cluster.</exception>
+    public static void CheckConfiguredId(BrokerOptions options, string actual)
+    {
+        if (BrokerConfigs.ClusterId.Of(options.Settings) is { } wanted && actual != wanted)
+            throw new BrokerConfigException(
+                [$"cluster.id = {wanted}: the actual cluster ID is {actual}. Correct or remove this setting (or CLUSTER_ID)."]);
     }
 
     private void CheckIs(string found, string cluster)

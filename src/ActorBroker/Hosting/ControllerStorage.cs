@@ -1,4 +1,5 @@
 using ActorBroker.Configuration;
+using ActorBroker.Controller.Quorum;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Journal.Directories;
 using ActorBroker.Journal.Files;
@@ -26,47 +27,52 @@ internal static class ControllerStorage
     public static bool MayBeLost(ILogFileSystem files, string folder, DataDirectories directories) =>
         directories.FailedCount > 0 && !files.DirectoryExists(folder);
 
-    /// <summary>Checks that the metadata fit the configuration, and that they are not lost. Without this check, the broker would treat all
-    /// its partitions as stray.</summary>
+    /// <summary>Checks that this release can read the metadata, that they fit the configuration, and that they are not lost. Without them,
+    /// the broker would treat all its partitions as stray. The check only reads, so it leaves rejected directories as they were.</summary>
+    /// <exception cref="LogStorageException">The metadata are lost, or belong to a later release or another kind of broker.</exception>
+    public static void Check(ILogFileSystem files, BrokerOptions options)
+    {
+        var directories = options.Logs.Directories;
+        try
+        {
+            if (directories.Select(path => Path.Combine(path, Folder)).FirstOrDefault(files.DirectoryExists) is { } folder)
+                CheckFolder(files, folder, options);
+            // In a cluster, other brokers may have the metadata. The same check follows when the controller has answered.
+            else if (!options.Cluster.IsClustered)
+                foreach (var path in directories.Where(files.DirectoryExists))
+                    if (DirectoryOwnership.FindPartition(files, path, includesDeleted: false) is { } name)
+                        throw Orphaned(Path.Combine(path, name));
+        }
+        catch (Exception e) when (LogStorageException.IsStorageError(e) && LogStorageException.KindOf(e) != LogStorageFailure.Directory)
+        {
+            // Opening the directory or the journal reports the error of the disk.
+        }
+    }
+
+    /// <summary>Makes the journal ready for the voter, after <see cref="Check"/>.</summary>
     /// <remarks>A single broker that starts as the only voter of a cluster keeps its journal, which already has one voter.</remarks>
     /// <exception cref="LogStorageException">The metadata are lost, or belong to another kind of broker.</exception>
     public static void Prepare(ILogFileSystem files, string folder, DataDirectories directories, BrokerOptions options)
     {
-        var isClustered = options.Cluster.IsClustered;
-        var single = Path.Combine(folder, Journal);
-        var quorum = Path.Combine(folder, Quorum);
-        if (!isClustered && files.DirectoryExists(quorum))
-            throw new LogStorageException(LogStorageFailure.Directory, folder,
-                $"{folder} contains metadata for a cluster (akka.actor.provider = cluster), which does not match this broker's "
-                + "configuration. Correct the configuration or log.dirs.");
-        if (isClustered && files.DirectoryExists(single))
+        CheckKind(files, folder, options); // A failing disk may have cut the first check short.
+        if (options.Cluster.IsClustered)
         {
-            // With other voters in the list, several single brokers would each continue as a separate cluster.
-            if (options.Cluster.Voters is not [var only] || only.Id != options.Id || files.DirectoryExists(quorum))
-                throw new LogStorageException(LogStorageFailure.Directory, folder,
-                    $"{folder} contains metadata for a standalone broker, which can't join another cluster. Correct the configuration or "
-                    + "log.dirs. To grow a cluster from this broker, start it with only itself in controller.quorum.voters "
-                    + $"({options.Id}@HOST:PORT), start the others with empty directories, and run: actorbroker cluster add-voter");
-            files.RenameDirectory(single, quorum);
+            if (!files.DirectoryExists(Path.Combine(folder, Journal))) return;
+            files.RenameDirectory(Path.Combine(folder, Journal), Path.Combine(folder, Quorum));
             files.FlushDirectory(folder);
         }
-        if (!isClustered && MayBeLost(files, folder, directories))
+        else if (MayBeLost(files, folder, directories))
             throw new LogStorageException(LogStorageFailure.Directory, folder,
                 $"None of the healthy data directories contains the broker's metadata ({Folder}). Repair the failed directory (see the "
                 + "log), or remove it from log.dirs if it never held the metadata.");
-        // In a cluster, other brokers may have the metadata. The same check follows when the controller has answered.
-        if (!isClustered && !files.DirectoryExists(folder)) CheckIsNew(directories);
+        else if (!files.DirectoryExists(folder)) CheckIsNew(directories);
     }
 
     /// <summary>Checks that a broker whose cluster has no metadata yet has no partitions.</summary>
     /// <exception cref="LogStorageException">The broker has partitions, so the journal is lost.</exception>
     public static void CheckIsNew(DataDirectories directories)
     {
-        if (directories.All.SelectMany(d => d.Found).FirstOrDefault() is not { } orphan) return;
-        throw new LogStorageException(LogStorageFailure.Directory, orphan.Directory,
-            $"{orphan.Directory} contains a partition, but no data directory has a {Folder} that lists its topic. A directory may have "
-            + $"been removed from log.dirs, or files may have been deleted. Correct log.dirs, restore {Folder}, or move the partitions "
-            + "elsewhere.");
+        if (directories.All.SelectMany(d => d.Found).FirstOrDefault() is { } orphan) throw Orphaned(orphan.Directory);
     }
 
     /// <summary>Checks that the cluster knows at least one topic of an unknown broker. After the loss of all journals, a node without
@@ -83,4 +89,30 @@ internal static class ControllerStorage
 
     /// <summary>The folder of the voter's journal.</summary>
     public static string JournalIn(string folder, bool isClustered) => Path.Combine(folder, isClustered ? Quorum : Journal);
+
+    private static void CheckFolder(ILogFileSystem files, string folder, BrokerOptions options)
+    {
+        CheckKind(files, folder, options);
+        JournalFormat.Check(files, JournalIn(folder, isClustered: files.DirectoryExists(Path.Combine(folder, Quorum))));
+    }
+
+    private static void CheckKind(ILogFileSystem files, string folder, BrokerOptions options)
+    {
+        var hasQuorum = files.DirectoryExists(Path.Combine(folder, Quorum));
+        if (!options.Cluster.IsClustered && hasQuorum)
+            throw new LogStorageException(LogStorageFailure.Directory, folder,
+                $"{folder} contains metadata for a cluster (akka.actor.provider = cluster), which does not match this broker's "
+                + "configuration. Correct the configuration or log.dirs.");
+        // With other voters in the list, several single brokers would each continue as a separate cluster.
+        if (options.Cluster.IsClustered && files.DirectoryExists(Path.Combine(folder, Journal))
+            && (options.Cluster.Voters is not [var only] || only.Id != options.Id || hasQuorum))
+            throw new LogStorageException(LogStorageFailure.Directory, folder,
+                $"{folder} contains metadata for a standalone broker, which can't join another cluster. Correct the configuration or "
+                + "log.dirs. To grow a cluster from this broker, start it with only itself in controller.quorum.voters "
+                + $"({options.Id}@HOST:PORT), start the others with empty directories, and run: actorbroker cluster add-voter");
+    }
+
+    private static LogStorageException Orphaned(string partition) => new(LogStorageFailure.Directory, partition,
+        $"{partition} contains a partition, but no data directory has a {Folder} that lists its topic. A directory may have been removed "
+        + $"from log.dirs, or files may have been deleted. Correct log.dirs, restore {Folder}, or move the partitions elsewhere.");
 }

@@ -106,7 +106,7 @@ internal sealed partial class DataDirectories : IDataDirectories
         TimeProvider time, ILogger logger)
     {
         // Opening changes files, so all directories are checked first.
-        foreach (var path in paths) CheckOwner(files, path, new DirectoryOwner(clusterId, broker, TopicId.None));
+        CheckOwners(files, paths, broker, clusterId);
         var opened = ImmutableArray.CreateBuilder<LogDirectory>();
         var failures = new Dictionary<string, Exception>(StringComparer.Ordinal);
         try
@@ -133,6 +133,13 @@ internal sealed partial class DataDirectories : IDataDirectories
             foreach (var directory in opened) directory.Dispose();
             throw;
         }
+    }
+
+    /// <summary>Checks that each directory is new or belongs to this broker. The check only reads.</summary>
+    /// <exception cref="LogStorageException">A directory has another owner.</exception>
+    public static void CheckOwners(ILogFileSystem files, IReadOnlyList<string> paths, BrokerId broker, string? clusterId)
+    {
+        foreach (var path in paths) CheckOwner(files, path, new DirectoryOwner(clusterId, broker, TopicId.None));
     }
 
     private static void CheckOwner(ILogFileSystem files, string path, DirectoryOwner owner)

@@ -18,12 +18,12 @@ namespace ActorBroker.Controller.Quorum;
 internal sealed partial class VoterStore : IDisposable
 {
     private const string StateFile = "quorum-state";
-    private const string SnapshotFile = "quorum-snapshot";
+    public const string SnapshotFile = "quorum-snapshot";
     private const string MarkFile = "quorum-flushed";
     private const int MaxReadBytes = 1 << 20;
     private const int SegmentBytes = 64 << 20;
 
-    private static readonly TopicPartition Entries = new("entries", 0);
+    public static readonly TopicPartition Entries = new("entries", 0);
     private static readonly DirectoryOwner Owner = new("actorbroker.quorum", new BrokerId(0), new TopicId(1)) { IsNested = true };
 
     private readonly ILogFileSystem _files;
