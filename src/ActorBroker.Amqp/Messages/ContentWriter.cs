@@ -83,7 +83,7 @@ internal sealed class ContentWriter(int frameMax) : IDisposable
         {
             if (HeaderNames.TryUnescape(header.Key, out _)) hasTable = true;
             else if (header.Key.SequenceEqual(HeaderNames.Exchange)) exchange = header.Value;
-            else if (header.Key.StartsWith(HeaderNames.DeadLetterPrefix)) isDeadLetter = true;
+            else if (HeaderNames.IsOfDeadLetter(header.Key)) isDeadLetter = true;
             else if (PropertyOf(header.Key) is { } property && (flags & property.Flag()) == 0 && SizeOf(property, header.Value) is { } size)
             {
                 _found[(int)property] = record.HeaderBytes.Overlaps(header.Value, out var at) ? at..(at + header.Value.Length) : default;

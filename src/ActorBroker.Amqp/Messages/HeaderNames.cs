@@ -25,10 +25,13 @@ internal static class HeaderNames
         Encoding.UTF8.GetBytes);
 
     public static readonly byte[] Exchange = Encoding.UTF8.GetBytes(QueueHeaders.Exchange);
-    public static readonly byte[] DeadLetterPrefix = Encoding.UTF8.GetBytes(DeadLetterNames.Prefix);
+    private static readonly byte[] DeadLetterPrefix = Encoding.UTF8.GetBytes(DeadLetterNames.Prefix);
+    private static readonly byte[] Deaths = Encoding.UTF8.GetBytes(DeadLetterNames.Deaths);
     public static readonly byte[] Delay = Encoding.UTF8.GetBytes(DeliveryHeaders.After);
 
     private static ReadOnlySpan<byte> EscapePrefix => "amqp-header-"u8;
+
+    public static bool IsOfDeadLetter(ReadOnlySpan<byte> name) => name.StartsWith(DeadLetterPrefix) || name.SequenceEqual(Deaths);
 
     public static int Flag(this Property property) => 0x8000 >> (int)property;
 

@@ -76,7 +76,8 @@ internal sealed record DeadLetterInfo(DeadLetterReason Reason, string? Message)
     {
         var topic = TextOf(headers, DeadLetterNames.Topic);
         var reason = TextOf(headers, DeadLetterNames.Reason);
-        if (topic is null && reason is null) return null;
+        var deaths = TextOf(headers, DeadLetterNames.Deaths);
+        if (topic is null && reason is null && deaths is null) return null;
         return new(ReasonOf(reason) ?? DeadLetterReason.Unknown, TextOf(headers, DeadLetterNames.Message))
         {
             Topic = topic,
@@ -86,7 +87,7 @@ internal sealed record DeadLetterInfo(DeadLetterReason Reason, string? Message)
             DeliveryCount = NumberOf<int>(headers, DeadLetterNames.DeliveryCount),
             ExceptionType = TextOf(headers, DeadLetterNames.ExceptionType),
             TimestampMs = NumberOf<long>(headers, DeadLetterNames.Timestamp),
-            History = TextOf(headers, DeadLetterNames.History),
+            History = TextOf(headers, DeadLetterNames.History) ?? deaths,
         };
     }
 
@@ -101,8 +102,8 @@ internal sealed record DeadLetterInfo(DeadLetterReason Reason, string? Message)
     /// <summary>True if the header is copied from an original to its letter, and back by a redrive. A copy has no headers of an earlier
     /// failure, does not expire, and is delayed only by the config of its topic.</summary>
     public static bool IsCopied(RecordHeader header) =>
-        !header.Key.StartsWith(DeadLetterNames.Prefix, StringComparison.Ordinal) && header.Key != DeliveryHeaders.ExpiresAfter
-        && !DeliveryHeaders.IsDelay(header.Key);
+        !header.Key.StartsWith(DeadLetterNames.Prefix, StringComparison.Ordinal)
+        && header.Key is not (DeadLetterNames.Deaths or DeliveryHeaders.ExpiresAfter) && !DeliveryHeaders.IsDelay(header.Key);
 
     /// <summary>The key of a letter in a compacted topic if the original had none.</summary>
     public byte[] OriginKey() => Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{Topic}-{Partition}@{Offset}"));

@@ -18,4 +18,8 @@ internal static class DeadLetterNames
     public const string Timestamp = Prefix + "timestamp";
     public const string Path = Prefix + "path";
     public const string History = Prefix + "history";
+
+    /// <summary>The only header of the dead letters that queues stored at metadata.version 4. It has the format of
+    /// <see cref="History"/>.</summary>
+    public const string Deaths = "ab-deaths";
 }

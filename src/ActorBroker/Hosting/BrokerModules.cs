@@ -22,6 +22,7 @@ using ActorBroker.Schemas;
 using ActorBroker.Shares;
 using ActorBroker.Sinks;
 using ActorBroker.Transactions;
+using ActorBroker.Upgrades;
 
 namespace ActorBroker.Hosting;
 
@@ -32,7 +33,7 @@ internal sealed class BrokerModules
     public static readonly ImmutableArray<IControllerRules> ControllerRules =
     [
         new QueueRules(), new ExchangeRules(), new SinkRules(), new ScheduledTopicRules(), new MirrorRules(), new BackupRules(),
-        new SchemaTopicRules(),
+        new SchemaTopicRules(), new MigrationFlushing(),
     ];
 
     private readonly List<IBrokerModule> _all = [];
@@ -43,7 +44,7 @@ internal sealed class BrokerModules
         Groups = GroupsModule.GatewayOf(parts);
 
         // Services
-        Positions = Add(new PositionsModule(parts, internalTopics)).Store;
+        Positions = Add(new PositionsModule(parts, internalTopics, OldPosition.IsPending)).Store;
         Transactions = Add(new TransactionsModule(parts, controller, internalTopics, Groups, Positions.Coordinators));
         var deadLetters = Add(new DeadLettersModule(parts)).Environment;
         Shares = Add(new SharesModule(parts, internalTopics, Groups, Positions, deadLetters));
@@ -60,6 +61,7 @@ internal sealed class BrokerModules
         Queues = Add(new QueuesModule(parts, controller, internalTopics, Positions, deadLetters)).Queues;
         Add(new ExchangesModule(parts, controller, Transactions.Gateways, Positions, Queues));
         Add(new SinksModule(parts, controller, Positions, deadLetters, environment.SinkFiles, environment.Buckets, Schemas?.SinkSchemas));
+        Add(new UpgradesModule(parts, controller, Positions, Groups));
     }
 
     /// <summary>All modules, in the order in which they start.</summary>

@@ -7,6 +7,7 @@ using ActorBroker.Core.Metadata;
 using ActorBroker.Membership;
 using ActorBroker.Modules;
 using ActorBroker.Protocol;
+using ActorBroker.Upgrades;
 using Akka;
 using Akka.Actor;
 using Akka.Cluster;
@@ -57,6 +58,7 @@ internal static class ControllerStart
         {
             Node = cluster.IsClustered ? Cluster.Get(system).SelfAddress : null,
             AllVotesTimeout = () => parts.FirstImage.Task.IsCompleted ? TimeSpan.Zero : ColdStartTimeout,
+            Upgrade = JournalUpgrade.Apply,
         });
         return parts.System.Start(
             ControllerNode.Props(new ControllerNodeParts(

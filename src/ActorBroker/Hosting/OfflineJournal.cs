@@ -4,6 +4,7 @@ using ActorBroker.Journal.Directories;
 using ActorBroker.Journal.Files;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Upgrades;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActorBroker.Hosting;
@@ -47,7 +48,7 @@ internal sealed class OfflineJournal : IDisposable
         {
             var voter = new QuorumVoter(broker, store.Load() ?? throw new InvalidDataException(none), QuorumLimits.Default);
             if (voter.Voters is null) throw new InvalidDataException(none);
-            return opened = new OfflineJournal(store, broker, voter, new JournalRecovery(broker, voter, intact));
+            return opened = new OfflineJournal(store, broker, voter, new JournalRecovery(broker, voter, intact, JournalUpgrade.Apply));
         }
         catch (WireException e)
         {

@@ -8,6 +8,7 @@ using ActorBroker.Hosting.Options;
 using ActorBroker.Journal.Files;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Upgrades;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.TestKit.Xunit2;
@@ -394,13 +395,46 @@ public class ControllerJournalTests : TestKit
         Allocate(controller);
     }
 
+    /// <summary>Raising the level locks out the earlier release, which may still run on the other voters.</summary>
+    [Fact]
+    public void An_old_journal_is_migrated_only_when_a_majority_of_the_voters_runs_this_release()
+    {
+        var old = new MetadataVersions(MetadataVersion.Unversioned, (MetadataVersion)4);
+        var controller = Start(1);
+        var register = new ControllerCommand.RegisterBroker(Voters[0], [new("PLAINTEXT", "host", 1)], null, "cluster") { Versions = old };
+        controller.Tell(new Request(1, ++_requests, register), TestActor);
+        ExpectMsg<Response>();
+        Stop(controller);
+        controller = Start(1);
+        Allocate(controller);
+
+        Beat(1, MetadataVersions.Supported);
+        Beat(2, old);
+        Beat(9, MetadataVersions.Supported);
+        Allocate(controller, 2); // No heartbeat has had a response.
+        Assert.False(_log.Has("Migrating"));
+
+        Beat(3, MetadataVersions.Supported);
+        Allocate(controller, 2);
+        Beat(2, old);
+        Assert.Contains(
+            $"The cluster is at metadata.version {(short)MetadataVersions.Supported.Max}", ExpectMsg<BrokerHeartbeatResponse>().Refusal,
+            StringComparison.Ordinal);
+
+        void Beat(int broker, MetadataVersions versions) =>
+            controller.Tell(new BrokerHeartbeat(new(broker), 1, 0, 0, HasGap: false) { Versions = versions }, TestActor);
+    }
+
     /// <summary>Starts a controller. Its node does not start another one when this one has stopped.</summary>
     private IActorRef Start(int broker, Func<ICanTell, ICanTell>? link = null) => Sys.ActorOf(ControllerNode.Props(new ControllerNodeParts(
         new BrokerId(broker), ControllerActor.Props(new ControllerParts(
             new BrokerId(broker), ControllerPolicy.From(Reference.Settings), () => Interlocked.Increment(ref _unique),
             () => [.. Voters.Select(v => new VoterAddress(v, "host", 1))],
             v => (link ?? (direct => direct))(Sys.ActorSelection($"/user/voter-{v.Id}-*")), MaxWait, Soon, 5 * Soon,
-            QuorumLimits.Default with { LargestEntryBytes = MaxEntryBytes }, TimeProvider.System, _ => { }, _log)),
+            QuorumLimits.Default with { LargestEntryBytes = MaxEntryBytes }, TimeProvider.System, _ => { }, _log)
+        {
+            Upgrade = JournalUpgrade.Apply,
+        }),
         RestartDelay: TimeSpan.FromHours(1), Cluster: null, MaxWait, static _ => { }, TimeProvider.System, _log)));
 
     private void Allocate(IActorRef controller, int times = 1)

@@ -14,7 +14,7 @@ public sealed class UnsupportedVersionTests
 
     [Theory]
     [InlineData(-1, "Run the same release as the other brokers")]
-    [InlineData(1, "Start the previous release again")]
+    [InlineData(1, "Stop all brokers, and then start them with the new release")]
     public async Task The_start_fails_with_advice_and_leaves_the_data_intact(int levelsAhead, string advice)
     {
         await using (var original = await StartAsync(MetadataVersions.Supported))

@@ -17,6 +17,12 @@ public sealed partial class LayerTests
     [Fact]
     public void No_folders_form_a_cycle() => AssertNone(Graph.Value.InCycles, "These dependencies form a cycle:");
 
+    [Fact]
+    public void Only_hosting_knows_the_migrations() => AssertNone(
+        Graph.Value.All.Where(each => each.To.Namespace == "ActorBroker.Upgrades" && each.From != each.To)
+            .Where(each => each.From.Layer != Layer.Hosting),
+        "These dependencies point to the migrations:");
+
     /// <summary>The other tests find the folder of a compiled type by its namespace.</summary>
     [Fact]
     public void Each_namespace_is_the_path_of_its_file_without_the_layer()

@@ -4,9 +4,13 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Core.Controller;
 
 /// <summary>Raises the cluster's <see cref="MetadataVersion"/>.</summary>
-/// <remarks>Invariants: the level never falls, and each registered broker supports it.</remarks>
+/// <remarks>Invariants: the level never falls, and each broker that has registered since a migration supports it.</remarks>
 internal static class VersionRules
 {
+    /// <summary>True if the cluster has a level at which this release can't serve. The controller raises it before it admits a
+    /// broker.</summary>
+    public static bool NeedsMigration(MetadataImage image) => image.ClusterId.Length > 0 && !image.Allows(MetadataVersions.Supported.Min);
+
     /// <summary>Checks that a broker whose release supports these levels may be in the cluster.</summary>
     public static ApiResult Admits(MetadataImage image, MetadataVersions versions) => versions.Contains(image.MetadataVersion)
         ? ApiResult.Ok
@@ -14,7 +18,7 @@ internal static class VersionRules
             ErrorCode.UnsupportedVersion,
             $"The cluster is at metadata.version {(short)image.MetadataVersion}, but this broker's release supports only {versions}. "
             + (image.MetadataVersion < versions.Min
-                ? "Start the previous release again, and finalize its upgrade or copy the topics to a new cluster."
+                ? "Stop all brokers, and then start them with the new release."
                 : "Run the same release as the other brokers."));
 
     internal static ApiResult Check(MetadataImage image, MetadataVersion level)
@@ -29,6 +33,7 @@ internal static class VersionRules
             return new ApiResult(
                 ErrorCode.InvalidUpdateVersion,
                 $"This release supports metadata.version {MetadataVersions.Supported}, not {(short)level}.");
+        if (NeedsMigration(image)) return ApiResult.Ok; // The registrations are those of the earlier release, whose brokers have stopped.
         var behind = image.Brokers.Values.Where(b => !b.Versions.Contains(level))
             .Select(b => $"broker {b.Id}{(b.IsFenced ? " (not running)" : "")} supports {b.Versions}").ToList();
         return behind.Count == 0

@@ -10,10 +10,10 @@ internal enum MetadataVersion : short
     /// <summary>The level is unknown. No cluster has this level.</summary>
     None = 0,
 
-    /// <summary>No level has been recorded. Levels 1 to 6 belonged to development builds, and are not supported.</summary>
+    /// <summary>No level has been recorded. The controller migrates a cluster below <see cref="V7"/> when it starts.</summary>
     Unversioned = 1,
 
-    /// <summary>The level of version 0.2.0.</summary>
+    /// <summary>The lowest level at which this release runs.</summary>
     V7 = 7,
 
     /// <summary>Adds mirrors, and sinks that write to object storage.</summary>

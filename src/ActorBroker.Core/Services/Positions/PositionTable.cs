@@ -108,6 +108,11 @@ internal sealed class PositionTable
         return next.Epoch != position.Epoch || isStale ? new(ErrorCode.FencedStateEpoch) : new(snapshot);
     }
 
+    /// <summary>Creates a position with progress that was made elsewhere. An existing position is newer, and stays.</summary>
+    public PositionDecision Seed(PositionKey key, PositionState state, Epoch leaderEpoch) => _positions.ContainsKey(key)
+        ? new(ErrorCode.None)
+        : new(new PositionRecord.Snapshot(key, new(0, leaderEpoch, state), new(0, leaderEpoch, "")));
+
     /// <summary>An administrator moves the position, which fences its current writer.</summary>
     /// <param name="leaderEpoch">The epoch of the leader whose log has the new start, or none if the request came from elsewhere.</param>
     public PositionDecision Reset(PositionKey key, Offset start, Epoch leaderEpoch)

@@ -30,6 +30,9 @@ internal sealed record ControllerParts(
 
     /// <summary>Returns how long a new candidate waits for all votes; see <see cref="QuorumCandidate.AwaitsAllVotesUntil"/>.</summary>
     public Func<TimeSpan> AllVotesTimeout { get; init; } = static () => TimeSpan.Zero;
+
+    /// <summary>Converts the events of earlier releases, or returns the same instance if there are none. It must be pure.</summary>
+    public Func<JournalContent, JournalContent> Upgrade { get; init; } = static journal => journal;
 }
 
 /// <summary>
@@ -81,6 +84,9 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
     /// <summary>The next snapshot waits for this version: for as many events as the last snapshot had. So the cost of snapshots for each
     /// event does not grow with the size of the metadata.</summary>
     private long _snapshotNotBefore;
+
+    /// <summary>True while the journal has events that <see cref="ControllerParts.Upgrade"/> has converted only in memory.</summary>
+    private bool _isConverted;
 
     /// <summary>Reports to the parent that this actor is the controller.</summary>
     public sealed record Elected(Epoch Epoch, string ClusterId = "");
@@ -140,23 +146,20 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
     {
         try
         {
-            if (won.Snapshot is { } snapshot)
+            var found = JournalContent.Read(won.Snapshot, won.Entries);
+            var journal = _parts.Upgrade(found);
+            _isConverted = !ReferenceEquals(journal, found);
+            if (journal.Snapshot is { } stored)
             {
-                var wire = new WireReader(snapshot.State.Span);
-                var stored = ClusterSnapshot.Read(ref wire);
                 _state = stored.Restore();
                 _snapshotNotBefore = stored.Version + stored.Events.Length;
                 _history.Begin(_state.Image.Version);
                 foreach (var broker in _state.Image.Brokers.Keys) _changedAt[broker] = _state.Image.Version;
             }
-            foreach (var entry in won.Entries.Where(entry => entry.Voters is null))
+            foreach (var change in journal.Events)
             {
-                var wire = new WireReader(entry.Events.Span);
-                foreach (var change in MetadataEvent.Codec.ReadAll(ref wire))
-                {
-                    _state = _state.Apply(change);
-                    Remember(change);
-                }
+                _state = _state.Apply(change);
+                Remember(change);
             }
         }
         // After any error, the waiting broker must receive the reason why it has no controller. The parent stops this actor.
@@ -287,7 +290,10 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
 
         foreach (var (request, sender) in batch.Retries) RespondAgain(request, sender);
         var version = _state.Image.Version;
-        if (version / EventsPerSnapshot > from / EventsPerSnapshot && version >= _snapshotNotBefore) WriteSnapshot(batch.End);
+        var isDue = _isConverted
+            ? !VersionRules.NeedsMigration(_state.Image) // Until then, the earlier release must still be able to read the journal.
+            : version / EventsPerSnapshot > from / EventsPerSnapshot && version >= _snapshotNotBefore;
+        if (isDue && version > from) WriteSnapshot(batch.End);
         FollowVoters();
         FenceMissing(); // A broker may have become unreachable while its unfencing was committed, or have lost its last replica.
         HandleWaiting();
@@ -318,6 +324,7 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
         snapshot.Write(wire);
         _quorum.Compact(end, wire.WrittenSpan.ToArray(), Now);
         _snapshotNotBefore = snapshot.Version + snapshot.Events.Length;
+        _isConverted = false;
     }
 
     private void AwaitLogPositions()

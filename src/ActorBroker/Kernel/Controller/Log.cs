@@ -10,6 +10,9 @@ internal static partial class Log
     [LoggerMessage(4001, LogLevel.Information, "Controller starting at metadata version {Version} with {Topics} topic(s)")]
     public static partial void Recovered(ILogger log, long version, int topics);
 
+    [LoggerMessage(4190, LogLevel.Information, "Migrating the metadata of an earlier release to metadata.version {Level}")]
+    public static partial void Migrates(ILogger log, short level);
+
     [LoggerMessage(4002, LogLevel.Debug, "Metadata version {Version}: {Change}")]
     public static partial void Changed(ILogger log, long version, MetadataEvent change);
 

@@ -203,6 +203,7 @@ internal sealed class PositionCoordinator(Leadership leadership, PositionsEnviro
         var (decision, response) = request switch
         {
             ReadPosition read => Read(read),
+            SeedPosition seed => (_table.Seed(key, seed.State, seed.LeaderEpoch), new PositionWritten(default)),
             UpdatePosition update => (
                 _table.Update(key, update.Update, update.Transaction is not null, NowMs),
                 new PositionWritten(default, update.Update.Sequence)),
@@ -227,6 +228,8 @@ internal sealed class PositionCoordinator(Leadership leadership, PositionsEnviro
 
     private (PositionDecision, IPositionMessage) Read(ReadPosition read)
     {
+        if (!_table.Positions.ContainsKey(read.KeyOf()) && environment.AwaitsSeed(Image, read.KeyOf()))
+            return (new(ErrorCode.CoordinatorLoadInProgress), new PositionRead(ErrorCode.CoordinatorLoadInProgress, null));
         var decision = read.Page.IsNone
             ? _table.Read(read.KeyOf(), read.LeaderEpoch, read.InitialStart, NowMs, out var found)
             : _table.ReadPage(read.KeyOf(), read.LeaderEpoch, read.Page, NowMs, out found);

@@ -91,6 +91,10 @@ internal sealed record PositionsEnvironment(
     BrokerId Self, BrokerSettings Settings, MetadataCache Metadata, LogAppender Appender, Func<BrokerId, ICanTell?> BrokerAt,
     TimeProvider Time, ILogger Log)
 {
+    /// <summary>True if an owner without a position must wait for <see cref="PositionMessages.SeedPosition"/>, instead of starting at the
+    /// oldest record.</summary>
+    public Func<MetadataImage, PositionKey, bool> AwaitsSeed { get; init; } = static (_, _) => false;
+
     public int LoadBufferBytes { get; } = BrokerConfigs.ShareCoordinatorLoadBufferSize.Of(Settings);
 
     /// <summary>How long a batch may wait for the replicas.</summary>

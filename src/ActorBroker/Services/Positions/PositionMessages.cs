@@ -98,6 +98,14 @@ internal static class PositionMessages
         public PositionKey KeyOf() => new(OwnerKind.ShareGroup, Group, Topic, Partition);
     }
 
+    /// <summary>Stores the first state of a position, unless it already has one. The response is <see cref="PositionWritten"/>.</summary>
+    /// <param name="LeaderEpoch">The epoch of the leader in whose log the offsets are valid.</param>
+    [Message("seed")]
+    public sealed record SeedPosition(PositionKey Key, PositionState State, Epoch LeaderEpoch) : IKeyedRequest
+    {
+        public PositionKey KeyOf() => Key;
+    }
+
     /// <param name="Sequence">Repeats the number of the write.</param>
     [Message("written")]
     public sealed record PositionWritten(ErrorCode Error, long Sequence = 0) : IPositionMessage;

@@ -1,13 +1,17 @@
 using System.Diagnostics.Metrics;
 using ActorBroker.Apis;
 using ActorBroker.Controller;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Positions;
 using ActorBroker.Modules;
 using ActorBroker.Positions.Handlers;
 
 namespace ActorBroker.Positions;
 
 /// <summary>The position store and the pull loop, which all consumers inside the broker use.</summary>
-internal sealed class PositionsModule(BrokerParts parts, InternalTopicCreation internalTopics) : IBrokerModule
+/// <param name="awaitsSeed">See <see cref="PositionsEnvironment.AwaitsSeed"/>.</param>
+internal sealed class PositionsModule(
+    BrokerParts parts, InternalTopicCreation internalTopics, Func<MetadataImage, PositionKey, bool> awaitsSeed) : IBrokerModule
 {
     /// <summary>Other brokers address the actor by this name, so changing it would break rolling upgrades.</summary>
     public const string ActorName = "shares";
@@ -20,7 +24,10 @@ internal sealed class PositionsModule(BrokerParts parts, InternalTopicCreation i
     {
         var environment = new PositionsEnvironment(
             parts.Options.Id, parts.Options.Settings, parts.Metadata, parts.Appender, actors.PeersOf(ActorName), parts.Environment.Time,
-            parts.LogOf<PositionCoordinators>());
+            parts.LogOf<PositionCoordinators>())
+        {
+            AwaitsSeed = awaitsSeed,
+        };
         Store.Router = actors.StartWithMetadata(
             PositionCoordinators.Props(environment, parts.Replicas, Store.Coordinators, internalTopics), ActorName);
     }

@@ -25,23 +25,16 @@ internal sealed class JournalRecovery
     /// <param name="voter">The voter whose disk has the journal.</param>
     /// <param name="intact">The other voters that still have their partitions. The recovery assumes that brokers that are not voters have
     /// theirs.</param>
+    /// <param name="upgrade">Converts the events of earlier releases.</param>
     /// <exception cref="WireException">An entry is damaged, or newer than this program.</exception>
-    public JournalRecovery(BrokerId self, QuorumVoter voter, IEnumerable<BrokerId> intact)
+    public JournalRecovery(
+        BrokerId self, QuorumVoter voter, IEnumerable<BrokerId> intact, Func<JournalContent, JournalContent>? upgrade = null)
     {
         _self = self;
         _voter = voter;
         Lost = [.. voter.Voters!.Disks.Keys.Where(id => id != self).Except(intact)];
-        _state = ClusterState.Empty;
-        if (voter.Snapshot is { } snapshot)
-        {
-            var wire = new WireReader(snapshot.State.Span);
-            _state = ClusterSnapshot.Read(ref wire).Restore();
-        }
-        foreach (var entry in voter.Entries.Where(entry => entry.Voters is null))
-        {
-            var wire = new WireReader(entry.Events.Span);
-            foreach (var change in MetadataEvent.Codec.ReadAll(ref wire)) _state = _state.Apply(change);
-        }
+        var journal = JournalContent.Read(voter.Snapshot, voter.Entries);
+        _state = (upgrade?.Invoke(journal) ?? journal).Restore();
     }
 
     /// <summary>The metadata that is on the disk.</summary>
