@@ -32,8 +32,8 @@ internal sealed class BrokerModules
     /// <summary>The rules of the features that take part in the controller's decisions. The controller starts before the modules.</summary>
     public static readonly ImmutableArray<IControllerRules> ControllerRules =
     [
-        new QueueRules(), new ExchangeRules(), new SinkRules(), new ScheduledTopicRules(), new MirrorRules(), new BackupRules(),
-        new SchemaTopicRules(), new MigrationFlushing(),
+        new MigrationRules(), new QueueRules(), new ExchangeRules(), new SinkRules(), new ScheduledTopicRules(), new MirrorRules(),
+        new BackupRules(), new SchemaTopicRules(),
     ];
 
     private readonly List<IBrokerModule> _all = [];
@@ -48,7 +48,7 @@ internal sealed class BrokerModules
         Transactions = Add(new TransactionsModule(parts, controller, internalTopics, Groups, Positions.Coordinators));
         var deadLetters = Add(new DeadLettersModule(parts)).Environment;
         Shares = Add(new SharesModule(parts, internalTopics, Groups, Positions, deadLetters));
-        Add(new GroupsModule(parts, internalTopics, Groups, Shares.Offsets));
+        Add(new GroupsModule(parts, internalTopics, Groups, Shares.Offsets, OldPosition.IsIn));
 
         // Features
         if (parts.Options.Listeners.Any(listener => listener.IsSchemaRegistry))

@@ -406,20 +406,29 @@ public class ControllerJournalTests : TestKit
         ExpectMsg<Response>();
         Stop(controller);
         controller = Start(1);
-        Allocate(controller);
+        AwaitCondition(() => _log.Has("Controller starting at metadata version 3"), MaxWait, Often);
 
+        Send(controller);
         Beat(1, MetadataVersions.Supported);
-        Beat(2, old);
         Beat(9, MetadataVersions.Supported);
-        Allocate(controller, 2); // No heartbeat has had a response.
+        Beat(2, old);
+        ExpectNoMsg(5 * Soon);
         Assert.False(_log.Has("Migrating"));
 
         Beat(3, MetadataVersions.Supported);
-        Allocate(controller, 2);
-        Beat(2, old);
+        AwaitCondition(BeatOfOldBrokerHasResponse, MaxWait, Often);
         Assert.Contains(
             $"The cluster is at metadata.version {(short)MetadataVersions.Supported.Max}", ExpectMsg<BrokerHeartbeatResponse>().Refusal,
             StringComparison.Ordinal);
+        Send(controller);
+        var allocated = (Response)FishForMessage(message => message is Response);
+        Assert.Equal(new ControllerCommand.AllocateProducerIds.Answer(0, 1), allocated.Answer);
+
+        bool BeatOfOldBrokerHasResponse()
+        {
+            Beat(2, old);
+            return HasMessages;
+        }
 
         void Beat(int broker, MetadataVersions versions) =>
             controller.Tell(new BrokerHeartbeat(new(broker), 1, 0, 0, HasGap: false) { Versions = versions }, TestActor);

@@ -21,6 +21,10 @@ public sealed class InterruptedMigrationTests
         && (call.Path.EndsWith(".log", StringComparison.Ordinal) || call.Path.Contains("quorum-", StringComparison.Ordinal))
         && call.Path.Contains($"{Path.DirectorySeparatorChar}__", StringComparison.Ordinal);
 
+    /// <summary>The last entry of a migration restores the operator's flush setting.</summary>
+    private static bool EndsMigration(FaultyFileSystem disk, string path) =>
+        path.Contains("entries-0", StringComparison.Ordinal) && disk.ReadAll(path).AsSpan().IndexOf("migration.saved."u8) >= 0;
+
     private static async Task InterruptAsync(string archive, int points)
     {
         var steps = await RunAsync(archive, failAt: int.MaxValue);
@@ -28,7 +32,7 @@ public sealed class InterruptedMigrationTests
         for (var point = 1; point <= points; point++) await RunAsync(archive, failAt: steps * point / (points + 1));
     }
 
-    /// <param name="failAt">The step at which the power fails. Without such a step, it fails when the migration is complete.</param>
+    /// <param name="failAt">The step at which the power fails. Without such a step, it fails right after the last one.</param>
     /// <returns>The number of steps.</returns>
     private static async Task<int> RunAsync(string archive, int failAt)
     {
@@ -37,9 +41,18 @@ public sealed class InterruptedMigrationTests
         var disk = Load(cluster.PathOf("broker-1"));
         cluster.Files = disk;
         cluster.Age = TimeSpan.FromDays(10); // The old offsets are past their retention.
+        cluster.Configs["offsets.retention.check.interval.ms"] = "1";
         var steps = 0;
-        disk.Watch = call => Interlocked.Add(ref steps, IsStep(call) ? 1 : 0);
-        disk.PowerFails = () => Volatile.Read(ref steps) >= failAt;
+        var isCommitted = false;
+        var isComplete = false;
+        disk.Watch = call =>
+        {
+            if (isComplete || !IsStep(call)) return;
+            Interlocked.Increment(ref steps);
+            isComplete = isCommitted && call.Kind is FileCallKind.Write;
+            isCommitted = isCommitted || (call.Kind is FileCallKind.Flush && EndsMigration(disk, call.Path));
+        };
+        disk.PowerFails = () => Volatile.Read(ref steps) >= failAt || isComplete;
         await cluster.StartAsync();
         await cluster.Log.UntilAsync("Migration from the earlier release is complete");
         disk.Watch = null;

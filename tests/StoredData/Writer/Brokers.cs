@@ -36,7 +36,8 @@ internal sealed class Brokers : IDisposable
             List<string> configs =
             [
                 $"broker.id={id}", "log.retention.ms=-1", "auto.create.topics.enable=false", $"default.replication.factor={count}",
-                "offsets.topic.num.partitions=3", "transaction.state.log.num.partitions=2", "share.coordinator.state.topic.num.partitions=3",
+                "offsets.topic.num.partitions=3", "transaction.state.log.num.partitions=2",
+                "share.coordinator.state.topic.num.partitions=3",
                 "authorizer.class.name=acls", "super.users=User:ANONYMOUS;User:alice", "group.initial.rebalance.delay.ms=0",
                 "log.retention.check.interval.ms=3600000",
             ];
@@ -122,8 +123,11 @@ internal sealed class Brokers : IDisposable
     private async Task<(int Exit, string Output, string Error)> TryAsync(string[] command)
     {
         Console.WriteLine(string.Join(' ', command));
-        using var process = Process.Start(
-            new ProcessStartInfo(_executable, [.. command, "-b", Address]) { RedirectStandardOutput = true, RedirectStandardError = true })!;
+        using var process = Process.Start(new ProcessStartInfo(_executable, [.. command, "-b", Address])
+        {
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        })!;
         var streams = await Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
         await process.WaitForExitAsync();
         return (process.ExitCode, streams[0], streams[1]);

@@ -39,6 +39,7 @@ internal static class Routes
             $"sinks create billing --topic orders --url http://127.0.0.1:{brokers.Ports.Http}/missing?a=1&b=2 --batch-records 7");
         await brokers.UntilAsync(
             ["sinks", "list"],
-            list => list.Split('\n') is [_, var archive, var billing, ..] && archive.TrimEnd().EndsWith(" 0") && billing.Contains("failing"));
+            list => list.Split('\n') is [_, var archive, var billing, ..] && archive.TrimEnd().EndsWith(" 0")
+                && billing.Contains("failing"));
     }
 }

@@ -122,6 +122,10 @@ internal static class Topics
         new AdminClientBuilder(new AdminClientConfig { BootstrapServers = brokers.Address }).Build();
 
     private static IConsumer<string?, string?> ConsumerOf(Brokers brokers, ConsumerConfig config) => new ConsumerBuilder<string?, string?>(
-        new ConsumerConfig(config) { BootstrapServers = brokers.Address, AutoOffsetReset = AutoOffsetReset.Earliest, EnableAutoCommit = false })
-        .Build();
+        new ConsumerConfig(config)
+        {
+            BootstrapServers = brokers.Address,
+            AutoOffsetReset = AutoOffsetReset.Earliest,
+            EnableAutoCommit = false,
+        }).Build();
 }

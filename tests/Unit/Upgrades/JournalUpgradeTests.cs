@@ -38,7 +38,8 @@ public sealed class JournalUpgradeTests
     public void Converting_keeps_the_version_and_the_later_events()
     {
         MetadataEvent[] later = [new MetadataVersionRaised(MetadataVersion.V9), new SinkDeleted("first")];
-        var journal = new JournalContent(null, [.. Start, Configs("audit", ("sinks", "first?format=jsonl,second?format=parquet")), .. later]);
+        var sinks = Configs("audit", ("sinks", "first?format=jsonl,second?format=parquet"));
+        var journal = new JournalContent(null, [.. Start, sinks, .. later]);
 
         var image = JournalUpgrade.Apply(journal).Restore().Image;
 
@@ -78,12 +79,14 @@ public sealed class JournalUpgradeTests
         Assert.Equal((ExchangeType.Fanout, 0), (image.Exchange("x")!.Type, image.Exchange("x")!.Bindings.Count));
     }
 
-    [Fact]
-    public void One_topic_replaces_an_actor_in_all_exchanges()
+    [Theory]
+    [InlineData("/user/x")]
+    [InlineData("akka.tcp://shop@host:4053/user/x")]
+    public void One_topic_replaces_an_actor_in_all_exchanges(string actor)
     {
         var image = Convert(
-            Topic("a", Inbox), Configs("a", ("exchange.type", "fanout"), ("exchange.alternate", "/user/x"), ("retention.ms", "1")),
-            Topic("b", new(20)), Configs("b", ("exchange.type", "direct"), ("exchange.bindings", "/user/x?k"))).Image;
+            Topic("a", Inbox), Configs("a", ("exchange.type", "fanout"), ("exchange.alternate", actor), ("retention.ms", "1")),
+            Topic("b", new(20)), Configs("b", ("exchange.type", "direct"), ("exchange.bindings", $"{actor}?k"))).Image;
 
         var topic = image.Exchange("a")!.Alternate!.Value;
         Assert.Equal(topic, Assert.Single(image.Exchange("b")!.Bindings).Target);
@@ -94,25 +97,28 @@ public sealed class JournalUpgradeTests
     [Theory]
     [InlineData(null)]
     [InlineData("500")]
-    public void Writes_are_flushed_until_the_last_position_has_moved(string? operatorsValue)
+    public void Writes_are_flushed_and_backups_rejected_until_the_last_position_has_moved(string? operatorsValue)
     {
         var state = Convert(
             Configs("audit", ("sinks", "first?format=jsonl,second?format=jsonl")),
             new ConfigChanged(ConfigResource.AllBrokers, ImmutableSortedDictionary<string, string?>.Empty.Add(Flush, operatorsValue)),
             new MetadataVersionRaised(MetadataVersion.V9));
-        var policy = ControllerPolicy.From(Reference.Settings) with { Features = [new MigrationFlushing()] };
+        var policy = ControllerPolicy.From(Reference.Settings) with { Features = [new MigrationRules()] };
+        var backup = new ControllerCommand.ChangeBackup(BackupOperation.Create, null!); // The rule doesn't read the backup.
         var positions = OldPosition.MarkedIn(state.Image).ToList();
         Assert.Equal(2, positions.Count);
 
         foreach (var position in positions)
         {
             Assert.Equal("1", state.Image.ConfigsOf(ConfigResource.AllBrokers)[Flush]);
+            Assert.NotNull(policy.Features[0].Decide(state, backup, policy));
             Assert.True(OldPosition.IsPending(state.Image, position.Key with { Partition = 3 }));
             state = state.Handle(new ControllerCommand.ChangeConfigs([position.Unmark()]), policy).Events
                 .Aggregate(state, (before, change) => before.Apply(change));
             Assert.False(OldPosition.IsPending(state.Image, position.Key));
         }
 
+        Assert.Null(policy.Features[0].Decide(state, backup, policy));
         Assert.Equal(operatorsValue is null ? [] : [operatorsValue], state.Image.ConfigsOf(ConfigResource.AllBrokers).Values);
     }
 
@@ -138,7 +144,8 @@ public sealed class JournalUpgradeTests
         Assert.Equal(new(8), table.Positions[key].Start);
     }
 
-    private static ClusterState Convert(params MetadataEvent[] history) => JournalUpgrade.Apply(new(null, [.. Start, .. history])).Restore();
+    private static ClusterState Convert(params MetadataEvent[] history) =>
+        JournalUpgrade.Apply(new(null, [.. Start, .. history])).Restore();
 
     private static TopicCreated Topic(string name, TopicId id) => new(new(name, id, [new(0, [new(1)], [new(1)], new(1), Epoch.Zero, 0)]));
 

@@ -13,7 +13,7 @@ namespace ActorBroker.Exchanges;
 internal sealed class ExchangesModule(
     BrokerParts parts, IController controller, CoordinatorGateways gateways, PositionStore positions, LocalQueues queues) : IBrokerModule
 {
-    private const string CallsName = "coordinator-calls";
+    public const string CallsName = "coordinator-calls";
 
     private readonly ExchangeCounts _counts = new();
 

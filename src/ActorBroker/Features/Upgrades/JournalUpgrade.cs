@@ -49,7 +49,7 @@ internal static class JournalUpgrade
             new MetadataVersionRaised(Converted),
         ];
         state = With(state, changes);
-        return With(state, MigrationFlushing.Begin(state.Image));
+        return With(state, MigrationRules.Begin(state.Image));
     }
 
     private static ClusterState With(ClusterState state, IEnumerable<MetadataEvent> changes) =>

@@ -68,8 +68,8 @@ internal sealed class OldExchanges
             // Exchanges can't deliver to actors. A topic takes the place of each actor, so that the records for it are kept.
             string TopicOf(string target)
             {
-                if (!target.StartsWith('/')) return target;
-                var replacement = QueueNames.Of(QueueNames.DefaultHost, $"actor{target}");
+                if (!target.Contains('/', StringComparison.Ordinal)) return target;
+                var replacement = QueueNames.Of(QueueNames.DefaultHost, $"actor/{target.TrimStart('/')}");
                 if (actorTopics.Add(replacement)) events.AddRange(CreateLike(topic, configs, replacement));
                 return replacement;
             }

@@ -45,6 +45,9 @@ internal sealed record OldPosition(string Group, PositionKey Key)
         return position?.IsMarkedIn(image) == true;
     }
 
+    /// <summary>True if the group's offsets must not expire, because they may not have moved yet.</summary>
+    public static bool IsIn(MetadataImage image, string group) => image.ConfigsOf(ConfigResource.Group(group)).ContainsKey(MarkKey);
+
     public bool IsMarkedIn(MetadataImage image) => image.ConfigsOf(ConfigResource.Group(Group)).GetValueOrDefault(MarkKey) == MarkText();
 
     public MetadataEvent.ConfigChanged Mark() =>

@@ -5,7 +5,7 @@ using static ActorBroker.Core.Metadata.MetadataEvent;
 
 namespace ActorBroker.Upgrades;
 
-/// <summary>Converts the topic config <c>sinks</c>, a list with elements such as <c>archive?format=parquet&amp;linger.ms=5000</c>.</summary>
+/// <summary>Converts the topic config <c>sinks</c>, a list of elements like <c>archive?format=parquet&amp;linger.ms=5000</c>.</summary>
 internal static class OldSinks
 {
     public const string ConfigKey = "sinks";

@@ -24,7 +24,7 @@ internal static class OldTopics
     public static ConfigChanged RemoveConfigs(TopicImage topic, IEnumerable<string> keys) =>
         new(ConfigResource.Topic(topic.Name), keys.ToImmutableSortedDictionary(key => key, _ => (string?)null));
 
-    /// <summary>Returns the ID of a new object. It is derived instead of random, because each controller must choose the same one.</summary>
+    /// <summary>Returns the ID of a new object. It is not random, because each controller must choose the same one.</summary>
     public static TopicId IdOf(TopicId parent, string name) =>
         new(BinaryPrimitives.ReadUInt128BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes($"{parent}/{name}"))));
 }

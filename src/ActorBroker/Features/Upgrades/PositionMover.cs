@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using ActorBroker.Core.Groups;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Positions;
@@ -6,6 +5,7 @@ using ActorBroker.Groups;
 using ActorBroker.Positions;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Protocol.Partitioning;
 using static ActorBroker.Positions.PositionMessages;
 
 namespace ActorBroker.Upgrades;
@@ -13,11 +13,8 @@ namespace ActorBroker.Upgrades;
 /// <summary>Moves an <see cref="OldPosition"/> to the position store. Thread-safe.</summary>
 /// <remarks>It reads the group, seeds the new positions, and only then deletes the group's state. A seed never replaces a position. So any
 /// broker can repeat a move that was interrupted at any step, and an attempt that finds no old state has nothing left to do.</remarks>
-internal sealed class PositionMover(BrokerId self, PositionStore store, GroupGateway groups)
+internal sealed class PositionMover(BrokerId self, PositionStore store, GroupGateway groups, OldTransactions transactions)
 {
-    /// <summary>What was read and is not stored yet. The old offsets can expire while the position store is unavailable.</summary>
-    private readonly ConcurrentDictionary<OldPosition, SeedPosition[]> _read = new();
-
     /// <returns>None if the old position is gone. <see cref="ErrorCode.NotCoordinator"/> if it is another broker's job.</returns>
     public async Task<ErrorCode> MoveAsync(OldPosition position)
     {
@@ -25,25 +22,19 @@ internal sealed class PositionMover(BrokerId self, PositionStore store, GroupGat
         if (!PositionOwners.Exists(image, position.Key)) return ErrorCode.None;
         var topic = image.Topic(position.Key.Topic)!;
         var isQueue = position.Key.Kind == OwnerKind.Queue;
-        if (image.Topic(isQueue ? TopicImage.ShareGroupState : TopicImage.ConsumerOffsets) is null) return ErrorCode.None;
-        if (isQueue && topic.Partitions[0].Leader != self) return ErrorCode.NotCoordinator;
+        if (image.Topic(isQueue ? TopicImage.ShareGroupState : TopicImage.ConsumerOffsets) is not { } groupsTopic) return ErrorCode.None;
+        var coordinator = groupsTopic.Partitions[JavaStringHash.PartitionOf(position.Group, groupsTopic.Partitions.Length)].Leader;
+        if (coordinator != self) return coordinator.IsNone ? ErrorCode.CoordinatorNotAvailable : ErrorCode.NotCoordinator;
 
-        if (!_read.TryGetValue(position, out var seeds))
-        {
-            (var error, seeds) = await (isQueue ? ReadShareStateAsync(position, topic) : ReadOffsetsAsync(position, topic))
-                .ConfigureAwait(false);
-            if (error is not ErrorCode.None) return error;
-            _read[position] = seeds;
-        }
+        if (await transactions.EndAsync(image, position).ConfigureAwait(false) is not ErrorCode.None and var open) return open;
+        var (error, seeds) = await (isQueue ? ReadShareStateAsync(position, topic) : ReadOffsetsAsync(position, topic))
+            .ConfigureAwait(false);
+        for (var i = 0; i < seeds.Length && error is ErrorCode.None; i++) error = await WriteAsync(seeds[i]).ConfigureAwait(false);
+        if (error is not ErrorCode.None) return error;
 
-        foreach (var seed in seeds)
-            if (await WriteAsync(seed).ConfigureAwait(false) is not ErrorCode.None and var error) return error;
-
-        var deleted = isQueue
+        return isQueue
             ? await WriteAsync(new ReplaceGroupPositions(position.Group, [new(topic.Id, 0, Offset.None)])).ConfigureAwait(false)
             : await DeleteOffsetsAsync(position.Group, topic).ConfigureAwait(false);
-        if (deleted is ErrorCode.None) _read.TryRemove(position, out _);
-        return deleted;
     }
 
     private async Task<ErrorCode> WriteAsync(IRequest request) =>
@@ -78,7 +69,7 @@ internal sealed class PositionMover(BrokerId self, PositionStore store, GroupGat
         var (error, seeds) = await groups.ReadAsync(position.Group, SeedsOf, CancellationToken.None).ConfigureAwait(false);
         return (error is ErrorCode.None && seeds is null ? ErrorCode.UnstableOffsetCommit : error, seeds ?? []);
 
-        // A transaction that the old release left open may still move the offsets. Its coordinator completes it, or aborts it in time.
+        // The offsets of a transaction count only when its marker has arrived.
         SeedPosition[]? SeedsOf(Group? group) => group is null ? []
             : !PartitionsOf(topic).All(group.IsStable) ? null
             : [

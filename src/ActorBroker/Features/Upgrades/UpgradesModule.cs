@@ -1,4 +1,5 @@
 using ActorBroker.Controller;
+using ActorBroker.Exchanges;
 using ActorBroker.Groups;
 using ActorBroker.Modules;
 using ActorBroker.Positions;
@@ -10,6 +11,9 @@ namespace ActorBroker.Upgrades;
 internal sealed class UpgradesModule(BrokerParts parts, IController controller, PositionStore positions, GroupGateway groups)
     : IBrokerModule
 {
-    public void Start(IBrokerActors actors) =>
-        actors.Start(PositionMigration.Props(parts, controller, new(parts.Options.Id, positions, groups)), "position-migration");
+    public void Start(IBrokerActors actors)
+    {
+        var mover = new PositionMover(parts.Options.Id, positions, groups, new(actors.PeersOf(ExchangesModule.CallsName)));
+        actors.Start(PositionMigration.Props(parts, controller, mover), "position-migration");
+    }
 }

@@ -12,6 +12,10 @@ internal sealed partial class ControllerActor
     /// <summary>The brokers that run this release, while the level is too low for it.</summary>
     private readonly HashSet<BrokerId> _upgraded = [];
 
+    /// <summary>True if the raise of the level must be the next entry of the journal. Any earlier entry would refer to the converted state,
+    /// but be read as one of the earlier release.</summary>
+    private bool AwaitsRaise => _isConverted && VersionRules.NeedsMigration(_state.Image);
+
     /// <returns>False if the broker can't read this cluster's metadata, and must not receive it.</returns>
     private bool AcceptVersions(BrokerHeartbeat heartbeat)
     {

@@ -116,6 +116,7 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
         Receive<Campaign>(_ => StartCampaign());
         Receive<Request>(request =>
         {
+            if (AwaitsRaise) return; // The sender retries.
             _requests.Add(request, Sender);
             HandleWaiting();
         });
@@ -179,9 +180,10 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
     }
 
     /// <summary>Handles a command of the controller itself.</summary>
-    /// <returns>False if the same command already waits, or is being committed.</returns>
+    /// <returns>False if the same command already waits or is being committed, or while <see cref="AwaitsRaise"/>.</returns>
     private bool Handle(ControllerCommand command)
     {
+        if (AwaitsRaise && command is not ControllerCommand.RaiseMetadataVersion) return false;
         if (_ownCommands.Contains(command) || _committing?.Contains(command) == true) return false;
         _ownCommands.Enqueue(command);
         HandleWaiting();
@@ -290,9 +292,7 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
 
         foreach (var (request, sender) in batch.Retries) RespondAgain(request, sender);
         var version = _state.Image.Version;
-        var isDue = _isConverted
-            ? !VersionRules.NeedsMigration(_state.Image) // Until then, the earlier release must still be able to read the journal.
-            : version / EventsPerSnapshot > from / EventsPerSnapshot && version >= _snapshotNotBefore;
+        var isDue = _isConverted || (version / EventsPerSnapshot > from / EventsPerSnapshot && version >= _snapshotNotBefore);
         if (isDue && version > from) WriteSnapshot(batch.End);
         FollowVoters();
         FenceMissing(); // A broker may have become unreachable while its unfencing was committed, or have lost its last replica.

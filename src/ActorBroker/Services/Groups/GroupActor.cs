@@ -63,6 +63,7 @@ internal sealed class GroupActor(Group group, ImmutableArray<GroupEffect> start,
 
     private void Step(GroupInput input)
     {
+        if (input is GroupInput.ExpireOffsets && environment.KeepsOffsets(environment.Metadata.Current, group.Id)) return;
         var clock = environment.Metadata.Clock;
         var own = environment.Time.GetUtcNow();
         var now = input is GroupInput.ExpireOffsets ? clock.ExpiryTime(own) : clock.Timestamp(own);

@@ -62,6 +62,9 @@ internal sealed class GroupCoordinators : CoordinatorRunner
 internal sealed record GroupsEnvironment(GroupSettings Settings, TimeSpan CommitTimeout, int LoadBufferBytes,
     TimeSpan ExpiryInterval, MetadataCache Metadata, LogAppender Appender, TimeProvider Time, ILogger Log)
 {
+    /// <summary>True for a group whose offsets must not expire at the moment.</summary>
+    public Func<MetadataImage, string, bool> KeepsOffsets { get; init; } = static (_, _) => false;
+
     public static GroupsEnvironment From(
         BrokerOptions broker, MetadataCache metadata, LogAppender appender, TimeProvider time, ILogger log) => new(
         GroupSettings.From(broker.Settings), BrokerConfigs.OffsetsCommitTimeout.Of(broker.Settings),

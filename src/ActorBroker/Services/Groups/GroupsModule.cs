@@ -9,8 +9,10 @@ namespace ActorBroker.Groups;
 
 /// <summary>Groups and their committed offsets.</summary>
 /// <param name="groups">The result of <see cref="GatewayOf"/>. Share groups need it before they can supply their state.</param>
+/// <param name="keepsOffsets">See <see cref="GroupsEnvironment.KeepsOffsets"/>.</param>
 internal sealed class GroupsModule(
-    BrokerParts parts, InternalTopicCreation internalTopics, GroupGateway groups, IShareGroupState shareState) : IBrokerModule
+    BrokerParts parts, InternalTopicCreation internalTopics, GroupGateway groups, IShareGroupState shareState,
+    Func<MetadataImage, string, bool> keepsOffsets) : IBrokerModule
 {
     public const string ActorName = "groups";
 
@@ -20,7 +22,10 @@ internal sealed class GroupsModule(
     public void Start(IBrokerActors actors)
     {
         var environment = GroupsEnvironment.From(
-            parts.Options, parts.Metadata, parts.Appender, parts.Environment.Time, parts.LogOf<GroupCoordinators>());
+            parts.Options, parts.Metadata, parts.Appender, parts.Environment.Time, parts.LogOf<GroupCoordinators>()) with
+        {
+            KeepsOffsets = keepsOffsets,
+        };
         actors.StartWithMetadata(GroupCoordinators.Props(parts.Options.Id, environment, parts.Replicas, groups.Coordinators), ActorName);
     }
 
