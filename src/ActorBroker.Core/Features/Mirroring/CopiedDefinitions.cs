@@ -1,4 +1,6 @@
+using ActorBroker.Core.Configs;
 using ActorBroker.Core.Controller;
+using ActorBroker.Core.Kinds;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Security.Sasl;
 using ActorBroker.Protocol;
@@ -17,9 +19,11 @@ internal sealed class CopiedDefinitions(MetadataImage source, MetadataImage imag
 {
     private const int PerCommand = 500;
 
+    private static string DeadLetterKey => BrokerConfigs.GroupErrorsDeadLetterQueueTopicName.Name;
+
     private IEnumerable<ExchangeImage> SourceExchanges => source.Routes.Exchanges.Values.OrderBy(each => each.Name, StringComparer.Ordinal);
 
-    /// <summary>Returns the users, ACLs, quotas, group configs and cluster-wide defaults.</summary>
+    /// <summary>Returns the users, ACLs, quotas, group configs and cluster-wide defaults, except <see cref="DeadLetterTopics"/>.</summary>
     /// <param name="secret">A random credential, for <see cref="AlterCredentials.Secret"/>.</param>
     public IEnumerable<Definition> Settings(ScramCredential secret)
     {
@@ -36,11 +40,28 @@ internal sealed class CopiedDefinitions(MetadataImage source, MetadataImage imag
             from each in source.Configs
             where each.Key.Type is not ConfigResourceType.Topic
             orderby each.Key.Type, each.Key.Name
-            let missing = each.Value.Where(config => !image.ConfigsOf(each.Key).ContainsKey(config.Key)).ToList()
+            let missing = each.Value.Remove(DeadLetterKey).Where(config => !image.ConfigsOf(each.Key).ContainsKey(config.Key)).ToList()
             where missing.Count > 0
             let edits = missing.Select(config => new ConfigEdit(config.Key, ConfigOperation.Set, config.Value))
             select new ConfigChange(each.Key, [.. edits], Replace: false);
         foreach (var some in changes.Chunk(PerCommand)) yield return new("the quotas and configs", new ChangeConfigs([.. some]));
+    }
+
+    /// <summary>Returns the dead-letter topics of share groups, which the controller accepts only if the topic exists.</summary>
+    /// <param name="isCopied">Tells whether a topic of the source exists here by the time that the commands are sent.</param>
+    /// <param name="findings">Receives the groups whose topic can't be used.</param>
+    public IEnumerable<Definition> DeadLetterTopics(Predicate<string> isCopied, Findings findings)
+    {
+        foreach (var (group, configs) in source.Configs.OrderBy(each => each.Key.Name, StringComparer.Ordinal))
+        {
+            if (!configs.TryGetValue(DeadLetterKey, out var topic) || image.ConfigsOf(group).ContainsKey(DeadLetterKey)) continue;
+            var subject = $"the dead-letter topic of group '{group.Name}'";
+            var problem = topic.Length == 0 || (isCopied(topic) && TopicConfigs.AcceptsDeadLetters.Of(source, topic))
+                ? null
+                : DeadLetterTopic.ProblemWith(topic, image);
+            if (problem is not null) findings.Warn($"Skipping {subject}: '{topic}' can't be used, because {problem}.");
+            else yield return new(subject, new ChangeConfigs([new(group, [new(DeadLetterKey, ConfigOperation.Set, topic)], false)]));
+        }
     }
 
     /// <summary>Policies must exist before their queues, which would otherwise lack their limits and dead-letter exchanges.</summary>

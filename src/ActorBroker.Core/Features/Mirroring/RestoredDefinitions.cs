@@ -30,12 +30,14 @@ internal sealed class RestoredDefinitions(RestorePlan plan, RestoreSettings sett
     public IEnumerable<Definition> AfterTopics() => _missing.Bindings(
         (exchange, target) => IsWanted(exchange, target) && !HasRunningInbox(exchange.Name), _missing.Exists, new());
 
-    /// <summary>Returns the sinks, and the bindings that would stall a running exchange until the records are complete.</summary>
+    /// <summary>Returns the sinks, the groups' dead-letter topics, and the bindings that would stall a running exchange until the records
+    /// are complete.</summary>
     /// <param name="findings">Receives what can't be restored on this cluster. The result is the same before the topics exist.</param>
     public List<Definition> AfterRecords(BrokerSettings broker, Func<TopicId> newId, Findings findings) =>
     [
         .. _missing.Bindings(IsWanted, WillExist, findings),
         .. Sinks(broker, newId, findings),
+        .. settings.IsWholeCluster ? _missing.DeadLetterTopics(_topics.Contains, findings) : [],
     ];
 
     private bool IsWanted(ExchangeImage exchange, Target target) => IsRestored(exchange) || IsRestored(target);
