@@ -7,9 +7,6 @@ namespace ActorBroker.Tests.Unit.Core.Controller;
 
 public class VersionRulesTests
 {
-    /// <summary>A release that supports an earlier level as well, as the next one will.</summary>
-    private static readonly MetadataVersions Upgraded = new(MetadataVersion.Unversioned, MetadataVersions.Supported.Max);
-
     [Fact]
     public void Every_event_has_a_supported_level() =>
         Assert.All(OneOfEach<MetadataEvent>(), e => Assert.True(MetadataVersions.Supported.Contains(VersionGate.LevelOf(e))));
@@ -20,11 +17,15 @@ public class VersionRulesTests
         command => Assert.Null(VersionGate.Refusal(Clusters.Of(1).Image, command)));
 
     [Fact]
-    public void The_metadata_of_a_development_build_is_rejected()
+    public void A_cluster_below_the_supported_levels_admits_this_release_only_after_its_migration()
     {
-        var result = VersionRules.Admits(Clusters.Of(1, versions: MetadataVersions.Unreported).Image, MetadataVersions.Supported);
+        var cluster = Clusters.Of(3, versions: MetadataVersions.Unreported);
+        var result = VersionRules.Admits(cluster.Image, MetadataVersions.Supported);
         Assert.Equal(ErrorCode.UnsupportedVersion, result.Error);
-        Assert.Contains("Start the previous release again", result.Message, StringComparison.Ordinal);
+        Assert.Contains("Stop all brokers, and then start them with the new release", result.Message, StringComparison.Ordinal);
+
+        Assert.True(Raise(cluster, MetadataVersions.Supported.Max).IsOk);
+        Assert.True(VersionRules.Admits(cluster.Image, MetadataVersions.Supported).IsOk);
     }
 
     [Fact]
@@ -37,21 +38,21 @@ public class VersionRulesTests
     [Fact]
     public void The_level_rises_only_by_a_command_and_when_all_brokers_support_it()
     {
-        var cluster = Clusters.Of(3, versions: MetadataVersions.Unreported);
+        var cluster = Clusters.Of(3, versions: new(MetadataVersion.V7, MetadataVersion.V7));
         cluster.Change(2, BrokerChange.Fence);
-        cluster.Versions = Upgraded;
+        cluster.Versions = MetadataVersions.Supported;
         cluster.Register(0);
-        Assert.Contains("broker 1 supports 1, broker 2 (not running) supports 1", Raise(cluster).Message, StringComparison.Ordinal);
+        Assert.Contains("broker 1 supports 7, broker 2 (not running) supports 7", Raise(cluster).Message, StringComparison.Ordinal);
 
         cluster.Register(2);
         Assert.Equal(ErrorCode.InvalidUpdateVersion, Raise(cluster).Error);
         cluster.Change(1, BrokerChange.Fence);
         cluster.Register(1);
         Assert.True(Raise(cluster, validateOnly: true).IsOk);
-        Assert.False(cluster.Image.Allows(MetadataVersion.V7));
+        Assert.False(cluster.Image.Allows(MetadataVersion.V8));
 
         Assert.True(Raise(cluster).IsOk);
-        Assert.True(cluster.Image.Allows(MetadataVersion.V7));
+        Assert.True(cluster.Image.Allows(MetadataVersion.V8));
         Assert.True(Raise(cluster).IsOk);
     }
 
@@ -90,7 +91,7 @@ public class VersionRulesTests
         Assert.True(cluster.Image.Allows(MetadataVersion.V8));
     }
 
-    private static ApiResult Raise(Clusters cluster, MetadataVersion level = MetadataVersion.V7, bool validateOnly = false) =>
+    private static ApiResult Raise(Clusters cluster, MetadataVersion level = MetadataVersion.V8, bool validateOnly = false) =>
         ((ControllerCommand.RaiseMetadataVersion.Answer)cluster.Do(new ControllerCommand.RaiseMetadataVersion(level, validateOnly)))
             .Result;
 
