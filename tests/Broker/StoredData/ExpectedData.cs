@@ -116,6 +116,15 @@ internal sealed class ExpectedData(StoredCluster cluster)
         Assert.Equal((ErrorCode.None, 0), (queue.Error, queue.Positions.Length));
     }
 
+    /// <summary>The old release's last transaction for an exchange has committed, so its ID is empty only once it has been fenced. Without
+    /// that, an open transaction would hold up the migration until its timeout.</summary>
+    public async Task CheckOldTransactionsAreFencedAsync()
+    {
+        var all = JsonNode.Parse(await cluster.Cli.RunAsync("transactions list --json"))!.AsArray();
+        var old = all.Where(each => $"{each!["transactionalId"]}".StartsWith("exchange-sales-", StringComparison.Ordinal));
+        Assert.Equal(["Empty", "Empty"], old.Select(each => $"{each!["transactionState"]}"));
+    }
+
     private Task<string> ProduceAsync(string topic, params string[] lines) =>
         cluster.Cli.RunAsync($"produce {topic} --key-separator :", string.Join('\n', lines));
 

@@ -25,6 +25,7 @@ public sealed class StoredDataTests
         await cluster.StartAsync();
 
         await data.CheckMigratedAsync();
+        if (cluster.Level < 7) await data.CheckOldTransactionsAreFencedAsync();
         await data.CheckSettingsAsync();
         await data.CheckRecordsAsync();
         await Task.WhenAll(data.CheckGroupsAsync(), data.CheckExchangesAsync(), applications.CheckLocalStoreAsync());

@@ -122,6 +122,38 @@ public sealed class JournalUpgradeTests
         Assert.Equal(operatorsValue is null ? [] : [operatorsValue], state.Image.ConfigsOf(ConfigResource.AllBrokers).Values);
     }
 
+    [Theory]
+    [InlineData(ConfigResourceType.Broker, "1", Flush)]
+    [InlineData(ConfigResourceType.Topic, TopicImage.ShareGroupState, "flush.messages")]
+    [InlineData(ConfigResourceType.Topic, TopicImage.ConsumerOffsets, "flush.messages")]
+    internal void A_config_that_overrides_the_flush_setting_is_suspended_too(ConfigResourceType type, string name, string key)
+    {
+        var resource = new ConfigResource(type, name);
+        var state = Convert(
+            Topic(TopicImage.ShareGroupState, Inbox), Topic(TopicImage.ConsumerOffsets, new(20)),
+            Configs("audit", ("sinks", "first?format=jsonl")),
+            new ConfigChanged(resource, ImmutableSortedDictionary<string, string?>.Empty.Add(key, "500")),
+            new MetadataVersionRaised(MetadataVersion.V9));
+        Assert.Equal("1", state.Image.ConfigsOf(resource)[key]);
+
+        var policy = ControllerPolicy.From(Reference.Settings) with { Features = [new MigrationRules()] };
+        var image = state.Handle(new ControllerCommand.ChangeConfigs([OldPosition.MarkedIn(state.Image).Single().Unmark()]), policy).Events
+            .Aggregate(state.Image, (before, change) => before.Apply(change));
+        Assert.Equal("500", image.ConfigsOf(resource)[key]);
+        Assert.Empty(image.ConfigsOf(ConfigResource.AllBrokers));
+    }
+
+    /// <summary>Declaring a quorum queue with that argument now fails, so declaring it without must be equivalent.</summary>
+    [Theory]
+    [InlineData("x-queue-type=quorum&x-max-priority=10&x-max-length=5", "x-queue-type=quorum&x-max-length=5", 0)]
+    [InlineData("x-max-priority=10&x-max-length=5", "x-max-priority=10&x-max-length=5", 10)]
+    public void Only_a_classic_queue_keeps_its_maximum_priority(string declared, string converted, int maxPriority)
+    {
+        var settings = new QueueSettings(false, -1, -1, 5, false, -1, false, null, null);
+        var queue = Convert(new QueueDeclared(new("q", Inbox, "/", "q", BrokerId.None, "", "", settings, declared))).Image.Queue("q")!;
+        Assert.Equal((converted, maxPriority), (queue.Declaration, queue.Settings.MaxPriority));
+    }
+
     [Fact]
     public void A_sink_keeps_the_end_of_the_batch_that_it_had_begun()
     {

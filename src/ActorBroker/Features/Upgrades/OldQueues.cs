@@ -10,14 +10,21 @@ internal static class OldQueues
 {
     private const string MaxPriority = "x-max-priority=";
 
-    /// <summary>Gives the queue the priorities that its client has declared.</summary>
+    /// <summary>Gives the queue the priorities that its client has declared. A quorum queue always has two, and loses the argument,
+    /// because no client could declare it that way again.</summary>
     public static QueueDeclared Declare(QueueImage queue)
     {
-        var argument = Array.Find(queue.Declaration.Split('&'), each => each.StartsWith(MaxPriority, StringComparison.Ordinal));
-        var settings = queue.IsQuorum() ? queue.Settings with { HasHighPriority = true }
-            : argument is null ? queue.Settings
-            : queue.Settings with { MaxPriority = int.Parse(argument.AsSpan(MaxPriority.Length), CultureInfo.InvariantCulture) };
-        return new(queue with { Settings = settings });
+        var arguments = queue.Declaration.Split('&');
+        var argument = Array.Find(arguments, each => each.StartsWith(MaxPriority, StringComparison.Ordinal));
+        if (queue.IsQuorum())
+            return new(queue with
+            {
+                Settings = queue.Settings with { HasHighPriority = true },
+                Declaration = string.Join('&', arguments.Where(each => each != argument)),
+            });
+        if (argument is null) return new(queue);
+        var maxPriority = int.Parse(argument.AsSpan(MaxPriority.Length), CultureInfo.InvariantCulture);
+        return new(queue with { Settings = queue.Settings with { MaxPriority = maxPriority } });
     }
 
     /// <returns>No events unless the topic belongs to a queue.</returns>
