@@ -37,7 +37,7 @@ internal static class DirectoryOwnership
             || PartitionMetadata.Read(files, Path.Combine(path, $"{MetadataFolder}-0")) == KafkasMetadataTopic)
             throw new LogStorageException(LogStorageFailure.Directory, path,
                 $"{path} contains Apache Kafka files. ActorBroker can't use Kafka data directories and has left this one unchanged. Set "
-                + "log.dirs to an empty directory and copy the topics with a client.");
+                + "log.dirs to an empty directory and copy the topics with a mirror.");
         return MetaProperties.Read(files, path);
     }
 

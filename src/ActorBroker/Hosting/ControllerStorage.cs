@@ -93,7 +93,12 @@ internal static class ControllerStorage
     private static void CheckFolder(ILogFileSystem files, string folder, BrokerOptions options)
     {
         CheckKind(files, folder, options);
-        JournalFormat.Check(files, JournalIn(folder, isClustered: files.DirectoryExists(Path.Combine(folder, Quorum))));
+        var hasQuorum = files.DirectoryExists(Path.Combine(folder, Quorum));
+        var voters = JournalFormat.Check(files, JournalIn(folder, hasQuorum));
+        // Without meta.properties, nothing else names the owner of a standalone broker's directory.
+        if (!hasQuorum && voters is not null && !voters.Disks.ContainsKey(options.Id))
+            throw new LogStorageException(LogStorageFailure.Directory, folder,
+                $"{folder} belongs to broker {voters.Disks.Keys.First()}, but this is broker {options.Id}. Correct broker.id or log.dirs.");
     }
 
     private static void CheckKind(ILogFileSystem files, string folder, BrokerOptions options)
@@ -101,8 +106,8 @@ internal static class ControllerStorage
         var hasQuorum = files.DirectoryExists(Path.Combine(folder, Quorum));
         if (!options.Cluster.IsClustered && hasQuorum)
             throw new LogStorageException(LogStorageFailure.Directory, folder,
-                $"{folder} contains metadata for a cluster (akka.actor.provider = cluster), which does not match this broker's "
-                + "configuration. Correct the configuration or log.dirs.");
+                $"{folder} contains metadata for a cluster, but this broker is configured as standalone. Start it with the cluster's "
+                + "configuration (controller.quorum.voters), or correct log.dirs.");
         // With other voters in the list, several single brokers would each continue as a separate cluster.
         if (options.Cluster.IsClustered && files.DirectoryExists(Path.Combine(folder, Journal))
             && (options.Cluster.Voters is not [var only] || only.Id != options.Id || hasQuorum))

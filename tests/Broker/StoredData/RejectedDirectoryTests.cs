@@ -32,6 +32,17 @@ public sealed class RejectedDirectoryTests
     }
 
     [Theory]
+    [InlineData("4-single")]
+    [InlineData("9-single")]
+    public async Task Only_the_journal_shows_that_another_broker_owns_it(string archive)
+    {
+        await using var cluster = new StoredCluster(archive);
+        File.Delete(cluster.PathOf("broker-1", "meta.properties"));
+        cluster.Configs["broker.id"] = "7";
+        await AssertRejectedAsync(cluster, "belongs to broker 1");
+    }
+
+    [Theory]
     [InlineData("9-single", "journal")]
     [InlineData("9-cluster", "quorum")]
     public async Task A_later_release_has_written_the_journal(string archive, string journal)

@@ -12,15 +12,18 @@ namespace ActorBroker.Controller.Quorum;
 internal static class JournalFormat
 {
     /// <summary>Decodes the parts of the journal that have a valid CRC. Corruption is left to the voter, which can repair it.</summary>
+    /// <returns>The voters that those parts name, or null.</returns>
     /// <exception cref="LogStorageException">This release can't decode the journal.</exception>
     /// <exception cref="IOException">A file can't be read.</exception>
-    public static void Check(ILogFileSystem files, string folder)
+    public static VoterSet? Check(ILogFileSystem files, string folder)
     {
         try
         {
             var snapshot = ReadSnapshot(files, Path.Combine(folder, VoterStore.SnapshotFile));
-            var entries = Path.Combine(folder, VoterStore.Entries.ToString());
-            JournalContent.Read(snapshot, files.DirectoryExists(entries) ? ReadEntries(files, entries, snapshot?.End ?? Offset.Zero) : []);
+            var log = Path.Combine(folder, VoterStore.Entries.ToString());
+            var entries = files.DirectoryExists(log) ? ReadEntries(files, log, snapshot?.End ?? Offset.Zero) : [];
+            JournalContent.Read(snapshot, entries);
+            return entries.FindLast(entry => entry.Voters is not null)?.Voters ?? snapshot?.Voters;
         }
         catch (WireException e)
         {
@@ -41,7 +44,8 @@ internal static class JournalFormat
     private static List<QuorumEntry> ReadEntries(ILogFileSystem files, string folder, Offset from)
     {
         List<QuorumEntry> entries = [];
-        foreach (var name in files.FileNames(folder).Where(name => name.EndsWith(SegmentName.Log, StringComparison.Ordinal)))
+        foreach (var name in files.FileNames(folder).Where(name => name.EndsWith(SegmentName.Log, StringComparison.Ordinal))
+            .Order(StringComparer.Ordinal))
         {
             foreach (var batch in new RecordBatches(WholeFile.Read(files, Path.Combine(folder, name))))
             {
