@@ -28,7 +28,9 @@ internal sealed class DurableState
         var rest = new List<NameChange>();
         foreach (var change in _unflushed)
         {
-            if (!IsIn(path, change.Path) && (change.To is null || !IsIn(path, change.To)))
+            // An earlier folder of this name must go first, or it would later take the new folder's files with it.
+            var freesName = change.Kind is NameChangeKind.Delete or NameChangeKind.Rename && IsUnder(change.Path, path);
+            if (!freesName && !IsIn(path, change.Path) && (change.To is null || !IsIn(path, change.To)))
             {
                 rest.Add(change);
                 continue;
