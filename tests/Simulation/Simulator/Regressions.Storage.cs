@@ -32,6 +32,14 @@ internal static partial class Regressions
     public static void A_missing_first_segment_is_copied_from_another_replica() =>
         Survives(Features.None, Damage(50, ["b1"], new(DamageKind.LostFirstSegment, Downtime.CleanStop, First.Topic)));
 
+    /// <summary>The follower appends to a page that it can't read, so only the leader has an intact copy of the new records. Without
+    /// flushes, this plan loses acknowledged records.</summary>
+    public static void A_follower_with_an_unreadable_last_page_and_a_power_cut_cost_no_flushed_record() => Survives(
+        Flushing,
+        Damage(0.5, ["b3"], new(DamageKind.UnreadableSegment, Downtime.None, First.Topic)),
+        new(0.6, FaultKind.Crash, ["b1"], [], Seconds: 30),
+        Damage(4.6, ["b2"], new(DamageKind.LostCheckpoint, Downtime.PowerCutOfAll)));
+
     public static void Replicas_that_are_all_corrupt_in_different_places_repair_each_other()
     {
         foreach (var downtime in (Downtime[])[Downtime.None, Downtime.PowerCutOfAll])

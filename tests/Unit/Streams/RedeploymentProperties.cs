@@ -14,6 +14,10 @@ public sealed partial class RedeploymentProperties
     public void A_changed_topology_computes_what_a_fresh_one_would_or_is_rejected_with_a_remedy_that_works() =>
         Prop.ForAll(Gen.Choose(0, int.MaxValue - 1).ToArbitrary(), seed => new Run(seed).Check()).Check(Runs.Of(150));
 
+    /// <summary>This seed migrates a step twice, and then returns to its first type.</summary>
+    [Fact]
+    public void The_remedy_works_for_a_type_from_before_two_migrations() => new Run(549192140).Check();
+
     [GeneratedRegex(@"--step (\S+)")]
     private static partial Regex StepFlag();
 
@@ -27,6 +31,9 @@ public sealed partial class RedeploymentProperties
         /// <summary>The results of each step since it was created or rebuilt.</summary>
         private readonly Dictionary<string, List<string>> _results = [];
         private readonly List<string> _history = [];
+
+        /// <summary>Returning to such a type without a migration looks like a rollback, which is rejected.</summary>
+        private readonly HashSet<(string Step, StateKind State)> _migratedFrom = [];
         private List<StepSpec> _steps = [];
         private int _names;
 
@@ -62,7 +69,11 @@ public sealed partial class RedeploymentProperties
                 string[] named = [.. StepFlag().Matches(e.Message).Select(match => match.Groups[1].Value)];
                 Assert.NotEmpty(named);
                 _history.Add(e.Message);
-                foreach (var step in test.Reset(named)) _results.Remove(step);
+                foreach (var step in test.Reset(named))
+                {
+                    _results.Remove(step);
+                    _migratedFrom.RemoveWhere(migration => migration.Step == step);
+                }
                 test.Redeploy(version.Topology);
             }
         }
@@ -84,8 +95,9 @@ public sealed partial class RedeploymentProperties
                     return _hasRemovedSteps = true;
                 case 2 when !isRenamed:
                     _steps[index] = step with { State = step.State == StateKind.Plain ? StateKind.WithOptional : StateKind.Plain };
-                    return true;
+                    return !_migratedFrom.Contains((step.Name, _steps[index].State));
                 case 3:
+                    _migratedFrom.Add((step.Name, step.State));
                     _steps[index] = step with { State = isRenamed ? StateKind.Plain : StateKind.Renamed, Migrates = true };
                     return !_hasRemovedSteps;
                 case 4:
