@@ -132,6 +132,14 @@ run_tests() {
   record "$report" "$p" "$f" "$s"
 }
 
+# Usage: run_simulation NAME LIMIT FILTER
+# Profile-guided optimization and less frequent garbage collection shorten a long run by about 25%. The run settings disable the former,
+# and they take precedence over the environment.
+run_simulation() {
+  DOTNET_GCgen0size=0x8000000 run_tests "$1" "$2" --no-build tests/Simulation --filter "$3" \
+    -- RunConfiguration.EnvironmentVariables.DOTNET_TieredPGO=1
+}
+
 # Usage: run_check NAME LIMIT [BENCHMARK_ARGUMENTS]
 # Runs a benchmark that verifies its own results, and counts it as one test.
 run_check() {
@@ -149,6 +157,14 @@ run_command() {
   else
     record "$name: failed in $((SECONDS - started)) s" 0 1 0
   fi
+}
+
+# Usage: usage_error MESSAGE
+# Prints the message and the calling script's "Usage" comment, and exits.
+usage_error() {
+  echo "$1" >&2
+  sed -n 's/^# \(Usage: \.ci\/\)/\1/p' ".ci/${0##*/}" >&2
+  exit 2
 }
 
 # In the background, this ends the lane, and `await` then ends the run.

@@ -34,6 +34,16 @@ jobs:
       - name: Check that the build left tracked files unchanged
         run: git diff --exit-code
 
+  lint:
+    runs-on: ubuntu-latest
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-dotnet@v5
+        with:
+          dotnet-version: 10.0.x
+      - run: .ci/lint
+
   audit:
     runs-on: ubuntu-latest
     timeout-minutes: 15
