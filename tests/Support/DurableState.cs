@@ -10,6 +10,9 @@ internal sealed class DurableState
     private readonly HashSet<string> _directories = new(StringComparer.Ordinal);
     private readonly List<NameChange> _unflushed = [];
 
+    /// <summary>Folders whose names a failed flush has discarded. A power cut takes even their flushed content.</summary>
+    private readonly HashSet<string> _unnamed = new(StringComparer.Ordinal);
+
     public IReadOnlyDictionary<string, DurableFile> Files => _files;
 
     public IReadOnlyCollection<string> Directories => _directories;
@@ -44,6 +47,14 @@ internal sealed class DurableState
         _unflushed.AddRange(rest);
     }
 
+    /// <summary>Discards the unflushed changes of a folder's names, so that no later flush writes them.</summary>
+    public void FailDirectoryFlush(string path)
+    {
+        var lost = _unflushed.FindAll(change => IsIn(Paths.Native(path), change.Path));
+        _unflushed.RemoveAll(lost.Contains);
+        _unnamed.UnionWith(lost.Where(change => change.Kind == NameChangeKind.CreateDirectory).Select(change => change.Path));
+    }
+
     /// <summary>Makes all names and all bytes durable.</summary>
     public void Sync()
     {
@@ -67,6 +78,7 @@ internal sealed class DurableState
         var state = new DurableState();
         foreach (var (path, file) in _files) state._files.Add(path, CopyOf(file));
         state._directories.UnionWith(_directories);
+        state._unnamed.UnionWith(_unnamed);
         state._unflushed.AddRange(_unflushed.Select(change => change.File is { } file ? change with { File = CopyOf(file) } : change));
         return state;
     }
@@ -78,6 +90,8 @@ internal sealed class DurableState
         var surviving = random?.Next(_unflushed.Count + 1) ?? 0;
         foreach (var change in _unflushed.Take(surviving)) Apply(change);
         _unflushed.Clear();
+        foreach (var directory in _unnamed) Apply(new(NameChangeKind.Delete, directory));
+        _unnamed.Clear();
         foreach (var file in _files.Values) file.CutPower(random);
     }
 
@@ -90,6 +104,7 @@ internal sealed class DurableState
                 break;
             case NameChangeKind.CreateDirectory:
                 _directories.Add(change.Path);
+                _unnamed.Remove(change.Path);
                 break;
             case NameChangeKind.Rename when _files.Remove(change.Path, out var renamed): // A file has nothing below it.
                 _files[change.To!] = renamed;

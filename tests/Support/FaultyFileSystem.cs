@@ -62,6 +62,9 @@ internal sealed partial class FaultyFileSystem : ILogFileSystem
     /// bytes can still be read, but no later flush writes them: they are lost at the next power cut.</summary>
     public Func<string, bool>? FailFlush { get; set; }
 
+    /// <summary>Like <see cref="FailFlush"/>, but for the names in a folder.</summary>
+    public Func<string, bool>? FailDirectoryFlush { get; set; }
+
     /// <summary>Gets the path of each file whose write-back is started, and may throw.</summary>
     public Action<string>? BeforeStartFlush { get; set; }
 
@@ -232,6 +235,11 @@ internal sealed partial class FaultyFileSystem : ILogFileSystem
     public void FlushDirectory(string path)
     {
         BeforeChange(path);
+        if (FailDirectoryFlush?.Invoke(path) == true)
+        {
+            lock (_gate) _durable?.FailDirectoryFlush(path);
+            throw FailedFlush(path);
+        }
         lock (_gate)
         {
             _disk.FlushDirectory(path);
@@ -255,6 +263,8 @@ internal sealed partial class FaultyFileSystem : ILogFileSystem
             return held;
         }
     }
+
+    private static FailedFlushException FailedFlush(string path) => new($"Failed to flush '{path}' to disk: Input/output error", 5);
 
     /// <returns>Null if there is no such file, or if this disk does not track what is durable.</returns>
     private ILogFile? FileAt(string path) =>
@@ -344,7 +354,7 @@ internal sealed partial class FaultyFileSystem : ILogFileSystem
             if (disk.FailFlush?.Invoke(path) == true)
             {
                 lock (disk._gate) durable?.FailFlush();
-                throw new FailedFlushException($"Failed to flush '{path}' to disk: Input/output error", 5);
+                throw FailedFlush(path);
             }
             file.Flush();
             lock (disk._gate) durable?.Flush();

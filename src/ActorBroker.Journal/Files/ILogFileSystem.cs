@@ -46,6 +46,12 @@ internal interface ILogFileSystem
     /// <summary>Removes a folder with its content.</summary>
     void DeleteDirectory(string path);
 
+    /// <summary>Removes a folder only if it is empty. A file system that other processes share must check that atomically.</summary>
+    void DeleteEmptyDirectory(string path)
+    {
+        if (List(path).Count == 0) DeleteDirectory(path);
+    }
+
     /// <summary>Makes the names in a folder durable.</summary>
     void FlushDirectory(string path);
 

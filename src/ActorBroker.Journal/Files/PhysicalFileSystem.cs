@@ -158,6 +158,11 @@ internal sealed class PhysicalFileSystem : ILogFileSystem
 
     public void DeleteDirectory(string path) => SharingViolations.RetryChange(path, () => Directory.Delete(path, recursive: true));
 
+    public void DeleteEmptyDirectory(string path)
+    {
+        if (!Directory.EnumerateFileSystemEntries(path).Any()) SharingViolations.RetryChange(path, () => Directory.Delete(path));
+    }
+
     public void FlushDirectory(string path) => DiskFlush.FlushDirectory(path);
 
     public DiskSpace SpaceOf(string directory)

@@ -26,6 +26,49 @@ public sealed class DirectoryStoreTests(DirectoryStoreTests.Threads threads)
         Assert.Null(await store.GetAsync("a/c/2", default));
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData("a")]
+    [InlineData("a/b")]
+    public async Task A_put_that_is_repeated_after_a_failed_directory_flush_survives_a_power_cut(string folder)
+    {
+        var store = OpenInMemory();
+        _disk.FailDirectoryFlush = path => path == Path.Combine([MemoryRoot, .. folder.Split('/')]);
+        await Assert.ThrowsAsync<FailedFlushException>(() => store.PutAsync("a/b/1", "one"u8.ToArray(), default));
+        _disk.FailDirectoryFlush = null;
+
+        await Open(_disk, MemoryRoot).PutAsync("a/b/1", "one"u8.ToArray(), default);
+        _disk.CutPower();
+        Assert.Equal("one"u8.ToArray(), await store.GetAsync("a/b/1", default));
+    }
+
+    [Fact]
+    public async Task A_failed_directory_flush_keeps_what_another_writer_has_put_into_the_new_folder()
+    {
+        var store = OpenInMemory();
+        _disk.FailDirectoryFlush = _ =>
+        {
+            _disk.FailDirectoryFlush = null;
+            _disk.WriteAll(Path.Combine(MemoryRoot, "a", "2"), "two"u8);
+            return true;
+        };
+        await Assert.ThrowsAsync<FailedFlushException>(() => store.PutAsync("a/1", "one"u8.ToArray(), default));
+        Assert.Equal(["a/2"], await store.ListAsync("a/", default));
+    }
+
+    [Fact]
+    public async Task A_failed_directory_flush_is_reported_even_if_the_disk_then_rejects_every_change()
+    {
+        var store = OpenInMemory();
+        _disk.FailDirectoryFlush = _ =>
+        {
+            _disk.Fault = FaultyFileSystem.InputOutputError;
+            return true;
+        };
+        var failure = await Assert.ThrowsAsync<FailedFlushException>(() => store.PutAsync("a/1", "one"u8.ToArray(), default));
+        Assert.StartsWith($"Failed to flush '{MemoryRoot}'", failure.Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_full_disk_keeps_the_objects_that_a_put_would_have_superseded()
     {

@@ -27,9 +27,7 @@ internal sealed class StoreDirectory(ILogFileSystem files, string root, string s
         {
             var path = Path.Combine(parent, name);
             RejectLink(path);
-            files.CreateDirectory(path);
-            // Another writer may have created the folder without having flushed its name yet.
-            files.FlushDirectory(parent);
+            CreateDurably(path, parent);
             if (parent == root && !HasExactName(name)) throw new UnavailableNameException(name, root);
             parent = path;
         }
@@ -50,6 +48,28 @@ internal sealed class StoreDirectory(ILogFileSystem files, string root, string s
     }
 
     private static string[] FoldersOf(string key) => key.Split('/')[..^1];
+
+    private void CreateDurably(string folder, string parent)
+    {
+        var isNew = !files.DirectoryExists(folder);
+        files.CreateDirectory(folder);
+        try
+        {
+            files.FlushDirectory(parent); // Another writer may have created the folder without having flushed its name yet.
+        }
+        catch (FailedFlushException failure) when (isNew)
+        {
+            try
+            {
+                files.DeleteEmptyDirectory(folder); // A second flush would prove nothing, so the next attempt must create the folder again.
+            }
+            catch (Exception e) when (LogStorageException.IsStorageError(e))
+            {
+                throw new FailedFlushException($"{failure.Message}. Also failed to remove '{folder}': {e.Message}", failure.HResult);
+            }
+            throw;
+        }
+    }
 
     /// <summary>A missing root may be a disk that is not mounted, so the broker does not create it.</summary>
     private string ExistingRoot() =>

@@ -34,6 +34,18 @@ public sealed class FileSystemTests : IDisposable
     }
 
     [Theory]
+    [MemberData(nameof(Kinds))]
+    public void Deleting_empty_directories_keeps_one_with_content(string kind)
+    {
+        var files = Make(kind);
+        files.CreateDirectory(In("empty"));
+        files.CreateDirectory(Path.Combine(In("used"), "content"));
+        files.DeleteEmptyDirectory(In("empty"));
+        files.DeleteEmptyDirectory(In("used"));
+        Assert.Equal(["used"], files.List(_folder).Select(entry => entry.Name));
+    }
+
+    [Theory]
     [InlineData(0, 600_001)]
     [InlineData(1, 10)]
     [InlineData(4095, 2)]
