@@ -213,21 +213,50 @@ public sealed class DataDirectoriesTests
     public void A_loss_file_that_was_in_use_is_deleted_by_the_next_retry_or_a_clean_shutdown(bool isClean)
     {
         var path = Path.Combine("a", "lost-replicas-checkpoint");
-        var topic = new TopicImage("t", new TopicId(1), [PartitionImage.New(0, [Broker])]);
-        var withOldDisk = new BrokerImage(Broker, Epoch: 1, Endpoints: [], Rack: null) { Directories = [new(new TopicId(9), 1)] };
-        var image = MetadataImage.Empty.Apply(new MetadataEvent.BrokerRegistered(withOldDisk)).Apply(new MetadataEvent.TopicCreated(topic));
         var windows = new WindowsFileSystem(_files);
         var directories = Open(windows, ["a"]);
-        directories.Identify(image, Broker);
+        directories.Identify(WithReplacedDisk(), Broker);
 
         windows.Hold(path);
-        directories.AcknowledgeLoss(new("t", 0), topic.Id);
+        directories.AcknowledgeLoss(new("t", 0), new TopicId(1));
         windows.ReleaseAll();
         Assert.True(_files.FileExists(path));
 
         if (!isClean) directories.RetryDeferred(directories.All[0]);
         directories.Close(isClean, brokerEpoch: 1);
         Assert.False(_files.FileExists(path));
+    }
+
+    [Fact]
+    public void A_failed_flush_of_a_loss_file_or_of_its_deletion_fails_the_directory()
+    {
+        var disk = new FaultyFileSystem(_files);
+        var directories = Open(disk, ["a", "b", "c"]);
+
+        disk.FailDirectoryFlush = path => path == "a";
+        directories.Identify(WithReplacedDisk(), Broker);
+        Assert.Equal(["b", "c"], directories.Healthy.Select(directory => directory.Path));
+
+        disk.FailDirectoryFlush = path => path == "b";
+        directories.AcknowledgeLoss(new("t", 0), new TopicId(1));
+        Assert.Equal(["c"], directories.Healthy.Select(directory => directory.Path));
+    }
+
+    [Fact]
+    public void A_broker_does_not_register_if_its_only_loss_file_has_failed_to_flush()
+    {
+        var disk = new FaultyFileSystem(_files);
+        var directories = Open(disk, ["a"]);
+        disk.FailFlush = _ => true;
+        Assert.Throws<LogStorageException>(() => directories.Identify(WithReplacedDisk(), Broker));
+    }
+
+    /// <summary>The broker's replica of t-0 was in a directory that it no longer has.</summary>
+    private static MetadataImage WithReplacedDisk()
+    {
+        var topic = new TopicImage("t", new TopicId(1), [PartitionImage.New(0, [Broker])]);
+        var withOldDisk = new BrokerImage(Broker, Epoch: 1, Endpoints: [], Rack: null) { Directories = [new(new TopicId(9), 1)] };
+        return MetadataImage.Empty.Apply(new MetadataEvent.BrokerRegistered(withOldDisk)).Apply(new MetadataEvent.TopicCreated(topic));
     }
 
     private static LogStorageException Broken =>

@@ -44,7 +44,7 @@ public sealed class DirectoryLossesTests : IDisposable
     public void A_topic_that_was_deleted_during_the_start_does_not_keep_the_reported_losses_alive()
     {
         var deleted = new TopicId(8);
-        var losses = new DirectoryLosses(_files, [_directory], NullLogger.Instance);
+        var losses = new DirectoryLosses(_files, [_directory], Fail, NullLogger.Instance);
         _recorded = losses.Identify([new(new(4), 3)], [(Orders, 0, null), (deleted, 0, null)], hasFailedDirectory: false);
 
         losses.KeepOnly([(Orders, 0)]);
@@ -116,9 +116,11 @@ public sealed class DirectoryLossesTests : IDisposable
         Assert.Equal(ReplicaFaultKind.DiskReplaced, Start(_directory).Of(Orders, 0));
     }
 
+    private static void Fail(LogDirectory directory, Exception cause) => Assert.Fail($"{directory.Path} has failed: {cause}");
+
     private DirectoryLosses Start(LogDirectory? home, ILogFileSystem? files = null)
     {
-        var losses = new DirectoryLosses(files ?? _files, [_directory], NullLogger.Instance);
+        var losses = new DirectoryLosses(files ?? _files, [_directory], Fail, NullLogger.Instance);
         _recorded = losses.Identify(_recorded, [(Orders, 0, home)], hasFailedDirectory: false);
         return losses;
     }

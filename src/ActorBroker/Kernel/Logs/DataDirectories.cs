@@ -49,7 +49,7 @@ internal sealed partial class DataDirectories : IDataDirectories
         _time = time;
         _logger = logger;
         _withDeleted = [.. directories];
-        _losses = new(files, directories, logger);
+        _losses = new(files, directories, Fail, logger);
         if (failures.Count == 0) ResolveCopies();
         foreach (var directory in directories)
             foreach (var found in directory.Found)
@@ -190,6 +190,7 @@ internal sealed partial class DataDirectories : IDataDirectories
 
     /// <summary>Compares the directories with those of the broker's last registration.</summary>
     /// <returns>The directories for the next registration.</returns>
+    /// <exception cref="LogStorageException">All directories have failed. Registering would erase the evidence of a loss.</exception>
     public ImmutableArray<DirectoryImage> Identify(MetadataImage image, BrokerId broker)
     {
         var replicas =
@@ -198,7 +199,9 @@ internal sealed partial class DataDirectories : IDataDirectories
             where partition.Replicas.Contains(broker)
             let name = new TopicPartition(topic.Name, partition.Index)
             select (topic.Id, partition.Index, _directories.FirstOrDefault(directory => directory.Has(name)));
-        return _losses.Identify(image.Brokers.GetValueOrDefault(broker)?.Directories ?? [], replicas, _directories.Length < _paths.Length);
+        var recorded = image.Brokers.GetValueOrDefault(broker)?.Directories ?? [];
+        var identified = _losses.Identify(recorded, replicas, _directories.Length < _paths.Length);
+        return AllFailed ? throw AllHaveFailed() : identified;
     }
 
     public ReplicaFaultKind LossOf(TopicPartition partition, TopicId topic) => _losses.Of(topic, partition.Partition);
@@ -393,12 +396,14 @@ internal sealed partial class DataDirectories : IDataDirectories
             home = _directories.Where(d => !_failures.ContainsKey(d.Path))
                 // A deferred deletion must finish first, or a crash would leave the partition in two directories.
                 .MinBy(d => (!d.HasDeferred(partition), !d.Vanished.Contains(partition), d.Reserve.IsFull, d != target, _homes.CountIn(d)))
-                ?? throw Unusable(_paths[0], "All data directories have failed.");
+                ?? throw AllHaveFailed();
             if (_failures.Count > 0) home.AddNewerCopy(partition);
             _homes.Set(partition, home);
             return home;
         }
     }
+
+    private LogStorageException AllHaveFailed() => Unusable(_paths[0], "All data directories have failed.");
 
     private static LogStorageException Unusable(string path, string message) => new(LogStorageFailure.Offline, path, message);
 

@@ -12,7 +12,9 @@ namespace ActorBroker.Logs;
 /// controller has recorded (KIP-858). Thread-safe.</summary>
 /// <remarks>The next registration replaces the controller's record. So each directory lists these replicas in a file until the controller
 /// has recorded their faults, and a restart meanwhile forgets nothing.</remarks>
-internal sealed class DirectoryLosses(ILogFileSystem files, ImmutableArray<LogDirectory> directories, ILogger log)
+/// <param name="fail">Takes a directory offline after a failed flush, which must not be retried.</param>
+internal sealed class DirectoryLosses(
+    ILogFileSystem files, ImmutableArray<LogDirectory> directories, Action<LogDirectory, Exception> fail, ILogger log)
 {
     /// <summary>The file has the format of Kafka's checkpoints, with a topic id for each name, and a
     /// <see cref="ReplicaFaultKind"/> for each offset.</summary>
@@ -121,6 +123,11 @@ internal sealed class DirectoryLosses(ILogFileSystem files, ImmutableArray<LogDi
             Save(directory, []);
             lock (_gate) _withStaleFile.Remove(directory);
         }
+        catch (FailedFlushException e)
+        {
+            lock (_gate) _withStaleFile.Remove(directory);
+            fail(directory, e);
+        }
         catch (Exception e) when (LogStorageException.IsStorageError(e))
         {
             bool isFirstFailure;
@@ -145,6 +152,11 @@ internal sealed class DirectoryLosses(ILogFileSystem files, ImmutableArray<LogDi
         {
             work();
             return true;
+        }
+        catch (FailedFlushException e)
+        {
+            fail(directory, e);
+            return false;
         }
         catch (Exception e) when (LogStorageException.IsStorageError(e) && !LogStorageException.IsInUse(e))
         {
