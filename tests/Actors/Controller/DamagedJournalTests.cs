@@ -155,6 +155,33 @@ public sealed class DamagedJournalTests() : TestKit(
     }
 
     [Fact]
+    public void A_vote_whose_directory_flush_has_failed_is_withheld_until_there_is_room_to_save_it_again()
+    {
+        var files = new FaultyFileSystem(TimeProvider.System);
+        using (var store = VoterStore.Open(files, Folder, static () => 1000, new LogLines()))
+            store.Run(new VoterEffect.SaveMeta(new(OldDisk, LeaderEpoch, Leader, IsConfirmed: true)));
+        var time = new FakeTimeProvider();
+        var voter = StartVoter(files, time, new LogLines());
+        voter.Tell(new QuorumRequest.Vote(Leader, LeaderEpoch, 0), TestActor);
+        ExpectMsg<QuorumResponse.Voted>();
+        files.Sync();
+        files.FailDirectoryFlush = _ => true;
+        Assert.Null(RequestVote(voter));
+
+        files.FailDirectoryFlush = null;
+        files.FreeBytes = 0;
+        time.Advance(DiskBackoff.LongestPause);
+        Assert.Null(RequestVote(voter));
+
+        files.FreeBytes = long.MaxValue;
+        time.Advance(DiskBackoff.LongestPause);
+        Assert.NotNull(RequestVote(voter));
+        files.CutPower();
+        using var afterPowerCut = VoterStore.Open(files, Folder, static () => 1000, new LogLines());
+        Assert.Equal(NextEpoch, afterPowerCut.Load()?.Meta.VotedEpoch);
+    }
+
+    [Fact]
     public void A_flipped_bit_in_the_list_of_voters_does_not_fail_the_start()
     {
         var files = new InMemoryFileSystem(TimeProvider.System);

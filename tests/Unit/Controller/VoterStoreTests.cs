@@ -36,5 +36,40 @@ public sealed class VoterStoreTests
         Assert.Equal(Vote, afterPowerCut.Load()?.Meta);
     }
 
+    [Fact]
+    public void A_scrub_repeats_a_repair_whose_directory_flush_has_failed()
+    {
+        var store = Open();
+        store.Run(new VoterEffect.SaveMeta(Vote));
+        var voter = new QuorumVoter(new(1), store.Load()!, QuorumLimits.Default);
+        _disk.FlipBit(Path.Combine(Folder, "quorum-state"), bit: 400);
+        _disk.FailDirectoryFlush = _ => true;
+        Assert.Throws<FailedFlushException>(() => store.Scrub(voter));
+
+        _disk.FailDirectoryFlush = null;
+        store.Scrub(voter);
+        store.Abandon();
+        _disk.CutPower();
+        using var afterPowerCut = Open();
+        Assert.Equal(Vote, afterPowerCut.Load()?.Meta);
+    }
+
+    [Fact]
+    public void A_snapshot_that_is_found_after_a_failed_directory_flush_survives_a_power_cut()
+    {
+        var snapshot = new QuorumSnapshot(new(2), Vote.VotedEpoch, VoterSet.Founding([new(new(1), 1)]), new byte[3]);
+        var store = Open();
+        store.Run(new VoterEffect.SaveMeta(Vote));
+        _disk.FailDirectoryFlush = _ => true;
+        Assert.Throws<FailedFlushException>(() => store.Run(new VoterEffect.SaveSnapshot(snapshot)));
+        store.Abandon();
+
+        _disk.FailDirectoryFlush = null;
+        VoterStore.Open(_disk, Folder, static () => 1000, NullLogger.Instance, hasFailedFlush: true).Abandon();
+        _disk.CutPower();
+        using var afterPowerCut = Open();
+        Assert.Equal(snapshot.End, afterPowerCut.Load()?.Snapshot?.End);
+    }
+
     private VoterStore Open() => VoterStore.Open(_disk, Folder, static () => 1000, NullLogger.Instance);
 }

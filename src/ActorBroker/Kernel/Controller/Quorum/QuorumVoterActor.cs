@@ -51,6 +51,9 @@ internal sealed class QuorumVoterActor : ReceiveActor, IWithTimers
     /// <summary>The flushed end of the log before the last failure, or null if it is unknown.</summary>
     private Offset? _durableEnd;
 
+    /// <summary>True from a failed flush until the journal is open again.</summary>
+    private bool _hasFailedFlush;
+
     private sealed record Scrub;
 
     public static Props Props(VoterParts parts) =>
@@ -145,6 +148,7 @@ internal sealed class QuorumVoterActor : ReceiveActor, IWithTimers
         }
         else _parts.OpenFailed?.Invoke(cause);
         _open = null;
+        _hasFailedFlush |= LogStorageException.IsFailedFlush(cause);
         if (!_backoff.Failed(Now)) return;
         if (LogStorageException.IsFull(cause)) Log.NoRoom(_parts.Log, _parts.Folder, cause.Message);
         else Log.DiskFailed(_parts.Log, cause, _parts.Folder);
@@ -194,12 +198,13 @@ internal sealed class QuorumVoterActor : ReceiveActor, IWithTimers
     {
         // While the disk fails, each attempt would log the same recovery.
         var store = VoterStore.Open(
-            _parts.Files, _parts.Folder, () => NowMs, _backoff.HasFailed ? NullLogger.Instance : _parts.Log);
+            _parts.Files, _parts.Folder, () => NowMs, _backoff.HasFailed ? NullLogger.Instance : _parts.Log, _hasFailedFlush);
         try
         {
             if (_durableEnd is { } end) store.TruncateTo(end);
             var voter = Load(store);
             RunEffects(store, voter);
+            _hasFailedFlush = false;
             return (store, voter);
         }
         catch // The folder must be unlocked for the next attempt.

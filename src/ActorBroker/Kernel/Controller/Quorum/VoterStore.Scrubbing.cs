@@ -35,7 +35,8 @@ internal sealed partial class VoterStore
         void Check(string file, VoterEffect save)
         {
             var path = Path.Combine(_folder, file);
-            if (_files.FileExists(path) && Content(WholeFile.ReadUnlessCorrupt(_files, path)) is not null) return;
+            var looksIntact = _files.FileExists(path) && Content(WholeFile.ReadUnlessCorrupt(_files, path)) is not null;
+            if (looksIntact && !_unsaved.Contains(file)) return;
             Run(save);
             corrupt.Add(file);
         }

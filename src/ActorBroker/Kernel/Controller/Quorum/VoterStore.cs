@@ -32,6 +32,9 @@ internal sealed partial class VoterStore : IDisposable
     private readonly PartitionLog _log;
     private readonly FlushedMark _mark;
     private readonly Func<long> _nowMs;
+
+    /// <summary>The files whose last save has failed. They may look intact, but only in the cache.</summary>
+    private readonly HashSet<string> _unsaved = [];
     private bool _isFlushed = true;
 
     private VoterStore(
@@ -50,16 +53,19 @@ internal sealed partial class VoterStore : IDisposable
     /// <remarks>The flushed mark can be lower than this offset, for example after a full disk.</remarks>
     public Offset? DurableEnd { get; private set; }
 
+    /// <param name="hasFailedFlush">True if a flush has failed since the last successful open. Opening then rewrites the state and the
+    /// snapshot, and so fails on a full disk.</param>
     /// <exception cref="LogStorageException">The folder is in use, or can't be read.</exception>
     /// <exception cref="InvalidDataException">A file is corrupt.</exception>
-    public static VoterStore Open(ILogFileSystem files, string folder, Func<long> nowMs, ILogger logger)
+    public static VoterStore Open(ILogFileSystem files, string folder, Func<long> nowMs, ILogger logger, bool hasFailedFlush = false)
     {
         CheckIdentity(files, folder);
         CheckLogExists(files, folder);
         var directory = LogDirectory.Open(files, folder, Owner, logger);
         try
         {
-            if (!directory.WasClosedCleanly) SaveStateAgain(files, folder);
+            if (!directory.WasClosedCleanly) SaveAgain(files, folder, StateFile, hasFailedFlush);
+            if (hasFailedFlush) SaveAgain(files, folder, SnapshotFile, hasFailedFlush);
             var config = new LogConfig
             {
                 SegmentBytes = SegmentBytes,
@@ -173,20 +179,20 @@ internal sealed partial class VoterStore : IDisposable
         _directory.Dispose();
     }
 
-    /// <summary>A crash or a failed flush may have left the rename of the state or the snapshot only in the cache, and the voter will
-    /// vouch for both. Replacing the state changes their directory again, so that its flush has an effect.</summary>
-    private static void SaveStateAgain(ILogFileSystem files, string folder)
+    /// <summary>A crash or a failed flush may have left a file's rename only in the cache, and the voter will vouch for the file.
+    /// Replacing it changes the directory again, so that the flush has an effect.</summary>
+    private static void SaveAgain(ILogFileSystem files, string folder, string file, bool hasFailedFlush)
     {
-        var path = Path.Combine(folder, StateFile);
-        var state = files.FileExists(path) ? WholeFile.ReadUnlessCorrupt(files, path) : [];
-        if (Content(state) is null) return; // Load reports a corrupt file.
+        var path = Path.Combine(folder, file);
+        var bytes = files.FileExists(path) ? WholeFile.ReadUnlessCorrupt(files, path) : [];
+        if (Content(bytes) is null) return; // Load reports a corrupt file.
         try
         {
-            WholeFile.Write(files, path, state, durable: true);
+            WholeFile.Write(files, path, bytes, durable: true);
         }
-        catch (IOException e) when (LogStorageException.IsFull(e))
+        catch (IOException e) when (LogStorageException.IsFull(e) && !hasFailedFlush)
         {
-            files.FlushDirectory(folder); // The journal must open on a full disk.
+            files.FlushDirectory(folder); // After a mere crash, the journal must open on a full disk.
         }
     }
 
@@ -274,8 +280,12 @@ internal sealed partial class VoterStore : IDisposable
         return entries.DrainToImmutable();
     }
 
-    private void Save(string file, Action<WireWriter> write) =>
+    private void Save(string file, Action<WireWriter> write)
+    {
+        _unsaved.Add(file);
         WholeFile.Write(_files, Path.Combine(_folder, file), Batch(write, _nowMs()), durable: true);
+        _unsaved.Remove(file);
+    }
 
     private byte[]? Read(string file)
     {
