@@ -123,6 +123,6 @@ internal sealed class BrokerJoining(
         if (cause is BrokerConfigException) throw cause;
         var folder = ControllerStorage.FolderIn(parts.Environment.Files, parts.Directories);
         var failure = LogStorageException.IsInUse(cause) ? LogStorageFailure.InUse : LogStorageFailure.InputOutput;
-        throw new LogStorageException(failure, folder, $"Failed to read the controller journal in {folder}: {cause.Message}", cause);
+        throw new LogStorageException(failure, folder, $"Failed to open the controller journal in {folder}: {cause.Message}", cause);
     }
 }

@@ -248,7 +248,41 @@ public sealed class DataDirectoriesTests
         var disk = new FaultyFileSystem(_files);
         var directories = Open(disk, ["a"]);
         disk.FailFlush = _ => true;
-        Assert.Throws<LogStorageException>(() => directories.Identify(WithReplacedDisk(), Broker));
+        var failure = Assert.Throws<LogStorageException>(() => directories.Identify(WithReplacedDisk(), Broker));
+        Assert.Contains("Failed to flush", failure.Message, StringComparison.Ordinal);
+    }
+
+    /// <summary>The registration still lists the missing directory, so the controller can't tell that it is gone.</summary>
+    [Fact]
+    public void A_broker_with_a_loss_that_it_can_not_save_does_not_claim_a_clean_shutdown()
+    {
+        Open("a").Close(clean: true, brokerEpoch: 1);
+        var disk = new FaultyFileSystem(_files);
+        var directories = Open(disk, ["a"]);
+        Assert.Equal(1, directories.ClosedInEpoch);
+
+        disk.FreeBytes = 0;
+        directories.Identify(WithReplacedDisk(), Broker);
+        Assert.Equal(-1, directories.ClosedInEpoch);
+    }
+
+    [Fact]
+    public void A_directory_that_fails_at_the_first_start_joins_the_cluster_at_the_next()
+    {
+        var disk = new FaultyFileSystem(_files);
+        var directories = OpenWithoutCluster();
+        disk.FailDirectoryFlush = path => path == "b";
+        directories.Identify(MetadataImage.Empty, Broker);
+        directories.Join("cluster");
+        Assert.Equal(["a"], directories.Healthy.Select(directory => directory.Path));
+        directories.Close(clean: true, brokerEpoch: 1);
+
+        disk.FailDirectoryFlush = null;
+        OpenWithoutCluster().Join("cluster");
+        Assert.Equal("cluster", DataDirectories.ClusterIdOf(_files, ["b"]));
+
+        DataDirectories OpenWithoutCluster() => DataDirectories.Open(
+            disk, ["a", "b"], Broker, clusterId: null, () => new TopicId(_nextId++), TimeProvider.System, NullLogger.Instance);
     }
 
     /// <summary>The broker's replica of t-0 was in a directory that it no longer has.</summary>

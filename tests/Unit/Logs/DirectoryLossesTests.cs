@@ -108,6 +108,28 @@ public sealed class DirectoryLossesTests : IDisposable
         Assert.Equal(ReplicaFaultKind.None, Start(_directory).Of(Orders, 0));
     }
 
+    [Theory]
+    [InlineData(true, true)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    [InlineData(false, false)]
+    public void A_loss_that_could_not_be_saved_is_found_again_at_the_next_start(bool isRolledBack, bool failsOnFlush)
+    {
+        Start(_directory);
+        Start(_directory);
+        if (isRolledBack) DirectoryGeneration.Write(_files, "data", 1);
+        else _recorded = [new(new(4), 3)];
+        var home = isRolledBack ? _directory : null;
+        Func<string, bool> isLossFile = path => path.Contains("lost-replicas", StringComparison.Ordinal);
+        var disk = new FaultyFileSystem(_files) { FailFlush = isLossFile, FailWrite = failsOnFlush ? null : isLossFile };
+        var failures = 0;
+        _recorded = new DirectoryLosses(disk, [_directory], (_, _) => failures++, NullLogger.Instance)
+            .Identify(_recorded, [(Orders, 0, home)], hasFailedDirectory: false);
+
+        Assert.Equal(failsOnFlush ? 1 : 0, failures);
+        Assert.Equal(isRolledBack ? ReplicaFaultKind.RolledBack : ReplicaFaultKind.DiskReplaced, Start(home).Of(Orders, 0));
+    }
+
     [Fact]
     public void A_retry_keeps_the_file_while_a_loss_is_unreported()
     {

@@ -85,12 +85,12 @@ internal sealed partial class DataDirectories : IDataDirectories
 
     public bool AllFailed => FailedCount == _paths.Length;
 
-    /// <summary>The broker's epoch when it closed all directories cleanly, or -1 if it did not close them cleanly.</summary>
+    /// <summary>The broker's epoch when it closed all directories cleanly, or -1 if it did not or can't vouch for all of them.</summary>
     public long ClosedInEpoch
     {
         get
         {
-            if (FailedCount > 0) return -1;
+            if (FailedCount > 0 || _losses.HasUnsavedLoss) return -1;
             var epoch = _directories[0].ClosedInEpoch;
             return _directories.All(d => d.ClosedInEpoch == epoch) ? epoch : -1;
         }
@@ -185,12 +185,12 @@ internal sealed partial class DataDirectories : IDataDirectories
     /// <exception cref="LogStorageException">A directory belongs to another cluster, or can't be written.</exception>
     public void Join(string clusterId)
     {
-        foreach (var directory in _directories) directory.Join(clusterId);
+        foreach (var directory in Healthy) directory.Join(clusterId);
     }
 
     /// <summary>Compares the directories with those of the broker's last registration.</summary>
     /// <returns>The directories for the next registration.</returns>
-    /// <exception cref="LogStorageException">All directories have failed. Registering would erase the evidence of a loss.</exception>
+    /// <exception cref="LogStorageException">All directories have failed.</exception>
     public ImmutableArray<DirectoryImage> Identify(MetadataImage image, BrokerId broker)
     {
         var replicas =
@@ -403,7 +403,10 @@ internal sealed partial class DataDirectories : IDataDirectories
         }
     }
 
-    private LogStorageException AllHaveFailed() => Unusable(_paths[0], "All data directories have failed.");
+    private LogStorageException AllHaveFailed()
+    {
+        lock (_gate) return Unusable(_paths[0], $"All data directories have failed. {_failures[_paths[0]].Message}");
+    }
 
     private static LogStorageException Unusable(string path, string message) => new(LogStorageFailure.Offline, path, message);
 

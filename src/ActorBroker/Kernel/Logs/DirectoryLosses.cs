@@ -11,7 +11,8 @@ namespace ActorBroker.Logs;
 /// <summary>Finds the replicas that were in a replaced or rolled-back data directory, by comparing the directories with those that the
 /// controller has recorded (KIP-858). Thread-safe.</summary>
 /// <remarks>The next registration replaces the controller's record. So each directory lists these replicas in a file until the controller
-/// has recorded their faults, and a restart meanwhile forgets nothing.</remarks>
+/// has recorded their faults, and a restart meanwhile forgets nothing. If that file can't be saved, the registration repeats the old
+/// record, so that the next start finds the loss again.</remarks>
 /// <param name="fail">Takes a directory offline after a failed flush, which must not be retried.</param>
 internal sealed class DirectoryLosses(
     ILogFileSystem files, ImmutableArray<LogDirectory> directories, Action<LogDirectory, Exception> fail, ILogger log)
@@ -25,6 +26,9 @@ internal sealed class DirectoryLosses(
 
     /// <summary>The directories whose file could not be deleted yet. The next start would report its replicas as lost again.</summary>
     private readonly HashSet<LogDirectory> _withStaleFile = [];
+
+    /// <summary>True if <see cref="Identify"/> has found a loss that no directory could save.</summary>
+    public bool HasUnsavedLoss { get; private set; }
 
     /// <summary>Compares the directories, and raises their generations.</summary>
     /// <param name="recorded">The directories of the broker's last registration.</param>
@@ -60,22 +64,23 @@ internal sealed class DirectoryLosses(
                 : (ReplicaFaultKind)saved.GetValueOrDefault(partition).Value;
             if (kind is ReplicaFaultKind.DiskReplaced or ReplicaFaultKind.RolledBack) losses[partition] = new((long)kind);
         }
-        if (losses.Count > 0 || saved.Count > 0)
-            foreach (var directory in directories)
-                Try(directory, () => Save(directory, losses));
+        var unsaved = losses.Count == 0 && saved.Count == 0 ? []
+            : directories.RemoveAll(directory => Try(directory, () => Save(directory, losses)));
+        HasUnsavedLoss = losses.Count > 0 && unsaved.Length == directories.Length;
         lock (_gate)
             foreach (var (partition, kind) in losses)
                 _losses[partition] = kind;
-        return [.. directories.Select(Raised), .. hasFailedDirectory ? missing : []];
+        return [.. directories.Select(Raised), .. hasFailedDirectory || HasUnsavedLoss ? missing : []];
 
         long RecordedOf(LogDirectory directory) => recorded.FirstOrDefault(each => each.Id == directory.Identity.DirectoryId).Generation;
 
         DirectoryImage Raised(LogDirectory directory)
         {
             var found = generations.GetValueOrDefault(directory) ?? 0;
-            var next = Math.Max(found, RecordedOf(directory)) + 1;
-            var isWritten = Try(directory, () => DirectoryGeneration.Write(files, directory.Path, next));
-            return new(directory.Identity.DirectoryId, isWritten ? next : found);
+            var highest = Math.Max(found, RecordedOf(directory));
+            if (unsaved.Contains(directory)) return new(directory.Identity.DirectoryId, highest);
+            var isWritten = Try(directory, () => DirectoryGeneration.Write(files, directory.Path, highest + 1));
+            return new(directory.Identity.DirectoryId, isWritten ? highest + 1 : found);
         }
     }
 
