@@ -57,6 +57,25 @@ public sealed class DirectoryStoreTests(DirectoryStoreTests.Threads threads)
     }
 
     [Fact]
+    public async Task A_put_does_not_rely_on_a_folder_whose_flush_is_failing_for_another_put()
+    {
+        var store = OpenInMemory();
+        var second = Task.CompletedTask;
+        _disk.FailDirectoryFlush = _ =>
+        {
+            _disk.FailDirectoryFlush = null;
+            second = Open(_disk, MemoryRoot).PutAsync("a/2", "two"u8.ToArray(), default);
+            SpinWait.SpinUntil(() => second.IsCompleted, TimeSpan.FromMilliseconds(200));
+            Assert.False(second.IsCompleted, "The second put must wait for the outcome of this flush.");
+            return true;
+        };
+        await Assert.ThrowsAsync<FailedFlushException>(() => store.PutAsync("a/1", "one"u8.ToArray(), default));
+        await second;
+        _disk.CutPower();
+        Assert.Equal("two"u8.ToArray(), await store.GetAsync("a/2", default));
+    }
+
+    [Fact]
     public async Task A_failed_directory_flush_is_reported_even_if_the_disk_then_rejects_every_change()
     {
         var store = OpenInMemory();

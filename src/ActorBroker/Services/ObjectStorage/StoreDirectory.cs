@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using ActorBroker.Journal.Files;
 
 namespace ActorBroker.ObjectStorage;
@@ -6,6 +7,9 @@ namespace ActorBroker.ObjectStorage;
 /// <param name="setting">The setting that contains the root, for error messages.</param>
 internal sealed class StoreDirectory(ILogFileSystem files, string root, string setting)
 {
+    /// <summary>One lock for each configured root. It keeps a writer from using a new folder whose flush may still fail.</summary>
+    private static readonly ConcurrentDictionary<string, Lock> CreationLocks = new(StringComparer.Ordinal);
+
     /// <summary>The last name that <see cref="HasExactName"/> found, which saves listing the root for every call.</summary>
     private volatile string? _verifiedName;
 
@@ -51,17 +55,30 @@ internal sealed class StoreDirectory(ILogFileSystem files, string root, string s
 
     private void CreateDurably(string folder, string parent)
     {
-        var isNew = !files.DirectoryExists(folder);
-        files.CreateDirectory(folder);
+        lock (CreationLocks.GetOrAdd(root, static _ => new()))
+        {
+            if (!files.DirectoryExists(folder))
+            {
+                files.CreateDirectory(folder);
+                FlushOrRemove(folder, parent);
+                return;
+            }
+        }
+        files.FlushDirectory(parent); // Another process may have created the folder without having flushed its name yet.
+    }
+
+    /// <summary>A second flush would prove nothing, so after a failure the next attempt must create the folder again.</summary>
+    private void FlushOrRemove(string folder, string parent)
+    {
         try
         {
-            files.FlushDirectory(parent); // Another writer may have created the folder without having flushed its name yet.
+            files.FlushDirectory(parent);
         }
-        catch (FailedFlushException failure) when (isNew)
+        catch (FailedFlushException failure)
         {
             try
             {
-                files.DeleteEmptyDirectory(folder); // A second flush would prove nothing, so the next attempt must create the folder again.
+                files.DeleteEmptyDirectory(folder);
             }
             catch (Exception e) when (LogStorageException.IsStorageError(e))
             {
