@@ -1,4 +1,5 @@
 using ActorBroker.Client;
+using ActorBroker.Protocol;
 using ActorBroker.Streams;
 using ActorBroker.Tests.StoredData;
 using Akka.Actor;
@@ -39,10 +40,14 @@ internal sealed class ExpectedApplications(StoredCluster cluster)
             Assert.Equal(4, Assert.Single(await running.AskAsync(shop.Hourly, "ada")).Value);
             Assert.Equal(new(3), await running.AskAsync(shop.Pages, "home"));
             Assert.Equal("London", await running.AskAsync(shop.Cities, "ada"));
+            await UntilAsync(() => KindOf("shop-view-counts-changelog") == TopicKind.Changelog
+                && KindOf("shop-by-page-repartition") == TopicKind.Repartition && KindOf("akka-snapshots") == TopicKind.Snapshots);
         }
         finally
         {
             await system.Terminate();
         }
     }
+
+    private TopicKind KindOf(string topic) => cluster.First.Host.Metadata.Current.RoleOf(topic).Kind;
 }
