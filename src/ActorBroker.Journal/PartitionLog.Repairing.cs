@@ -24,6 +24,11 @@ internal sealed partial class PartitionLog
         if (Damage.Add(range, isCurrent)) Log.Corrupt(_logger, file, range);
     }
 
+    /// <summary>Returns whether an epoch seems to end at this offset, but may have ended in the corrupt offsets directly before it. Any
+    /// thread may call it.</summary>
+    internal bool MayHaveEndedBefore(Epoch epoch, Offset corruptEnd) =>
+        Epochs.At(corruptEnd) is var next && next != epoch && next != LedEpoch && Epochs.At(corruptEnd + -1) == epoch;
+
     /// <summary>Notes that a segment's transaction index is unreadable and must be rebuilt. Any thread may call it.</summary>
     internal void DistrustTransactionIndex(LogSegment segment)
     {

@@ -105,10 +105,8 @@ internal sealed class SegmentRepair : IDisposable
         // corrupt offsets may have begun within them. Then only a committed batch can be used, and it may have that later epoch.
         var own = log.Epochs.At(batch.LastOffset);
         var end = Offset.Max(log.Damage.FirstFrom(needed.From)?.To ?? needed.To, Offset.Max(needed.To, batch.LastOffset));
-        var after = log.Epochs.At(end);
-        if (batch.NextOffset <= committed) return own <= batch.LeaderEpoch && batch.LeaderEpoch <= after;
-        var mayHaveEndedEarlier = own != after && own == log.Epochs.At(end + -1) && after != log.LedEpoch;
-        return own == batch.LeaderEpoch && !mayHaveEndedEarlier;
+        if (batch.NextOffset <= committed) return own <= batch.LeaderEpoch && batch.LeaderEpoch <= log.Epochs.At(end);
+        return own == batch.LeaderEpoch && !log.MayHaveEndedBefore(own, end);
     }
 
     /// <summary>Returns whether the log itself has an intact batch within these offsets, as after a read error that has passed.</summary>

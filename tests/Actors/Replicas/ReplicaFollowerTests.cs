@@ -176,6 +176,29 @@ public sealed class ReplicaFollowerTests : ReplicaTest
         Assert.Equal(expectedEnd, processed.LogEnd.Value);
     }
 
+    /// <summary>If recovery has read the epochs from the batches, epoch 2 may have begun anywhere in the corrupt offsets before 4. A stale
+    /// follower that passed the comparison would keep divergent records as committed, and the leader would repair itself from them.
+    /// Found by simulation seed 910120205.</summary>
+    [Theory]
+    [InlineData(2, 4, 1, ErrorCode.KafkaStorageError)]
+    [InlineData(2, 4, 2, ErrorCode.None)] // The follower has that epoch too.
+    [InlineData(0, 4, 1, ErrorCode.None)] // An intact batch shows where epoch 1 ends.
+    [InlineData(4, 6, 2, ErrorCode.None)] // This leader has begun the next epoch itself.
+    public async Task A_leader_does_not_confirm_a_log_whose_last_epoch_may_have_ended_in_corrupt_offsets(
+        long corruptFrom, long followerEnd, int followerEpoch, ErrorCode expected)
+    {
+        await FollowAsync(new(3));
+        await Fetch(3, 0, [.. Batch(0, 1, records: 2), .. Batch(2, 1, records: 2), .. Batch(4, 2, records: 2)], highWatermark: 6);
+        var replica = await AssignAsync(Assignment(epoch: new(4), replicas: [One, Two]));
+        await Append(replica, TestAppend.Of(1, acks: 1));
+        Logs.Opened.First().MarkCorrupt(new(new(corruptFrom), new(corruptFrom + 2)), "segment", static () => true);
+
+        var read = TestRead.At(followerEnd);
+        read.Follower = Two;
+        read.LastFetchedEpoch = new(followerEpoch);
+        Assert.Equal(expected, (await Read(replica, read)).Error);
+    }
+
     /// <summary>The leader's epoch 9 began at offset 2 with an abort marker. Its log now starts at 4, and so do its epochs.</summary>
     [Fact]
     public async Task A_follower_does_not_keep_a_transaction_open_whose_marker_the_leader_has_deleted()

@@ -45,6 +45,7 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
             error = ErrorCode.NotLeaderOrFollower;
         // Divergence takes precedence over an offset out of range, because the log of a diverging follower may be longer than this log.
         if (error is ErrorCode.None or ErrorCode.OffsetOutOfRange && Diverges(read)) error = ErrorCode.None;
+        else if (error == ErrorCode.None && MayDiverge(read)) error = ErrorCode.KafkaStorageError;
         else if (error == ErrorCode.None && !TryFind(state, read, upTo, out error)) return;
         if (read.Watches && error == ErrorCode.None) Delay(state, read, upTo);
         read.Answer(error, state.HighWatermark, PartitionLog.LastStableOffset(state.HighWatermark), state.LogStart, upTo);
@@ -116,6 +117,12 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
         read.Found(null, endsEarly: true, end);
         return true;
     }
+
+    /// <summary>A follower whose log can't be compared must wait for the repair. It would take its last records for committed, and this
+    /// log would then be repaired from them.</summary>
+    private bool MayDiverge(ReadRequest read) =>
+        read.IsFollower && PartitionLog.Damage.FirstFrom(read.From + -1) is { } corrupt && corrupt.From < read.From
+        && PartitionLog.MayHaveEndedBefore(read.LastFetchedEpoch, corrupt.To);
 
     private ErrorCode Find(ReplicaState state, ReadRequest read, Offset upTo)
     {
