@@ -45,11 +45,19 @@ public sealed class ReleaseTests : IDisposable
     public async Task The_arm64_broker_stores_and_returns_a_record_under_emulation()
     {
         var executable = Path.Combine(await ExtractAsync("linux-arm64"), "actorbroker");
-        await using var broker = await BrokerProcess.StartAsync(
-            _folder["data"], $"127.0.0.1:{Ports.Free()}", "", [], ["qemu-aarch64"], executable);
+        // With write-xor-execute, .NET patches its code through a second mapping. Under QEMU, that crashes about one run in ten.
+        string[] emulator = ["env", "DOTNET_EnableWriteXorExecute=0", "qemu-aarch64"];
+        await using var broker = await BrokerProcess.StartAsync(_folder["data"], $"127.0.0.1:{Ports.Free()}", "", [], emulator, executable);
         string[] topic = ["-b", broker.Bootstrap, "-t", "greetings", "-m", "120"];
-        await ChildProcess.RunAsync("kcat", ["-P", .. topic], ["hello"]);
-        Assert.Equal(["hello"], await ChildProcess.RunAsync("kcat", ["-C", "-c", "1", .. topic]));
+        try
+        {
+            await ChildProcess.RunAsync("kcat", ["-P", .. topic], ["hello"]);
+            Assert.Equal(["hello"], await ChildProcess.RunAsync("kcat", ["-C", "-c", "1", .. topic]));
+        }
+        catch (ProcessFailedException e)
+        {
+            Assert.Fail($"{e.Message}\nThe broker's log:\n{broker.Log}");
+        }
         Assert.Equal(0, await broker.StopAsync());
     }
 
