@@ -2,6 +2,7 @@
 # Functions shared by the scripts in this directory. Source this file from the repository root.
 set -uo pipefail
 export CI=true DOTNET_NOLOGO=1 DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_CLI_UI_LANGUAGE=en MSBUILDTERMINALLOGGER=off
+export ASPIRE_CLI_TELEMETRY_OPTOUT=1
 # The C# compiler is too short-lived to benefit from profile-guided optimization. Disabling it cuts CPU time by a third.
 export DOTNET_TieredPGO=0
 # Results are kept in files, so that steps in the background can add to them.
@@ -97,6 +98,15 @@ build() {
 # This project isn't in the solution. Requires `build`.
 build_amqp_tests() {
   prepare "build of the AMQP tests" dotnet build -c Release -p:BuildProjectReferences=false tests/Interop/Amqp
+}
+
+# This project isn't in the solution either, because it needs the Aspire CLI, which contains the orchestrator. Requires `build`.
+build_app_host_tests() {
+  local version tool
+  version=$(sed -n 's/.*"Aspire.Hosting.AppHost" Version="\([^"]*\)".*/\1/p' Directory.Packages.props)
+  tool=$HOME/.cache/actorbroker/aspire-$version
+  [ -x "$tool/aspire" ] || prepare "Aspire CLI install" dotnet tool install Aspire.Cli --version "$version" --tool-path "$tool"
+  PATH=$tool:$PATH prepare "build of the app host tests" dotnet build -c Release -p:BuildProjectReferences=false tests/Interop/AppHost
 }
 
 # Builds the documentation site and API reference. Requires the assemblies from `build`.

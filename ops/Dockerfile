@@ -3,13 +3,13 @@
 # AMQP is disabled by default. To enable it and let 'guest' connect from outside the container, publish port 5672 and use this command:
 #   serve --config /etc/actorbroker/standalone.conf --http 0.0.0.0:8080 --amqp 0.0.0.0:5672 --set amqp.loopback.users=none
 # The schema registry is also disabled by default. To enable it, add: -e ENABLE_SCHEMA_REGISTRY=true -p 127.0.0.1:8081:8081
-FROM --platform=$BUILDPLATFORM mcr.microsoft.com/dotnet/sdk:10.0 AS build
+FROM --platform=$BUILDPLATFORM mcr.microsoft.com/dotnet/sdk:11.0 AS build
 ARG TARGETARCH
 WORKDIR /source
 COPY . .
 RUN dotnet publish -c Release src/ActorBroker.Server -a $TARGETARCH --no-self-contained -o /opt/actorbroker
 
-FROM mcr.microsoft.com/dotnet/aspnet:10.0
+FROM mcr.microsoft.com/dotnet/aspnet:11.0
 COPY --from=build /opt/actorbroker /opt/actorbroker
 COPY ops/bin /opt/actorbroker/bin
 COPY ops/docker-entrypoint.sh /opt/actorbroker/

@@ -28,7 +28,7 @@ END
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 dir=${ACTORBROKER_CLUSTER_DIR:-./cluster-data}
 wait_seconds=${ACTORBROKER_CLUSTER_WAIT_SECONDS:-120}
-server=${ACTORBROKER_SERVER:-$root/src/ActorBroker.Server/bin/Release/net10.0/actorbroker}
+server=${ACTORBROKER_SERVER:-$root/src/ActorBroker.Server/bin/Release/net11.0/actorbroker}
 
 log() { echo "local-cluster: $*" >&2; }
 fail() { log "$@"; exit 1; }

@@ -42,7 +42,7 @@ describe() {
 runtime_components() {
     jq '[.libraries | keys[] | capture("^runtimepack[.](?<name>.+)/(?<version>.+)")
         | . + {type: "framework", purl: "pkg:nuget/\(.name)@\(.version)", licenses: [{license: {id: "MIT"}}]}]' \
-        "$server/bin/Release/net10.0/$1/actorbroker.deps.json"
+        "$server/bin/Release/net11.0/$1/actorbroker.deps.json"
 }
 
 # Platform-specific restores can't use the committed lock file (see Directory.Build.targets), so compare the results instead.

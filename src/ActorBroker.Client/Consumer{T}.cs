@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 namespace ActorBroker.Client;
 
 /// <summary>
-/// Reads typed records, either as a member of a consumer group (<see cref="Subscribe(string[])"/>) or from manually assigned partitions
+/// Reads typed records, either as a member of a consumer group (<see cref="Subscribe(IReadOnlyCollection{string})"/>) or from manually assigned partitions
 /// (<see cref="AssignAsync"/>).
 /// </summary>
 /// <remarks>
@@ -87,14 +87,11 @@ public sealed class Consumer<T> : IAsyncDisposable
     /// <summary>Subscribes to topics as a member of the group. The topics don't have to exist yet.</summary>
     /// <exception cref="InvalidOperationException">The consumer has no group, or already has a subscription or an assignment.</exception>
     /// <exception cref="ArgumentException">One of the topics is the dead-letter topic of the failure policy.</exception>
-    public void Subscribe(IReadOnlyCollection<string> topics)
+    public void Subscribe(params IReadOnlyCollection<string> topics)
     {
         foreach (var topic in topics) _options.FailurePolicy.ThrowIfDeadLetterTopic(topic);
         _consumer.Subscribe(topics);
     }
-
-    /// <inheritdoc cref="Subscribe(IReadOnlyCollection{string})"/>
-    public void Subscribe(params string[] topics) => Subscribe(topics.AsReadOnly()); // In C# 12, only an array can be params.
 
     /// <summary>Subscribes to all topics whose full name matches a pattern, including topics that are created later.</summary>
     /// <param name="expression">A regular expression in RE2 syntax, for example <c>orders-.*</c>. The broker evaluates it, except with the

@@ -154,7 +154,7 @@ public sealed class AccountsSampleTests
         consumer.Assign(new TopicPartitionOffset("bank-events", 0, Offset.Beginning));
         var cents = new List<int>();
         while (consumer.Consume(ChildProcess.MaxWait) is { IsPartitionEOF: false } record)
-            cents.Add(JsonDocument.Parse(record.Message.Value).RootElement.GetProperty("Cents").GetInt32());
+            cents.Add(JsonElement.Parse(record.Message.Value).GetProperty("Cents").GetInt32());
         return cents;
     }
 

@@ -55,11 +55,11 @@ public sealed class PrometheusTests
         {
             try
             {
-                return JsonDocument.Parse(await client.GetStringAsync(path)).RootElement.GetProperty("data");
+                return JsonElement.Parse(await client.GetStringAsync(path)).GetProperty("data");
             }
             catch (HttpRequestException) when (!server.HasExited)
             {
-                return JsonDocument.Parse("""{ "alerts": [] }""").RootElement; // It is starting.
+                return JsonElement.Parse("""{ "alerts": [] }"""); // It is starting.
             }
         }
     }

@@ -60,8 +60,10 @@ internal sealed class SimulatorProcess : IDisposable
         var line = process.StandardOutput.ReadLineAsync();
         var first = CpuTimeOf(process);
         var last = first;
-        while (await Task.WhenAny(line, Task.Delay(IdleLimit)) != line)
+        while (true)
         {
+            await ((Task)line).WaitAsync(IdleLimit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (line.IsCompleted) break;
             var now = CpuTimeOf(process);
             if (now == last) throw new TimeoutException($"deadlocked for {IdleLimit}");
             if (now - first > CpuLimit) throw new TimeoutException($"not done after {now - first} of CPU time");

@@ -9,7 +9,7 @@ internal static class Repository
 
     /// <summary>The executable, built with the same configuration as these tests.</summary>
     public static string Broker { get; } = Path.Combine(
-        _root, "src", "ActorBroker.Server", "bin", Configuration(), "net10.0",
+        _root, "src", "ActorBroker.Server", "bin", Configuration(), "net11.0",
         OperatingSystem.IsWindows() ? "actorbroker.exe" : "actorbroker");
 
     public static string Clients { get; } = Path.Combine(_root, "tests", "Interop", "Scripts");
@@ -18,7 +18,7 @@ internal static class Repository
     public static string HistoryClient { get; } = TestProgram("Support", "HistoryClient");
 
     public static string AccountsSample { get; } = Path.Combine(
-        _root, "docs", "samples", "Accounts", "bin", Configuration(), "net10.0", "Accounts.dll");
+        _root, "docs", "samples", "Accounts", "bin", Configuration(), "net11.0", "Accounts.dll");
 
     /// <summary>The chaos test's program with stock Akka.Remote.</summary>
     public static string GatewayClient { get; } = TestProgram("Support", "GatewayClient");
@@ -49,7 +49,7 @@ internal static class Repository
 
     /// <summary>The assembly of the project in <c>tests/KIND/NAME</c>.</summary>
     public static string TestProgram(string kind, string name) =>
-        PathOf("tests", kind, name, "bin", Configuration(), "net10.0", $"ActorBroker.Tests.{kind}.{name}.dll");
+        PathOf("tests", kind, name, "bin", Configuration(), "net11.0", $"ActorBroker.Tests.{kind}.{name}.dll");
 
     private static string Configuration() =>
         typeof(Repository).Assembly.GetCustomAttribute<AssemblyConfigurationAttribute>()!.Configuration;

@@ -1,5 +1,4 @@
 using System.Reflection;
-using System.Runtime.Versioning;
 using System.Text.Json.Nodes;
 
 namespace ActorBroker.Tests.Unit;
@@ -78,17 +77,6 @@ public class ReferenceRuleTests
 
     [Fact]
     public void The_messages_of_the_gateway_get_only_Akka_itself() => Assert.Equal(["Akka", "Akka.Analyzers"], AkkaOf(Messages));
-
-    [Theory]
-    [InlineData(Protocol)]
-    [InlineData(Client)]
-    [InlineData(Messages)]
-    [InlineData("ActorBroker.Client.Confluent")]
-    [InlineData("ActorBroker.Client.Sharding")]
-    [InlineData("ActorBroker.Persistence")]
-    [InlineData("ActorBroker.Streams")]
-    public void A_client_program_needs_only_dotnet_8(string assembly) =>
-        Assert.Equal(".NETCoreApp,Version=v8.0", Assembly.Load(assembly).GetCustomAttribute<TargetFrameworkAttribute>()!.FrameworkName);
 
     /// <summary>Core gets the compressors with Protocol, so this test reads what its code really uses.</summary>
     [Fact]

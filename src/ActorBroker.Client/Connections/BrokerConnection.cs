@@ -174,7 +174,7 @@ internal sealed class BrokerConnection : IAsyncDisposable
     {
         try
         {
-            await Task.WhenAny(_receiving, Task.Delay(0.8 * lifetime, _options.Time)).ConfigureAwait(false);
+            await _receiving.WaitAsync(0.8 * lifetime, _options.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (!_receiving.IsCompleted) await KeepLoggedInAsync(login, CancellationToken.None).ConfigureAwait(false);
         }
         catch (TokenException) when (lifetime > MinSession) // The last token is still valid.

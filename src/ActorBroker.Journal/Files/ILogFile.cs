@@ -5,7 +5,7 @@ namespace ActorBroker.Journal.Files;
 /// <summary>An open file that is read and written at positions. It has one writer, and any number of concurrent readers.</summary>
 internal interface ILogFile : IDisposable
 {
-    /// <summary>The handle for <c>sendfile</c>, which is opened for asynchronous use. It is null if the file is in memory.</summary>
+    /// <summary>The handle for <c>sendfile</c>, or null if the file is in memory.</summary>
     SafeFileHandle? Handle { get; }
 
     long LengthBytes { get; }

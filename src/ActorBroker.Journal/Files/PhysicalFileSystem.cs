@@ -81,10 +81,7 @@ internal sealed class PhysicalFileSystem : ILogFileSystem
             _ => FileMode.Open,
         },
         mode is LogFileMode.ReadExisting or LogFileMode.ReadUncached ? FileAccess.Read : FileAccess.ReadWrite,
-        FileShare.ReadWrite | FileShare.Delete,
-        // Only sendfile needs this option. On Windows, it would route each blocking call through the sockets' completion port, and under
-        // Wine a failed write could then crash the runtime.
-        OperatingSystem.IsWindows() ? FileOptions.None : FileOptions.Asynchronous);
+        FileShare.ReadWrite | FileShare.Delete);
 
     public bool FileExists(string path) => File.Exists(path);
 

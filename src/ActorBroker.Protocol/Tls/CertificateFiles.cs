@@ -34,7 +34,7 @@ internal static class CertificateFiles
         var all = new X509Certificate2Collection();
         all.ImportFromPem(text);
         // The certificate is imported again, because Windows can't use a key for TLS that was read from PEM.
-        all[0] = new X509Certificate2(own.Export(X509ContentType.Pkcs12));
+        all[0] = X509CertificateLoader.LoadPkcs12(own.Export(X509ContentType.Pkcs12), password: null);
         return all;
     }
 
@@ -59,9 +59,8 @@ internal static class CertificateFiles
             throw new CryptographicException(
                 $"The legacy Java keystore format is not supported. Convert it: keytool -importkeystore -srckeystore {file} -destkeystore "
                 + $"{file}.p12 -deststoretype PKCS12");
-        var all = new X509Certificate2Collection();
-        all.Import(bytes, password);
-        return all;
+        // The default limits are meant for untrusted input. They reject an operator's truststore that has more than 200 certificates.
+        return X509CertificateLoader.LoadPkcs12Collection(bytes, password, loaderLimits: Pkcs12LoaderLimits.DangerousNoLimits);
     }
 
     private static X509Certificate2Collection KeyFirst(X509Certificate2Collection all, string file)

@@ -57,7 +57,7 @@ internal sealed class OtlpExport : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _stopping.CancelAsync();
-        await Task.WhenAny(Task.Run(StopAsync), Task.Delay(LongestStop));
+        await Task.Run(StopAsync).WaitAsync(LongestStop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private async Task StopAsync()

@@ -266,9 +266,8 @@ internal sealed class BrokerHost : IAsyncDisposable
         MoveLeaders: async () =>
         {
             // The stop counts as clean only with the epoch of the broker's last registration.
-            if (!_joining.Registration.IsCompleted)
-                await Task.WhenAny(_joining.Registration, Task.Delay(Options.Cluster.ControllerRetry, _parts.Environment.Time))
-                    .ConfigureAwait(false);
+            await _joining.Registration.WaitAsync(Options.Cluster.ControllerRetry, _parts.Environment.Time)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (_brokerEpoch >= 0 && !Rejoins)
                 await new ControlledShutdown(_parts, Controller, _log).RunAsync(_brokerEpoch).ConfigureAwait(false);
             return Done.Instance;

@@ -53,7 +53,7 @@ internal sealed class ControlledShutdown(BrokerParts parts, IController controll
                 Log.StopsAsLeader(log, parts.Options.Id, "no controller is reachable.");
                 return false;
             }
-            await Task.WhenAny(task, Task.Delay(CheckInterval, parts.Environment.Time)).ConfigureAwait(false);
+            await task.WaitAsync(CheckInterval, parts.Environment.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
         return true;
     }

@@ -26,7 +26,7 @@ internal static class Migrations
     private static readonly TimeSpan Timeout = TimeSpan.FromHours(1);
 
     private static readonly string Tool =
-        Repository.PathOf("docs", "samples", "JournalMigration", "bin", "Release", "net10.0", "JournalMigration.dll");
+        Repository.PathOf("docs", "samples", "JournalMigration", "bin", "Release", "net11.0", "JournalMigration.dll");
 
     /// <param name="exports">Whether to export the result to an empty database too, and check that.</param>
     /// <exception cref="InvalidOperationException">The tool failed, or an entity differs.</exception>

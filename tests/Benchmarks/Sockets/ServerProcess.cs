@@ -21,7 +21,7 @@ internal sealed class ServerProcess : IDisposable
 
     /// <summary>The broker that is measured. Another build can replace it, for a comparison.</summary>
     public static string Executable { get; } = Environment.GetEnvironmentVariable("ACTORBROKER_SERVER")
-        ?? Repository.PathOf("src", "ActorBroker.Server", "bin", "Release", "net10.0", "actorbroker");
+        ?? Repository.PathOf("src", "ActorBroker.Server", "bin", "Release", "net11.0", "actorbroker");
 
     public int Port { get; private set; }
 

@@ -72,7 +72,9 @@ public sealed class BrokerLeaseTests
         while (!image.Brokers[new BrokerId(controller)].IsFenced)
         {
             await client.ProduceAsync("t", 0, "meanwhile"); // Throws if it is refused.
-            await Task.WhenAny(other.Host.Metadata.WhenAtLeastAsync(image.Version + 1), Task.Delay(50));
+            Task changed = other.Host.Metadata.WhenAtLeastAsync(image.Version + 1);
+            await changed.WaitAsync(TimeSpan.FromMilliseconds(50))
+                .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
             image = other.Host.Metadata.Current;
         }
         await client.ProduceAsync("t", 0, "after");

@@ -38,7 +38,7 @@ internal sealed class Bank
     public async Task<int> AuditAsync()
     {
         await _ends.CancelAsync();
-        await Task.WhenAny(_work, Task.Delay(TimeSpan.FromMinutes(2)));
+        await _work.WaitAsync(TimeSpan.FromMinutes(2)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Assert.True(_work.IsCompleted, $"The teller can't end its work: {_lastError}");
         await _work;
         var transfers = Read();

@@ -98,7 +98,8 @@ internal sealed class EngineProcess : IAsyncDisposable
     {
         _process.StandardInput.Close();
         var exit = _process.WaitForExitAsync();
-        if (await Task.WhenAny(exit, Task.Delay(MaxWait)) != exit) _process.Kill();
+        await exit.WaitAsync(MaxWait).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!exit.IsCompleted) _process.Kill();
         await exit;
     }
 

@@ -9,10 +9,6 @@ namespace ActorBroker.Protocol.Records.Compression;
 /// Reads lz4's frame format, version 1: a descriptor, blocks that may refer to the 64 KiB before them, and an end mark. The
 /// descriptor says which checksums there are.
 /// </summary>
-/// <remarks>
-/// The package has a frame reader too, but with a match at distance 0, which no compressor writes, it copies the former content
-/// of its buffers. So a producer could read records of other producers.
-/// </remarks>
 internal static class Lz4FrameReader
 {
     /// <summary>This bit is set in the size of a block that is not compressed.</summary>
@@ -20,9 +16,6 @@ internal static class Lz4FrameReader
 
     private const uint Magic = 0x184D2204;
     private const int MaxDistance = 64 << 10;
-
-    /// <summary>Decompression makes a block at most 255 times as long.</summary>
-    private const int MaxRatio = 255;
 
     /// <returns>The bytes after the frame.</returns>
     /// <exception cref="RecordFormatException">The bytes are not an lz4 frame, or too large for the output.</exception>
@@ -75,7 +68,6 @@ internal static class Lz4FrameReader
 
     private static ReadOnlySpan<byte> Decode(ReadOnlySpan<byte> block, Span<byte> target, ReadOnlySpan<byte> before)
     {
-        target[..(int)Math.Min(target.Length, (long)MaxRatio * block.Length)].Clear();
         var length = LZ4Codec.Decode(block, target, before);
         return length > 0 ? target[..length] : throw Corrupt();
     }

@@ -24,7 +24,7 @@ internal sealed class DiskHistory
     {
         get
         {
-            var values = UsedBytes.Values;
+            var values = UsedBytes.Values.AsSpan();
             var third = (values.Length + 2) / 3;
             return values[^third..].Min() > values[..third].Max();
         }

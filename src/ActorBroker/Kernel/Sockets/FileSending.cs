@@ -23,8 +23,7 @@ internal sealed class FileSending : IValueTaskSource
     }
 
     /// <summary>Returns whether this is a large range of a real file, on a system with <c>sendfile</c>.</summary>
-    public static bool Suits(LogRange range) =>
-        range.LengthBytes >= MinBytes && range.Handle is { IsAsync: true } && OperatingSystem.IsLinux();
+    public static bool Suits(LogRange range) => range.LengthBytes >= MinBytes && range.Handle is not null && OperatingSystem.IsLinux();
 
     /// <summary>Returns when the kernel has taken all bytes of the range.</summary>
     /// <exception cref="SocketException">The connection is closed.</exception>
@@ -32,7 +31,7 @@ internal sealed class FileSending : IValueTaskSource
     public async ValueTask SendAsync(LogRange range)
     {
         // The handle belongs to the log. So the stream is not disposed, and its finalizer must not close the handle.
-        var file = new FileStream(range.Handle!, FileAccess.Read, bufferSize: 0, isAsync: true);
+        var file = new FileStream(range.Handle!, FileAccess.Read, bufferSize: 0);
 #pragma warning disable CA1816 // The rule allows this call only in Dispose, for the object itself. Here it protects the log's handle.
         GC.SuppressFinalize(file);
 #pragma warning restore CA1816

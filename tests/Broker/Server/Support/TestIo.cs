@@ -15,7 +15,7 @@ internal sealed class TestIo
     /// <summary>Standard error, with LF in place of the system's line ending.</summary>
     public string Error => _error.ToString().Replace(Environment.NewLine, "\n", StringComparison.Ordinal);
 
-    public JsonElement Json => JsonDocument.Parse(Out).RootElement;
+    public JsonElement Json => JsonElement.Parse(Out);
 
     public string[] Lines => Out.Split('\n', StringSplitOptions.RemoveEmptyEntries);
 

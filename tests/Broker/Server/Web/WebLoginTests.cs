@@ -92,7 +92,7 @@ public sealed class WebLoginTests : IDisposable
         {
             var (status, text) = await SendAsync(http, "alice", path, body);
             Assert.Equal((HttpStatusCode.Forbidden, path, error),
-                (status, path, JsonDocument.Parse(text).RootElement.GetProperty("kafkaError").GetString()));
+                (status, path, JsonElement.Parse(text).GetProperty("kafkaError").GetString()));
         }
         Assert.Contains("TOPIC_AUTHORIZATION_FAILED",
             (await SendAsync(http, "alice", "/api/dashboard/commands", Command("topics delete orders"))).Text, StringComparison.Ordinal);
@@ -141,7 +141,9 @@ public sealed class WebLoginTests : IDisposable
         using var response = await OpenAsync();
         Assert.Equal(HttpStatusCode.OK, response.StatusCode);
         var followed = response.Content.CopyToAsync(Stream.Null);
-        Assert.Same(followed, await Task.WhenAny(followed, Task.Delay(TimeSpan.FromSeconds(60))));
+        await followed.WaitAsync(TimeSpan.FromSeconds(60))
+            .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
+        Assert.True(followed.IsCompleted);
 
         async Task<HttpResponseMessage> OpenAsync()
         {

@@ -77,10 +77,11 @@ public sealed class HostileBatchTests
 
         // 16 literals, a match of 4 bytes at distance 0, 5 literals.
         byte[] block = [0xF0, 1, .. "sixteen literals"u8, 0, 0, 0x50, .. "after"u8];
-        Compressors.For(CompressionCodec.Lz4).Decompress(
-            [0x04, 0x22, 0x4D, 0x18, 0x60, 0x40, 0x82, (byte)block.Length, 0, 0, 0, .. block, 0, 0, 0, 0], output);
+        byte[] frame = [0x04, 0x22, 0x4D, 0x18, 0x60, 0x40, 0x82, (byte)block.Length, 0, 0, 0, .. block, 0, 0, 0, 0];
 
-        Assert.Equal("sixteen literals\0\0\0\0after"u8, output.WrittenSpan);
+        var refused = Assert.Throws<RecordFormatException>(() => Compressors.For(CompressionCodec.Lz4).Decompress(frame, output));
+        Assert.Equal(ErrorCode.CorruptMessage, refused.Code);
+        Assert.Empty(output.WrittenSpan.ToArray());
     }
 
     [Theory]

@@ -1,10 +1,9 @@
-using System.Runtime.InteropServices;
 using System.Text.Json;
 
 namespace ActorBroker.Tests.Interop.Packages;
 
-/// <summary>A client program on .NET 8. It is self-contained, so its runtime comes from NuGet and need not be installed.</summary>
-public sealed class OlderRuntimeTests(Xunit.Abstractions.ITestOutputHelper output) : IDisposable
+/// <summary>A program that uses only the client packages.</summary>
+public sealed class ClientProgramTests(Xunit.Abstractions.ITestOutputHelper output) : IDisposable
 {
     /// <summary>There are 44. Akka and Akka.Hosting bring most of them, and five are part of later runtimes.</summary>
     private const int MaxAssemblies = 46;
@@ -20,7 +19,6 @@ public sealed class OlderRuntimeTests(Xunit.Abstractions.ITestOutputHelper outpu
         using Akka.Persistence;
         using Microsoft.Extensions.Hosting;
 
-        Console.WriteLine($".NET {Environment.Version.Major}");
         await using var client = await ActorBrokerClient.ConnectAsync(args[0], new() { ["compression.type"] = "gzip" });
         await client.Admin.CreateTopicAsync("orders");
         await client.CreateProducer<Order>().SendAsync(new("orders", "17", new Order(17)));
@@ -77,7 +75,7 @@ public sealed class OlderRuntimeTests(Xunit.Abstractions.ITestOutputHelper outpu
     public void Dispose() => _feed.Dispose();
 
     [Fact]
-    public async Task A_client_program_runs_on_dotnet_8_without_the_assemblies_of_a_broker()
+    public async Task A_client_program_runs_without_the_assemblies_of_a_broker()
     {
         _feed.Write("nuget.config", ReadmeTests.Sources());
         _feed.Write("Program.cs", Program);
@@ -85,11 +83,7 @@ public sealed class OlderRuntimeTests(Xunit.Abstractions.ITestOutputHelper outpu
             <Project Sdk="Microsoft.NET.Sdk">
               <PropertyGroup>
                 <OutputType>Exe</OutputType>
-                <TargetFramework>net8.0</TargetFramework>
-                <RuntimeIdentifier>{RuntimeInformation.RuntimeIdentifier}</RuntimeIdentifier>
-                <SelfContained>true</SelfContained>
-                <DisableTransitiveFrameworkReferenceDownloads>true</DisableTransitiveFrameworkReferenceDownloads>
-                <CheckEolTargetFramework>false</CheckEolTargetFramework>
+                <TargetFramework>net11.0</TargetFramework>
                 <InvariantGlobalization>true</InvariantGlobalization>
                 <ImplicitUsings>enable</ImplicitUsings>
                 <Nullable>enable</Nullable>
@@ -121,7 +115,7 @@ public sealed class OlderRuntimeTests(Xunit.Abstractions.ITestOutputHelper outpu
             var errors = broker.StandardError.ReadToEndAsync();
             var ready = await broker.StandardOutput.ReadLineAsync() ?? throw new InvalidOperationException(await errors);
             Assert.Equal(
-                ".NET 8\nqueue 17\nworker 17\nstore.dir requires the ActorBroker.Client.StoreAndForward package. Add it to the "
+                "queue 17\nworker 17\nstore.dir requires the ActorBroker.Client.StoreAndForward package. Add it to the "
                 + "application.\n",
                 await _feed.RunAsync(_feed.PathOf("bin/program"), ready[ready.IndexOf("kafka://", StringComparison.Ordinal)..]));
         }
