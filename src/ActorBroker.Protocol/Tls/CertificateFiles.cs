@@ -59,8 +59,11 @@ internal static class CertificateFiles
             throw new CryptographicException(
                 $"The legacy Java keystore format is not supported. Convert it: keytool -importkeystore -srckeystore {file} -destkeystore "
                 + $"{file}.p12 -deststoretype PKCS12");
-        // The default limits are meant for untrusted input. They reject an operator's truststore that has more than 200 certificates.
-        return X509CertificateLoader.LoadPkcs12Collection(bytes, password, loaderLimits: Pkcs12LoaderLimits.DangerousNoLimits);
+        var all = new X509Certificate2Collection();
+#pragma warning disable SYSLIB0057 // The replacement reads only PKCS#12, but a truststore may also be a DER or PKCS#7 file.
+        all.Import(bytes, password);
+#pragma warning restore SYSLIB0057
+        return all;
     }
 
     private static X509Certificate2Collection KeyFirst(X509Certificate2Collection all, string file)

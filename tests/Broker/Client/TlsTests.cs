@@ -1,3 +1,4 @@
+using System.Security.Cryptography.X509Certificates;
 using ActorBroker.Client;
 using ActorBroker.Client.Connections;
 using ActorBroker.Protocol;
@@ -33,6 +34,22 @@ public sealed class TlsTests : IDisposable
         }
         var refused = await Assert.ThrowsAsync<KafkaException>(() => bob.CreateProducer<string>().SendAsync(new("t", null, "x")));
         Assert.Equal(ErrorCode.TopicAuthorizationFailed, refused.Code);
+    }
+
+    [Theory]
+    [InlineData(X509ContentType.Cert, 0)]
+    [InlineData(X509ContentType.Pkcs7, 1)]
+    [InlineData(X509ContentType.Pkcs12, 250)]
+    public async Task A_binary_truststore_is_accepted(X509ContentType format, int otherCertificates)
+    {
+        var trusted = new X509Certificate2Collection();
+        trusted.ImportFromPemFile(_certificates.Issuer);
+        for (var i = 0; i < otherCertificates; i++) trusted.ImportFromPemFile(_certificates.Issue("other.pem", $"CN=other {i}"));
+        await File.WriteAllBytesAsync(_certificates.PathOf("truststore"), trusted.Export(format)!);
+
+        await using var broker = await StartAsync("SSL", ("ssl.keystore.location", _certificates.Issue("broker.pem")));
+        await using var client = ClientOf("localhost", ("ssl.truststore.location", _certificates.PathOf("truststore")));
+        Assert.Equal(0, (await client.CreateProducer<string>().SendAsync(new("t", null, "x"))).Offset);
     }
 
     [Theory]

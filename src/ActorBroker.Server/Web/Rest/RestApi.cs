@@ -25,7 +25,9 @@ internal static class RestApi
             json.SerializerOptions.DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull;
             json.SerializerOptions.TypeInfoResolverChain.Insert(0, RestJson.Default);
         });
-        services.AddOpenApi().AddProblemDetails(problems => problems.CustomizeProblemDetails = problem =>
+        // The default version changes with ASP.NET Core, and users generate clients from this document.
+        services.AddOpenApi(document => document.OpenApiVersion = Microsoft.OpenApi.OpenApiSpecVersion.OpenApi3_1);
+        services.AddProblemDetails(problems => problems.CustomizeProblemDetails = problem =>
             problem.ProblemDetails.Detail ??= problem.ProblemDetails.Status switch
             {
                 StatusCodes.Status400BadRequest => "A parameter is missing or has the wrong type. See /api/openapi.json.",

@@ -290,7 +290,9 @@ public sealed class RestTests(WebFixture web) : IClassFixture<WebFixture>
     [Fact]
     public async Task The_API_describes_itself()
     {
-        var paths = (await GetAsync("/api/openapi.json")).GetProperty("paths");
+        var document = await GetAsync("/api/openapi.json");
+        Assert.StartsWith("3.1.", document.GetProperty("openapi").GetString(), StringComparison.Ordinal);
+        var paths = document.GetProperty("paths");
         Assert.True(paths.GetProperty("/api/topics/{topic}/records").TryGetProperty("post", out _));
     }
 
