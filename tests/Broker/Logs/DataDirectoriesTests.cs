@@ -266,6 +266,28 @@ public sealed class DataDirectoriesTests
         Assert.Equal(-1, directories.ClosedInEpoch);
     }
 
+    /// <summary>A new folder would make the next start take the replica for one that has lost nothing.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_lost_replica_gets_a_folder_only_after_its_loss_is_saved(bool recovers)
+    {
+        var (partition, topic) = (new TopicPartition("t", 0), new TopicId(1));
+        var disk = new FaultyFileSystem(_files) { FailWrite = path => path.Contains("lost-replicas", StringComparison.Ordinal) };
+        var directories = Open(disk, ["a"]);
+        var image = WithReplacedDisk();
+        var registered = image.Brokers[Broker] with { Epoch = 2, Directories = directories.Identify(image, Broker) };
+
+        if (recovers) disk.FailWrite = null;
+        var failure = Xunit.Record.Exception(() => directories.Open(partition, topic, LogConfig.Default));
+        directories.Close(clean: false, brokerEpoch: 2);
+
+        directories = Open("a");
+        directories.Identify(image.Apply(new MetadataEvent.BrokerRegistered(registered)), Broker);
+        Assert.Equal(ReplicaFaultKind.DiskReplaced, directories.LossOf(partition, topic));
+        Assert.Equal(recovers ? null : typeof(LogStorageException), failure?.GetType());
+    }
+
     [Fact]
     public void A_directory_that_fails_at_the_first_start_joins_the_cluster_at_the_next()
     {

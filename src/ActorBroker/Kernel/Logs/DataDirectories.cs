@@ -243,8 +243,12 @@ internal sealed partial class DataDirectories : IDataDirectories
         }
     }
 
-    public PartitionLog Open(TopicPartition partition, TopicId topic, LogConfig config) =>
-        HomeOf(partition).OpenLog(partition, topic, config, NowMs);
+    public PartitionLog Open(TopicPartition partition, TopicId topic, LogConfig config)
+    {
+        var home = HomeOf(partition);
+        if (!home.Has(partition)) _losses.SaveBeforeCreating(home, topic, partition.Partition);
+        return home.OpenLog(partition, topic, config, NowMs);
+    }
 
     public string DirectoryOf(TopicPartition partition)
     {

@@ -27,6 +27,10 @@ internal sealed class DirectoryLosses(
     /// <summary>The directories whose file could not be deleted yet. The next start would report its replicas as lost again.</summary>
     private readonly HashSet<LogDirectory> _withStaleFile = [];
 
+    /// <summary>Serializes the late saves of replicas that open at the same time, without blocking readers of the losses.</summary>
+    private readonly Lock _lateSave = new();
+    private bool _isSavedLate;
+
     /// <summary>True if <see cref="Identify"/> has found a loss that no directory could save.</summary>
     public bool HasUnsavedLoss { get; private set; }
 
@@ -87,6 +91,30 @@ internal sealed class DirectoryLosses(
     public ReplicaFaultKind Of(TopicId topic, int index)
     {
         lock (_gate) return (ReplicaFaultKind)_losses.GetValueOrDefault(KeyOf(topic, index)).Value;
+    }
+
+    /// <summary>Saves the losses that <see cref="Identify"/> could not, before a lost replica gets a new folder. The missing folder is
+    /// the only other evidence of its loss.</summary>
+    /// <exception cref="LogStorageException">The file still can't be saved, so the folder must not be created.</exception>
+    public void SaveBeforeCreating(LogDirectory home, TopicId topic, int index)
+    {
+        if (!HasUnsavedLoss || Of(topic, index) == ReplicaFaultKind.None) return;
+        lock (_lateSave)
+        {
+            if (_isSavedLate) return;
+            Dictionary<TopicPartition, Offset> losses;
+            lock (_gate) losses = new(_losses);
+            try
+            {
+                Save(home, losses);
+            }
+            catch (Exception e) when (LogStorageException.IsStorageError(e))
+            {
+                if (e is FailedFlushException) fail(home, e);
+                throw LogStorageException.From(e, home.Path, "Saving the lost replicas in");
+            }
+            _isSavedLate = true;
+        }
     }
 
     /// <summary>Forgets a replica. The files are deleted with the last one.</summary>
