@@ -7,8 +7,8 @@ using Microsoft.Extensions.Logging;
 namespace ActorBroker.Client;
 
 /// <summary>
-/// Reads typed records, either as a member of a consumer group (<see cref="Subscribe(IReadOnlyCollection{string})"/>) or from manually assigned partitions
-/// (<see cref="AssignAsync"/>).
+/// Reads typed records, either as a member of a consumer group (<see cref="Subscribe(IReadOnlyCollection{string})"/>) or from manually
+/// assigned partitions (<see cref="AssignAsync"/>).
 /// </summary>
 /// <remarks>
 /// <para>Only one <see cref="ReadAsync"/> or <see cref="ReadBatchesAsync"/> loop can run at a time. The other methods can be called

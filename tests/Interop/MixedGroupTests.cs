@@ -60,7 +60,7 @@ public sealed class MixedGroupTests(ITestOutputHelper output)
         for (var i = 1; i < MaxMembers; i++) Join(cluster, i);
         await SharedAsync($"{MaxMembers} members");
 
-        // The last version of @platformatic/kafka for Node.js 20 never looks for another coordinator. kafkajs may hang when it leaves a
+        // @platformatic/kafka may never look for another coordinator, as seen with version 1.35. kafkajs may hang when it leaves a
         // group while it notices that a broker is gone.
         await LeaveAsync(member => member.Name.Split(' ')[0] is Platformatic or KafkaJs);
         var coordinator = cluster[await cluster.LeaderAsync("__consumer_offsets")].Process;

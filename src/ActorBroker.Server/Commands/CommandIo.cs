@@ -1,6 +1,5 @@
 using System.Collections;
 using System.Collections.Immutable;
-using System.Runtime.InteropServices;
 using ActorBroker.Client.Connections;
 using ActorBroker.Core.Security;
 using Microsoft.Win32.SafeHandles;
@@ -10,7 +9,7 @@ namespace ActorBroker.Server.Commands;
 /// <summary>Standard input and output of a command: the process's own, or a test's.</summary>
 /// <param name="Out">The stream that gets only results, so that a script can read them.</param>
 /// <param name="Error">The writer for errors, warnings and progress.</param>
-internal sealed partial record CommandIo(Stream In, Stream Out, TextWriter Error, bool InIsTerminal, bool ErrorIsTerminal)
+internal sealed record CommandIo(Stream In, Stream Out, TextWriter Error, bool InIsTerminal, bool ErrorIsTerminal)
 {
     /// <summary>The keystrokes that end terminal input, for use in prompts.</summary>
     public static string EndOfInputKeys => OperatingSystem.IsWindows() ? "Ctrl+Z and Enter on a new line" : "Ctrl+D";
@@ -18,8 +17,6 @@ internal sealed partial record CommandIo(Stream In, Stream Out, TextWriter Error
     /// <summary>True if the user wants no colours (https://no-color.org), or the terminal may not support them.</summary>
     private static readonly bool _isPlain = Environment.GetEnvironmentVariable("NO_COLOR") is { Length: > 0 }
         || Environment.GetEnvironmentVariable("TERM") is null or "dumb";
-
-    private const int GetFlags = 1; // This is F_GETFD of fcntl.
 
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
@@ -34,7 +31,7 @@ internal sealed partial record CommandIo(Stream In, Stream Out, TextWriter Error
     public bool OutHasColors => OutIsTerminal && !_isPlain;
 
     public static CommandIo OfProcess() => new(
-        OpenInput(), OpenOutput(), Console.Error, !Console.IsInputRedirected, !Console.IsErrorRedirected)
+        Console.OpenStandardInput(), OpenOutput(), Console.Error, !Console.IsInputRedirected, !Console.IsErrorRedirected)
     {
         OutIsTerminal = !Console.IsOutputRedirected,
         Variables = Environment.GetEnvironmentVariables().Cast<DictionaryEntry>()
@@ -45,11 +42,6 @@ internal sealed partial record CommandIo(Stream In, Stream Out, TextWriter Error
 
     public void Fail(string message) => WriteError("error:", "31", message);
 
-    /// <summary>Opens standard input. If a process starts without it (<c>&lt;&amp;-</c>), .NET opens a pipe of its own as file 0, and a
-    /// read would never end. That pipe has the flag close-on-exec, which no inherited file has.</summary>
-    private static Stream OpenInput() =>
-        OperatingSystem.IsWindows() || FileControl(0, GetFlags) == 0 ? Console.OpenStandardInput() : Stream.Null;
-
     /// <summary>.NET's stream of standard output does not report that the reader of a pipe has ended, so <c>consume | head</c> would never
     /// end.</summary>
     private static Stream OpenOutput()
@@ -59,9 +51,6 @@ internal sealed partial record CommandIo(Stream In, Stream Out, TextWriter Error
         // A file may also get standard error, and this stream would write both at the same position.
         return stream.CanSeek ? Console.OpenStandardOutput() : stream;
     }
-
-    [LibraryImport("libc", EntryPoint = "fcntl")]
-    private static partial int FileControl(int file, int command);
 
     private void WriteError(string kind, string color, string message) =>
         Error.WriteLine($"{(ErrorIsTerminal && !_isPlain ? $"\e[{color}m{kind}\e[0m" : kind)} {PrintableText.Of(message, kept: "\n\t")}");

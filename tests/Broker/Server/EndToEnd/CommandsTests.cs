@@ -326,7 +326,13 @@ public sealed class CommandsTests(RunningBroker broker) : IClassFixture<RunningB
     public async Task Without_standard_input_nothing_is_produced() =>
         Assert.Equal(
             """{"records":0,"failed":0,"bytes":0,"partition":null,"offset":null}""" + "\n",
-            await OutputAsync("produce --topic closed --json", "<&-"));
+            await OutputAsync("produce --topic empty --json", "< /dev/null"));
+
+    /// <summary>.NET refuses to start. Otherwise its own first file would become standard input, and reading that could hang.</summary>
+    [Fact]
+    [Trait("Category", "Process")]
+    public async Task A_closed_standard_input_fails_the_command() =>
+        Assert.Equal("failed\n", await OutputAsync("produce --topic closed --json", "<&- 2> /dev/null || echo failed"));
 
     [Fact]
     [Trait("Category", "Process")]
