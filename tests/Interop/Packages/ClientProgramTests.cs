@@ -5,8 +5,8 @@ namespace ActorBroker.Tests.Interop.Packages;
 /// <summary>A program that uses only the client packages.</summary>
 public sealed class ClientProgramTests(Xunit.Abstractions.ITestOutputHelper output) : IDisposable
 {
-    /// <summary>There are 44. Akka and Akka.Hosting bring most of them, and five are part of later runtimes.</summary>
-    private const int MaxAssemblies = 46;
+    /// <summary>There are 31. Akka and Akka.Hosting bring most of them.</summary>
+    private const int MaxAssemblies = 33;
 
     private const string Hosting = "Microsoft.Extensions.Hosting";
 
