@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using ActorBroker.Journal.Files;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Journal.Format;

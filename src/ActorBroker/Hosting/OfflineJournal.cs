@@ -33,7 +33,7 @@ internal sealed class OfflineJournal : IDisposable
     /// <param name="directories">The broker's <c>log.dirs</c>.</param>
     /// <param name="intact">See <see cref="JournalRecovery"/>.</param>
     /// <exception cref="LogStorageException">The journal is in use, or can't be read.</exception>
-    /// <exception cref="InvalidDataException">The directories have no journal of a cluster, or a damaged one.</exception>
+    /// <exception cref="InvalidDataException">The directories have no journal of a cluster, or none that can be recovered.</exception>
     public static OfflineJournal Open(
         ILogFileSystem files, IReadOnlyList<string> directories, IEnumerable<BrokerId> intact, TimeProvider time)
     {
@@ -46,7 +46,8 @@ internal sealed class OfflineJournal : IDisposable
         OfflineJournal? opened = null;
         try
         {
-            var voter = new QuorumVoter(broker, store.Load() ?? throw new InvalidDataException(none), QuorumLimits.Default);
+            var stored = store.Load() ?? throw new InvalidDataException(none);
+            var voter = new QuorumVoter(broker, stored, NewDisk, QuorumLimits.Default);
             if (voter.Voters is null) throw new InvalidDataException(none);
             return opened = new OfflineJournal(store, broker, voter, new JournalRecovery(broker, voter, intact, JournalUpgrade.Apply));
         }
@@ -68,6 +69,8 @@ internal sealed class OfflineJournal : IDisposable
     }
 
     public void Dispose() => _store.Abandon();
+
+    private static UInt128 NewDisk() => BitConverter.ToUInt128(Guid.NewGuid().ToByteArray());
 
     private static string JournalIn(string directory) =>
         ControllerStorage.JournalIn(Path.Combine(directory, DirectoryOwnership.MetadataFolder), isClustered: true);

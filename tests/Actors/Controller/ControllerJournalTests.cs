@@ -8,6 +8,7 @@ using ActorBroker.Hosting.Options;
 using ActorBroker.Journal.Files;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Protocol.Records;
 using ActorBroker.Upgrades;
 using Akka.Actor;
 using Akka.Configuration;
@@ -157,7 +158,7 @@ public class ControllerJournalTests : TestKit
         controller = Start(3);
         Allocate(controller);
         Assert.Equal(_allocated, Recover(controller).Version);
-        Assert.True(_files.FileExists("3/quorum-snapshot"));
+        Assert.True(_files.FileExists("3/quorum-snapshot.1"));
     }
 
     [Fact]
@@ -166,7 +167,7 @@ public class ControllerJournalTests : TestKit
         var controller = Start(1);
         Allocate(controller);
         StopVoter(Voters[2]);
-        using (var file = _files.Open("3/quorum-state", LogFileMode.CreateEmpty)) file.Write([1, 2, 3], 0);
+        CorruptState(Voters[2]);
         StartVoter(Voters[2]);
         Allocate(controller);
         Stop(controller);
@@ -179,10 +180,12 @@ public class ControllerJournalTests : TestKit
         var controller = Start(1);
         Allocate(controller);
         StopVoter(Voters[2]);
-        _files.MakeUnreadable("3/quorum-state", 0..1);
+        var votes = _log.Count(VotesOf(3));
+        _files.MakeUnreadable("3/quorum-state.1", 0..1);
+        _files.MakeUnreadable("3/quorum-state.2", 0..1);
         StartVoter(Voters[2]);
         Allocate(controller);
-        AwaitCondition(() => _log.Has("it will be replicated from the other voters"), MaxWait, Often);
+        AwaitCondition(() => _log.Has("The controller journal in 3 is") && _log.Count(VotesOf(3)) > votes, MaxWait, Often);
     }
 
     [Fact]
@@ -194,17 +197,16 @@ public class ControllerJournalTests : TestKit
         Allocate(controller); // The third voter does not have it.
         Stop(controller);
         StopVoter(Voters[1]);
-        var votes = _log.Count(VotesOf(2)); // It may have stopped before its first disk was confirmed.
         using (var log = _files.Open("2/entries-0/00000000000000000000.log", LogFileMode.OpenExisting)) log.SetLength(100);
         StartVoter(Voters[1]);
         StartVoter(Voters[2]);
         StopVoter(Voters[0]);
         controller = Start(2);
         AwaitCondition(() => _log.Has("No controller was elected"), MaxWait, Often);
-        AwaitCondition(() => _log.Has("was flushed up to"), MaxWait, Often);
+        AwaitCondition(() => _log.Has("2 reports that the last entries are missing"), MaxWait, Often);
         StartVoter(Voters[0]);
         Allocate(controller, 2);
-        AwaitCondition(() => _log.Count(VotesOf(2)) > votes, MaxWait, Often);
+        AwaitCondition(() => _log.Has(RepairOf(2)), MaxWait, Often);
         StopVoter(Voters[0]);
         Allocate(controller);
         Stop(controller);
@@ -224,7 +226,6 @@ public class ControllerJournalTests : TestKit
         Allocate(controller, 20);
         StartVoter(Voters[1]);
         StopVoter(Voters[2]);
-        var votes = _log.Count(VotesOf(3));
         using (var log = _files.Open("3/entries-0/00000000000000000000.log", LogFileMode.OpenExisting))
         {
             var bytes = new byte[1];
@@ -235,12 +236,50 @@ public class ControllerJournalTests : TestKit
         }
         StartVoter(Voters[2]);
         Allocate(controller);
-        AwaitCondition(() => _log.Count(VotesOf(3)) > votes, MaxWait, Often);
-        Assert.True(_log.Has("is unreadable and was renamed"));
+        AwaitCondition(() => _log.Has(RepairOf(3)), MaxWait, Often);
+        Assert.False(_log.Has("was renamed"));
         StopVoter(Voters[1]);
         Allocate(controller);
         Stop(controller);
         Allocate(Start(3));
+    }
+
+    [Fact]
+    public void Voters_whose_logs_are_all_corrupt_in_different_places_repair_each_other()
+    {
+        CorruptEntries(voter => 2 * voter.Value);
+        Allocate(Start(2));
+        AwaitCondition(() => Voters.All(voter => _log.Has(RepairOf(voter.Value))), MaxWait, Often);
+    }
+
+    [Fact]
+    public void Voters_that_have_all_lost_the_same_entry_elect_no_controller_and_name_it()
+    {
+        CorruptEntries(_ => 4);
+        Start(2);
+        AwaitCondition(() => _log.Has("no intact copy is left on the responding voters where entries 4 to 4 are corrupt"), MaxWait, Often);
+    }
+
+    [Fact]
+    public void A_controller_writes_a_snapshot_for_a_voter_whose_newer_one_is_corrupt()
+    {
+        var controller = Start(1, voter => new SnapshotsForVoter1(voter));
+        Allocate(controller);
+        StopVoter(Voters[2]);
+        Allocate(controller, 999);
+        AwaitCondition(() => _files.FileExists("1/quorum-snapshot.2"), MaxWait, Often);
+        Stop(controller);
+        StopVoter(Voters[0]);
+        VoterFile.Snapshot(_files, "1").Delete();
+        StartVoter(Voters[0]);
+
+        controller = Start(2);
+
+        AwaitCondition(() => _log.Has(RepairOf(1)), MaxWait, Often);
+        Stop(controller);
+        StopVoter(Voters[1]);
+        StartVoter(Voters[2]);
+        Allocate(Start(1));
     }
 
     [Fact]
@@ -252,11 +291,12 @@ public class ControllerJournalTests : TestKit
         foreach (var voter in Voters)
         {
             StopVoter(voter);
-            using (var file = _files.Open($"{voter}/quorum-state", LogFileMode.CreateEmpty)) file.Write([1, 2, 3], 0);
+            CorruptState(voter);
+            _files.DeleteDirectory($"{voter}/entries-0");
             StartVoter(voter);
         }
         controller = Start(1);
-        AwaitCondition(() => _log.Has("3 has quarantined its corrupt journal"), MaxWait, Often);
+        AwaitCondition(() => _log.Has("3 has lost its journal to corruption"), MaxWait, Often);
         Stop(controller);
 
         var warnings = _log.Count("No controller was elected");
@@ -484,7 +524,48 @@ public class ControllerJournalTests : TestKit
 
     private static string VotesOf(int voter) => $"Voter {voter} has stored all committed changes";
 
+    private static string RepairOf(int voter) => $"The controller journal in {voter} has been repaired";
+
+    private void CorruptState(BrokerId voter)
+    {
+        foreach (var copy in new[] { 1, 2 }) _files.WriteAll($"{voter}/quorum-state.{copy}", [1, 2, 3]);
+    }
+
+    /// <summary>Commits ten changes on all voters, stops the controller, and corrupts one entry of each voter.</summary>
+    private void CorruptEntries(Func<BrokerId, int> offsetOn)
+    {
+        var controller = Start(1);
+        for (var i = 0; i < 10; i++) Allocate(controller);
+        AwaitCondition(() => Voters.All(voter => BatchEnds(voter).Count > 10), MaxWait, Often);
+        Stop(controller);
+        foreach (var voter in Voters)
+        {
+            StopVoter(voter);
+            _files.FlipBit(SegmentOf(voter), bit: 8 * (BatchEnds(voter)[offsetOn(voter)] - 1));
+            StartVoter(voter);
+        }
+    }
+
+    private static string SegmentOf(BrokerId voter) => $"{voter}/entries-0/00000000000000000000.log";
+
+    private List<int> BatchEnds(BrokerId voter)
+    {
+        List<int> ends = [];
+        if (!_files.FileExists(SegmentOf(voter))) return ends;
+        foreach (var batch in new RecordBatches(_files.ReadAll(SegmentOf(voter)))) ends.Add(ends.LastOrDefault() + batch.Bytes.Length);
+        return ends;
+    }
+
     private void StopVoter(BrokerId id) => Stop(_voters[id]);
+
+    private sealed class SnapshotsForVoter1(ICanTell voter) : ICanTell
+    {
+        public void Tell(object message, IActorRef sender)
+        {
+            if (message is not QuorumRequest.Install || voter.ToString()!.Contains("voter-1-", StringComparison.Ordinal))
+                voter.Tell(message, sender);
+        }
+    }
 
     private sealed class SlowVotes(ICanTell voter, IScheduler scheduler, TimeSpan delay) : ICanTell
     {

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using ActorBroker.Controller.Quorum;
 using ActorBroker.Core.Controller.Quorum;
 using ActorBroker.Core.Metadata;
@@ -11,8 +12,8 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace ActorBroker.Tests.Actors.Controller;
 
-/// <summary>Damages each file of one voter's journal in many ways. The voter must always vote again: either with everything that it has
-/// acknowledged, or as a new disk, whose vote does not count until the other voters have repaired it.</summary>
+/// <summary>Damages each file of one voter's journal in many ways. The voter must always vote again, and never as if it had acknowledged
+/// less than it has.</summary>
 [Trait("Category", "Slow")]
 public sealed class DamagedJournalTests() : TestKit(
     ConfigurationFactory.ParseString("akka.test.single-expect-default = 30s").WithFallback(Reference.Document.Akka))
@@ -26,14 +27,19 @@ public sealed class DamagedJournalTests() : TestKit(
     private static readonly Epoch NextEpoch = new(9);
     private static readonly UInt128 OldDisk = 1;
     private static readonly UInt128 NewDisk = 2;
-    private static readonly VoterSet Voters = VoterSet.Founding([KeyValuePair.Create(Id, OldDisk)]);
+    private static readonly VoterSet Voters = VoterSet.Founding([KeyValuePair.Create(Id, OldDisk), new(Leader.Broker, 7)]);
+    private static readonly LogTail Tail = new(LeaderEpoch, new(Entries));
+    private static readonly QuorumSnapshot Snapshot = new(new(2), LeaderEpoch, Voters, new byte[3]);
+
+    private static readonly ImmutableArray<QuorumEntry> AllEntries =
+        [.. Enumerable.Range(0, Entries).Select(i => new QuorumEntry(LeaderEpoch, new byte[i], i == 0 ? Voters : null))];
 
     [Theory]
     [InlineData(false, false)]
     [InlineData(false, true)]
     [InlineData(true, false)]
     [InlineData(true, true)]
-    public void A_voter_with_any_damaged_file_is_complete_or_counts_as_a_new_disk(bool hasSnapshot, bool hasCrashed)
+    public void A_voter_with_any_damaged_file_knows_what_it_has_acknowledged_and_is_repaired(bool hasSnapshot, bool hasCrashed)
     {
         var template = Journal(hasSnapshot, hasCrashed);
         foreach (var path in FilesIn(template, Folder))
@@ -49,20 +55,69 @@ public sealed class DamagedJournalTests() : TestKit(
                 if (at % 7 == 0) Check($"{path} ends at {at}", files => WholeFile.Write(files, path, truncated, durable: false));
             }
         }
-        Check("the log and its flushed mark are missing", DeleteLog);
 
         void Check(string fault, Action<InMemoryFileSystem> damage)
         {
             var files = Journal(hasSnapshot, hasCrashed);
             damage(files);
             var vote = Vote(files, fault);
-            Assert.True(vote.Voter.Disk == NewDisk || vote.Tail == new LogTail(LeaderEpoch, new(Entries)), $"{fault}: {vote}");
+            Assert.True(vote.Voter.Disk == OldDisk && (vote.Damage?.LostTail ?? vote.Tail) == Tail, $"{fault}: {vote}");
+            if (vote.Damage is null) return;
+            Repair(files, hasSnapshot);
+            vote = Vote(files, fault);
+            Assert.True(vote.Voter.Disk == OldDisk && vote.Tail == Tail && vote.Damage is null, $"{fault}, and was repaired: {vote}");
         }
     }
 
     [Theory]
-    [InlineData("quorum-state")]
-    [InlineData("quorum-snapshot")]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_voter_whose_whole_log_is_missing_counts_as_a_new_disk(bool hasSnapshot)
+    {
+        var files = Journal(hasSnapshot, hasCrashed: false);
+        DeleteLog(files);
+        Assert.Equal(NewDisk, Vote(files, "the log is missing").Voter.Disk);
+    }
+
+    [Fact]
+    public void A_voter_that_has_lost_both_copies_of_its_snapshot_gets_it_again()
+    {
+        var files = Journal(hasSnapshot: true, hasCrashed: false);
+        VoterFile.Snapshot(files, Folder).Delete();
+        Assert.Equal(Snapshot.End, Vote(files, "the snapshot is missing").Damage?.SnapshotEnd);
+        Repair(files, hasSnapshot: true);
+        Assert.True(Vote(files, "the snapshot was repaired") is { Damage: null } vote && vote.Voter.Disk == OldDisk && vote.Tail == Tail);
+    }
+
+    [Fact]
+    public void A_voter_that_has_lost_both_copies_of_its_state_keeps_its_log_as_a_new_disk()
+    {
+        var files = Journal(hasSnapshot: true, hasCrashed: false);
+        VoterFile.State(files, Folder).Delete();
+        var vote = Vote(files, "the state is missing");
+        Assert.Equal((NewDisk, Tail), (vote.Voter.Disk, vote.Tail));
+    }
+
+    [Fact]
+    public void An_only_voter_fails_its_start_and_names_the_corrupt_entries()
+    {
+        var files = new FaultyFileSystem(Journal(hasSnapshot: false, hasCrashed: false));
+        var segment = FilesIn(files, Folder).Single(file => file.EndsWith(".log", StringComparison.Ordinal));
+        files.FlipBit(segment, bit: 8 * 70);
+        List<Exception> failures = [];
+        var parts = new VoterParts(Id, files, Folder, () => NewDisk, QuorumLimits.Default, TimeProvider.System, new LogLines());
+
+        Assert.Null(RequestVote(Sys.ActorOf(QuorumVoterActor.Props(parts with { OpenFailed = failures.Add }))));
+
+        Assert.Contains("has no other copy, and entries 0 to 0 are corrupt", Assert.Single(failures).Message, StringComparison.Ordinal);
+        Assert.True(files.FileExists(segment));
+    }
+
+    [Theory]
+    [InlineData("quorum-state.1")]
+    [InlineData("quorum-state.2")]
+    [InlineData("quorum-snapshot.1")]
+    [InlineData("quorum-snapshot.2")]
     [InlineData(".log")]
     public void A_running_voter_repairs_its_files_from_memory(string suffix)
     {
@@ -74,13 +129,14 @@ public sealed class DamagedJournalTests() : TestKit(
             var files = Journal(hasSnapshot: true, hasCrashed: false);
             using (var store = VoterStore.Open(files, Folder, static () => 1000, new LogLines()))
             {
-                var voter = new QuorumVoter(Id, store.Load()!, QuorumLimits.Default);
+                var voter = new QuorumVoter(Id, store.Load()!, () => NewDisk, QuorumLimits.Default);
                 using (var file = files.Open(path, LogFileMode.OpenExisting)) file.Write([(byte)(bytes[at] ^ 1)], at);
                 store.Scrub(voter);
                 Assert.Empty(store.Scrub(voter));
             }
+            Assert.True(VoterFile.State(files, Folder).Verify() && VoterFile.Snapshot(files, Folder).Verify(), $"Byte {at}");
             var vote = Vote(files, $"{path} had a flipped bit at {at}");
-            Assert.True(vote.Voter.Disk == OldDisk && vote.Tail == new LogTail(LeaderEpoch, new(Entries)), $"Byte {at}: {vote}");
+            Assert.True(vote.Voter.Disk == OldDisk && vote.Tail == Tail && vote.Damage is null, $"Byte {at}: {vote}");
         }
     }
 
@@ -97,18 +153,16 @@ public sealed class DamagedJournalTests() : TestKit(
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_voter_remembers_its_corrupt_journal_after_a_power_cut_at_any_point(bool isLogMissing)
+    public void A_voter_remembers_its_corrupt_journal_after_a_power_cut_at_any_point(bool hasLostState)
     {
         for (var cutAt = 1; ; cutAt++)
         {
-            var files = DiskWithCorruptJournal(isLogMissing);
+            var files = DiskWithCorruptJournal(hasLostState);
             var changes = 0;
             files.PowerFails = () => ++changes == cutAt;
             var voter = StartVoter(files, TimeProvider.System, new LogLines());
             RequestVote(voter);
-            Watch(voter);
-            Sys.Stop(voter);
-            ExpectTerminated(voter);
+            Stop(voter);
             if (changes < cutAt) return;
 
             files.CutPower();
@@ -121,7 +175,7 @@ public sealed class DamagedJournalTests() : TestKit(
     [Fact]
     public void A_voter_whose_journal_is_corrupt_on_a_full_disk_reports_the_loss_when_there_is_room_again()
     {
-        var files = DiskWithCorruptJournal(isLogMissing: false);
+        var files = DiskWithCorruptJournal(hasLostState: true);
         var time = new FakeTimeProvider();
         var log = new LogLines();
         files.FreeBytes = 0;
@@ -134,7 +188,6 @@ public sealed class DamagedJournalTests() : TestKit(
         Assert.Equal(1, log.Count("Voter starting with an empty controller journal"));
     }
 
-    /// <summary>On a full disk, the flushed mark is deleted instead of lowered. The log must still count as flushed.</summary>
     [Fact]
     public void A_truncation_on_a_full_disk_keeps_the_earlier_entries()
     {
@@ -155,20 +208,19 @@ public sealed class DamagedJournalTests() : TestKit(
     }
 
     [Fact]
-    public void A_vote_whose_directory_flush_has_failed_is_withheld_until_there_is_room_to_save_it_again()
+    public void A_vote_whose_flush_has_failed_is_withheld_until_there_is_room_to_save_it_again()
     {
         var files = new FaultyFileSystem(TimeProvider.System);
-        using (var store = VoterStore.Open(files, Folder, static () => 1000, new LogLines()))
-            store.Run(new VoterEffect.SaveMeta(new(OldDisk, LeaderEpoch, Leader, IsConfirmed: true)));
+        WriteJournal(files, hasSnapshot: false).Dispose();
         var time = new FakeTimeProvider();
         var voter = StartVoter(files, time, new LogLines());
         voter.Tell(new QuorumRequest.Vote(Leader, LeaderEpoch, 0), TestActor);
         ExpectMsg<QuorumResponse.Voted>();
         files.Sync();
-        files.FailDirectoryFlush = _ => true;
+        files.FailFlush = _ => true;
         Assert.Null(RequestVote(voter));
 
-        files.FailDirectoryFlush = null;
+        files.FailFlush = null;
         files.FreeBytes = 0;
         time.Advance(DiskBackoff.LongestPause);
         Assert.Null(RequestVote(voter));
@@ -178,7 +230,7 @@ public sealed class DamagedJournalTests() : TestKit(
         Assert.NotNull(RequestVote(voter));
         files.CutPower();
         using var afterPowerCut = VoterStore.Open(files, Folder, static () => 1000, new LogLines());
-        Assert.Equal(NextEpoch, afterPowerCut.Load()?.Meta.VotedEpoch);
+        Assert.Equal(NextEpoch, afterPowerCut.Load()?.Meta?.VotedEpoch);
     }
 
     [Fact]
@@ -186,7 +238,8 @@ public sealed class DamagedJournalTests() : TestKit(
     {
         var files = new InMemoryFileSystem(TimeProvider.System);
         files.CreateDirectory("metadata");
-        var bytes = VoterStore.Batch(RecordedVoters.None.Write, timestampMs: 0);
+        VotersFile.Write(files, "metadata", new([new(new(2), "b2", 4053)], [], Tail));
+        var bytes = WholeFile.Read(files, $"metadata/{VotersFile.FileName}");
         for (var at = 0; at < bytes.Length; at++)
         {
             var flipped = bytes.ToArray();
@@ -199,39 +252,38 @@ public sealed class DamagedJournalTests() : TestKit(
     private static InMemoryFileSystem Journal(bool hasSnapshot, bool hasCrashed)
     {
         var files = new InMemoryFileSystem(TimeProvider.System);
-        var store = VoterStore.Open(files, Folder, static () => 1000, new LogLines());
-        store.Run(new VoterEffect.SaveMeta(new(OldDisk, LeaderEpoch, Leader, IsConfirmed: true)));
-        store.Run(new VoterEffect.Write(
-            Offset.Zero, [.. Enumerable.Range(0, Entries).Select(i => new QuorumEntry(LeaderEpoch, new byte[i], i == 0 ? Voters : null))]));
-        store.Flush();
-        if (hasSnapshot)
-        {
-            store.Run(new VoterEffect.SaveSnapshot(new(new(2), LeaderEpoch, Voters, new byte[3])));
-            store.Run(new VoterEffect.DropBefore(new(2)));
-        }
+        var store = WriteJournal(files, hasSnapshot);
         if (hasCrashed) store.Abandon();
         else store.Dispose();
         return files;
     }
 
-    private static FaultyFileSystem DiskWithCorruptJournal(bool isLogMissing)
+    private static VoterStore WriteJournal(ILogFileSystem files, bool hasSnapshot)
+    {
+        var store = VoterStore.Open(files, Folder, static () => 1000, new LogLines());
+        var voter = new QuorumVoter(Id, OldDisk, QuorumLimits.Default);
+        voter.Receive(new QuorumRequest.Append(Leader, LeaderEpoch, 1, Voters.Journal, Offset.Zero, Epoch.None, AllEntries, new(2)));
+        if (hasSnapshot) voter.Receive(new QuorumRequest.Install(Leader, LeaderEpoch, 2, SnapshotPart.Of(Snapshot, 0, int.MaxValue)));
+        while (voter.TryTakeEffect(out var effect))
+            if (effect is VoterEffect.Send) store.Flush();
+            else store.Run(effect);
+        return store;
+    }
+
+    private static FaultyFileSystem DiskWithCorruptJournal(bool hasLostState)
     {
         var files = new FaultyFileSystem(TimeProvider.System);
-        using (var store = VoterStore.Open(files, Folder, static () => 1000, new LogLines()))
-            store.Run(new VoterEffect.SaveMeta(new(OldDisk, LeaderEpoch, Leader, IsConfirmed: true)));
-        if (isLogMissing) DeleteLog(files);
-        else files.WriteAll($"{Folder}/quorum-state", [1, 2, 3]);
+        WriteJournal(files, hasSnapshot: false).Dispose();
+        DeleteLog(files);
+        if (hasLostState)
+            foreach (var copy in new[] { 1, 2 }) files.WriteAll($"{Folder}/quorum-state.{copy}", [1, 2, 3]);
         files.Sync();
         return files;
     }
 
-    private static void DeleteLog(ILogFileSystem files)
-    {
-        files.DeleteDirectory($"{Folder}/entries-0");
-        files.DeleteFile($"{Folder}/quorum-flushed");
-    }
+    private static void DeleteLog(ILogFileSystem files) => files.DeleteDirectory($"{Folder}/entries-0");
 
-    private static IEnumerable<string> FilesIn(InMemoryFileSystem files, string folder) => files.List(folder)
+    private static IEnumerable<string> FilesIn(ILogFileSystem files, string folder) => files.List(folder)
         .SelectMany(entry => entry.IsDirectory ? FilesIn(files, $"{folder}/{entry.Name}") : [$"{folder}/{entry.Name}"]);
 
     private QuorumResponse.Voted Vote(ILogFileSystem files, string fault)
@@ -239,8 +291,29 @@ public sealed class DamagedJournalTests() : TestKit(
         var voter = StartVoter(files, TimeProvider.System, new LogLines());
         var vote = RequestVote(voter);
         Assert.True(vote is not null, $"The voter does not respond if {fault}.");
-        Sys.Stop(voter);
+        Stop(voter);
         return vote;
+    }
+
+    private void Repair(ILogFileSystem files, bool hasSnapshot)
+    {
+        var voter = StartVoter(files, TimeProvider.System, new LogLines());
+        if (hasSnapshot)
+        {
+            voter.Tell(new QuorumRequest.Install(Leader, NextEpoch, 2, SnapshotPart.Of(Snapshot, 0, int.MaxValue)), TestActor);
+            ExpectMsg<QuorumResponse.Appended>();
+        }
+        voter.Tell(
+            new QuorumRequest.Append(Leader, NextEpoch, 3, Voters.Journal, Offset.Zero, Epoch.None, AllEntries, Offset.Zero), TestActor);
+        Assert.Null(ExpectMsg<QuorumResponse.Appended>().Damage);
+        Stop(voter);
+    }
+
+    private void Stop(IActorRef voter)
+    {
+        Watch(voter);
+        Sys.Stop(voter);
+        ExpectTerminated(voter);
     }
 
     private IActorRef StartVoter(ILogFileSystem files, TimeProvider time, LogLines log) =>
@@ -249,7 +322,7 @@ public sealed class DamagedJournalTests() : TestKit(
     /// <returns>Null if the voter ignores the request.</returns>
     private QuorumResponse.Voted? RequestVote(IActorRef voter)
     {
-        voter.Tell(new QuorumRequest.Vote(Leader, NextEpoch, 1), TestActor);
+        voter.Tell(new QuorumRequest.Vote(Leader, NextEpoch, 1) { KnowsDamage = true }, TestActor);
         voter.Tell(new Identify(0), TestActor); // Its response comes first if the voter ignores the request.
         if (ExpectMsg<object>() is not QuorumResponse.Voted vote) return null;
         ExpectMsg<ActorIdentity>();

@@ -48,7 +48,7 @@ public sealed class VotersFileTests() : TestKit(
     public void A_file_that_is_in_use_is_not_mistaken_for_an_empty_list()
     {
         _disk.CreateDirectory(Folder);
-        WholeFile.Write(_disk, FilePath, VoterStore.Batch(Voters.Write, timestampMs: 0), durable: true);
+        VotersFile.Write(_disk, Folder, Voters);
         var files = new FaultyFileSystem(_disk);
         files.WatchReads(path => throw SharingViolations.InUse(path));
         Assert.Throws<LogStorageException>(() => VotersFile.Read(files, Folder, _log));

@@ -53,7 +53,7 @@ public sealed class RejectedDirectoryTests
         {
             using var store = VoterStore.Open(
                 PhysicalFileSystem.Instance, Path.Combine(directory, "__cluster_metadata", journal), () => 0, NullLogger.Instance);
-            var voter = new QuorumVoter(new(1), store.Load()!, QuorumLimits.Default);
+            var voter = new QuorumVoter(new(1), store.Load()!, static () => 2, QuorumLimits.Default);
             var events = WireWriter.ToBytes(wire => MetadataEvent.Codec.WriteAll(wire, [later]));
             store.Run(new VoterEffect.Write(voter.Tail.End, [new(voter.Tail.LastEpoch, events)]));
             store.Flush();

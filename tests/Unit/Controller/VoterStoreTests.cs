@@ -15,12 +15,32 @@ public sealed class VoterStoreTests
 
     /// <summary>A voter that finds its vote answers a retried request without saving the vote again.</summary>
     [Theory]
+    [InlineData("quorum-state.1")]
+    [InlineData("quorum-state.2")]
+    public void A_vote_that_is_found_after_a_failed_flush_survives_a_power_cut_in_both_copies(string copy)
+    {
+        var store = Open();
+        store.Run(new VoterEffect.SaveMeta(VoterMeta.New(1)));
+        _disk.FailFlush = path => path.EndsWith(copy, StringComparison.Ordinal);
+        Assert.Throws<FailedFlushException>(() => store.Run(new VoterEffect.SaveMeta(Vote)));
+        store.Abandon();
+        _disk.FailFlush = null;
+
+        store = Open();
+        Assert.Equal(Vote, store.Load()?.Meta);
+        store.Abandon();
+        _disk.CutPower();
+        var state = VoterFile.State(_disk, Folder);
+        Assert.Equal(Vote, VoterStore.ReadMeta(state.Read()!));
+        Assert.True(state.IsWhole);
+    }
+
+    [Theory]
     [InlineData(long.MaxValue)]
     [InlineData(0)]
     public void A_vote_that_is_found_after_a_failed_directory_flush_survives_a_power_cut(long freeBytes)
     {
         var store = Open();
-        store.Run(new VoterEffect.SaveMeta(VoterMeta.New(1)));
         _disk.Fault = path => path == Folder ? new FailedFlushException($"Failed to flush '{path}'", 5) : null;
         Assert.Throws<FailedFlushException>(() => store.Run(new VoterEffect.SaveMeta(Vote)));
         store.Abandon();
@@ -41,8 +61,9 @@ public sealed class VoterStoreTests
     {
         var store = Open();
         store.Run(new VoterEffect.SaveMeta(Vote));
-        var voter = new QuorumVoter(new(1), store.Load()!, QuorumLimits.Default);
-        _disk.FlipBit(Path.Combine(Folder, "quorum-state"), bit: 400);
+        var voter = new QuorumVoter(new(1), store.Load()!, static () => 2, QuorumLimits.Default);
+        VoterFile.State(_disk, Folder).Delete();
+        _disk.Sync();
         _disk.FailDirectoryFlush = _ => true;
         Assert.Throws<FailedFlushException>(() => store.Scrub(voter));
 
@@ -50,6 +71,7 @@ public sealed class VoterStoreTests
         store.Scrub(voter);
         store.Abandon();
         _disk.CutPower();
+        Assert.True(VoterFile.State(_disk, Folder).Verify());
         using var afterPowerCut = Open();
         Assert.Equal(Vote, afterPowerCut.Load()?.Meta);
     }

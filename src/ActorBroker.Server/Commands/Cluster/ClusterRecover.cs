@@ -66,6 +66,8 @@ internal static class ClusterRecover
         yield return $"Cluster: {image.ClusterId}  Recovering from broker: {journal.Broker}  Voters: {string.Join(',', voters)}";
         yield return $"Journal: epoch {tail.LastEpoch}, end offset {tail.End}. If several disks survived, use the one with the highest "
             + "epoch, breaking ties by offset.";
+        if ((journal.Voter.Damage?.ToString() ?? journal.Voter.Forgotten) is { } damage)
+            yield return $"This journal is damaged: {damage}. The recovery discards all changes from offset {recovery.IntactEnd} on.";
         yield return $"Topics: {image.Topics.Count}  Partitions: {image.Topics.Values.Sum(t => t.Partitions.Length)}  Brokers treated as "
             + $"lost: {(recovery.Lost.IsEmpty ? "none" : string.Join(',', recovery.Lost))}";
         yield return "You may lose topic, config, ACL and user changes that never reached this voter, as well as records that the "

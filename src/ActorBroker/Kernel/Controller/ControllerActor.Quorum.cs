@@ -50,6 +50,7 @@ internal sealed partial class ControllerActor
     {
         if (!_isElected && _electionTimer.TryExpire(Now, _quorum.AwaitsResponse)) StartCampaign();
         else _quorum.Tick(Now);
+        if (_quorum.NeedsSnapshot && _committing is null && !AwaitsRaise) WriteSnapshot(_quorum.Committed);
         if (_quorum.MayAppend) TickVoters();
     }
 

@@ -90,6 +90,29 @@ internal static partial class Log
     [LoggerMessage(4115, LogLevel.Error, "Failed to verify or repair the controller journal in {Folder}; retrying")]
     public static partial void JournalScrubFailed(ILogger log, Exception cause, string folder);
 
+    [LoggerMessage(4116, LogLevel.Warning,
+        "One copy of the controller journal file {Path} was corrupt or incomplete, and has been rewritten from the other")]
+    public static partial void JournalCopyRestored(ILogger log, string path);
+
+    [LoggerMessage(4117, LogLevel.Error,
+        "In the controller journal in {Folder}, {Damage}; it will be repaired from the other voters. Check the health of the disk")]
+    public static partial void JournalNeedsRepair(ILogger log, string folder, Core.Controller.Quorum.VoterDamage damage);
+
+    [LoggerMessage(4118, LogLevel.Information, "The controller journal in {Folder} has been repaired from the other voters")]
+    public static partial void JournalIntactAgain(ILogger log, string folder);
+
+    [LoggerMessage(4119, LogLevel.Error,
+        "The controller journal in {Folder} is damaged: {Reason}. This broker will not vote until a majority of the other voters has "
+        + "confirmed its journal. Check the health of the disk")]
+    public static partial void VoterHasForgotten(ILogger log, string folder, string reason);
+
+    [LoggerMessage(4120, LogLevel.Error,
+        "The controller journal in {Folder} is committed up to offset {Committed}, but the controller on broker {Leader} has a different "
+        + "entry at offset {At}: other voters were restored from an older copy. This voter keeps its journal and does not follow that "
+        + "controller. To accept the loss of its changes, stop this broker and delete the folder. To keep them instead, stop all brokers "
+        + "and run `actorbroker cluster recover` on this one")]
+    public static partial void JournalForked(ILogger log, string folder, BrokerId leader, Offset at, Offset committed);
+
     [LoggerMessage(4106, LogLevel.Information, "Voter loaded {Entries} controller journal entries, up to offset {End}")]
     public static partial void VoterOpened(ILogger log, int entries, Offset end);
 
@@ -103,7 +126,8 @@ internal static partial class Log
 
     [LoggerMessage(4109, LogLevel.Warning,
         "No controller was elected after {Campaigns} attempts. Voter status: {Voters}. A cluster's first election requires all voters; "
-        + "later elections require a majority with intact journals. If the majority is permanently lost, run: actorbroker cluster recover")]
+        + "later elections require a majority, and an intact copy of each committed entry. If either is permanently lost, run: "
+        + "actorbroker cluster recover")]
     public static partial void NotElected(ILogger log, int campaigns, string voters);
 
     [LoggerMessage(4110, LogLevel.Information, "Voter {Voter} has stored all committed changes and is now eligible to vote")]

@@ -36,6 +36,12 @@ internal sealed class QuorumCluster
     /// <summary>The <see cref="QuorumCandidate.AwaitsAllVotesUntil"/> of the candidates that are created later.</summary>
     public TimeSpan AwaitsAllVotesUntil { get; set; }
 
+    /// <summary>Changes each request on its way, for example into that of an earlier release.</summary>
+    public Func<QuorumRequest, QuorumRequest> Translate { get; set; } = static request => request;
+
+    /// <summary>The requests that have reached a voter.</summary>
+    public List<CandidateEffect.Send> Sent { get; } = [];
+
     public QuorumCandidate Candidate(params int[] reaches) => CandidateOn(_candidates.Count, reaches);
 
     public QuorumCandidate CandidateOn(int broker, params int[] reaches)
@@ -145,10 +151,15 @@ internal sealed class QuorumCluster
             foreach (var (candidate, reaches) in _candidates.Values)
                 while (candidate.TryTakeEffect(out var effect))
                     if (effect is not CandidateEffect.Send send) Effects.Add(effect);
-                    else if (reaches.Contains(send.To.Id.Value))
-                        _messages.Enqueue(() => Nodes[send.To.Id.Value].Receive(send.Request));
+                    else if (reaches.Contains(send.To.Id.Value)) _messages.Enqueue(() => Deliver(send));
         }
         while (_messages.Count > 0);
+    }
+
+    private void Deliver(CandidateEffect.Send send)
+    {
+        Sent.Add(send);
+        Nodes[send.To.Id.Value].Receive(Translate(send.Request));
     }
 
     private void Answer(CandidateId to, QuorumResponse answer)

@@ -23,12 +23,17 @@ public class QuorumCodecTests
 
     private static readonly SnapshotPart Part = new(new Offset(40), new Epoch(3), Voters, 9, 7, new byte[] { 4, 5 });
 
+    private static readonly VoterDamage Damage = new(new Offset(40), new Offset(42), new Offset(44), new LogTail(Current, new Offset(60)));
+
     public static IEnumerable<object[]> Requests => (TheoryData<QuorumRequest>)
     [
         new QuorumRequest.Vote(From, Current, 1), new QuorumRequest.Fetch(From, Current, 2, new Offset(9), 3),
         new QuorumRequest.Append(From, Current, 3, 7, new Offset(9), Epoch.None, Entries, new Offset(11)),
         new QuorumRequest.Append(From, Current, 3, 7, new Offset(9), Epoch.Zero, [], new Offset(11)) { RestoredDisk = 8 },
         new QuorumRequest.Install(From, Current, 4, Part),
+        new QuorumRequest.Vote(From, Current, 1) { KnowsDamage = true },
+        new QuorumRequest.Fetch(From, Current, 2, new Offset(9), 3) { KnowsDamage = true },
+        new QuorumRequest.Append(From, Current, 3, 7, new Offset(9), Epoch.Zero, [], new Offset(11)) { ChecksumBefore = -8 },
     ];
 
     public static IEnumerable<object[]> Answers => (TheoryData<QuorumResponse>)
@@ -42,6 +47,11 @@ public class QuorumCodecTests
         new QuorumResponse.Refused(Voter, Current, 5, new Epoch(8), From),
         new QuorumResponse.Installing(Voter, Current, 6, new Offset(40), 9),
         new QuorumResponse.OfOtherJournal(Voter, Current, 7),
+        new QuorumResponse.Voted(Voter, Current, 1, new LogTail(new Epoch(4), new Offset(50)), Voters) { Damage = Damage },
+        new QuorumResponse.Fetched(Voter, Current, 2, null, new Offset(40), [QuorumEntry.Corrupt(Current)]) { Damage = Damage },
+        new QuorumResponse.Appended(Voter, Current, 3, new Offset(43)) { Damage = Damage with { LostTail = null } },
+        new QuorumResponse.Diverged(Voter, Current, 4, new Offset(41)) { Damage = Damage },
+        new QuorumResponse.Installing(Voter, Current, 6, new Offset(40), 9) { Damage = Damage },
     ];
 
     [Theory, MemberData(nameof(Requests))]
@@ -80,10 +90,14 @@ public class QuorumCodecTests
     [Fact]
     public void The_state_of_a_voter_is_equal_after_a_round_trip()
     {
-        var meta = new VoterMeta(UInt128.MaxValue - 9, Current, From, IsConfirmed: true);
+        var meta = new VoterMeta(UInt128.MaxValue - 9, Current, From, IsConfirmed: true)
+        {
+            Outline = new(Current, Voters, new QuorumSnapshot(new Offset(40), new Epoch(3), Voters, ReadOnlyMemory<byte>.Empty)),
+            LostTail = Damage.LostTail,
+        };
         using var wire = new WireWriter();
         VoterMeta.Codec.Write(wire, meta);
         var reader = new WireReader(wire.WrittenSpan.ToArray().AsSpan());
-        Assert.Equal(meta, VoterMeta.Codec.Read(VoterMeta.Name, ref reader));
+        Assert.Equal(Shape.Of(meta), Shape.Of(VoterMeta.Codec.Read(VoterMeta.Name, ref reader)));
     }
 }

@@ -21,6 +21,32 @@ public sealed class QuorumProperties
     [Trait("Category", "Slow")]
     public void Committed_entries_never_change_while_voters_are_added_and_removed(bool disksFail) => Check(disksFail, votersChange: true);
 
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    [Trait("Category", "Slow")]
+    public void Corrupt_journals_are_repaired_if_a_copy_is_left_and_otherwise_elect_no_leader(bool disksFail, bool votersChange)
+    {
+        var healed = 0;
+        var stopped = 0;
+        var repairs = 0;
+        Prop.ForAll(
+            (from voters in Gen.Elements(2, 3, 3, 3, 5)
+             from steps in Gen.Choose(0, int.MaxValue).ArrayOf(600)
+             select (voters, steps)).ToArbitrary(),
+            c =>
+            {
+                var world = new QuorumWorld(c.voters, disksFail, votersChange) { Corrupts = true };
+                world.Step(46);
+                foreach (var step in c.steps) world.Step(step);
+                if (world.Settle()) healed++;
+                else stopped++;
+                repairs += world.Repairs;
+            }).Check(Runs.Of(200));
+        Assert.True(healed > 100 && stopped > 0 && repairs > 200, $"{healed} runs healed, {stopped} stopped, {repairs} repairs");
+    }
+
     private static void Check(bool disksFail, bool votersChange = false)
     {
         var events = 0;
@@ -38,7 +64,7 @@ public sealed class QuorumProperties
                 events = events + world.Events;
                 elections = elections + world.Elections;
                 changes += world.Changes;
-                world.Settle();
+                Assert.True(world.Settle());
             }).Check(Runs.Of(200));
         // Runs without elections and commits would prove nothing.
         Assert.True(elections > 400, $"{elections} elections");

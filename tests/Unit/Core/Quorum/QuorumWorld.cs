@@ -55,6 +55,13 @@ internal sealed class QuorumWorld
         for (var i = 0; i < 3; i++) _candidates.Add(NewCandidate(i, votersChange ? i % voters : i));
     }
 
+    /// <summary>True if any voter's entries and snapshot can become corrupt, and its last entries can be lost, whatever the others
+    /// have.</summary>
+    public bool Corrupts { get; init; }
+
+    /// <summary>The entries that voters have repaired.</summary>
+    public int Repairs => _voters.Sum(voter => voter.Repaired.Count);
+
     /// <summary>The changes of the voters that leaders have appended.</summary>
     public int Changes { get; private set; }
 
@@ -80,6 +87,7 @@ internal sealed class QuorumWorld
             case < 53: Append(argument); break;
             case < 58: Tick(argument); break;
             case < 59: _candidates[argument % 3] = NewCandidate(argument % 3, _votersChange ? argument / 3 % _count : argument % 3); break;
+            case 60 when Corrupts: Corrupt(argument); break;
             case < 61: _voters[argument % _count].Restart(); break;
             case < 62: Compact(argument); break;
             default:
@@ -91,8 +99,11 @@ internal sealed class QuorumWorld
     }
 
     /// <summary>Without further faults, a candidate must win, and all voters must get all of its entries.</summary>
-    public void Settle()
+    /// <returns>False if no candidate has won, which only the loss of all copies of an entry may cause.</returns>
+    public bool Settle()
     {
+        if (Corrupts)
+            for (var i = 1; i < 3; i++) _candidates[i] = NewCandidate(i, 0); // Their logs in memory would be further copies.
         // The operator empties disks of another cluster.
         foreach (var node in _voters.Where(v => v.IsForeign)) node.LoseDisk(++_disk);
         QuorumCandidate? leader = null;
@@ -109,16 +120,54 @@ internal sealed class QuorumWorld
             }
             _now += Timeout;
             leader.Tick(_now);
+            if (leader.NeedsSnapshot) leader.Compact(leader.Committed, Encoding.UTF8.GetBytes(StateAt(leader.Committed)), _now);
             RunAll(crash: false, 0);
             while (_network.Count > 0) Deliver(0, again: false, lose: false);
         }
-        Assert.True(leader!.MayAppend, leader.Describe());
+        if (!leader!.MayAppend && Corrupts && _sets.Exists(set => MayHaveLostCommitted([.. set.Select(id => _voters[id.Value])])))
+            return false;
+        Assert.True(leader.MayAppend, leader.Describe());
         Assert.Equal(leader.End, leader.Committed);
         foreach (var node in leader.Voters.Select(voter => _voters[voter.Id.Value]))
         {
             Assert.Equal(leader.End, node.Voter.Committed);
             Assert.True(node.Voter.Meta.IsConfirmed);
             Assert.True(node.IsWhole);
+            Assert.Null(node.Voter.Damage);
+            node.Restart();
+            Assert.Null(node.Voter.Damage);
+        }
+        return true;
+    }
+
+    /// <summary>True if the disks that count and have lost nothing for good are no majority. It looks only at the disks.</summary>
+    private bool MayHaveLostCommitted(List<VoterNode> voters)
+    {
+        var snapshotEnd = voters.Max(node => node.Snapshot?.End.Value ?? 0);
+        var intact = voters.SelectMany(node => node.Stored).Where(each => !each.Entry.IsCorrupt).Select(each => each.At).ToHashSet();
+        return voters.Exists(LacksCommitted) || voters.Count(node => node.IsWhole && !HasLoss(node)) <= voters.Count / 2;
+
+        bool IsGone(LogTail entry) => entry.End.Value > snapshotEnd && !intact.Contains(entry);
+
+        bool HasLoss(VoterNode node) => node.Lost.Concat(node.Stored.Select(each => each.At)).Any(IsGone);
+
+        bool LacksCommitted(VoterNode node) => Committed.Take((int)node.LostSnapshotEnd.Value).Index()
+            .Any(each => IsGone(new(new(int.Parse(each.Item.Split(' ')[0], CultureInfo.InvariantCulture)), new(each.Index + 1))));
+    }
+
+    private void Corrupt(int argument)
+    {
+        var node = _voters[argument % _count];
+        if (node.IsForeign) return;
+        argument /= _count;
+        var end = node.Voter.Tail.End.Value;
+        switch (argument % 8)
+        {
+            case 0: node.CorruptSnapshot(); break;
+            case 1: node.LoseTail(1 + (argument / 8 % 3)); break;
+            case 2 when _disksFail && MayLose(node) && node.Voter.Damage is null && end > 0: node.LoseState(); break;
+            case 3 when _disksFail && MayLose(node): node.LoseTail(1 + (argument / 8 % 3), isEndKnown: false); break;
+            default: node.Corrupt(end - 1 - (argument / 8 % 8), end - 1 - (argument / 64 % 8)); break;
         }
     }
 
@@ -232,6 +281,7 @@ internal sealed class QuorumWorld
         {
             if (node.Run(Answer, crash ? argument % 4 : int.MaxValue, argument / 4))
                 CheckPrefix(node.Voter.Snapshot, node.Committed);
+            Assert.Empty(node.Forks);
         }
         for (var i = 0; i < _candidates.Count; i++)
         {
@@ -254,6 +304,7 @@ internal sealed class QuorumWorld
         {
             case CandidateEffect.Send send: _network.Add(() => _voters[send.To.Id.Value].Receive(send.Request)); break;
             case CandidateEffect.Won won:
+                Assert.False(won.Snapshot is { IsCorrupt: true } || won.Entries.Any(entry => entry.IsCorrupt));
                 CheckPrefix(won.Snapshot, won.Entries);
                 var end = (won.Snapshot?.End ?? Offset.Zero) + won.Entries.Length;
                 // A replaced candidate may win late; others may have committed more entries since.
@@ -293,12 +344,12 @@ internal sealed class QuorumWorld
         var at = 0;
         if (snapshot is not null)
         {
-            Assert.Equal(StateAt(snapshot.End), Encoding.UTF8.GetString(snapshot.State.Span));
+            if (!snapshot.IsCorrupt) Assert.Equal(StateAt(snapshot.End), Encoding.UTF8.GetString(snapshot.State.Span));
             at = (int)snapshot.End.Value;
         }
         foreach (var entry in entries)
         {
-            if (at < Committed.Count) Assert.Equal(Committed[at], Show(entry));
+            if (at < Committed.Count && !entry.IsCorrupt) Assert.Equal(Committed[at], Show(entry));
             at++;
         }
     }

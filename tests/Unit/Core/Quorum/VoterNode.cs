@@ -17,6 +17,8 @@ internal sealed class VoterNode
     private Offset _logStart = Offset.Zero;
     private List<QuorumEntry> _entries = [];
     private Offset _committed = Offset.Zero;
+    private Offset _storedCommitted = Offset.Zero;
+    private Offset? _lostEnd;
 
     public VoterNode(BrokerId id, UInt128 disk)
     {
@@ -36,6 +38,21 @@ internal sealed class VoterNode
 
     /// <summary>It has the disk of another cluster.</summary>
     public bool IsForeign { get; private set; }
+
+    /// <summary>The entries that this disk has lost at the end of its log, until its log is at least as new again.</summary>
+    public List<LogTail> Lost { get; } = [];
+
+    /// <summary>The entries on the disk, each with the tail of a log that ends with it.</summary>
+    public IEnumerable<(LogTail At, QuorumEntry Entry)> Stored =>
+        _entries.Select((entry, index) => (new LogTail(entry.Epoch, _logStart + index + 1), entry));
+
+    /// <summary>The end of the snapshot if the disk has lost it, or 0.</summary>
+    public Offset LostSnapshotEnd => _snapshot is null ? _logStart : Offset.Zero;
+
+    /// <summary>The offsets that were rewritten by repairs.</summary>
+    public List<long> Repaired { get; } = [];
+
+    public List<VoterEffect.Forked> Forks { get; } = [];
 
     /// <summary>Runs all effects, or cuts the power.</summary>
     /// <param name="powerLeft">Effects before the power cut. The next one is done by half.</param>
@@ -59,9 +76,47 @@ internal sealed class VoterNode
         return hasCommitted;
     }
 
-    public void Restart() => _voter = _meta is null
-        ? new QuorumVoter(_id, _voter.Meta.Disk, Limits)
-        : new QuorumVoter(_id, new StoredVoter(_meta, _snapshot, _logStart, [.. _entries]), Limits);
+    public void Restart()
+    {
+        var disk = _voter.Meta.Disk;
+        var stored = new StoredVoter(_meta, _snapshot, _logStart, [.. _entries]) { Committed = _storedCommitted, LostEnd = _lostEnd };
+        _voter = _meta is null && stored.LogEnd == Offset.Zero
+            ? new QuorumVoter(_id, disk, Limits)
+            : new QuorumVoter(_id, stored, () => disk + ((UInt128)1 << 32), Limits);
+        IsWhole &= _voter.Forgotten is null;
+    }
+
+    /// <summary>Corrupts those of these entries that the disk has, and restarts.</summary>
+    public void Corrupt(params long[] offsets)
+    {
+        foreach (var index in offsets.Select(offset => (int)(offset - _logStart.Value)))
+            if (index >= 0 && index < _entries.Count) _entries[index] = QuorumEntry.Corrupt(_entries[index].Epoch);
+        Restart();
+    }
+
+    public void CorruptSnapshot()
+    {
+        _snapshot = null;
+        Restart();
+    }
+
+    /// <summary>Removes the last entries, and restarts.</summary>
+    /// <param name="isEndKnown">False if the record of the flushed end is lost too.</param>
+    public void LoseTail(int count, bool isEndKnown = true)
+    {
+        count = Math.Min(count, _entries.Count);
+        if (count == 0) return;
+        Lost.AddRange(Stored.TakeLast(count).Select(stored => stored.At));
+        _lostEnd = isEndKnown ? _lostEnd ?? _logStart + _entries.Count : Offset.None;
+        _entries.RemoveRange(_entries.Count - count, count);
+        Restart();
+    }
+
+    public void LoseState()
+    {
+        _meta = null;
+        Restart();
+    }
 
     public static VoterAddress AddressOf(int id) => new(new(id), "host", 1000 + id);
 
@@ -76,12 +131,13 @@ internal sealed class VoterNode
     /// <returns>Puts the copy back.</returns>
     public Action Backup()
     {
-        var copy = (_meta, _snapshot, _logStart, Entries: _entries.ToArray());
+        var copy = (_meta, _snapshot, _logStart, _storedCommitted, Entries: _entries.ToArray());
         return () =>
         {
             _meta = copy._meta;
             _snapshot = copy._snapshot;
             _logStart = copy._logStart;
+            _storedCommitted = copy._storedCommitted;
             _entries = [.. copy.Entries];
             Restart();
         };
@@ -100,6 +156,9 @@ internal sealed class VoterNode
         _snapshot = null;
         _logStart = Offset.Zero;
         _entries = [];
+        _storedCommitted = Offset.Zero;
+        _lostEnd = null;
+        Lost.Clear();
         IsWhole = false;
         IsForeign = false;
         _voter = new QuorumVoter(_id, newDisk, Limits);
@@ -113,6 +172,7 @@ internal sealed class VoterNode
         _meta = new VoterMeta(disk, votedEpoch, new CandidateId(new(0), -1), IsConfirmed: true);
         _snapshot = null;
         _logStart = Offset.Zero;
+        _storedCommitted = Offset.Zero;
         IsWhole = false;
         IsForeign = true;
         _entries =
@@ -128,6 +188,7 @@ internal sealed class VoterNode
         {
             case VoterEffect.SaveMeta save:
                 _meta = save.Meta;
+                _lostEnd = null;
                 IsWhole |= save.Meta.IsConfirmed && !IsForeign;
                 break;
             case VoterEffect.SaveSnapshot save: _snapshot = save.Snapshot; break;
@@ -140,8 +201,21 @@ internal sealed class VoterNode
             case VoterEffect.Write write:
                 Assert.Equal(_logStart + _entries.Count, write.Start);
                 _entries.AddRange(write.Entries);
+                if (!write.Entries.IsEmpty) _storedCommitted = write.Committed;
                 break;
+            case VoterEffect.Repair repair:
+                foreach (var (index, entry) in repair.Entries.Index())
+                {
+                    var at = (int)(repair.Start - _logStart) + index;
+                    Assert.Equal(QuorumEntry.Corrupt(entry.Epoch), _entries[at]);
+                    _entries[at] = entry;
+                    Repaired.Add(repair.Start.Value + index);
+                }
+                break;
+            case VoterEffect.Forked fork: Forks.Add(fork); break;
             default: Assert.Fail($"Unknown effect {effect}"); break;
         }
+        var tail = _entries.Count > 0 ? Stored.Last().At : new(_snapshot?.LastEpoch ?? Epoch.None, _logStart);
+        Lost.RemoveAll(lost => !lost.IsNewerThan(tail));
     }
 }

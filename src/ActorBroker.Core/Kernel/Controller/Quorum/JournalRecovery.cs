@@ -6,7 +6,7 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Core.Controller.Quorum;
 
 /// <summary>Makes a new journal from one voter's disk, after the disks of a majority were lost. That voter is the only voter of the new
-/// journal, and all its entries count as committed. The cluster keeps its id, so the other brokers can return with the partitions that they
+/// journal, and all its entries up to the first corrupt one count as committed. The cluster keeps its id, so the other brokers can return with the partitions that they
 /// still have.</summary>
 /// <remarks>The lost voters may have committed changes that this disk lacks, and clients and logs may have seen them. So every counter
 /// jumps past the values that the old journal can have used: epochs of the quorum and of leaders, producer ids, and the version of the
@@ -27,15 +27,23 @@ internal sealed class JournalRecovery
     /// theirs.</param>
     /// <param name="upgrade">Converts the events of earlier releases.</param>
     /// <exception cref="WireException">An entry is damaged, or newer than this program.</exception>
+    /// <exception cref="InvalidDataException">The snapshot or the first entry is corrupt.</exception>
     public JournalRecovery(
         BrokerId self, QuorumVoter voter, IEnumerable<BrokerId> intact, Func<JournalContent, JournalContent>? upgrade = null)
     {
         _self = self;
         _voter = voter;
         Lost = [.. voter.Voters!.Disks.Keys.Where(id => id != self).Except(intact)];
-        var journal = JournalContent.Read(voter.Snapshot, voter.Entries);
+        if (voter.Damage is { IsCorrupt: true } damage && (damage.SnapshotEnd > Offset.Zero || damage.From == Offset.Zero))
+            throw new InvalidDataException($"The controller journal can't be recovered, because {damage}. Use another voter's disk.");
+        var intactEntries = voter.Entries.TakeWhile(entry => !entry.IsCorrupt).ToList();
+        IntactEnd = (voter.Snapshot?.End ?? Offset.Zero) + intactEntries.Count;
+        var journal = JournalContent.Read(voter.Snapshot, intactEntries);
         _state = (upgrade?.Invoke(journal) ?? journal).Restore();
     }
+
+    /// <summary>The recovery discards the entries from this offset on.</summary>
+    public Offset IntactEnd { get; }
 
     /// <summary>The metadata that is on the disk.</summary>
     public MetadataImage Image => _state.Image;
@@ -64,7 +72,7 @@ internal sealed class JournalRecovery
         (ClusterSnapshot.Of(state) with { Version = Image.Version + CounterJump, FirstEpoch = Jumped(state.FirstEpoch) }).Write(wire);
         return
         [
-            new VoterEffect.SaveMeta(_voter.Meta with { VotedEpoch = epoch, VotedFor = CandidateId.None }),
+            new VoterEffect.SaveMeta(_voter.Meta with { VotedEpoch = epoch, VotedFor = CandidateId.None, Outline = null }),
             new VoterEffect.SaveSnapshot(new QuorumSnapshot(_voter.Tail.End + 1, epoch, voters, wire.WrittenSpan.ToArray())),
         ];
     }

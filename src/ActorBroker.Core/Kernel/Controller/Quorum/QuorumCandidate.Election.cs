@@ -7,13 +7,11 @@ namespace ActorBroker.Core.Controller.Quorum;
 /// <summary>Wins the election and copies the newest log.</summary>
 internal sealed partial class QuorumCandidate
 {
-    /// <summary>The voter with the newest log.</summary>
-    private VoterProgress? _source;
-    private LogTail _sourceTail;
+    /// <summary>The <see cref="LogMerge.Loss"/> of this campaign's last merge.</summary>
+    private string? _loss;
 
     /// <summary>The voters with which the campaign began, in the order of their ids.</summary>
     private ImmutableArray<VoterAddress> _expected = [];
-    private readonly SnapshotParts _snapshot = new();
 
     /// <summary>Until this time, a majority is not enough to win. A voter that was rolled back can't know it, and with a voter that lags
     /// behind it would form a majority without the newest entries. So after a restart of all voters, the last one gets time to
@@ -35,6 +33,7 @@ internal sealed partial class QuorumCandidate
     private void Voted(VoterProgress voter, QuorumResponse.Voted vote, TimeSpan now)
     {
         voter.Vote = vote;
+        if (voter.Copy?.Fits(vote) == false) voter.Copy = null;
         CountVotes(now);
     }
 
@@ -47,25 +46,42 @@ internal sealed partial class QuorumCandidate
         foreach (var journal in journals)
         {
             if (_journals.Any(other => JournalId.Replaces(other, journal.Key))) continue;
-            var newest = journal.First();
-            foreach (var other in journal)
-                if (other.Tail.IsNewerThan(newest.Tail)) newest = other;
-            var voters = newest.Voters!;
+            var newest = journal.OrderByDescending(v => v.Tail.LastEpoch).ThenByDescending(v => v.Tail.End.Value).ThenBy(IsCorrupt).First();
+            var merge = IsCorrupt(newest) ? Merge(newest, journal, now) : null;
+            var voters = merge?.Log.Voters ?? newest.Voters!;
             if (!IsOwn(voters)) continue;
             RequestVotes(voters.Addresses([.. _voters.Values.Select(v => v.Address)]), now);
             // A disk that does not count gives no vote. The candidate may still copy its log, because leaders wrote that log.
-            if (votes.Count(v => voters.Counts(v.Voter.Id, v.Voter.Disk, v.Voter.IsConfirmed)) < voters.Majority) continue;
+            if (votes.Count(v => voters.Counts(v.Voter.Id, v.Voter.Disk, v.Voter.IsConfirmed) && Supports(v)) < voters.Majority) continue;
             if (now < AwaitsAllVotesUntil && voters.Disks.Keys.Any(id => _voters[id].Vote is null)) return;
-            Stage = CandidateStage.Fetching;
-            _source = _voters[newest.Voter.Id];
-            _sourceTail = newest.Tail;
-            _snapshot.Clear();
-            Fetch(now);
+            if (merge is null) FetchNewest(_voters[newest.Voter.Id], now);
+            else Lead(merge.Log, voters, now);
             return;
+
+            bool Supports(QuorumResponse.Voted vote) => !IsCorrupt(newest)
+                ? vote.Supports(newest.Tail)
+                : merge is not null && CopyOf(vote) is { } log && merge.IsSupportedBy(vote, log);
         }
         if (journals.Count == 0 && votes.Count == _voters.Count && !votes.Exists(vote => vote.HasLostJournal))
-            Lead(VoterSet.Founding(votes.Select(v => KeyValuePair.Create(v.Voter.Id, v.Voter.Disk))), now);
+            Lead(new QuorumLog(), VoterSet.Founding(votes.Select(v => KeyValuePair.Create(v.Voter.Id, v.Voter.Disk))), now);
     }
+
+    private static bool IsCorrupt(QuorumResponse.Voted vote) => vote.Damage is { IsCorrupt: true };
+
+    /// <summary>Copies the logs of all voters of a journal, and merges those that have arrived.</summary>
+    /// <returns>Null until the newest log has arrived.</returns>
+    private LogMerge? Merge(QuorumResponse.Voted newest, IEnumerable<QuorumResponse.Voted> journal, TimeSpan now)
+    {
+        foreach (var vote in journal) BeginCopy(_voters[vote.Voter.Id], now);
+        if (CopyOf(newest) is not { } log) return null;
+        var merge = new LogMerge(log, [.. journal.Select(CopyOf).OfType<QuorumLog>()]);
+        _loss = merge.Loss;
+        return merge;
+    }
+
+    /// <returns>The voter's log, or null if the copy is not complete.</returns>
+    private QuorumLog? CopyOf(QuorumResponse.Voted vote) =>
+        vote.Tail.End == Offset.Zero ? new() : _voters[vote.Voter.Id].Copy is { IsComplete: true } copy ? copy.Log : null;
 
     /// <summary>True if the journal has the voters that this broker expected, or is on this broker's own disk. Otherwise it may belong to
     /// another cluster whose only voter has the address of one of our voters, and that voter alone would elect this candidate.</summary>
@@ -80,45 +96,45 @@ internal sealed partial class QuorumCandidate
         var journal = _log.Voters?.Journal
             ?? _voters.Values.GroupBy(v => v.Journal).Where(g => g.Key != UInt128.Zero).MaxBy(g => g.Count())?.Key
             ?? UInt128.Zero;
-        return string.Join("; ", _voters.Values.Select(v => $"{v.Id} " + (
+        var voters = string.Join("; ", _voters.Values.Select(v => $"{v.Id} " + (
             v.Disk is null ? v.Address.IsKnown ? "is not responding" : "has no address in controller.quorum.voters"
-            : v.Vote is { HasLostJournal: true } ? "has quarantined its corrupt journal"
+            : v.Vote is { Damage: { } damage } ? $"reports that {damage}"
+            : v.Vote is { HasLostJournal: true } ? "has lost its journal to corruption"
             : v.Journal == UInt128.Zero ? "has an empty disk"
             : _journals.Any(other => JournalId.Replaces(other, v.Journal)) ? "has a journal that predates a recovery"
             : v.Journal != journal ? "has another cluster's disk"
-            : v.Vote is { Voters: { } voters } vote && !voters.Counts(v.Id, vote.Voter.Disk, vote.Voter.IsConfirmed)
+            : v.Vote is { Voters: { } own } vote && !own.Counts(v.Id, vote.Voter.Disk, vote.Voter.IsConfirmed)
                 ? "lost its disk and has not yet replicated the journal"
             : "answers")));
+        return _loss is null ? voters : $"{voters}; no intact copy is left on the responding voters where {_loss}";
     }
 
-    /// <summary>Requests the next entries of the newest log. If that voter stops answering, the shell campaigns again after a
-    /// while.</summary>
-    private void Fetch(TimeSpan now) => Send(
-        _source!, new QuorumRequest.Fetch(_self, Epoch, ++_requests, _log.End, _snapshot.Received), now);
+    private void FetchNewest(VoterProgress source, TimeSpan now)
+    {
+        Stage = CandidateStage.Fetching;
+        foreach (var voter in _voters.Values) voter.Copy = null;
+        BeginCopy(source, now);
+    }
+
+    private void BeginCopy(VoterProgress voter, TimeSpan now)
+    {
+        if (voter.Copy is not null) return;
+        voter.Copy = new(voter.Vote!);
+        Fetch(voter, now);
+    }
+
+    /// <summary>Requests the next part of a voter's log. If that voter stops answering, the shell campaigns again after a while.</summary>
+    private void Fetch(VoterProgress voter, TimeSpan now) => Send(
+        voter, new QuorumRequest.Fetch(_self, Epoch, ++_requests, voter.Copy!.Log.End, voter.Copy.SnapshotPosition) { KnowsDamage = true },
+        now);
 
     private void Fetched(VoterProgress voter, QuorumResponse.Fetched fetched, TimeSpan now)
     {
-        if (Stage != CandidateStage.Fetching || voter != _source) return;
-        // Only this candidate could change the voter's log in this epoch, unless the voter has lost its disk.
-        if (voter.Disk != voter.Vote!.Voter.Disk) return;
-        if (fetched.Part is { } part && part.End > _log.End)
-        {
-            if (_snapshot.Add(part) is not { } snapshot)
-            {
-                Fetch(now);
-                return;
-            }
-            _log.Install(snapshot);
-        }
-        if (fetched.Start != _log.End) return;
-        foreach (var entry in fetched.Entries) _log.Append(entry);
-        if (_log.End < _sourceTail.End)
-        {
-            Fetch(now);
-            return;
-        }
-        Invariant.Holds(_log.Tail == _sourceTail);
-        Lead(Moved(_log.Voters!), now);
+        if (voter.Copy is not { IsComplete: false } copy || !copy.Add(fetched)) return;
+        if (!copy.IsComplete) Fetch(voter, now);
+        else if (Stage == CandidateStage.Voting) CountVotes(now);
+        // If the voter has restarted with a corrupt log since its vote, the next campaign merges the logs.
+        else if (copy.Log.IsIntact) Lead(copy.Log, copy.Log.Voters!, now);
     }
 
     /// <summary>Puts the configured addresses into the journal if it has another address for this broker, because the cluster has then
@@ -129,8 +145,11 @@ internal sealed partial class QuorumCandidate
             ? voters.With(_expected)
             : voters;
 
-    private void Lead(VoterSet voters, TimeSpan now)
+    private void Lead(QuorumLog log, VoterSet voters, TimeSpan now)
     {
+        Invariant.Holds(log.IsIntact);
+        _log = log;
+        voters = Moved(voters);
         Stage = CandidateStage.Leading;
         Committed = _log.Start;
         _epochStart = _log.End;
@@ -141,6 +160,7 @@ internal sealed partial class QuorumCandidate
         {
             voter.Next = _log.End;
             voter.Awaited = 0;
+            voter.Copy = null;
         }
 
         _log.Append(new QuorumEntry(Epoch, ReadOnlyMemory<byte>.Empty, voters));

@@ -18,6 +18,10 @@ internal sealed partial class QuorumCandidate
     /// <summary>The newest voters in the log, committed or not. Only a leader knows them.</summary>
     public ImmutableArray<VoterAddress> Voters => [.. _log.Voters!.Disks.Keys.Select(id => _voters[id].Address)];
 
+    /// <summary>True if a voter's snapshot is corrupt, and newer than this leader's. The shell must then call <see cref="Compact"/>,
+    /// because the voter no longer has the entries between the two.</summary>
+    public bool NeedsSnapshot => MayAppend && _voters.Values.Any(voter => voter.Damage.SnapshotEnd > _log.Start);
+
     private TimeSpan VoterTimeout => TimeoutsUntilMissing * _requestTimeout;
 
     /// <summary>Adds a voter when it has caught up; see <see cref="VoterChange"/>.</summary>
@@ -48,7 +52,8 @@ internal sealed partial class QuorumCandidate
 
         VoterStatus StatusOf(VoterProgress voter, UInt128 disk) => new(
             voter.Address, disk, voter.Disk is null ? Offset.None : voter.Match, now - voter.LastAnswerAt,
-            voter.CountsIn(voters) && voter.Match > _epochStart && (voter.Awaited == 0 || now - voter.LastAnswerAt <= VoterTimeout));
+            voter.CountsIn(voters) && !voter.Damage.IsCorrupt && voter.Match > _epochStart
+            && (voter.Awaited == 0 || now - voter.LastAnswerAt <= VoterTimeout));
     }
 
     private VoterOutcome Change(VoterAddress voter, bool adds, UInt128 disk, TimeSpan now)
@@ -161,13 +166,18 @@ internal sealed partial class QuorumCandidate
     private void ReplicateIfBehind(VoterProgress voter, TimeSpan now)
     {
         if (voter.IsForeign(_log.Voters!.Journal)) return;
-        if (voter.Next < _log.End || voter.SnapshotEnd < _log.Start || voter.SentCommitted < Committed) Replicate(voter, now);
+        if (voter.Next < _log.End || LacksSnapshot(voter) || NeedsRepair(voter) || voter.SentCommitted < Committed) Replicate(voter, now);
     }
+
+    private bool LacksSnapshot(VoterProgress voter) => voter.SnapshotEnd < _log.Start && voter.Damage.SnapshotEnd <= _log.Start;
+
+    private bool NeedsRepair(VoterProgress voter) =>
+        voter.Damage is var (_, from, to, _) && from < to && from >= _log.Start && from < voter.Next;
 
     private void Replicate(VoterProgress voter, TimeSpan now)
     {
         // A voter that has not answered in this epoch may already have the snapshot, so the leader sends entries first.
-        if (voter.Disk is not null && voter.SnapshotEnd < _log.Start)
+        if (voter.Disk is not null && LacksSnapshot(voter))
         {
             var position = voter.Snapshot.End == _log.Start ? voter.Snapshot.Position : 0;
             var part = SnapshotPart.Of(_log.Snapshot!, position, _limits.SnapshotBytes);
@@ -175,12 +185,16 @@ internal sealed partial class QuorumCandidate
             return;
         }
         if (voter.Next < _log.Start) voter.Next = _log.Start;
-        var entries = _log.From(voter.Next, _limits.EntryBytes);
-        voter.SentCommitted = Offset.Min(Committed, voter.Next + entries.Length);
+        var isRepair = NeedsRepair(voter);
+        var start = isRepair ? voter.Damage.From : voter.Next;
+        var entries = _log.From(start, _limits.EntryBytes);
+        if (isRepair) entries = entries[..(int)Math.Min(entries.Length, voter.Damage.To - start)];
+        voter.SentCommitted = Offset.Min(Committed, start + entries.Length);
         Send(voter, new QuorumRequest.Append(
-            _self, Epoch, ++_requests, _log.Voters!.Journal, voter.Next, _log.EpochBefore(voter.Next), entries, Committed)
+            _self, Epoch, ++_requests, _log.Voters!.Journal, start, _log.EpochBefore(start), entries, Committed)
         {
             RestoredDisk = voter.HasForgotten ? voter.Disk!.Value : UInt128.Zero,
+            ChecksumBefore = start > voter.Match && start > _log.Start ? _log[start + -1].Checksum() : 0,
         }, now);
     }
 }

@@ -13,7 +13,8 @@ namespace ActorBroker.Core.Controller.Quorum;
 /// <listheader><term>stage</term><description>transitions</description></listheader>
 /// <item><term>Idle</term><description><see cref="Campaign"/> → Voting</description></item>
 /// <item><term>Voting</term><description>votes of a majority → Fetching. All voters have new disks → Leading, with a new
-/// journal. A vote names further voters → they are asked too</description></item>
+/// journal. A vote names further voters → they are asked too. The newest log is corrupt → all logs are copied, until a majority supports
+/// their <see cref="LogMerge"/> → Leading</description></item>
 /// <item><term>Fetching</term><description>the newest log is complete → Leading</description></item>
 /// <item><term>Leading</term><description>the first entry of the epoch is committed → <see cref="CandidateEffect.Won"/>, and
 /// <see cref="MayAppend"/></description></item>
@@ -96,7 +97,7 @@ internal sealed partial class QuorumCandidate
         Stage = CandidateStage.Voting;
         _log = new QuorumLog();
         Committed = Offset.Zero;
-        _source = null;
+        _loss = null;
         _change = null;
         _confirmingFrom = null;
         _expected = [.. voters.OrderBy(voter => voter.Id)];
@@ -110,7 +111,7 @@ internal sealed partial class QuorumCandidate
     /// committed.</returns>
     public Offset Append(ImmutableArray<ReadOnlyMemory<byte>> entries, TimeSpan now)
     {
-        Invariant.Holds(MayAppend);
+        Invariant.Holds(MayAppend && entries.All(bytes => !bytes.IsEmpty));
         var first = _log.End;
         foreach (var bytes in entries) _log.Append(new QuorumEntry(Epoch, bytes));
         ReplicateToAll(now);
@@ -121,7 +122,7 @@ internal sealed partial class QuorumCandidate
     /// <param name="state">The controller's state after these entries.</param>
     public void Compact(Offset end, ReadOnlyMemory<byte> state, TimeSpan now)
     {
-        Invariant.Holds(MayAppend && end <= Committed);
+        Invariant.Holds(MayAppend && end <= Committed && !state.IsEmpty);
         if (end <= _log.Start) return;
         _log.Install(new QuorumSnapshot(end, _log.EpochBefore(end), _log.VotersAt(end)!, state));
         ReplicateToAll(now);
@@ -160,6 +161,8 @@ internal sealed partial class QuorumCandidate
             case QuorumResponse.Appended appended: voter.MatchesTo(appended.End); break;
             case QuorumResponse.Installing part: voter.Snapshot = (part.End, part.Position); break;
             case QuorumResponse.OfOtherJournal or QuorumResponse.Refused: break; // The voter's journal is noted above.
+            case QuorumResponse.Diverged diverged when voter.Damage.To > diverged.TryFrom && voter.Damage.From == diverged.TryFrom:
+                break; // The voter needs only its corrupt entries.
             case QuorumResponse.Diverged diverged:
                 voter.Next = Offset.Max(voter.Match, Offset.Min(diverged.TryFrom, voter.Next));
                 break;
@@ -178,8 +181,8 @@ internal sealed partial class QuorumCandidate
             if (now - voter.SentAt < _requestTimeout) continue;
             switch (Stage)
             {
-                case CandidateStage.Voting: if (voter.Vote is null) RequestVote(voter, now); break;
-                case CandidateStage.Fetching: if (voter == _source) Fetch(now); break;
+                case CandidateStage.Voting when voter.Vote is null: RequestVote(voter, now); break;
+                case CandidateStage.Voting or CandidateStage.Fetching when voter.Copy is { IsComplete: false }: Fetch(voter, now); break;
                 // An operator may have emptied the disk of the other cluster. The answer to a vote request shows that.
                 case CandidateStage.Leading when voter.IsForeign(_log.Voters!.Journal): RequestVote(voter, now); break;
                 case CandidateStage.Leading: Replicate(voter, now); break;
@@ -188,7 +191,7 @@ internal sealed partial class QuorumCandidate
     }
 
     private void RequestVote(VoterProgress voter, TimeSpan now) =>
-        Send(voter, new QuorumRequest.Vote(_self, Epoch, ++_requests), now);
+        Send(voter, new QuorumRequest.Vote(_self, Epoch, ++_requests) { KnowsDamage = true }, now);
 
     private void Send(VoterProgress voter, QuorumRequest request, TimeSpan now)
     {

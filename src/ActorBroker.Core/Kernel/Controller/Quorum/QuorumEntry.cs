@@ -1,5 +1,6 @@
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Core.Controller.Quorum;
 
@@ -10,14 +11,30 @@ namespace ActorBroker.Core.Controller.Quorum;
 /// <param name="Voters">The voters from this entry on, or null. An entry with voters has no events. Each epoch starts with such an
 /// entry.</param>
 [BrokerStructure]
-internal sealed partial record QuorumEntry(Epoch Epoch, ReadOnlyMemory<byte> Events, VoterSet? Voters = null);
+internal sealed partial record QuorumEntry(Epoch Epoch, ReadOnlyMemory<byte> Events, VoterSet? Voters = null)
+{
+    /// <summary>True if only the offset and the epoch of this entry are left. A leader's log has no such entry.</summary>
+    public bool IsCorrupt => Events.IsEmpty && Voters is null;
+
+    /// <summary>Takes the place of an entry until it is repaired.</summary>
+    public static QuorumEntry Corrupt(Epoch epoch) => new(epoch, ReadOnlyMemory<byte>.Empty);
+
+    /// <summary>The CRC of the events, or 0 if there are none.</summary>
+    public int Checksum() => (int)Crc32C.Compute(Events.Span);
+}
 
 /// <summary>Replaces all entries before <paramref name="End"/>, which are committed.</summary>
 /// <param name="LastEpoch">The epoch of the last replaced entry.</param>
 /// <param name="Voters">The voters at <paramref name="End"/>.</param>
 /// <param name="State">The encoded state of the controller (<see cref="Controller.ClusterSnapshot"/>).</param>
 [BrokerStructure]
-internal sealed partial record QuorumSnapshot(Offset End, Epoch LastEpoch, VoterSet Voters, ReadOnlyMemory<byte> State);
+internal sealed partial record QuorumSnapshot(Offset End, Epoch LastEpoch, VoterSet Voters, ReadOnlyMemory<byte> State)
+{
+    /// <summary>True if the state is lost. A leader's log has no such snapshot.</summary>
+    public bool IsCorrupt => State.IsEmpty;
+
+    public QuorumSnapshot WithoutState() => this with { State = ReadOnlyMemory<byte>.Empty };
+}
 
 /// <summary>One run of one broker's candidate.</summary>
 /// <param name="Run">A random number for each <see cref="QuorumCandidate"/>, because an earlier candidate of this broker may have written

@@ -4,10 +4,13 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Controller.Quorum;
 
-/// <summary>The controller's journal in memory: the snapshot and the entries since.</summary>
+/// <summary>The controller's journal in memory: the snapshot and the entries since. Both can be corrupt.</summary>
 internal sealed class QuorumLog
 {
     private readonly List<QuorumEntry> _entries = [];
+
+    /// <summary>The number of corrupt entries.</summary>
+    private int _corrupt;
 
     public QuorumSnapshot? Snapshot { get; private set; }
 
@@ -18,8 +21,10 @@ internal sealed class QuorumLog
 
     public LogTail Tail => new(EpochBefore(End), End);
 
-    /// <summary>The newest voters in the log, committed or not, or null if the log is empty.</summary>
+    /// <summary>The newest voters in the log, committed or not, or null if no intact entry has any.</summary>
     public VoterSet? Voters { get; private set; }
+
+    public bool IsIntact => _corrupt == 0 && Snapshot is not { IsCorrupt: true };
 
     public QuorumEntry this[Offset offset] => _entries[checked((int)(offset - Start))];
 
@@ -29,32 +34,64 @@ internal sealed class QuorumLog
         : Snapshot is not null && offset == Start ? Snapshot.LastEpoch
         : Epoch.None;
 
+    /// <summary>True if the entry at this offset has this epoch. It may be corrupt.</summary>
+    public bool Has(Offset offset, Epoch epoch) => offset >= Start && offset < End && this[offset].Epoch == epoch;
+
+    /// <summary>The first range of corrupt entries, or null.</summary>
+    public (Offset From, Offset To)? FirstCorrupt()
+    {
+        if (_corrupt == 0) return null;
+        var from = _entries.FindIndex(entry => entry.IsCorrupt);
+        var to = _entries.FindIndex(from, entry => !entry.IsCorrupt);
+        return (Start + from, to < 0 ? End : Start + to);
+    }
+
+    /// <returns>Null if the log is intact.</returns>
+    public VoterDamage? Damage()
+    {
+        if (IsIntact) return null;
+        var (from, to) = FirstCorrupt() ?? default;
+        return new(Snapshot is { IsCorrupt: true } ? Start : Offset.Zero, from, to);
+    }
+
     public void Append(QuorumEntry entry)
     {
-        Invariant.Holds(entry.Epoch >= EpochBefore(End) && (entry.Voters is not null || Voters is not null));
+        if (entry.IsCorrupt) _corrupt++;
+        Invariant.Holds(entry.Epoch >= EpochBefore(End) && (entry.Voters is not null || Voters is not null || _corrupt > 0));
         _entries.Add(entry);
         Voters = entry.Voters ?? Voters;
+    }
+
+    public void Repair(Offset offset, QuorumEntry entry)
+    {
+        Invariant.Holds(this[offset].IsCorrupt && !entry.IsCorrupt && entry.Epoch == this[offset].Epoch);
+        _entries[checked((int)(offset - Start))] = entry;
+        _corrupt--;
+        if (entry.Voters is not null) Voters = VotersAt(End);
     }
 
     public void TruncateTo(Offset end)
     {
         Invariant.Holds(end >= Start && end <= End);
         _entries.RemoveRange(checked((int)(end - Start)), checked((int)(End - end)));
-        Voters = VotersAt(end);
+        Recount();
     }
 
     /// <summary>True if this log has the same entries that the snapshot replaces.</summary>
     public bool Contains(QuorumSnapshot snapshot) =>
         snapshot.End >= Start && snapshot.End <= End && EpochBefore(snapshot.End) == snapshot.LastEpoch;
 
+    /// <summary>True if a snapshot with this end would replace entries, or a corrupt snapshot.</summary>
+    public bool Needs(Offset snapshotEnd) => snapshotEnd > Start || (snapshotEnd == Start && Snapshot is { IsCorrupt: true });
+
     /// <summary>Replaces entries by a snapshot. Later entries stay only if they continue the snapshot.</summary>
     public void Install(QuorumSnapshot snapshot)
     {
-        Invariant.Holds(snapshot.End > Start);
+        Invariant.Holds(Needs(snapshot.End));
         if (Contains(snapshot)) _entries.RemoveRange(0, checked((int)(snapshot.End - Start)));
         else _entries.Clear();
         Snapshot = snapshot;
-        Voters = VotersAt(End);
+        Recount();
     }
 
     public VoterSet? VotersAt(Offset end)
@@ -87,5 +124,11 @@ internal sealed class QuorumLog
         var epoch = EpochBefore(offset);
         while (offset > Start && EpochBefore(offset) == epoch) offset += -1;
         return offset;
+    }
+
+    private void Recount()
+    {
+        Voters = VotersAt(End);
+        if (_corrupt > 0) _corrupt = _entries.Count(entry => entry.IsCorrupt);
     }
 }

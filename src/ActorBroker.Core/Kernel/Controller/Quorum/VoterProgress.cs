@@ -29,6 +29,9 @@ internal sealed class VoterProgress(VoterAddress address)
 
     public Offset SnapshotEnd { get; private set; }
 
+    /// <summary>What the voter needs for a repair, as of its latest answer.</summary>
+    public VoterDamage Damage { get; private set; } = VoterDamage.None;
+
     /// <summary>The voter's log equals the leader's before this offset.</summary>
     public Offset Match { get; private set; }
 
@@ -43,6 +46,9 @@ internal sealed class VoterProgress(VoterAddress address)
 
     /// <summary>The last vote in this epoch.</summary>
     public QuorumResponse.Voted? Vote { get; set; }
+
+    /// <summary>The log with which the voter has voted, or null if the candidate does not need it.</summary>
+    public VoterLogCopy? Copy { get; set; }
 
     /// <summary>The number of the unanswered request, or 0 if there is none.</summary>
     public long Awaited { get; set; }
@@ -80,10 +86,11 @@ internal sealed class VoterProgress(VoterAddress address)
         else if (answer.Number == Awaited
             && (voter.SnapshotEnd < _expected.SnapshotEnd || (answer is QuorumResponse.Diverged && _expected.HasEarlierEntries)))
         {
-            HasForgotten = true;
+            HasForgotten |= answer.Damage is null; // A damaged voter knows what it has lost, and votes accordingly.
             SnapshotEnd = Offset.Zero;
             Match = Offset.Zero;
         }
+        if (answer.Number >= LastAnswered) Damage = answer.Damage ?? VoterDamage.None;
         LastAnswered = Math.Max(LastAnswered, answer.Number);
         LastAnswerAt = now;
         if (voter.Journal != UInt128.Zero) Journal = voter.Journal;

@@ -1,7 +1,6 @@
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Controller.Quorum;
 using ActorBroker.Journal.Files;
-using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
@@ -19,9 +18,9 @@ internal static class JournalFormat
     {
         try
         {
-            var snapshot = ReadSnapshot(files, Path.Combine(folder, VoterStore.SnapshotFile));
-            var log = Path.Combine(folder, VoterStore.Entries.ToString());
-            var entries = files.DirectoryExists(log) ? ReadEntries(files, log, snapshot?.End ?? Offset.Zero) : [];
+            var content = OldVoterFiles.ReadSnapshot(files, folder) ?? VoterFile.Snapshot(files, folder).Read();
+            var snapshot = content is null ? null : VoterStore.ReadSnapshot(content);
+            var entries = ReadEntries(files, Path.Combine(folder, VoterStore.Entries.ToString()), snapshot?.End ?? Offset.Zero);
             JournalContent.Read(snapshot, entries);
             return entries.FindLast(entry => entry.Voters is not null)?.Voters ?? snapshot?.Voters;
         }
@@ -34,26 +33,13 @@ internal static class JournalFormat
         }
     }
 
-    private static QuorumSnapshot? ReadSnapshot(ILogFileSystem files, string path)
-    {
-        if (!files.FileExists(path) || VoterStore.Content(WholeFile.Read(files, path)) is not { } content) return null;
-        var wire = new WireReader(content);
-        return QuorumSnapshot.Read(ref wire);
-    }
-
-    private static List<QuorumEntry> ReadEntries(ILogFileSystem files, string folder, Offset from)
+    private static List<QuorumEntry> ReadEntries(ILogFileSystem files, string log, Offset from)
     {
         List<QuorumEntry> entries = [];
-        foreach (var name in files.FileNames(folder).Where(name => name.EndsWith(SegmentName.Log, StringComparison.Ordinal))
-            .Order(StringComparer.Ordinal))
-        {
-            foreach (var batch in new RecordBatches(WholeFile.Read(files, Path.Combine(folder, name))))
-            {
-                if (batch.Header.BaseOffset < from || VoterStore.Content(batch.Bytes) is not { } content) continue;
-                var wire = new WireReader(content);
-                entries.Add(QuorumEntry.Read(ref wire));
-            }
-        }
+        foreach (var path in EntryBatch.SegmentsIn(files, log))
+            foreach (var batch in new RecordBatches(WholeFile.Read(files, path)))
+                if (batch.Header.BaseOffset >= from && EntryBatch.HasValidCrc(batch.Bytes))
+                    entries.Add(EntryBatch.Read(batch.Bytes, out _));
         return entries;
     }
 }

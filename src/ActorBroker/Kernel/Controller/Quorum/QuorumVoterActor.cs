@@ -15,8 +15,8 @@ internal sealed record VoterParts(
     BrokerId Self, ILogFileSystem Files, string Folder, Func<UInt128> NewDisk, QuorumLimits Limits, TimeProvider Time,
     ILogger Log)
 {
-    /// <summary>Is called when the journal can't be opened. It is set only if there is no other voter, and then a damaged journal must not
-    /// be replaced by an empty journal.</summary>
+    /// <summary>Is called when the journal can't be opened, or is damaged. It is set only if there is no other voter, so that nobody could
+    /// repair or replace the journal.</summary>
     public Action<Exception>? OpenFailed { get; init; }
 
     /// <summary>Receives the voters of the log. It is null if the broker has no cluster.</summary>
@@ -53,6 +53,12 @@ internal sealed class QuorumVoterActor : ReceiveActor, IWithTimers
 
     /// <summary>True from a failed flush until the journal is open again.</summary>
     private bool _hasFailedFlush;
+
+    /// <summary>True from the report of damage until the report of its repair.</summary>
+    private bool _isDamaged;
+
+    /// <summary>The last fork that was logged, because the leader retries its request.</summary>
+    private VoterEffect.Forked? _fork;
 
     private sealed record Scrub;
 
@@ -134,6 +140,7 @@ internal sealed class QuorumVoterActor : ReceiveActor, IWithTimers
         _durableEnd = null;
         _isConfirmed = false;
         _hasLoggedState = false;
+        _isDamaged = false;
         report(newName);
         _parts.Files.FlushDirectory(Path.GetDirectoryName(_parts.Folder)!); // Otherwise a power cut could undo the replacement.
     }
@@ -164,6 +171,11 @@ internal sealed class QuorumVoterActor : ReceiveActor, IWithTimers
                 store.Flush();
                 Sender.Tell(answer);
             }
+            else if (effect is VoterEffect.Forked fork)
+            {
+                if (fork.Leader != _fork?.Leader) Log.JournalForked(_parts.Log, _parts.Folder, fork.Leader, fork.At, voter.Committed);
+                _fork = fork;
+            }
             else
             {
                 store.Run(effect);
@@ -175,6 +187,9 @@ internal sealed class QuorumVoterActor : ReceiveActor, IWithTimers
         }
         store.Flush();
         if (hasStored && _backoff.Succeeded()) Log.DiskWorksAgain(_parts.Log, _parts.Folder);
+        if (!_isDamaged || voter.Damage is not null) return;
+        _isDamaged = false;
+        Log.JournalIntactAgain(_parts.Log, _parts.Folder);
     }
 
     private (VoterStore, QuorumVoter) Open()
@@ -218,17 +233,27 @@ internal sealed class QuorumVoterActor : ReceiveActor, IWithTimers
     {
         var hadCorruptJournal = _parts.Files.FileExists(CorruptionMarker);
         var stored = store.Load();
-        LogStateOnce(stored);
-        if (stored is null) return new QuorumVoter(_parts.Self, _parts.NewDisk(), _parts.Limits) { HadCorruptJournal = hadCorruptJournal };
-        _isConfirmed = stored.Meta.IsConfirmed;
-        return new QuorumVoter(_parts.Self, stored, _parts.Limits) { HadCorruptJournal = hadCorruptJournal };
+        var voter = stored is null
+            ? new QuorumVoter(_parts.Self, _parts.NewDisk(), _parts.Limits) { HadCorruptJournal = hadCorruptJournal }
+            : new QuorumVoter(_parts.Self, stored, _parts.NewDisk, _parts.Limits) { HadCorruptJournal = hadCorruptJournal };
+        if (_parts.OpenFailed is not null && (voter.Damage?.ToString() ?? voter.Forgotten) is { } damage)
+            throw new InvalidDataException($"The controller journal in {_parts.Folder} has no other copy, and {damage}.");
+        LogState(stored, voter);
+        _isConfirmed = voter.Meta.IsConfirmed;
+        return voter;
     }
 
-    private void LogStateOnce(StoredVoter? stored)
+    private void LogState(StoredVoter? stored, QuorumVoter voter)
     {
-        if (_hasLoggedState) return;
-        _hasLoggedState = true;
-        if (stored is null) Log.VoterIsNew(_parts.Log);
-        else Log.VoterOpened(_parts.Log, stored.Entries.Length, stored.LogStart + stored.Entries.Length);
+        if (!_hasLoggedState)
+        {
+            if (stored is null) Log.VoterIsNew(_parts.Log);
+            else Log.VoterOpened(_parts.Log, stored.Entries.Length, stored.LogEnd);
+            _hasLoggedState = true;
+        }
+        if (voter.Forgotten is { } reason) Log.VoterHasForgotten(_parts.Log, _parts.Folder, reason);
+        if (_isDamaged || voter.Damage is not { } damage) return;
+        _isDamaged = true;
+        Log.JournalNeedsRepair(_parts.Log, _parts.Folder, damage);
     }
 }

@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Controller.Quorum;
 using ActorBroker.Journal;
-using ActorBroker.Journal.Checkpoints;
 using ActorBroker.Journal.Directories;
 using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Integrity;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
@@ -11,72 +11,61 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Controller.Quorum;
 
-/// <summary>
-/// The files of a voter: its state and the newest snapshot, each replaced as a whole; the entries, a log in Kafka's format with one
-/// batch for each entry; and the flushed end of that log. One caller at a time; all calls may block.
-/// </summary>
-internal sealed partial class VoterStore : IDisposable
+/// <summary>The files of a voter: its state and the newest snapshot, each a <see cref="VoterFile"/>, and a partition's log with an
+/// <see cref="EntryBatch"/> for each entry. One caller at a time; all calls may block.</summary>
+internal sealed class VoterStore : IDisposable
 {
-    private const string StateFile = "quorum-state";
-    public const string SnapshotFile = "quorum-snapshot";
-    private const string MarkFile = "quorum-flushed";
     private const int MaxReadBytes = 1 << 20;
-    private const int SegmentBytes = 64 << 20;
 
     public static readonly TopicPartition Entries = new("entries", 0);
     private static readonly DirectoryOwner Owner = new("actorbroker.quorum", new BrokerId(0), new TopicId(1)) { IsNested = true };
 
-    private readonly ILogFileSystem _files;
-    private readonly string _folder;
+    private static readonly LogConfig Config = new()
+    {
+        SegmentBytes = 64 << 20,
+        SegmentMs = long.MaxValue,
+        CleanupDelete = false,
+        FileDeleteDelayMs = 0,
+    };
+
     private readonly LogDirectory _directory;
     private readonly PartitionLog _log;
-    private readonly FlushedMark _mark;
+    private readonly VoterFile _state;
+    private readonly VoterFile _snapshot;
     private readonly Func<long> _nowMs;
-
-    /// <summary>The files whose last save has failed. They may look intact, but only in the cache.</summary>
-    private readonly HashSet<string> _unsaved = [];
+    private readonly ILogger _logger;
     private bool _isFlushed = true;
 
-    private VoterStore(
-        ILogFileSystem files, string folder, LogDirectory directory, PartitionLog log, FlushedMark mark, Func<long> nowMs)
+    private VoterStore(ILogFileSystem files, LogDirectory directory, Func<long> nowMs, ILogger logger)
     {
-        _files = files;
-        _folder = folder;
         _directory = directory;
-        _log = log;
-        _mark = mark;
+        _log = directory.OpenLog(Entries, TopicId.None, Config, nowMs());
+        _state = VoterFile.State(files, directory.Path);
+        _snapshot = VoterFile.Snapshot(files, directory.Path);
         _nowMs = nowMs;
+        _logger = logger;
     }
 
     /// <summary>The flushed end of the log, or null before the first flush. Until then, entries may be only in the page cache, left by a
     /// process that crashed or whose flush failed.</summary>
-    /// <remarks>The flushed mark can be lower than this offset, for example after a full disk.</remarks>
     public Offset? DurableEnd { get; private set; }
 
     /// <param name="hasFailedFlush">True if a flush has failed since the last successful open. Opening then rewrites the state and the
     /// snapshot, and so fails on a full disk.</param>
     /// <exception cref="LogStorageException">The folder is in use, or can't be read.</exception>
-    /// <exception cref="InvalidDataException">A file is corrupt.</exception>
+    /// <exception cref="InvalidDataException">The log is too corrupt to be opened.</exception>
     public static VoterStore Open(ILogFileSystem files, string folder, Func<long> nowMs, ILogger logger, bool hasFailedFlush = false)
     {
         CheckIdentity(files, folder);
-        CheckLogExists(files, folder);
         var directory = LogDirectory.Open(files, folder, Owner, logger);
         try
         {
-            if (!directory.WasClosedCleanly) SaveAgain(files, folder, StateFile, hasFailedFlush);
-            if (hasFailedFlush) SaveAgain(files, folder, SnapshotFile, hasFailedFlush);
-            var config = new LogConfig
-            {
-                SegmentBytes = SegmentBytes,
-                SegmentMs = long.MaxValue,
-                CleanupDelete = false,
-                FileDeleteDelayMs = 0,
-            };
-            var log = directory.OpenLog(Entries, TopicId.None, config, nowMs());
-            log.AcknowledgeLostTail(); // The voter compares the log with its own mark.
-            var mark = FlushedMark.Open(files, Path.Combine(folder, MarkFile));
-            return new VoterStore(files, folder, directory, log, mark, nowMs);
+            OldVoterFiles.Upgrade(files, folder);
+            var store = new VoterStore(files, directory, nowMs, logger);
+            if (store._log.Damage.LostTail is { } lost && lost.Flushed == lost.From) store._log.AcknowledgeLostTail();
+            store.OpenFile(store._state, hasFailedFlush);
+            store.OpenFile(store._snapshot, hasFailedFlush);
+            return store;
         }
         catch (LogStorageException e) when (e.Failure == LogStorageFailure.Corrupt)
         {
@@ -99,39 +88,25 @@ internal sealed partial class VoterStore : IDisposable
         if (end < _log.LogEndOffset) Changed(() => _log.TruncateTo(end, _nowMs()));
     }
 
+    /// <summary>Verifies and reads all files.</summary>
     /// <returns>Null if the folder is new.</returns>
-    /// <exception cref="InvalidDataException">A file is damaged, or flushed entries are missing.</exception>
+    /// <exception cref="InvalidDataException">A file has a valid checksum, but can't be decoded.</exception>
     public StoredVoter? Load()
     {
-        if (Read(StateFile) is not { } state)
-        {
-            // The state is stored before everything else.
-            return _log.LogEndOffset == Offset.Zero && Read(SnapshotFile) is null ? null : throw Damaged(StateFile);
-        }
         try
         {
-            var meta = ReadMeta(state);
-            QuorumSnapshot? snapshot = null;
-            if (Read(SnapshotFile) is { } bytes)
+            var meta = _state.Read() is { } state ? ReadMeta(state) : null;
+            var snapshot = _snapshot.Read() is { } bytes ? ReadSnapshot(bytes) : null;
+            // The state is stored before everything else.
+            if (meta is null && !_state.WasWritten && !_snapshot.Exists && _log is { LogEndOffset.Value: 0, Damage.LostTail: null })
+                return null;
+            return new StoredVoter(meta, snapshot, _log.LogStartOffset, ReadEntries(out var committed))
             {
-                var wire = new WireReader(bytes.AsSpan());
-                snapshot = QuorumSnapshot.Read(ref wire);
-            }
-            if (_log.LogStartOffset > (snapshot?.End ?? Offset.Zero)) throw Damaged(SnapshotFile);
-            if (_log.LogEndOffset < _mark.End)
-                throw new InvalidDataException(
-                    $"The log in {_folder} ends at offset {_log.LogEndOffset}, but was flushed up to {_mark.End}: entries have been lost.");
-            var entries = ReadEntries();
-            // A voter stores its vote before it accepts entries or a snapshot of that epoch.
-            if (snapshot?.LastEpoch > meta.VotedEpoch || entries.Any(entry => entry.Epoch > meta.VotedEpoch))
-                throw new InvalidDataException($"{Path.Combine(_folder, StateFile)} is older than the log, so votes have been lost.");
-            return new StoredVoter(meta, snapshot, _log.LogStartOffset, entries);
+                Committed = committed,
+                LostEnd = _log.Damage.LostTail?.Flushed,
+            };
         }
-        catch (WireException e)
-        {
-            throw new InvalidDataException(e.Message, e);
-        }
-        catch (LogStorageException e) when (e.Failure == LogStorageFailure.Corrupt)
+        catch (Exception e) when (e is WireException or LogStorageException { Failure: LogStorageFailure.Corrupt })
         {
             throw new InvalidDataException(e.Message, e);
         }
@@ -142,18 +117,27 @@ internal sealed partial class VoterStore : IDisposable
     {
         switch (effect)
         {
-            case VoterEffect.SaveMeta(var meta): Save(StateFile, wire => VoterMeta.Codec.Write(wire, meta)); break;
-            case VoterEffect.SaveSnapshot(var snapshot): Save(SnapshotFile, snapshot.Write); break;
-            case VoterEffect.DropBefore(var start): _log.AdvanceLogStart(start, _nowMs()); break;
+            case VoterEffect.SaveMeta(var meta):
+                Flush();
+                _state.Write(wire => VoterMeta.Codec.Write(wire, meta));
+                _log.AcknowledgeLostTail(); // A voter that has lost entries records that in its first effect.
+                break;
+            case VoterEffect.SaveSnapshot(var snapshot): _snapshot.Write(snapshot.Write); break;
+            case VoterEffect.DropBefore(var start):
+                _log.HighWatermark = _log.LogEndOffset;
+                _log.AdvanceLogStart(start, _nowMs());
+                break;
             case VoterEffect.Reset(var start):
-                LowerFlushedEnd(Offset.Zero); // A crash may leave the log with any end.
+                LowerDurableEnd(Offset.Zero);
                 Changed(() => _log.ResetTo(start, _nowMs()));
                 break;
             case VoterEffect.Truncate(var end):
-                LowerFlushedEnd(end);
+                LowerDurableEnd(end);
                 Changed(() => _log.TruncateTo(end, _nowMs()));
                 break;
             case VoterEffect.Write write: Changed(() => Write(write)); break;
+            case VoterEffect.Repair(var start, var entries): Repair(start, entries); break;
+            default: throw new ArgumentOutOfRangeException(nameof(effect), effect, "The effect changes no file.");
         }
     }
 
@@ -163,37 +147,53 @@ internal sealed partial class VoterStore : IDisposable
         _log.Flush(_nowMs());
         _isFlushed = true;
         DurableEnd = _log.LogEndOffset;
-        _mark.Raise(_log.LogEndOffset);
     }
 
-    public void Dispose()
+    /// <summary>Verifies the files, and rewrites from the voter's memory what is corrupt or missing. A running voter never reads its files,
+    /// so corruption could otherwise build up on all voters until their next start.</summary>
+    /// <param name="voter">The voter, whose effects have all been stored.</param>
+    /// <returns>The names of the files that were corrupt.</returns>
+    /// <exception cref="IOException">The disk has failed or is full.</exception>
+    public List<string> Scrub(QuorumVoter voter)
     {
-        _mark.Dispose();
-        _directory.Close(clean: _isFlushed);
+        List<string> corrupt = [];
+        Check(_state, new VoterEffect.SaveMeta(voter.Meta));
+        if (voter.Snapshot is { IsCorrupt: false } snapshot) Check(_snapshot, new VoterEffect.SaveSnapshot(snapshot));
+        VerifyLog();
+        var entries = voter.Entries;
+        // Repairs go in the order of the offsets, so those after an entry that the voter lacks must wait for the leader.
+        ImmutableArray<QuorumEntry> intact = [.. entries.TakeWhile(entry => !entry.IsCorrupt)];
+        var start = voter.Tail.End + -entries.Length;
+        if (!_log.Damage.Overlaps(new(start, start + intact.Length))) return corrupt;
+        Repair(start, intact);
+        corrupt.Add(Entries.ToString());
+        return corrupt;
+
+        void Check(VoterFile file, VoterEffect save)
+        {
+            if (file.Verify()) return;
+            Run(save);
+            corrupt.Add(file.Name);
+        }
     }
+
+    public void Dispose() => _directory.Close(clean: _isFlushed);
 
     /// <summary>Unlocks the folder and writes nothing more, as after a crash.</summary>
-    public void Abandon()
+    public void Abandon() => _directory.Dispose();
+
+    /// <exception cref="WireException">This release can't decode the state.</exception>
+    public static VoterMeta ReadMeta(byte[] content)
     {
-        _mark.Dispose();
-        _directory.Dispose();
+        var wire = new WireReader(content.AsSpan());
+        return VoterMeta.Codec.Read(VoterMeta.Name, ref wire);
     }
 
-    /// <summary>A crash or a failed flush may have left a file's rename only in the cache, and the voter will vouch for the file.
-    /// Replacing it changes the directory again, so that the flush has an effect.</summary>
-    private static void SaveAgain(ILogFileSystem files, string folder, string file, bool hasFailedFlush)
+    /// <exception cref="WireException">This release can't decode the snapshot.</exception>
+    public static QuorumSnapshot ReadSnapshot(byte[] content)
     {
-        var path = Path.Combine(folder, file);
-        var bytes = files.FileExists(path) ? WholeFile.ReadUnlessCorrupt(files, path) : [];
-        if (Content(bytes) is null) return; // Load reports a corrupt file.
-        try
-        {
-            WholeFile.Write(files, path, bytes, durable: true);
-        }
-        catch (IOException e) when (LogStorageException.IsFull(e) && !hasFailedFlush)
-        {
-            files.FlushDirectory(folder); // After a mere crash, the journal must open on a full disk.
-        }
+        var wire = new WireReader(content.AsSpan());
+        return QuorumSnapshot.Read(ref wire);
     }
 
     /// <summary>All journals have the same identity, so any other content of <c>meta.properties</c> is corruption.</summary>
@@ -209,32 +209,25 @@ internal sealed partial class VoterStore : IDisposable
         }
     }
 
-    /// <summary>Must run before the log is opened, because opening it would create an empty log and hide the loss.</summary>
-    private static void CheckLogExists(ILogFileSystem files, string folder)
+    /// <summary>Makes both copies durable and equal, because the voter will vouch for the newer one.</summary>
+    private void OpenFile(VoterFile file, bool hasFailedFlush)
     {
-        var log = Path.Combine(folder, Entries.ToString());
-        var stateFile = Path.Combine(folder, StateFile);
-        if (files.DirectoryExists(log) || !files.FileExists(stateFile)) return;
-        var state = Content(WholeFile.ReadUnlessCorrupt(files, stateFile));
-        if (state is null || ReadMeta(state).IsConfirmed) throw new InvalidDataException($"{log} is missing.");
-    }
-
-    private static VoterMeta ReadMeta(byte[] state)
-    {
+        if (!_directory.WasClosedCleanly || hasFailedFlush) file.MakeDurable(hasFailedFlush);
+        if (file.Read() is not { } content || file.IsWhole) return;
+        var path = Path.Combine(_directory.Path, file.Name);
         try
         {
-            var wire = new WireReader(state.AsSpan());
-            return VoterMeta.Codec.Read(VoterMeta.Name, ref wire);
+            file.Write(wire => wire.Raw(content));
+            Log.JournalCopyRestored(_logger, path);
         }
-        catch (WireException e)
+        catch (IOException e) when (LogStorageException.IsFull(e) && !LogStorageException.IsFailedFlush(e))
         {
-            throw new InvalidDataException(e.Message, e);
+            Log.JournalScrubFailed(_logger, e, path); // The next write or scrub restores the copy.
         }
     }
 
-    private void LowerFlushedEnd(Offset end)
+    private void LowerDurableEnd(Offset end)
     {
-        _mark.Lower(end);
         if (DurableEnd is { } durableEnd) DurableEnd = Offset.Min(durableEnd, end);
     }
 
@@ -242,79 +235,64 @@ internal sealed partial class VoterStore : IDisposable
     {
         _isFlushed = false;
         change();
-        _log.HighWatermark = _log.LogEndOffset;
     }
 
     private void Write(VoterEffect.Write write)
     {
-        if (_log.LogEndOffset != write.Start)
-            throw new InvalidOperationException($"Can't append entries at offset {write.Start}; the log ends at {_log.LogEndOffset}.");
+        Invariant.Holds(_log.LogEndOffset == write.Start);
         foreach (var entry in write.Entries)
         {
-            var batch = Batch(entry.Write, _nowMs());
+            var batch = EntryBatch.Of(entry, write.Committed, _nowMs());
             RecordBatchHeader.TryRead(batch, out var header);
             _log.Stage(batch, header, entry.Epoch, _nowMs());
         }
         _log.WriteStaged(_nowMs());
     }
 
-    private ImmutableArray<QuorumEntry> ReadEntries()
+    /// <summary>Replaces the corrupt batches among these entries.</summary>
+    private void Repair(Offset start, ImmutableArray<QuorumEntry> entries)
     {
+        var known = new OffsetRange(start, start + entries.Length);
+        LocalRepair.Run(_log, BatchesOf, _nowMs());
+        if (_log.Damage.FirstFrom(start) is { } rest && rest.Overlaps(known))
+            throw new LogStorageException(LogStorageFailure.Corrupt, _log.Directory, $"Journal offsets {rest} are still corrupt.");
+
+        byte[] BatchesOf(OffsetRange needed) => !known.Contains(needed.From) ? [] : EntryBatch.Placed(
+            entries.Skip((int)(needed.From - start)).Take((int)needed.Count), needed.From, _nowMs());
+    }
+
+    private void VerifyLog()
+    {
+        using var scrub = new LogScrub(_log, new(_log.LogStartOffset, _log.LogEndOffset));
+        while (!scrub.IsDone) scrub.Continue();
+    }
+
+    private ImmutableArray<QuorumEntry> ReadEntries(out Offset committed)
+    {
+        VerifyLog();
+        committed = Offset.Zero;
         var entries = ImmutableArray.CreateBuilder<QuorumEntry>();
-        for (var next = _log.LogStartOffset; next < _log.LogEndOffset;)
+        for (var next = _log.LogStartOffset; next < _log.LogEndOffset; next = _log.LogStartOffset + entries.Count)
         {
-            if (!_log.TryRead(next, _log.LogEndOffset, MaxReadBytes, minOneBatch: true, out var range) || range.IsEmpty)
-                throw Damaged(Entries.ToString());
-            var start = next;
+            if (_log.Damage.Contains(next))
+            {
+                entries.Add(QuorumEntry.Corrupt(_log.Epochs.At(next)));
+                continue;
+            }
+            if (!_log.TryRead(next, _log.LogEndOffset, MaxReadBytes, minOneBatch: true, out var range) || range.IsEmpty) throw Gap(next);
             using (range)
             {
                 foreach (var batch in new RecordBatches(range.ToArray()))
                 {
-                    var wire = new WireReader(Content(batch.Bytes, Entries.ToString()).AsSpan());
-                    entries.Add(QuorumEntry.Read(ref wire));
-                    next = batch.Header.NextOffset;
+                    if (batch.Header.BaseOffset != _log.LogStartOffset + entries.Count) throw Gap(next);
+                    entries.Add(EntryBatch.Read(batch.Bytes, out var committedThen));
+                    committed = Offset.Max(committed, committedThen);
                 }
             }
-            if (next == start) throw Damaged(Entries.ToString());
+            if (next == _log.LogStartOffset + entries.Count) throw Gap(next);
         }
         return entries.DrainToImmutable();
     }
 
-    private void Save(string file, Action<WireWriter> write)
-    {
-        _unsaved.Add(file);
-        WholeFile.Write(_files, Path.Combine(_folder, file), Batch(write, _nowMs()), durable: true);
-        _unsaved.Remove(file);
-    }
-
-    private byte[]? Read(string file)
-    {
-        var path = Path.Combine(_folder, file);
-        return _files.FileExists(path) ? Content(WholeFile.ReadUnlessCorrupt(_files, path), file) : null;
-    }
-
-    /// <summary>Wraps the content in a record batch, whose CRC detects damage.</summary>
-    public static byte[] Batch(Action<WireWriter> write, long timestampMs)
-    {
-        using var wire = new WireWriter();
-        write(wire);
-        using var batch = new RecordBatchBuilder();
-        batch.Append(timestampMs, default, wire.WrittenSpan);
-        return batch.Build();
-    }
-
-    /// <returns>Null if the batch is damaged.</returns>
-    public static byte[]? Content(ReadOnlySpan<byte> batch)
-    {
-        if (!RecordBatchHeader.IsWholeBatch(batch)) return null;
-        RecordBatchHeader.TryRead(batch, out var header);
-        if (header.Magic != RecordBatchHeader.CurrentMagic) return null; // The CRC does not cover this field.
-        using var records = RecordBatchReader.Open(batch, int.MaxValue);
-        foreach (var record in records) return record.Value.ToArray();
-        return null;
-    }
-
-    private byte[] Content(ReadOnlySpan<byte> batch, string what) => Content(batch) ?? throw Damaged(what);
-
-    private InvalidDataException Damaged(string what) => new($"{Path.Combine(_folder, what)} is corrupt or missing.");
+    private InvalidDataException Gap(Offset offset) => new($"{_log.Directory} has a gap at or after offset {offset}.");
 }

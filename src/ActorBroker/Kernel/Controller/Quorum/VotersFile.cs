@@ -1,8 +1,10 @@
 using ActorBroker.Core.Metadata;
 using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Format;
 using ActorBroker.Protocol.Kafka;
 using Akka.Actor;
 using Microsoft.Extensions.Logging;
+using Envelope = ActorBroker.Journal.Format.Envelope;
 
 namespace ActorBroker.Controller.Quorum;
 
@@ -37,8 +39,7 @@ internal sealed class VotersFile : ReceiveActor, IWithTimers
             try
             {
                 files.CreateDirectory(folder);
-                var batch = VoterStore.Batch(known.Recorded.Write, timestampMs: 0);
-                WholeFile.Write(files, Path.Combine(folder, FileName), batch, durable: true);
+                Write(files, folder, known.Recorded);
             }
             catch (Exception e) when (LogStorageException.IsStorageError(e) && !LogStorageException.IsOfDirectory(e))
             {
@@ -56,6 +57,9 @@ internal sealed class VotersFile : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!; // Akka sets it after the constructor.
 
+    public static void Write(ILogFileSystem files, string folder, RecordedVoters voters) =>
+        WholeFile.Write(files, Path.Combine(folder, FileName), Envelope.Wrap(EnvelopeKind.Voters, salt: 0, voters.Write), durable: true);
+
     /// <summary>The voters that an earlier process has stored.</summary>
     /// <exception cref="IOException">The file is in use, so a later attempt may succeed.</exception>
     public static RecordedVoters Read(ILogFileSystem files, string folder, ILogger log)
@@ -64,7 +68,7 @@ internal sealed class VotersFile : ReceiveActor, IWithTimers
         try
         {
             if (!files.FileExists(path)) return RecordedVoters.None;
-            var bytes = VoterStore.Content(WholeFile.Read(files, path)) ?? throw new WireException($"{path} is corrupt.");
+            var bytes = ContentOf(files, path) ?? throw new WireException($"{path} is corrupt.");
             var wire = new WireReader(bytes.AsSpan());
             return RecordedVoters.Read(ref wire);
         }
@@ -74,4 +78,8 @@ internal sealed class VotersFile : ReceiveActor, IWithTimers
             return RecordedVoters.None;
         }
     }
+
+    /// <summary>A file of an earlier release stays as it is until the voters change.</summary>
+    private static byte[]? ContentOf(ILogFileSystem files, string path) =>
+        Envelope.Read(files, path, EnvelopeKind.Voters, salt: 0) ?? OldVoterFiles.Read(files, path);
 }

@@ -1,0 +1,178 @@
+using System.Buffers.Binary;
+using System.Globalization;
+using ActorBroker.Core.Controller.Quorum;
+using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Format;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+using ActorBroker.Protocol.Records;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace ActorBroker.Controller.Quorum;
+
+/// <summary>Converts a voter's state and snapshot from and to the format of releases below <c>metadata.version</c> 10. There each was one
+/// file with one record batch, and <c>quorum-flushed</c> had the flushed end of the log.</summary>
+/// <remarks>Both conversions can be repeated after a crash: the old files count for as long as the old state exists.</remarks>
+internal static class OldVoterFiles
+{
+    private const string MarkName = "quorum-flushed";
+
+    /// <summary>The mark has two slots, each with the number of writes, the offset, and a CRC-32C of both.</summary>
+    private const int SlotBytes = sizeof(long) + sizeof(long) + sizeof(uint);
+
+    /// <summary>Converts the old files, if there are any. What is corrupt stays corrupt. The caller holds the folder's lock.</summary>
+    /// <exception cref="IOException">The disk has failed or is full.</exception>
+    public static void Upgrade(ILogFileSystem files, string folder)
+    {
+        string[] old = [.. new[] { VoterFile.StateName, VoterFile.SnapshotName, MarkName }.Select(name => Path.Combine(folder, name))];
+        if (!old.Any(files.FileExists)) return;
+        if (IsCurrent(files, folder)) Convert(files, folder);
+        foreach (var path in old.Where(files.FileExists))
+        {
+            files.DeleteFile(path);
+            files.FlushDirectory(folder);
+        }
+    }
+
+    /// <summary>Converts the files back for a rollback, and also the <see cref="VotersFile"/> beside the folder, even if the folder does
+    /// not exist. The earlier release will replace a journal that is damaged.</summary>
+    /// <remarks>It opens the journal, so it must run before the folder's log is converted back, and while nobody holds its lock.</remarks>
+    /// <exception cref="IOException">The journal is in use, or the disk has failed or is full.</exception>
+    /// <exception cref="InvalidDataException">The journal is too corrupt to be opened.</exception>
+    public static void Downgrade(ILogFileSystem files, string folder)
+    {
+        DowngradeVoters(files, Path.Combine(Path.GetDirectoryName(folder)!, VotersFile.FileName));
+        var state = VoterFile.State(files, folder);
+        var snapshot = VoterFile.Snapshot(files, folder);
+        if (!state.Exists && !snapshot.Exists) return;
+        if (!files.FileExists(Path.Combine(folder, VoterFile.StateName)))
+        {
+            using var store = VoterStore.Open(files, folder, static () => 0, NullLogger.Instance);
+            if (store.Load() is { } stored)
+            {
+                store.Flush();
+                Write(files, folder, stored);
+            }
+        }
+        snapshot.Delete();
+        state.Delete();
+        files.FlushDirectory(folder);
+    }
+
+    /// <summary>Returns the content of the snapshot if the old files count, without changing anything.</summary>
+    public static byte[]? ReadSnapshot(ILogFileSystem files, string folder) =>
+        IsCurrent(files, folder) ? Read(files, Path.Combine(folder, VoterFile.SnapshotName)) : null;
+
+    /// <returns>The content of an old file, or null if it is missing or corrupt.</returns>
+    public static byte[]? Read(ILogFileSystem files, string path)
+    {
+        var batch = files.FileExists(path) ? WholeFile.ReadUnlessCorrupt(files, path) : [];
+        if (!EntryBatch.HasValidCrc(batch)) return null;
+        using var records = RecordBatchReader.Open(batch, int.MaxValue);
+        foreach (var record in records) return record.Value.ToArray();
+        return null;
+    }
+
+    private static void DowngradeVoters(ILogFileSystem files, string path)
+    {
+        if (Envelope.Read(files, path, EnvelopeKind.Voters, salt: 0) is { } voters) Write(files, path, wire => wire.Raw(voters));
+    }
+
+    private static void Write(ILogFileSystem files, string path, Action<WireWriter> write)
+    {
+        using var batch = new RecordBatchBuilder();
+        batch.Append(timestampMs: 0, default, WireWriter.ToBytes(write));
+        WholeFile.Write(files, path, batch.Build(), durable: true);
+    }
+
+    /// <summary>True if the old files count. Without either state, the old one was lost.</summary>
+    private static bool IsCurrent(ILogFileSystem files, string folder) =>
+        files.FileExists(Path.Combine(folder, VoterFile.StateName)) || !VoterFile.State(files, folder).Exists;
+
+    private static void Convert(ILogFileSystem files, string folder)
+    {
+        var state = VoterFile.State(files, folder);
+        var snapshot = VoterFile.Snapshot(files, folder);
+        state.Delete(); // An interrupted conversion may have left them.
+        snapshot.Delete();
+        files.FlushDirectory(folder);
+
+        var content = Read(files, Path.Combine(folder, VoterFile.SnapshotName));
+        if (content is not null) snapshot.Write(wire => wire.Raw(content));
+        if (Read(files, Path.Combine(folder, VoterFile.StateName)) is not { } old)
+        {
+            state.WriteAsCorrupt();
+            return;
+        }
+        var meta = VoterStore.ReadMeta(old);
+        var flushed = ReadMark(files, Path.Combine(folder, MarkName));
+        var snapshotEnd = content is null ? Offset.Zero : VoterStore.ReadSnapshot(content).End;
+        // The old format did not record the epoch of the last entry, but it can't be higher than that of the vote.
+        if (flushed > Offset.Max(snapshotEnd, IntactEnd(files, folder))) meta = meta with { LostTail = new(meta.VotedEpoch, flushed) };
+        state.Write(wire => VoterMeta.Codec.Write(wire, meta));
+    }
+
+    /// <summary>Returns the offset after the last batch that is intact and has the offset of its place.</summary>
+    private static Offset IntactEnd(ILogFileSystem files, string folder)
+    {
+        var end = Offset.Zero;
+        foreach (var path in EntryBatch.SegmentsIn(files, Path.Combine(folder, VoterStore.Entries.ToString())))
+        {
+            var expected = BaseOffsetOf(path);
+            foreach (var batch in new RecordBatches(WholeFile.ReadUnlessCorrupt(files, path)))
+            {
+                expected += 1;
+                if (batch.Header.NextOffset == expected && EntryBatch.HasValidCrc(batch.Bytes)) end = expected;
+            }
+        }
+        return end;
+    }
+
+    private static Offset BaseOffsetOf(string segment) =>
+        long.TryParse(Path.GetFileName(segment).Split('.')[0], CultureInfo.InvariantCulture, out var offset) ? new(offset) : Offset.Zero;
+
+    private static Offset ReadMark(ILogFileSystem files, string path)
+    {
+        var slots = files.FileExists(path) ? WholeFile.ReadUnlessCorrupt(files, path) : [];
+        var newest = slots.Chunk(SlotBytes)
+            .Where(slot => slot.Length == SlotBytes && CrcOf(slot) == BinaryPrimitives.ReadUInt32BigEndian(slot.AsSpan(^sizeof(uint))))
+            .MaxBy(slot => BinaryPrimitives.ReadInt64BigEndian(slot));
+        return newest is null ? Offset.Zero : new(BinaryPrimitives.ReadInt64BigEndian(newest.AsSpan(sizeof(long))));
+    }
+
+    private static void WriteMark(ILogFileSystem files, string path, Offset flushed)
+    {
+        var slot = new byte[SlotBytes];
+        BinaryPrimitives.WriteInt64BigEndian(slot, 2); // An even write goes into the first slot.
+        BinaryPrimitives.WriteInt64BigEndian(slot.AsSpan(sizeof(long)), flushed.Value);
+        BinaryPrimitives.WriteUInt32BigEndian(slot.AsSpan(^sizeof(uint)), CrcOf(slot));
+        WholeFile.Write(files, path, slot, durable: true);
+    }
+
+    private static uint CrcOf(byte[] slot) => Crc32C.Compute(slot.AsSpan(..^sizeof(uint)));
+
+    private static void Write(ILogFileSystem files, string folder, StoredVoter stored)
+    {
+        if (stored.Snapshot is { } snapshot) Write(files, Path.Combine(folder, VoterFile.SnapshotName), snapshot.Write);
+        WriteMark(files, Path.Combine(folder, MarkName), stored.LogEnd);
+        var path = Path.Combine(folder, VoterFile.StateName);
+        // The old state can't say that something is missing, so that release must find it corrupt.
+        if (IntactMeta(stored) is { } meta) Write(files, path, wire => VoterMeta.Codec.Write(wire, meta with { Outline = null }));
+        else WholeFile.Write(files, path, [], durable: true);
+    }
+
+    /// <returns>Null if the voter has lost anything.</returns>
+    private static VoterMeta? IntactMeta(StoredVoter stored)
+    {
+        if (stored is not { Meta: { LostTail: null } meta, LostEnd: null }) return null;
+        try
+        {
+            var startup = new VoterStartup(BrokerId.None, stored, static () => UInt128.Zero);
+            return startup is { Forgotten: null, Log.IsIntact: true } ? meta : null;
+        }
+        catch (InvalidDataException)
+        {
+            return null; // Its snapshot is lost, or its log contradicts itself.
+        }
+    }
+}
