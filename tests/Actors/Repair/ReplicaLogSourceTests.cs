@@ -45,6 +45,8 @@ public sealed class ReplicaLogSourceTests
             var faulty = PartitionHealth.Healthy with { Faults = [new(Two, kind, new(7), new(9), IsAccepted: true)] };
             Assert.Equal(0, await CommittedOfEpoch3Async(behind with { Health = faulty }));
         }
+        var divergedElsewhere = PartitionHealth.Healthy with { Faults = [new(new(3), ReplicaFaultKind.Diverged, new(7), new(9))] };
+        Assert.Equal(0, await CommittedOfEpoch3Async(behind with { Health = divergedElsewhere }));
     }
 
     private static async Task<long> CommittedOfEpoch3Async(PartitionImage partition)

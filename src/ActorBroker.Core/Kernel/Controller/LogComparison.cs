@@ -50,7 +50,7 @@ internal sealed class LogComparison(PartitionImage partition)
                 .ThenBy(log => _health.Has(log.Replica, ReplicaFaultKind.UnfitToLead)),
         ];
         if (ranked.Exists(HasAllCommitted)) ranked = ranked.FindAll(HasAllCommitted);
-        if (ranked.Find(log => IsTrusted(log.Replica)) is { } trusted) ranked = ranked.FindAll(log => Contains(log, trusted, trusted.End));
+        if (ranked.Find(log => IsTrusted(log.Replica)) is { } trusted) ranked = ranked.FindAll(log => log.Contains(trusted, trusted.End));
         if (ranked.Find(log => log.IsDrained && IsTrusted(log.Replica)) is { } drained)
             ranked.RemoveAll(log => !log.IsDrained && (log.End < drained.End || (log.End == drained.End && !IsTrusted(log.Replica))));
         return [.. ranked.Where(log => log.LastEpoch == ranked[0].LastEpoch && log.End == ranked[0].End).Select(log => log.Replica)];
@@ -75,16 +75,6 @@ internal sealed class LogComparison(PartitionImage partition)
 
     private bool KnowsItsEnd(BrokerId replica) => !_health.Has(replica, ReplicaFaultKind.DiskReplaced | ReplicaFaultKind.RolledBack);
 
-    /// <summary>An unclean election has revoked what was committed in earlier epochs.</summary>
     private bool HasAllCommitted(LogPosition log) => _health.Positions.All(other =>
-        other.EpochAt(other.HighWatermark + -1) < partition.UncleanEpoch || Contains(log, other, other.HighWatermark));
-
-    /// <summary>Returns whether a log has the records that another one has below <paramref name="end"/>.</summary>
-    /// <remarks>A replica that has rebuilt its epochs from the batches misses an epoch that begins in a corrupt range. So within that
-    /// range, any epoch up to that of its next intact record may be the true one. Without such a record, the replica's epochs count as
-    /// they are, because nothing else would rule out a stale log.</remarks>
-    private bool Contains(LogPosition log, LogPosition other, Offset end) => log.Contains(other, end) || _health.Faults.Any(fault =>
-        fault.Is(other.Replica, ReplicaFaultKind.AnyCorruption) && fault.From < end && end <= fault.To && fault.To < other.End
-        && log.End >= end && log.LastEpoch >= other.EpochAt(end + -1) && log.Contains(other, fault.From)
-        && log.EpochAt(end + -1) <= other.EpochAt(fault.To));
+        partition.MayHaveRevoked(other.EpochAt(other.HighWatermark + -1)) || log.Contains(other, other.HighWatermark));
 }

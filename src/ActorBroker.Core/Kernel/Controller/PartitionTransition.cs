@@ -73,16 +73,17 @@ internal readonly ref struct PartitionTransition(MetadataImage image, TopicImage
 
         var lastLeader = !leader.IsNone ? BrokerId.None : before.Leader.IsNone ? before.LastLeader : before.Leader;
         var isNewEpoch = edit.NewLeaderEpoch || leader != before.Leader || before.Replicas.Except(replicas).Any();
-        var after = new PartitionImage(
-            before.Index, replicas, isr, leader, isNewEpoch ? before.LeaderEpoch.Next() : before.LeaderEpoch,
-            before.PartitionEpoch + 1)
+        var epoch = isNewEpoch ? before.LeaderEpoch.Next() : before.LeaderEpoch;
+        var after = new PartitionImage(before.Index, replicas, isr, leader, epoch, before.PartitionEpoch + 1)
         {
             Elr = elr,
             Adding = adding,
             Removing = removing,
             LastLeader = lastLeader,
             Offline = offline,
-            UncleanEpoch = isUnclean ? before.LeaderEpoch.Next() : before.UncleanEpoch,
+            UncleanEpoch = isUnclean ? before.LeaderEpoch.Next()
+                : !before.Health.Faults.IsEmpty && CompletesAcceptedLoss(before, replicas, isr.Remove(leader)) ? epoch
+                : before.UncleanEpoch,
             Health = health.IsHealthy ? PartitionHealth.Healthy : health with
             {
                 LastKnownElr = isUnclean || isr.Length >= least ? [] : health.LastKnownElr.RemoveAll(isr.Contains),
@@ -93,6 +94,13 @@ internal readonly ref struct PartitionTransition(MetadataImage image, TopicImage
         };
         return IsSame(before, after) && !edit.NewPartitionEpoch ? before : after;
     }
+
+    /// <summary>True if a diverged replica whose loss was accepted has rejoined as a follower, or is removed. Its fault then ends, but
+    /// other replicas may still have the records that it has given up.</summary>
+    private static bool CompletesAcceptedLoss(
+        PartitionImage before, ImmutableArray<BrokerId> replicas, ImmutableArray<BrokerId> inSyncFollowers) =>
+        before.Health.Faults.Any(fault => fault is { Kind: ReplicaFaultKind.Diverged, IsAccepted: true }
+            && (inSyncFollowers.Contains(fault.Replica) || !replicas.Contains(fault.Replica)));
 
     /// <summary>Removes the followers that would delay every commit, as far as <c>min.insync.replicas</c> allows: those with a stalled
     /// disk, and a leader that was just replaced as unreachable. The latter rejoins as soon as it fetches from its successor.</summary>

@@ -23,6 +23,9 @@ internal sealed record PartitionHealth(
 
     public bool IsHealthy => LastKnownElr.IsEmpty && Faults.IsEmpty && Positions.IsEmpty && Losses.IsEmpty;
 
+    /// <summary>True while a loss is being reported: the leader lacks records that were, or may have been, committed.</summary>
+    public bool HasLoss => !Losses.IsEmpty || Faults.Any(fault => fault.Kind is ReplicaFaultKind.Diverged);
+
     /// <summary>Returns whether the replica has a fault of any of these kinds.</summary>
     public bool Has(BrokerId replica, ReplicaFaultKind kinds) => Faults.Any(fault => fault.Is(replica, kinds));
 

@@ -63,8 +63,8 @@ internal sealed partial record PartitionImage(
     /// sync and can't lead.</summary>
     public ImmutableArray<BrokerId> Offline { get; init; } = [];
 
-    /// <summary>The leader epoch of the last unclean election, or none if there was no such election. Records of earlier epochs that the
-    /// elected leader does not have are lost.</summary>
+    /// <summary>The leader epoch in which committed records were last given up, by an unclean election or by a diverged replica whose loss
+    /// an operator had accepted. It is none if that has never happened. See <see cref="MayHaveRevoked"/>.</summary>
     public Epoch UncleanEpoch { get; init; } = Epoch.None;
 
     /// <summary>Faults, log positions and data loss. Events carry it as <see cref="IndexedHealth"/>.</summary>
@@ -82,6 +82,10 @@ internal sealed partial record PartitionImage(
     /// <summary>True if the partition refuses records with acks=all: it has no leader, or fewer in-sync replicas than
     /// <c>min.insync.replicas</c>.</summary>
     public bool IsUnwritable => Leader.IsNone || !Elr.IsEmpty;
+
+    /// <summary>True if committed records of this epoch may no longer be the partition's. Those that the leader lacks are lost, so a
+    /// replica's high watermark does not vouch for them, and a follower discards them.</summary>
+    public bool MayHaveRevoked(Epoch epoch) => epoch < UncleanEpoch;
 
     public bool IsMoving => !Adding.IsEmpty || !Removing.IsEmpty;
 

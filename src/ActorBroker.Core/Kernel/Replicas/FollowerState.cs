@@ -10,15 +10,8 @@ internal sealed class FollowerState : ReplicaState
     /// <summary>The follower has copied records in this leader epoch while the leader's log lacked tombstones below this offset.</summary>
     private Offset _acceptedRemovals;
 
-    /// <summary>The log end at the start of this leader epoch, or none after the log was truncated.</summary>
-    private Offset _initialEnd;
-
     internal FollowerState(ReplicaState previous, PartitionImage image, Offset logEnd)
-        : base(previous, image.LeaderEpoch, logEnd)
-    {
-        Leader = image.Leader;
-        _initialEnd = logEnd;
-    }
+        : base(previous, image.LeaderEpoch, logEnd) => Leader = image.Leader;
 
     /// <summary>The leader, or <see cref="BrokerId.None"/> while the partition has no leader.</summary>
     public BrokerId Leader { get; }
@@ -58,15 +51,9 @@ internal sealed class FollowerState : ReplicaState
     /// log, or it would keep their producer state, and a transaction that the leader has ended at those offsets would stay open.</summary>
     /// <param name="leaderStart">The leader's log start. Its leader epochs begin there, so it compares no earlier records.</param>
     /// <param name="lastEpoch">The epoch of this log's last record.</param>
-    /// <param name="uncleanEpoch">The epoch of the last unclean election, which may have revoked committed records.</param>
-    public bool HasUnverifiableTail(Offset leaderStart, Epoch lastEpoch, Epoch uncleanEpoch) =>
-        LogStart < LogEnd && LogEnd <= leaderStart && lastEpoch < LeaderEpoch && (HighWatermark < LogEnd || lastEpoch < uncleanEpoch);
-
-    /// <summary>Returns whether the leader epoch of this log's last batch may be corrupt, because the leader's next batch has a lower one.
-    /// The CRC does not cover the epoch, so recovery can't check the last batch if the epoch file is lost too.</summary>
-    /// <remarks>The leader's batch may be the corrupt one instead. So this is true for at most one batch in each leader epoch, and never
-    /// for a batch that the follower has copied in this epoch.</remarks>
-    public bool SuspectsLastBatch(Epoch lastEpoch, Epoch nextEpoch) => LogEnd == _initialEnd && nextEpoch < lastEpoch;
+    public bool HasUnverifiableTail(Offset leaderStart, Epoch lastEpoch, PartitionImage partition) =>
+        LogStart < LogEnd && LogEnd <= leaderStart && lastEpoch < LeaderEpoch
+        && (HighWatermark < LogEnd || partition.MayHaveRevoked(lastEpoch));
 
     /// <summary>Notes that the follower continues its log with a response that has these bounds.</summary>
     public void Accept(CompactionBounds leader)
@@ -106,14 +93,9 @@ internal sealed class FollowerState : ReplicaState
     public void Truncated(Offset end)
     {
         Invariant.Holds(end <= LogEnd);
-        _initialEnd = Offset.None;
         ReplaceLog(Offset.Min(LogStart, end), end, Offset.Min(HighWatermark, end));
     }
 
     /// <summary>Notes that all records were deleted, and that the follower copies the leader's log from its start.</summary>
-    public void Restarted(Offset start)
-    {
-        _initialEnd = Offset.None;
-        ReplaceLog(start, start, start);
-    }
+    public void Restarted(Offset start) => ReplaceLog(start, start, start);
 }

@@ -12,7 +12,7 @@ internal sealed class ReplicaLogSource(IFetchSource connection, TopicId topic, P
     private const int MaxBytes = 1 << 20;
 
     /// <summary>After these faults, a replica's high watermark may cover records that the partition has replaced.</summary>
-    private const ReplicaFaultKind OtherHistory = ReplicaFaultKind.Diverged | ReplicaFaultKind.Truncated | ReplicaFaultKind.RolledBack;
+    private const ReplicaFaultKind OtherHistory = ReplicaFaultKind.Truncated | ReplicaFaultKind.RolledBack;
 
     public async Task<SourceBatches?> ReadAsync(Offset from)
     {
@@ -26,7 +26,7 @@ internal sealed class ReplicaLogSource(IFetchSource connection, TopicId topic, P
             switch (head.ErrorCode)
             {
                 case ErrorCode.None when batches.Length > 0:
-                    return new(from, batches, MayBeRevoked(batches) ? Offset.Zero : head.HighWatermark);
+                    return new(from, batches, VouchesFor(batches) ? head.HighWatermark : Offset.Zero);
                 case ErrorCode.OffsetOutOfRange when head.LogStartOffset > from:
                     from = head.LogStartOffset;
                     break;
@@ -43,13 +43,13 @@ internal sealed class ReplicaLogSource(IFetchSource connection, TopicId topic, P
 
     public override string ToString() => $"broker {replica}";
 
-    /// <summary>A replica outside of the ISR may have committed records that an unclean election or a loss has revoked. Its other committed
-    /// records are the partition's, and may be the only copy that is left.</summary>
-    private bool MayBeRevoked(byte[] batches)
+    /// <summary>A replica outside of the ISR may have committed records that a loss has revoked. Its other committed records are the
+    /// partition's, and may be the only copy that is left.</summary>
+    private bool VouchesFor(byte[] batches)
     {
-        if (partition.Isr.Contains(replica)) return false;
-        if (!partition.Health.Losses.IsEmpty || partition.Health.Has(replica, OtherHistory)) return true;
-        return !RecordBatchHeader.TryRead(batches, out var first) || first.LeaderEpoch < partition.UncleanEpoch;
+        if (partition.Isr.Contains(replica)) return true;
+        if (partition.Health.HasLoss || partition.Health.Has(replica, OtherHistory)) return false;
+        return RecordBatchHeader.TryRead(batches, out var first) && !partition.MayHaveRevoked(first.LeaderEpoch);
     }
 
     /// <summary>Accepted offsets are given up if no replica has them. A storage error does not show that, because it may pass, unless the

@@ -10,10 +10,8 @@ namespace ActorBroker.Replicas;
 
 /// <summary>Applies the leader's fetch responses to the log of a follower, in one leader epoch: appends records, and truncates the log
 /// where it diverges from the leader's. The fetcher sends the next response when the current response is processed.</summary>
-/// <param name="uncleanEpoch">The leader epoch of the last unclean election, or none if there was no such election.</param>
 internal sealed class FollowerAppends(
-    ReplicaEnvironment environment, LocalReplica replica, FollowerState follower, ReplicaDisk disk, ReplicaHealth health,
-    Epoch uncleanEpoch)
+    ReplicaEnvironment environment, LocalReplica replica, FollowerState follower, ReplicaDisk disk, ReplicaHealth health)
 {
     /// <summary>A response whose records are in the log but not yet flushed (<c>flush.messages</c>).</summary>
     private FetchedPartition? _unflushed;
@@ -124,7 +122,7 @@ internal sealed class FollowerAppends(
             Restart(fetched);
             return;
         }
-        if (follower.HasUnverifiableTail(fetched.LogStart, PartitionLog.LastEpoch, uncleanEpoch))
+        if (follower.HasUnverifiableTail(fetched.LogStart, PartitionLog.LastEpoch, health.Image))
         {
             Log.RestartsLog(environment.Log, replica.Partition, follower.LogEnd, fetched.LogStart, follower.Leader);
             Restart(fetched);
@@ -164,34 +162,10 @@ internal sealed class FollowerAppends(
         if (!PartitionLog.TryStageFromLeader(fetched.Records, environment.NowMs))
         {
             Log.InvalidFetchedRecords(environment.Log, replica.Partition, fetched.FetchOffset, follower.Leader);
-            if (MustDropLastBatch(fetched)) DropLastBatch(fetched);
-            else Processed(fetched, succeeded: false);
+            Processed(fetched, succeeded: false);
             return;
         }
         disk.Write(failure => Written(fetched, failure));
-    }
-
-    /// <summary>A replica in the ISR or ELR keeps the batch, because an election relies on its log. It can't catch up, so the leader soon
-    /// removes it from the ISR. It leaves the ELR only when enough other replicas are in sync, or after an unclean stop.</summary>
-    private bool MustDropLastBatch(FetchedPartition fetched) =>
-        RecordBatchHeader.TryRead(fetched.Records.Span, out var next)
-        && follower.SuspectsLastBatch(PartitionLog.LastEpoch, next.LeaderEpoch)
-        && !health.IsEligibleLeader
-        && !health.MustKeepForRepair(new(follower.LogEnd + -1, follower.LogEnd));
-
-    /// <summary>The next fetch copies the batch again from the leader.</summary>
-    private void DropLastBatch(FetchedPartition fetched)
-    {
-        Log.DropsLastBatch(environment.Log, replica.Partition, follower.LogEnd, PartitionLog.LastEpoch, follower.Leader);
-        Truncate(fetched, () => PartitionLog.TruncateTo(follower.LogEnd + -1, environment.NowMs), () =>
-        {
-            // After a power cut, this replica's own high watermark may be too low.
-            var highWatermark = Offset.Max(follower.HighWatermark, Offset.Min(fetched.HighWatermark, follower.LogEnd));
-            var committed = new OffsetRange(PartitionLog.LogEndOffset, highWatermark);
-            if (!committed.IsEmpty) health.ReportDropped(committed);
-            follower.Truncated(PartitionLog.LogEndOffset);
-            Processed(fetched, succeeded: true);
-        });
     }
 
     private void Written(FetchedPartition fetched, Exception? failure)
@@ -254,20 +228,18 @@ internal sealed class FollowerAppends(
         }
         var discardsCommitted = follower.DiscardsCommitted(end, PartitionLog.Config.CleanupCompact ? fetched.Diverging.EndOffset : null);
         var committed = new OffsetRange(Offset.Max(end, follower.LogStart), follower.HighWatermark);
-        if (health.MustKeepForRepair(new(end, follower.LogEnd))
-            || (discardsCommitted && !health.MayDiscard(committed, PartitionLog.Epochs.At(committed.To + -1))))
+        if (discardsCommitted && !health.Image.MayHaveRevoked(PartitionLog.Epochs.At(committed.To + -1)) && health.MustKeep(committed))
         {
             Processed(fetched, succeeded: false);
             return;
         }
         Log.Truncates(
             environment.Log, replica.Partition, follower.LogEnd, end, follower.HighWatermark, follower.Leader, follower.LeaderEpoch);
-        var lastEpoch = PartitionLog.LastEpoch;
         var logEnd = PartitionLog.LogEndOffset;
         var highWatermark = follower.HighWatermark;
         // The high watermark lags, so after an unclean election the records above it may have been committed too. Other uncommitted
         // records are truncated at any change of leaders, which is no loss.
-        var isLoss = discardsCommitted || lastEpoch < uncleanEpoch;
+        var isLoss = discardsCommitted || health.Image.MayHaveRevoked(PartitionLog.LastEpoch);
         Truncate(fetched, () => PartitionLog.TruncateTo(end, environment.NowMs, quarantines: isLoss), () =>
         {
             var wanted = new OffsetRange(PartitionLog.LogEndOffset, Offset.Min(end, highWatermark));

@@ -43,11 +43,6 @@ internal static partial class Log
         + "log")]
     public static partial void InvalidFetchedRecords(ILogger log, TopicPartition partition, Offset from, BrokerId leader);
 
-    [LoggerMessage(2054, LogLevel.Warning,
-        "{Partition}: the last batch, before offset {LogEnd}, has leader epoch {Epoch}, but the next batch from broker {Leader} has a "
-        + "lower one. The replica will fetch the last batch again. Check the health of both disks")]
-    public static partial void DropsLastBatch(ILogger log, TopicPartition partition, Offset logEnd, Epoch epoch, BrokerId leader);
-
     [LoggerMessage(2011, LogLevel.Information,
         "{Partition}: truncating the log from end offset {LogEnd} to {End}, because it diverges there from the log of broker {Leader}, "
         + "the leader of epoch {Epoch}; high watermark {HighWatermark}")]
@@ -143,10 +138,6 @@ internal static partial class Log
         "{Partition}: leader {Leader} is missing committed offsets {Offsets}, although there was no unclean election. This replica will "
         + "keep them and stop following. See 'actorbroker cluster status'")]
     public static partial void KeepsCommitted(ILogger log, TopicPartition partition, OffsetRange offsets, BrokerId leader);
-
-    [LoggerMessage(2053, LogLevel.Warning,
-        "{Partition}: postponing the truncation of offsets {Offsets} until leader {Leader} has repaired its corrupt records there")]
-    public static partial void KeepsForRepair(ILogger log, TopicPartition partition, OffsetRange offsets, BrokerId leader);
 
     [LoggerMessage(2101, LogLevel.Warning, "Fetching from broker {Leader} failed; retrying: {Cause}")]
     public static partial void FetchFails(ILogger log, string cause, BrokerId leader);

@@ -150,7 +150,7 @@ internal sealed partial class ReplicaActor
 
     private void Follow(FollowerState follower)
     {
-        _followerAppends = new FollowerAppends(_environment, _replica!, follower, _disk!, _health!, _assigned!.Image.UncleanEpoch);
+        _followerAppends = new FollowerAppends(_environment, _replica!, follower, _disk!, _health!);
         _followerAppends.Start(IsThrottled);
     }
 

@@ -33,9 +33,6 @@ internal sealed class ReplicaHealth
 
     private bool _hasRequestedRebuild;
 
-    /// <summary>The last result of <see cref="MustKeepForRepair"/>, so that retries are not logged.</summary>
-    private bool _keepsForRepair;
-
     public ReplicaHealth(ReplicaEnvironment environment, LocalReplica replica, ReplicaDisk disk, Replica.Assign assigned)
     {
         _environment = environment;
@@ -63,8 +60,8 @@ internal sealed class ReplicaHealth
     /// come.</summary>
     public bool LacksProducerState => PartitionLog.Damage.IsStale && _assigned.Image.Replicas.Length > 1;
 
-    /// <summary>True if the controller relies on this replica to have all committed records.</summary>
-    public bool IsEligibleLeader => _assigned.Image.Isr.Contains(Self) || _assigned.Image.Elr.Contains(Self);
+    /// <summary>The controller's latest record of the partition.</summary>
+    public PartitionImage Image => _assigned.Image;
 
     private PartitionLog PartitionLog => _disk.PartitionLog!;
 
@@ -112,33 +109,19 @@ internal sealed class ReplicaHealth
         Report(OfLog, FaultsOfLog());
     }
 
-    /// <summary>Returns whether the follower must postpone a truncation, because the leader's copy of these offsets is corrupt.</summary>
-    /// <remarks>A leader that has rebuilt its epochs from the batches misses an epoch that lies in a corrupt range, so these records may
-    /// only seem to diverge. Waiting costs nothing, because the follower can't fetch past that range until it is repaired.</remarks>
-    public bool MustKeepForRepair(OffsetRange truncated)
+    /// <summary>Returns whether the follower must keep committed records that its leader lacks, and reports them. It must until an
+    /// operator has accepted their loss.</summary>
+    public bool MustKeep(OffsetRange committed)
     {
-        var leader = _assigned.Image.Leader;
-        var mustKeep = _assigned.Image.Health.Faults.Any(
-            fault => fault.Is(leader, ReplicaFaultKind.AnyCorruption) && !fault.IsAccepted && RangeOf(fault).Overlaps(truncated));
-        if (mustKeep && !_keepsForRepair) Log.KeepsForRepair(_environment.Log, _replica.Partition, truncated, leader);
-        _keepsForRepair = mustKeep;
-        return mustKeep;
-    }
-
-    /// <summary>Decides whether the follower may discard these committed records, and reports a fault if not.</summary>
-    /// <param name="epoch">The leader epoch of the last of them.</param>
-    public bool MayDiscard(OffsetRange committed, Epoch epoch)
-    {
-        if (epoch < _assigned.Image.UncleanEpoch) return true;
         var accepted = Recorded(ReplicaFaultKind.Diverged).Where(fault => fault.IsAccepted).Select(RangeOf).ToList();
-        if (accepted.Exists(range => range.From <= committed.From)) return true;
+        if (accepted.Exists(range => range.From <= committed.From)) return false;
         // The leader lacks more than the operator has given up, so the larger range needs a new report and a new decision.
         if (accepted.Exists(range => range == _diverged)) _diverged = null;
-        if (_diverged is not null) return false;
+        if (_diverged is not null) return true;
         Log.KeepsCommitted(_environment.Log, _replica.Partition, committed, _assigned.Image.Leader);
         _diverged = committed;
         Report(OfLog, FaultsOfLog());
-        return false;
+        return true;
     }
 
     /// <summary>Reports the log's position if the partition has no leader and needs it. The log must not change in this leader
@@ -146,7 +129,7 @@ internal sealed class ReplicaHealth
     public void ReportPosition(Offset highWatermark)
     {
         var image = _assigned.Image;
-        if (!image.Leader.IsNone || IsEligibleLeader) return;
+        if (!image.Leader.IsNone || image.Isr.Contains(Self) || image.Elr.Contains(Self)) return;
         if (image.Replicas.Length == 1 && !image.Health.Has(Self, ReplicaFaultKind.AnyIncomplete)) return;
         var epochs = PartitionLog.Epochs.Entries.TakeLast(LogPosition.MaxEpochs).Select(e => new EpochBoundary(e.Epoch, e.StartOffset));
         var position = new LogPosition(Self, PartitionLog.LogEndOffset, highWatermark, [.. epochs]);

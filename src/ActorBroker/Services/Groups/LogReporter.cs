@@ -67,9 +67,6 @@ internal sealed class LogReporter : ReceiveActor, IWithTimers
         Update(_parts.Metadata.Current);
     }
 
-    private static bool HasLoss(PartitionImage partition) =>
-        !partition.Health.Losses.IsEmpty || partition.Health.Faults.Any(fault => fault.Kind is ReplicaFaultKind.Diverged);
-
     private void Update(MetadataImage image)
     {
         if (image.Version <= _image.Version) return;
@@ -85,7 +82,7 @@ internal sealed class LogReporter : ReceiveActor, IWithTimers
     /// <returns>True if the partition has a loss to report.</returns>
     private bool Update(TopicIdPartition log, PartitionImage partition)
     {
-        if (HasLoss(partition) && partition.Replicas.Contains(_parts.Options.Id))
+        if (partition.Health.HasLoss && partition.Replicas.Contains(_parts.Options.Id))
             _losses[log] = new(partition.Health.Losses is [.., var last] ? last.From : Offset.None, Until: null);
         else if (_losses.TryGetValue(log, out var loss) && loss.Until is null) _losses[log] = loss with { Until = Now + AfterAcceptance };
         else return false;

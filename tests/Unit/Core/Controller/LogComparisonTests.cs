@@ -179,6 +179,26 @@ public sealed class LogComparisonTests
         Assert.Empty(Partition.Health.Faults);
     }
 
+    /// <summary>Broker 1 is down meanwhile, and has the same records as the diverged broker 2.</summary>
+    [Fact]
+    public void Records_that_a_diverged_replica_has_given_up_stay_revoked()
+    {
+        _cluster.Change(1, BrokerChange.Fence);
+        _cluster.ReportFault(2, "t", ReplicaFaultKind.Diverged, from: 50, to: 100);
+        _cluster.ReportPosition(0, "t", end: 60, highWatermark: 60, (0, 0), (1, 50));
+        _cluster.ReportPosition(2, "t", end: 100, highWatermark: 100, (0, 0));
+        _cluster.Do(new ControllerCommand.EndLogComparisons());
+        Assert.Equal(0, Partition.Leader.Value);
+        _cluster.Do(new ControllerCommand.AcceptDataLoss([new("t", 0)]));
+        Assert.False(Partition.MayHaveRevoked(Epoch.Zero)); // Until then, the replica may discard only the accepted offsets.
+
+        _cluster.Alter("t", 0, 2);
+
+        Assert.True(Partition.Health.IsHealthy);
+        Assert.True(Partition.MayHaveRevoked(Epoch.Zero));
+        Assert.False(Partition.MayHaveRevoked(Partition.LeaderEpoch));
+    }
+
     [Fact]
     public void A_reassignment_removes_no_replica_while_all_that_stay_are_corrupt()
     {

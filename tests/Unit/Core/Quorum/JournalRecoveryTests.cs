@@ -40,6 +40,30 @@ public sealed class JournalRecoveryTests
     }
 
     [Fact]
+    public void A_recovery_from_a_corrupt_journal_keeps_the_entries_before_the_first_corrupt_one()
+    {
+        _quorum.Reach(_old, 0, 1, 2);
+        _quorum.Append(_old, "corrupt");
+        _quorum.Append(_old, "not decodable, and discarded");
+        _quorum.Nodes[0].Corrupt(2);
+        var recovery = new JournalRecovery(new(0), _quorum.Nodes[0].Voter, intact: []);
+        Assert.Equal((new Offset(2), 3), (recovery.IntactEnd, recovery.Image.Topics.Count));
+
+        _quorum.Nodes[0].Recover(5);
+        Assert.Null(_quorum.Nodes[0].Voter.Damage);
+        Assert.True(_quorum.Win(_quorum.CandidateOn(0, 0)));
+    }
+
+    [Fact]
+    public void A_journal_with_a_corrupt_snapshot_is_not_recovered()
+    {
+        _quorum.Reach(_old, 0, 1, 2);
+        _quorum.Compact(_old, _old.End, "state");
+        _quorum.Nodes[0].CorruptSnapshot();
+        Assert.Throws<InvalidDataException>(() => new JournalRecovery(new(0), _quorum.Nodes[0].Voter, intact: []));
+    }
+
+    [Fact]
     public void The_temporary_queues_of_lost_brokers_are_deleted()
     {
         _quorum.Nodes[0].Recover(5);

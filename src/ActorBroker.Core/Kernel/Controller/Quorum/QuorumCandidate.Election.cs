@@ -47,10 +47,12 @@ internal sealed partial class QuorumCandidate
         {
             if (_journals.Any(other => JournalId.Replaces(other, journal.Key))) continue;
             var newest = journal.OrderByDescending(v => v.Tail.LastEpoch).ThenByDescending(v => v.Tail.End.Value).ThenBy(IsCorrupt).First();
+            if (!IsOwn(newest.Voters!)) continue;
             var merge = IsCorrupt(newest) ? Merge(newest, journal, now) : null;
+            // A merged log may end before the newest voters. They may still have the entry that it lacks.
             var voters = merge?.Log.Voters ?? newest.Voters!;
-            if (!IsOwn(voters)) continue;
-            RequestVotes(voters.Addresses([.. _voters.Values.Select(v => v.Address)]), now);
+            foreach (var set in new[] { newest.Voters!, voters })
+                RequestVotes(set.Addresses([.. _voters.Values.Select(v => v.Address)]), now);
             // A disk that does not count gives no vote. The candidate may still copy its log, because leaders wrote that log.
             if (votes.Count(v => voters.Counts(v.Voter.Id, v.Voter.Disk, v.Voter.IsConfirmed) && Supports(v)) < voters.Majority) continue;
             if (now < AwaitsAllVotesUntil && voters.Disks.Keys.Any(id => _voters[id].Vote is null)) return;

@@ -77,8 +77,7 @@ internal abstract record QuorumResponse(VoterInfo Voter, Epoch Epoch, long Numbe
     /// <summary>Null if the voter's journal is intact.</summary>
     public virtual VoterDamage? Damage { get; init; }
 
-    /// <param name="Voters">The newest voters in the voter's log, or null if the log is empty. Corrupt entries may hide
-    /// newer ones.</param>
+    /// <param name="Voters">The newest voters in the voter's log, or null if the log is empty.</param>
     [Message("answer:voted")]
     public sealed record Voted(VoterInfo Voter, Epoch Epoch, long Number, LogTail Tail, VoterSet? Voters)
         : QuorumResponse(Voter, Epoch, Number)

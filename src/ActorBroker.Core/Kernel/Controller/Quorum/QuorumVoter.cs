@@ -85,7 +85,7 @@ internal sealed class QuorumVoter
     public QuorumSnapshot? Snapshot => _log.Snapshot;
 
     /// <summary>The newest voters in the log, committed or not, or null if the log is empty.</summary>
-    public VoterSet? Voters => _log.Voters ?? (_log.IsIntact ? null : Meta.Outline?.Voters);
+    public VoterSet? Voters => VotersWith(Meta);
 
     /// <summary>The entries after the snapshot, committed or not.</summary>
     public ImmutableArray<QuorumEntry> Entries => _log.Between(_log.Start, _log.End);
@@ -275,15 +275,18 @@ internal sealed class QuorumVoter
         if (Outlined(Meta) is var outlined && outlined != Meta) Save(outlined);
     }
 
-    /// <summary>Returns the state that fits the log. It changes only with the epoch, the snapshot, and the end of a repair.</summary>
+    /// <summary>Returns the state that fits the log. It changes only with the epoch, the voters or the snapshot, and after a loss.</summary>
     private VoterMeta Outlined(VoterMeta meta)
     {
         if (meta.LostTail?.IsNewerThan(Tail) == false) meta = meta with { LostTail = null };
-        var isCurrent = meta.Outline is { } outline && outline.LastEpoch == Tail.LastEpoch && outline.Snapshot?.End == Snapshot?.End;
-        return isCurrent || (_log.Voters ?? meta.Outline?.Voters) is not { } voters
-            ? meta
-            : meta with { Outline = new(Tail.LastEpoch, voters, Snapshot?.WithoutState()) };
+        if ((VotersWith(meta) ?? meta.Outline?.Voters) is not { } voters) return meta;
+        var isCurrent = meta.Outline is { } outline && outline.LastEpoch == Tail.LastEpoch && outline.Snapshot?.End == Snapshot?.End
+            && outline.Voters.IsSameAs(voters);
+        return isCurrent ? meta : meta with { Outline = new(Tail.LastEpoch, voters, Snapshot?.WithoutState()) };
     }
+
+    /// <summary>A corrupt entry may have had the newest voters.</summary>
+    private VoterSet? VotersWith(VoterMeta meta) => _log.FirstCorrupt() is null ? _log.Voters : meta.Outline?.Voters ?? _log.Voters;
 
     private void Commit(Offset committed)
     {

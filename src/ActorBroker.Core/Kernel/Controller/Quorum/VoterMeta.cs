@@ -28,6 +28,6 @@ internal sealed partial record VoterMeta(UInt128 Disk, Epoch VotedEpoch, Candida
 /// <summary>What a voter must know about its log even if the log or the snapshot is corrupt. It is stored after the change that it
 /// describes, and before that change is acknowledged.</summary>
 /// <param name="LastEpoch">The epoch of the log's tail. The log is never older, and no later entry has been acknowledged.</param>
-/// <param name="Voters">The newest voters when the outline was stored.</param>
+/// <param name="Voters">The newest voters in the log.</param>
 /// <param name="Snapshot">The snapshot without its state, or null if there is none.</param>
 internal sealed record LogOutline(Epoch LastEpoch, VoterSet Voters, QuorumSnapshot? Snapshot);

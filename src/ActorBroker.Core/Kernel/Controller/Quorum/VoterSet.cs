@@ -73,6 +73,8 @@ internal sealed class VoterSet(UInt128 journal, ImmutableSortedDictionary<Broker
 
     public bool Contains(BrokerId id, UInt128 disk) => Disks.TryGetValue(id, out var known) && known.Disk == disk;
 
+    public bool IsSameAs(VoterSet other) => other == this || (Journal == other.Journal && Disks.SequenceEqual(other.Disks));
+
     /// <summary>True if the votes and acknowledgements of this disk count towards a majority.</summary>
     /// <param name="isConfirmed">The value of this flag in the voter's answer.</param>
     public bool Counts(BrokerId id, UInt128 disk, bool isConfirmed) =>

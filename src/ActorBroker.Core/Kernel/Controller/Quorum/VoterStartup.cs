@@ -43,8 +43,7 @@ internal sealed class VoterStartup
         _stored = stored;
         RestoreSnapshot();
         RestoreEntries();
-        // A voter stores its vote before it accepts entries or a snapshot of that epoch.
-        Meta = stored.Meta is { } meta && meta.VotedEpoch >= Log.Tail.LastEpoch ? WithLostTail(meta, newDisk) : WithoutVotes(self, newDisk);
+        Meta = stored.Meta is { } meta && !IsOlderThanLog(meta) ? WithLostTail(meta, newDisk) : WithoutVotes(self, newDisk);
     }
 
     public QuorumLog Log { get; } = new();
@@ -91,6 +90,10 @@ internal sealed class VoterStartup
             ? entry.Epoch == Log.Tail.LastEpoch
             : entry.Epoch >= Log.Tail.LastEpoch;
     }
+
+    /// <summary>A voter stores its vote before it accepts entries or a snapshot of that epoch. A state that has replaced a lost one has no
+    /// such vote, but an outline.</summary>
+    private bool IsOlderThanLog(VoterMeta meta) => meta.VotedEpoch < Log.Tail.LastEpoch && !(meta.Outline?.LastEpoch >= Log.Tail.LastEpoch);
 
     private VoterMeta WithLostTail(VoterMeta meta, Func<UInt128> newDisk)
     {

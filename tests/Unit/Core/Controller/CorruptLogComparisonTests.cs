@@ -4,18 +4,18 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Tests.Unit.Core.Controller;
 
-/// <summary>A power cut has corrupted the offsets 180 to 189 of broker 2 together with its epoch checkpoint.</summary>
-public sealed class RebuiltEpochsTests
+/// <summary>The offsets 180 to 189 of broker 2 are corrupt. It still knows their epochs.</summary>
+public sealed class CorruptLogComparisonTests
 {
     private static readonly BrokerId Intact = new(1);
     private static readonly BrokerId Corrupt = new(2);
 
     [Fact]
     public void An_epoch_that_begins_in_a_corrupt_range_does_not_make_the_longer_log_diverge() =>
-        Assert.Equal(Intact, Best(Position(Intact, end: 196, (2, 180)), Position(Corrupt, end: 191, (2, 190))));
+        Assert.Equal(Intact, Best(Position(Intact, end: 196, (2, 180)), Position(Corrupt, end: 191, (2, 180))));
 
     [Fact]
-    public void An_epoch_above_that_of_the_next_intact_record_still_proves_a_stale_log() =>
+    public void A_higher_epoch_within_the_corrupt_range_proves_a_stale_log() =>
         Assert.Equal(Corrupt, Best(Position(Intact, end: 196, (2, 180)) with { HighWatermark = new(180) }, Position(Corrupt, end: 191)));
 
     [Fact]
