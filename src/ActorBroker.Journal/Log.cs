@@ -68,4 +68,24 @@ internal static partial class Log
     [LoggerMessage(1041, LogLevel.Warning,
         "Other users may be able to read {Count} logs in {Directory}. Make this process's user their owner, on a disk with permissions")]
     public static partial void LogsStayReadable(ILogger logger, int count, string directory);
+
+    [LoggerMessage(1060, LogLevel.Warning,
+        "Both copies of the superblock in {Directory} are corrupt or missing; rebuilding it from meta.properties and the logs")]
+    public static partial void SuperblockLost(ILogger logger, string directory);
+
+    [LoggerMessage(1061, LogLevel.Warning, "A copy of the superblock in {Directory} is corrupt or missing; writing it again")]
+    public static partial void SuperblockRepaired(ILogger logger, string directory);
+
+    [LoggerMessage(1070, LogLevel.Information,
+        "Converting {Directory} from the format of an earlier release. This reads all records of its {Partitions} partition(s)")]
+    public static partial void Converting(ILogger logger, string directory, int partitions);
+
+    [LoggerMessage(1071, LogLevel.Information, "Converting {Directory}: {Percent}% done")]
+    public static partial void ConversionProgress(ILogger logger, string directory, long percent);
+
+    [LoggerMessage(1072, LogLevel.Information, "{Directory} now has the current format")]
+    public static partial void Converted(ILogger logger, string directory);
+
+    [LoggerMessage(1073, LogLevel.Warning, "{File} is corrupt; converting the directory without it")]
+    public static partial void OldFileCorrupt(ILogger logger, string file);
 }

@@ -1,40 +1,35 @@
 using System.Collections.Concurrent;
-using System.Globalization;
-using ActorBroker.Journal.Checkpoints;
 using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Format;
 using ActorBroker.Journal.Integrity;
+using ActorBroker.Journal.Migration;
 using ActorBroker.Protocol;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Journal.Directories;
 
 /// <summary>
-/// One of a broker's data directories (<c>log.dirs</c>): a subdirectory for each partition, their checkpoints, and <c>meta.properties</c>.
-/// One process at a time may have it open. The class is thread-safe, because logs are opened and recovered in parallel.
+/// One of a broker's data directories (<c>log.dirs</c>): a <see cref="Directories.Superblock"/>, and a folder for each partition that has
+/// been written. One process at a time may have it open. The class is thread-safe, because logs are opened and recovered in parallel.
 /// </summary>
-internal sealed partial class LogDirectory : IDisposable
+internal sealed class LogDirectory : IDisposable
 {
-    private const string LockFile = ".lock";
+    private const string Renaming = "Renaming a partition directory in";
 
     private readonly ILogFileSystem _files;
     private readonly ILogger _logger;
     private readonly IDisposable _lock;
-    private readonly DirectoryCheckpoints _checkpoints;
-    private readonly BootMark? _boot;
-    private readonly NewerCopies _newer;
     private readonly PartitionFolders _folders;
     private readonly DeferredChanges _deferred;
+    private readonly DeletedFolders _deleted;
+
+    /// <summary>Copies and removes folders, which may take long.</summary>
+    private readonly BackgroundWork _folderWork;
+
+    /// <summary>Writes the reserve and the scrubber's schedule, which must not wait for <see cref="_folderWork"/>.</summary>
+    private readonly BackgroundWork _fileWork;
     private readonly ConcurrentDictionary<TopicPartition, FoundPartition> _unopened = new();
     private readonly ConcurrentDictionary<TopicPartition, PartitionLog> _logs = new();
-
-    /// <summary>The logs whose opening has begun and not succeeded. Recovery may have emptied their indexes, so they are no longer
-    /// clean.</summary>
-    private readonly ConcurrentDictionary<TopicPartition, bool> _halfOpened = new();
-
-    // Work in the background holds one of these locks while it changes files, and closing the directory waits for both.
-    private readonly Lock _whileRemoving = new();
-    private readonly Lock _whileChecking = new();
-    private volatile bool _isClosed;
 
     private LogDirectory(ILogFileSystem files, string path, DirectoryOwner owner, ILogger logger, IDisposable held)
     {
@@ -42,47 +37,43 @@ internal sealed partial class LogDirectory : IDisposable
         Path = path;
         _logger = logger;
         _lock = held;
-        Identity = Claim(owner);
-        var mark = CleanShutdownMark.ReadAndDelete(files, path);
-        WasClosedCleanly = mark is not null;
-        ClosedInEpoch = mark ?? -1;
-        _boot = owner.IsNested ? null : new(files, path);
-        _checkpoints = new(files, path, logger);
-        _newer = new(files, path);
-        _folders = new(path, MetaProperties.IgnoresCase(files, path));
-        _deferred = new(logger);
         Reserve = new(files, path);
-        var folders = files.List(path).Where(entry => entry.IsDirectory).Select(entry => entry.Name).ToArray();
-        foreach (var folder in folders)
-        {
-            if (!PartitionFolderName.TryParse(folder, out var partition)) continue;
-            var directory = System.IO.Path.Combine(path, folder);
-            _folders.Add(partition, folder);
-            if (TopicOf(directory) is { } topic) _unopened[partition] = new(partition, topic, directory);
-        }
-        // The last process may have stopped between the removal and the next checkpoint.
-        var copied = FutureFolders().Select(CompletedIn).ToHashSet();
-        foreach (var folder in folders)
-            if (PartitionFolderName.TryParseRemoved(folder, out var partition) && !_unopened.ContainsKey(partition)
-                && !copied.Contains(partition))
-                _checkpoints.Remove(partition);
-        Found = [.. _unopened.Values];
-        Vanished = _checkpoints.Partitions().Except(_unopened.Keys).ToHashSet();
-        // Without its recovery points, the directory can't notice that a log has lost its end, so it vouches for none of them.
-        if (!Found.All(found => _checkpoints.Knows(found.Partition))) ClosedInEpoch = -1;
-        Reserve.ReleaseIfFull(); // The start of a broker writes to the controller's journal.
-        RenewBootMarkIfRecovered();
+        Reserve.ReleaseIfFull(); // The start of a broker writes to the superblock and to the controller's journal.
+        var identity = DirectoryOwnership.Claim(files, path, owner);
+        new DirectoryUpgrade(files, path, logger).Run(identity);
+        var isNew = !files.FileExists(MetaProperties.PathIn(path));
+        Superblock = new(files, path, new(identity) { Generation = identity.DirectoryId == owner.NewDirectoryId ? 0 : null }, logger);
+        if (!Superblock.WasFound && !isNew) Log.SuperblockLost(logger, path);
+        var closedInEpoch = Superblock.Current.ClosedInEpoch;
+        Superblock.Edit(state => state with { Identity = identity, ClosedInEpoch = null });
+        // A mark of a clean stop that stays is harmless: it has an epoch that the next registration replaces.
+        if (Superblock.WasFound || !isNew) UnlessDiskIsFull("Writing the superblock", SaveIdentity);
+        else SaveIdentity();
+
+        _folders = new(files, path);
+        _deferred = new(logger);
+        _folderWork = new(path);
+        _fileWork = new(path);
+        _deleted = new(files, path, Superblock, _folderWork);
+        Incoming = new(files, path, _folders, Superblock, _deferred, _folderWork);
+        Found = DirectoryInventory.Take(files, path, _folders, Superblock);
+        foreach (var found in Found) _unopened[found.Partition] = found;
+        var entries = Superblock.Current.Partitions;
+        Vanished = entries.Where(entry => entry.Value.CopyFolder is null && !Has(entry.Key)).Select(entry => entry.Key).ToHashSet();
+        WasClosedCleanly = closedInEpoch is not null;
+        // Without a checkpoint, the directory can't notice that a log has lost its end, so it vouches for none of them.
+        ClosedInEpoch = Found.All(found => entries.ContainsKey(found.Partition)) ? closedInEpoch ?? -1 : -1;
     }
 
     public string Path { get; }
 
-    /// <summary>The partitions that were in the checkpoints and had no folder when the directory was opened. Only a log that is created
-    /// here again notices what it has lost.</summary>
-    public IReadOnlySet<TopicPartition> Vanished { get; }
+    public SuperblockStore Superblock { get; }
 
-    public MetaProperties Identity { get; private set; }
+    public DirectoryIdentity Identity => Superblock.Current.Identity;
 
     public DiskReserve Reserve { get; }
+
+    public IncomingLogs Incoming { get; }
 
     /// <summary>The last process closed all logs of the directory cleanly.</summary>
     public bool WasClosedCleanly { get; }
@@ -93,23 +84,15 @@ internal sealed partial class LogDirectory : IDisposable
     /// <summary>The partitions that the directory had when it was opened.</summary>
     public IReadOnlyList<FoundPartition> Found { get; private set; }
 
+    /// <summary>The partitions that had been written, but had no folder when the directory was opened. Only a log that is created here
+    /// again notices what it has lost.</summary>
+    public IReadOnlySet<TopicPartition> Vanished { get; }
+
     /// <summary>The logs that were opened.</summary>
     public IEnumerable<PartitionLog> Logs => _logs.Values;
 
-    /// <summary>Returns the log of a partition, or null if it was not opened.</summary>
-    public PartitionLog? LogOf(TopicPartition partition) => _logs.GetValueOrDefault(partition);
-
-    /// <summary>Returns whether the directory has a partition, whether or not its log was opened.</summary>
-    public bool Has(TopicPartition partition) => _logs.ContainsKey(partition) || _unopened.ContainsKey(partition);
-
-    /// <summary>Saves the scrubber's progress, unless the directory is closed.</summary>
-    /// <exception cref="LogStorageException">The file can't be written.</exception>
-    public void Save(ScrubSchedule schedule)
-    {
-        lock (_whileChecking)
-            if (!_isClosed)
-                Guarded("Writing the scrubber checkpoint in", schedule.Save);
-    }
+    /// <summary>Unlike <see cref="Logs"/>, this enumeration is not a copy.</summary>
+    private IEnumerable<PartitionLog> CurrentLogs => _logs.Select(static entry => entry.Value);
 
     /// <summary>Creates the directory if it is missing, locks it, and checks that it belongs to this broker.</summary>
     /// <exception cref="LogStorageException">
@@ -122,10 +105,7 @@ internal sealed partial class LogDirectory : IDisposable
         {
             files.CreateDirectory(path);
             DirectoryOwnership.Check(files, path, owner); // The lock would already create a file.
-            held = files.TryLock(System.IO.Path.Combine(path, LockFile))
-                ?? throw new LogStorageException(LogStorageFailure.Directory, path,
-                    $"{path} is in use by another process. Stop that process or use a different directory (log.dirs for a broker, "
-                    + "store.dir for a client).");
+            held = DirectoryOwnership.Lock(files, path);
             DirectoryOwnership.CloseToOthers(files, path, logger);
             return new LogDirectory(files, path, owner, logger, held);
         }
@@ -136,68 +116,84 @@ internal sealed partial class LogDirectory : IDisposable
         }
     }
 
-    /// <summary>Assigns the cluster's id to a new directory, which was opened before the id was known.</summary>
+    /// <summary>Returns the log of a partition, or null if it was not opened.</summary>
+    public PartitionLog? LogOf(TopicPartition partition) => _logs.GetValueOrDefault(partition);
+
+    /// <summary>Returns whether the directory has a partition, whether or not its log was opened.</summary>
+    public bool Has(TopicPartition partition) => _logs.ContainsKey(partition) || _unopened.ContainsKey(partition);
+
+    /// <summary>Assigns the cluster's ID to a new directory, which was opened before the ID was known.</summary>
     /// <exception cref="LogStorageException">The directory belongs to another cluster, or can't be written.</exception>
     public void Join(string clusterId)
     {
         if (Identity.ClusterId == clusterId) return;
         if (Identity.ClusterId.Length > 0) throw DirectoryOwnership.OfAnotherCluster(Path, Identity.ClusterId, clusterId);
-        try
-        {
-            Identity = Identity with { ClusterId = clusterId };
-            Identity.Write(_files, Path);
-        }
-        catch (Exception e) when (LogStorageException.IsStorageError(e))
-        {
-            throw LogStorageException.From(e, Path, "Writing meta.properties in");
-        }
+        Superblock.Edit(state => state with { Identity = state.Identity with { ClusterId = clusterId } });
+        SaveIdentity();
     }
 
-    /// <summary>Opens a partition's log, and recovers it after an unclean stop. Creates the log of a new partition.</summary>
+    /// <summary>Opens and recovers a partition's log. Opening a new partition writes nothing.</summary>
     /// <exception cref="LogStorageException">The files can't be read or written, or belong to another topic.</exception>
     public PartitionLog OpenLog(TopicPartition partition, TopicId topicId, LogConfig config, long nowMs)
     {
-        Guarded("Renaming a partition directory in", () => _deferred.Complete(partition));
-        if (_logs.TryGetValue(partition, out var open) && !open.IsClosed)
-        {
-            if (!open.IsAbandoned) throw new InvalidOperationException($"{partition} is open.");
-            try
-            {
-                FitsOnDisk("Closing a log in", () => open.Close(clean: true));
-            }
-            finally
-            {
-                open.Close(clean: false); // A log that stayed open could be neither recovered nor deleted.
-            }
-        }
-        // If the log was open before in this process, its own state counts, not that of the directory.
-        var isClean = open?.IsClosedCleanly ?? WasClosedCleanly || !_unopened.ContainsKey(partition);
-        // After a crash a new log must not get the offsets of a deleted one.
-        if (open is null) Guarded("Writing the checkpoints of", () => _checkpoints.WriteRemoved(partition));
-        var isCheckpointed = open is null || FitsOnDisk("Writing the checkpoints of", () => WriteCheckpoints(open));
-        var place = new LogPlace(_files, FolderOf(partition), partition, topicId);
-        // A log that was just moved here has only its folder.
-        var isExisting = Has(partition) || _files.DirectoryExists(place.Directory);
-        if (isExisting && !_halfOpened.TryAdd(partition, true)) isClean = false;
-        var checkpoint = _checkpoints.Of(partition, isClean) with { IsSameBoot = _boot is { IsSameBoot: true } };
-        var log = PartitionLog.Open(place, config, checkpoint, nowMs, _logger, WriteCheckpoints);
-        if (!isCheckpointed) log.DistrustCheckpoints();
+        StorageErrors.Wrap(Renaming, Path, () => _deferred.Complete(partition));
+        if (_logs.TryGetValue(partition, out var previous)) Retire(previous);
+        Superblock.SaveRemoval(partition); // After a crash, a new log must not get the checkpoint of a deleted one.
+        var entry = Superblock.Current.Partitions.GetValueOrDefault(partition) ?? new(topicId, default);
+        var checkpoint = entry.TopicId == topicId || entry.TopicId.IsNone ? entry.Checkpoint : default;
+        var log = PartitionLog.Open(new(_files, _folders.PathOf(partition), partition, topicId), config, checkpoint, nowMs, _logger);
         _logs[partition] = log;
-        _halfOpened.TryRemove(partition, out _);
         _unopened.TryRemove(partition, out _);
-        RenewBootMarkIfRecovered();
+        Superblock.Edit(state => state.With(partition, new(topicId, log.Checkpoint) { IsNewerCopy = entry.IsNewerCopy }));
         return log;
     }
 
     /// <summary>
     /// Deletes a partition, whose log must be closed. Its folder is only renamed; <see cref="RemoveDeleted"/> removes it.
     /// </summary>
-    /// <exception cref="LogStorageException">The directory belongs to another topic, or can't be renamed.</exception>
+    /// <exception cref="LogStorageException">The folder belongs to another topic, or can't be renamed.</exception>
     public void Delete(TopicPartition partition, TopicId topic) => Change(partition, () =>
     {
-        PartitionMetadata.CheckOwner(_files, FolderOf(partition), topic);
-        RenameFolder(partition, id => PartitionFolderName.OfDeleted(partition, id), topic.ToString(), "Deleting");
+        var folder = _folders.PathOf(partition);
+        if (ManifestFile.TopicOf(_files, folder, partition) is { IsNone: false } found && found != topic)
+            throw new LogStorageException(LogStorageFailure.Directory, folder,
+                $"{folder} belongs to a different topic with the same name (topic ID {found}, expected {topic}). Move the directory "
+                + "elsewhere if its records are not needed.");
+        Release(partition, id => PartitionFolderName.OfDeleted(partition, id), topic.ToString(), "Deleting");
     });
+
+    /// <summary>Deletes a log whose copy in another directory is complete.</summary>
+    /// <exception cref="LogStorageException">The folder may still be there. On a failed disk it only seems to be missing.</exception>
+    public void DeleteCopied(PartitionLog log) =>
+        Release(log.Partition, id => PartitionFolderName.OfDeleted(log.Partition, id), log.TopicId.ToString(), "Moving", log.HasFolder);
+
+    /// <summary>
+    /// Renames the folder of a stray partition, which the cluster's metadata does not have. An administrator may look at the
+    /// files, and delete them.
+    /// </summary>
+    public void RenameStray(TopicPartition partition, string uniqueId) => Change(partition, () =>
+        Release(partition, id => PartitionFolderName.OfStray(partition, id), uniqueId, "Renaming stray partition"));
+
+    /// <summary>Forgets a partition that has neither a folder nor an open log here.</summary>
+    public void Forget(TopicPartition partition)
+    {
+        Invariant.Holds(!_logs.ContainsKey(partition));
+        _unopened.TryRemove(partition, out _);
+        Superblock.Remove(partition);
+    }
+
+    /// <summary>Uses or removes the copies that the last process has left. All directories of the broker must be open, because a failed one
+    /// may have the partition's folder.</summary>
+    /// <inheritdoc cref="IncomingLogs.Resolve" path="/*[not(self::summary or self::returns)]"/>
+    public void ResolveCopies(Predicate<TopicPartition> hasFolder)
+    {
+        foreach (var partition in Incoming.Resolve(hasFolder))
+        {
+            var folder = _folders.PathOf(partition);
+            var topic = Superblock.Current.Partitions[partition].TopicId;
+            Found = [.. Found, _unopened[partition] = new(partition, topic, folder) { HasFolder = _files.DirectoryExists(folder) }];
+        }
+    }
 
     /// <summary>Returns whether the partition's directory is waiting to be renamed or removed, because a file in it was in use.</summary>
     public bool HasDeferred(TopicPartition partition) => _deferred.Contains(partition);
@@ -206,75 +202,40 @@ internal sealed partial class LogDirectory : IDisposable
 
     /// <summary>Retries the deferred renames and removals.</summary>
     /// <exception cref="LogStorageException">One failed for a reason other than a file in use.</exception>
-    public void RetryDeferred() => Guarded("Renaming a partition directory in", _deferred.Retry);
+    public void RetryDeferred() => StorageErrors.Wrap(Renaming, Path, _deferred.Retry);
 
-    /// <summary>
-    /// Renames the folder of a stray partition, which the cluster's metadata does not have. An administrator may look at the
-    /// files, and delete them.
-    /// </summary>
-    public void RenameStray(TopicPartition partition, string uniqueId) => Change(partition, () =>
-        RenameFolder(partition, id => PartitionFolderName.OfStray(partition, id), uniqueId, "Renaming stray partition"));
-
-    /// <summary>Returns whether the partition was created here while another directory, which may have an older copy, had failed.</summary>
-    public bool HasNewerCopy(TopicPartition partition) => _newer.Contains(partition);
-
-    /// <summary>Records that a partition is created here while another directory, which may have an older copy, has
-    /// failed.</summary>
-    /// <exception cref="LogStorageException">The file can't be written.</exception>
-    public void AddNewerCopy(TopicPartition partition) => Guarded("Writing newer-copies-checkpoint in", () => _newer.Add(partition));
-
-    /// <summary>Clears the record when no directory has older copies any more.</summary>
-    /// <exception cref="LogStorageException">The file can't be written.</exception>
-    public void ClearNewerCopies() => Guarded("Clearing newer-copies-checkpoint in", _newer.Clear);
-
-    /// <summary>Removes the files of deleted partitions, also those that an earlier process deleted. May take long.</summary>
-    public void RemoveDeleted()
-    {
-        // The next start needs the folders to find outdated entries, so the checkpoints are written before the folders go. The files in
-        // the folders go first, because a full disk has no room for the checkpoints until then.
-        var folders = DeletedFolders();
-        var failure = ForEachWhileOpen(folders, folder =>
-        {
-            foreach (var file in _files.List(folder).Where(DirectoryOwnership.IsOfLog).Where(file => file.LengthBytes > 0))
-                // This file shows that the folder belongs to a log.
-                if (!file.Name.StartsWith(PartitionMetadata.FileName, StringComparison.Ordinal))
-                    _files.DeleteFile(System.IO.Path.Combine(folder, file.Name));
-        });
-        Guarded("Writing the checkpoints of", () => _checkpoints.WriteRemoved());
-        failure = ForEachWhileOpen(folders, _files.DeleteDirectory) ?? failure;
-        if (failure is not null) throw LogStorageException.From(failure, Path, "Removing deleted partitions from");
-    }
+    /// <inheritdoc cref="DeletedFolders.Remove"/>
+    public void RemoveDeleted() => _deleted.Remove();
 
     /// <summary>Finds out whether the disk is full, or has room again. The broker does so every second.</summary>
     /// <exception cref="LogStorageException">The disk has failed.</exception>
-    public void CheckRoom()
+    public void CheckRoom() => _fileWork.TryRun("Reserving space in", Reserve.Check);
+
+    /// <summary>Saves the scrubber's progress, unless the directory is closed.</summary>
+    /// <exception cref="LogStorageException">The file can't be written.</exception>
+    public void Save(ScrubSchedule schedule) => _fileWork.TryRun("Writing the scrubber's schedule in", schedule.Save);
+
+    /// <summary>Saves the superblock with the logs' checkpoints, if anything has changed. The broker does so every few seconds.</summary>
+    /// <inheritdoc cref="SuperblockStore.Save" path="/exception"/>
+    public void WriteCheckpoints()
     {
-        lock (_whileChecking)
-            if (!_isClosed) Guarded("Reserving space in", Reserve.Check);
+        Superblock.Record(CurrentLogs);
+        Superblock.Save();
     }
 
-    /// <summary>Writes all checkpoints. The broker does so about every minute.</summary>
-    /// <exception cref="LogStorageException">A file can't be written, and keeps its old content.</exception>
-    public void WriteCheckpoints() => Guarded("Writing the checkpoints of", () => _checkpoints.Write(OpenLogs));
-
-    /// <summary>Writes the high watermarks if one has changed. The broker does so every few seconds.</summary>
-    /// <exception cref="LogStorageException">The file can't be written, and keeps its old content.</exception>
-    public void WriteHighWatermarks() =>
-        Guarded("Writing the high watermarks of", () => _checkpoints.WriteHighWatermarks(OpenLogs));
-
-    /// <summary>
-    /// Closes the directory, and logs that are still open. If all logs are closed cleanly, this writes the mark of a clean stop.
-    /// </summary>
+    /// <summary>Closes the directory, and logs that are still open. If all logs are closed cleanly, the superblock says so.</summary>
     public void Close(bool clean, long brokerEpoch = -1)
     {
         try
         {
             foreach (var log in _logs.Values) log.Close(clean);
             if (!clean) return;
+            if ((WasClosedCleanly || _unopened.IsEmpty) && _logs.Values.All(log => log.IsClosedCleanly))
+            {
+                Superblock.Record(CurrentLogs); // No save may store the mark without the last checkpoints.
+                Superblock.Edit(state => state with { ClosedInEpoch = brokerEpoch });
+            }
             WriteCheckpoints();
-            var allAreClean = (WasClosedCleanly || _unopened.IsEmpty) && _halfOpened.IsEmpty
-                && _logs.Values.All(log => log.IsClosedCleanly);
-            if (allAreClean) CleanShutdownMark.Write(_files, Path, brokerEpoch);
         }
         finally
         {
@@ -286,165 +247,63 @@ internal sealed partial class LogDirectory : IDisposable
     public void Dispose()
     {
         _deferred.Close();
-        _isClosed = true;
-        // The next owner of the directory must not find this owner still at work.
-        lock (_whileRemoving)
-            lock (_whileChecking) _checkpoints.Close();
+        _folderWork.Close();
+        _fileWork.Close();
+        Superblock.Close();
         foreach (var log in _logs.Values) log.Dispose();
         _lock.Dispose();
     }
 
-    /// <summary>This enumeration is no copy, unlike <c>_logs.Values</c>. The checkpoints enumerate it within their lock, so they don't add
-    /// a partition again that was removed while they waited for the lock.</summary>
-    private IEnumerable<PartitionLog> OpenLogs => _logs.Select(static entry => entry.Value);
-
-    private void WriteCheckpoints(PartitionLog log) =>
-        _checkpoints.WriteNow(log, one => _logs.TryGetValue(one.Partition, out var current) && current == one);
-
-    /// <summary>Stops when the directory is closed: its next owner removes the rest.</summary>
-    /// <returns>The last failure. A failure does not stop the work on the other folders.</returns>
-    private Exception? ForEachWhileOpen(string[] folders, Action<string> remove)
+    private void SaveIdentity()
     {
-        Exception? failure = null;
-        foreach (var folder in folders)
-        {
-            try
-            {
-                lock (_whileRemoving)
-                    if (!_isClosed) remove(folder);
-            }
-            catch (Exception e) when (LogStorageException.IsStorageError(e))
-            {
-                failure = e;
-            }
-        }
-        return failure;
+        Superblock.Save();
+        StorageErrors.Wrap("Writing meta.properties in", Path, () => MetaProperties.Write(_files, Path, Identity));
     }
 
-    private string[] DeletedFolders()
+    /// <summary>Closes a log that is about to be opened again, and keeps its checkpoint.</summary>
+    private void Retire(PartitionLog log)
     {
+        if (!log.IsClosed && !log.IsAbandoned) throw new InvalidOperationException($"{log.Partition} is open.");
         try
         {
-            return [.. _files.List(Path).Where(entry => entry.IsDirectory && PartitionFolderName.IsDeleted(entry.Name))
-                .Select(entry => System.IO.Path.Combine(Path, entry.Name))
-                .Where(folder => !DirectoryOwnership.IsForeignFolder(_files, folder))];
+            UnlessDiskIsFull("Closing a log before reopening it", () => log.Close(clean: true));
         }
-        catch (Exception e) when (LogStorageException.IsStorageError(e))
+        finally
         {
-            throw LogStorageException.From(e, Path, "Listing");
+            log.Close(clean: false); // A log that stayed open could be neither recovered nor deleted.
         }
+        Superblock.Record([log]);
     }
 
-    private void Change(TopicPartition partition, Action change) =>
-        Guarded("Renaming a partition directory in", () => _deferred.Run(partition, change));
-
-    private void Guarded(string doing, Action write)
+    private void UnlessDiskIsFull(string doing, Action write)
     {
         try
         {
             write();
         }
-        catch (Exception e) when (LogStorageException.IsStorageError(e))
-        {
-            throw LogStorageException.From(e, Path, doing);
-        }
-    }
-
-    /// <summary>Works like <see cref="Guarded"/>, but logs a full disk and returns false for it.</summary>
-    private bool FitsOnDisk(string doing, Action write)
-    {
-        try
-        {
-            Guarded(doing, write);
-            return true;
-        }
         catch (LogStorageException e) when (e.Failure == LogStorageFailure.DiskFull)
         {
-            Log.MaintenanceFailed(_logger, e, Path, "Saving the log state before reopening");
-            return false;
+            Log.MaintenanceFailed(_logger, e, Path, doing);
         }
     }
 
-    /// <summary>If a replica moves away, back and away again, its first folder may still have the name.</summary>
-    private string FreeName(Func<string, string> nameOf, string uniqueId)
-    {
-        var path = PathFor(uniqueId);
-        for (var count = 2; _files.DirectoryExists(path); count++)
-            path = PathFor(string.Create(CultureInfo.InvariantCulture, $"{uniqueId}-{count}"));
-        return path;
+    private void Change(TopicPartition partition, Action change) =>
+        StorageErrors.Wrap(Renaming, Path, () => _deferred.Run(partition, change));
 
-        string PathFor(string id) => System.IO.Path.Combine(Path, _folders.Unreserved(nameOf(id)));
-    }
-
-    private void RenameFolder(TopicPartition partition, Func<string, string> nameOf, string uniqueId, string doing, bool mustExist = false)
+    /// <summary>Renames a partition's folder if it has one, and forgets the partition.</summary>
+    private void Release(TopicPartition partition, Func<string, string> nameOf, string uniqueId, string doing, bool mustExist = false)
     {
         if (_logs.TryGetValue(partition, out var log) && log.IsAbandoned) log.Close(clean: false);
         if (log is { IsClosed: false }) throw new InvalidOperationException($"{partition} is open.");
-        var folder = FolderOf(partition);
-        try
+        var folder = _folders.PathOf(partition);
+        StorageErrors.Wrap(doing, folder, () =>
         {
-            if (mustExist || _files.DirectoryExists(folder))
-            {
-                _files.RenameDirectory(folder, FreeName(nameOf, uniqueId));
-                _files.FlushDirectory(Path);
-            }
-        }
-        catch (Exception e) when (LogStorageException.IsStorageError(e))
-        {
-            throw LogStorageException.From(e, folder, doing);
-        }
+            if (!mustExist && !_files.DirectoryExists(folder)) return;
+            _files.RenameDirectory(folder, _folders.FreePath(nameOf, uniqueId));
+            _files.FlushDirectory(Path);
+        });
         _folders.Remove(partition);
         _logs.TryRemove(partition, out _);
-        _halfOpened.TryRemove(partition, out _);
-        _unopened.TryRemove(partition, out _);
-        _checkpoints.Remove(partition);
-        RenewBootMarkIfRecovered();
-    }
-
-    private void RenewBootMarkIfRecovered()
-    {
-        if (_boot is not null && (WasClosedCleanly || _unopened.IsEmpty)) Guarded("Recording the boot ID in", _boot.Renew);
-    }
-
-    /// <summary>If the folder can't be read, opening that partition's log will fail, but the directory can be used.</summary>
-    /// <returns>Null if the folder is not a partition. Such a folder is never renamed.</returns>
-    private TopicId? TopicOf(string folder)
-    {
-        try
-        {
-            var topic = PartitionMetadata.Read(_files, folder);
-            return topic.IsNone && DirectoryOwnership.IsForeignFolder(_files, folder) ? null : topic;
-        }
-        catch (Exception e) when (LogStorageException.KindOf(e) == LogStorageFailure.Inaccessible)
-        {
-            return TopicId.None;
-        }
-    }
-
-    private string FolderOf(TopicPartition partition) => _folders.PathOf(partition);
-
-    private MetaProperties Claim(DirectoryOwner owner)
-    {
-        DirectoryOwnership.Check(_files, Path, owner); // Another process may have claimed the directory before this one locked it.
-        var found = MetaProperties.Read(_files, Path);
-        if (found is { DirectoryId.IsNone: false }) return found;
-        var identity = new MetaProperties(owner.ClusterId ?? found?.ClusterId ?? "", owner.Broker, owner.NewDirectoryId);
-        if (identity.ClusterId.Length > 0) identity.Write(_files, Path);
-        else MetaProperties.Reserve(_files, Path);
-        return identity;
+        Forget(partition);
     }
 }
-
-/// <summary>The broker that opens a data directory.</summary>
-/// <param name="ClusterId">Null if the id is not known yet. A new directory then gets it by <see cref="LogDirectory.Join"/>.</param>
-/// <param name="NewDirectoryId">The id for a directory that has none yet.</param>
-internal sealed record DirectoryOwner(string? ClusterId, BrokerId Broker, TopicId NewDirectoryId)
-{
-    /// <summary>The directory lies in a data directory whose owner is checked, so its logs are this owner's even without a
-    /// <c>meta.properties</c>.</summary>
-    public bool IsNested { get; init; }
-}
-
-/// <summary>A partition's folder in a data directory.</summary>
-/// <param name="TopicId">The id is <see cref="TopicId.None"/> if the folder has none.</param>
-internal sealed record FoundPartition(TopicPartition Partition, TopicId TopicId, string Directory);

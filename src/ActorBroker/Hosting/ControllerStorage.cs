@@ -72,7 +72,8 @@ internal static class ControllerStorage
     /// <exception cref="LogStorageException">The broker has partitions, so the journal is lost.</exception>
     public static void CheckIsNew(DataDirectories directories)
     {
-        if (directories.All.SelectMany(d => d.Found).FirstOrDefault() is { } orphan) throw Orphaned(orphan.Directory);
+        if (directories.All.SelectMany(d => d.Found).FirstOrDefault(found => found.HasFolder) is { } orphan)
+            throw Orphaned(orphan.Directory);
     }
 
     /// <summary>Checks that the cluster knows at least one topic of an unknown broker. After the loss of all journals, a node without
@@ -81,9 +82,10 @@ internal static class ControllerStorage
     public static void CheckIsKnown(DataDirectories directories, MetadataImage image)
     {
         var found = directories.All.SelectMany(d => d.Found).ToList();
-        if (found.Count == 0 || found.Exists(partition => image.Topic(partition.TopicId) is not null)) return;
-        throw new LogStorageException(LogStorageFailure.Directory, found[0].Directory,
-            $"{found[0].Directory} contains a partition, but the cluster has no record of this broker or any of its topics. The voters may "
+        if (found.Exists(partition => image.Topic(partition.TopicId) is not null)) return;
+        if (found.Find(partition => partition.HasFolder) is not { } unknown) return;
+        throw new LogStorageException(LogStorageFailure.Directory, unknown.Directory,
+            $"{unknown.Directory} contains a partition, but the cluster has no record of this broker or any of its topics. The voters may "
             + $"have lost their disks. Restore their {Folder}, or empty this broker's data directories to join as a new broker.");
     }
 
@@ -95,7 +97,7 @@ internal static class ControllerStorage
         CheckKind(files, folder, options);
         var hasQuorum = files.DirectoryExists(Path.Combine(folder, Quorum));
         var voters = JournalFormat.Check(files, JournalIn(folder, hasQuorum));
-        // Without meta.properties, nothing else names the owner of a standalone broker's directory.
+        // Without the superblock and meta.properties, nothing else names the owner of a standalone broker's directory.
         if (!hasQuorum && voters is not null && !voters.Disks.ContainsKey(options.Id))
             throw new LogStorageException(LogStorageFailure.Directory, folder,
                 $"{folder} belongs to broker {voters.Disks.Keys.First()}, but this is broker {options.Id}. Correct broker.id or log.dirs.");

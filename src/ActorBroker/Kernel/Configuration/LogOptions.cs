@@ -17,8 +17,11 @@ internal sealed record LogOptions(ImmutableArray<string> Directories, BrokerSett
         Shortest(BrokerConfigs.LogRetentionCheckInterval, BrokerConfigs.LogFlushSchedulerInterval,
             BrokerConfigs.ProducerIdExpirationCheckInterval);
 
-    /// <summary>One checkpoint stores the recovery points and the start offsets.</summary>
-    public TimeSpan CheckpointInterval =>
+    /// <summary>A superblock is saved at this interval if an offset of a log has changed.</summary>
+    public TimeSpan CheckpointInterval => BrokerConfigs.ReplicaHighWatermarkCheckpointInterval.Of(Settings);
+
+    /// <summary>A superblock is rewritten at this interval even if nothing has changed.</summary>
+    public TimeSpan ProbeInterval =>
         Shortest(BrokerConfigs.LogFlushOffsetCheckpointInterval, BrokerConfigs.LogFlushStartOffsetCheckpointInterval);
 
     /// <summary>The folders of deleted partitions stay on disk for at least this time.</summary>

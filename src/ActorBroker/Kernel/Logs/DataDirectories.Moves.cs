@@ -82,11 +82,11 @@ internal sealed partial class DataDirectories
                 _withDeleted.Add(changing);
                 _homes.Set(partition, changing = target);
             }
-            target.UseCopy(copy);
+            target.Incoming.Use(copy);
         }
         catch (LogStorageException e) when (LogStorageException.IsInUse(e) && _files.DirectoryExists(copy.Source.Directory))
         {
-            target.RemoveCopy(copy); // The original is untouched, and the log continues there.
+            target.Incoming.Remove(copy); // The original is untouched, and the log continues there.
             throw;
         }
         catch (LogStorageException e)
@@ -111,6 +111,6 @@ internal sealed partial class DataDirectories
     private void ResolveCopies()
     {
         foreach (var directory in _directories)
-            directory.ResolveCopies(partition => _directories.Any(d => d.Found.Any(found => found.Partition == partition)));
+            directory.ResolveCopies(partition => _directories.Any(d => d.Found.Any(f => f.Partition == partition && f.HasFolder)));
     }
 }

@@ -49,27 +49,10 @@ internal sealed partial class DataDirectories : IDataDirectories
         _time = time;
         _logger = logger;
         _withDeleted = [.. directories];
-        _losses = new(files, directories, Fail, logger);
+        _losses = new(directories, Fail, logger);
         if (failures.Count == 0) ResolveCopies();
-        foreach (var directory in directories)
-            foreach (var found in directory.Found)
-                _homes.Set(
-                    found.Partition, _homes.TryGet(found.Partition, out var other) ? Newer(found, other, directory) : directory);
-        if (failures.Count > 0 || directories.Any(directory => directory.HasDeferred())) return; // An older copy may still exist.
-        foreach (var directory in Healthy) Write(directory, static directory => directory.ClearNewerCopies());
-    }
-
-    /// <summary>Resolves a partition that is in two directories. One directory had failed while the replica was moved away and back, so the
-    /// replica was created again in another directory.</summary>
-    private LogDirectory Newer(FoundPartition found, LogDirectory one, LogDirectory other)
-    {
-        if (one.HasNewerCopy(found.Partition) == other.HasNewerCopy(found.Partition))
-            throw new LogStorageException(LogStorageFailure.Directory, found.Directory,
-                $"{found.Partition} exists in two data directories, {one.Path} and {other.Path}. Move one of the copies elsewhere.");
-        var (newer, old) = one.HasNewerCopy(found.Partition) ? (one, other) : (other, one);
-        old.RenameStray(found.Partition, found.TopicId.ToString());
-        Log.OldCopy(_logger, old.Path, found.Partition, newer.Path);
-        return newer;
+        foreach (var (partition, home) in DuplicatePartitions.Resolve(directories, logger)) _homes.Set(partition, home);
+        if (failures.Count == 0) DuplicatePartitions.ClearNewerCopies(directories); // Otherwise an older copy may still exist.
     }
 
     /// <summary>The directories that could be opened.</summary>
@@ -188,6 +171,13 @@ internal sealed partial class DataDirectories : IDataDirectories
         foreach (var directory in Healthy) directory.Join(clusterId);
     }
 
+    /// <summary>Records the cluster's level with the next checkpoint, so that a downgrade can tell whether it is too late.</summary>
+    public void Record(MetadataVersion level)
+    {
+        foreach (var directory in _directories)
+            directory.Superblock.Edit(state => state.MetadataVersion < (short)level ? state with { MetadataVersion = (short)level } : state);
+    }
+
     /// <summary>Compares the directories with those of the broker's last registration.</summary>
     /// <returns>The directories for the next registration.</returns>
     /// <exception cref="LogStorageException">All directories have failed.</exception>
@@ -223,14 +213,18 @@ internal sealed partial class DataDirectories : IDataDirectories
 
         void RenameStraysOf(LogDirectory directory)
         {
-            foreach (var found in directory.Found)
+            foreach (var partition in directory.Vanished)
+                if (!known.ContainsKey(partition) && !directory.Has(partition))
+                    directory.Forget(partition);
+            foreach (var found in directory.Found.Where(found => directory.Has(found.Partition)))
             {
                 // A folder without a topic id belongs to the topic with its name.
                 if (known.TryGetValue(found.Partition, out var topic) && (found.TopicId.IsNone || found.TopicId == topic))
                     continue;
                 try
                 {
-                    directory.RenameStray(found.Partition, found.TopicId.ToString());
+                    if (found.HasFolder) directory.RenameStray(found.Partition, found.TopicId.ToString());
+                    else directory.Forget(found.Partition);
                 }
                 catch (LogStorageException e) when (!LogStorageException.IsOfDisk(e) && _files.DirectoryExists(directory.Path))
                 {
@@ -238,7 +232,7 @@ internal sealed partial class DataDirectories : IDataDirectories
                     continue;
                 }
                 lock (_gate) _homes.Remove(found.Partition, out _);
-                Log.Stray(_logger, found.Directory, found.Partition);
+                if (found.HasFolder) Log.Stray(_logger, found.Directory, found.Partition);
             }
         }
     }
@@ -246,7 +240,12 @@ internal sealed partial class DataDirectories : IDataDirectories
     public PartitionLog Open(TopicPartition partition, TopicId topic, LogConfig config)
     {
         var home = HomeOf(partition);
-        if (!home.Has(partition)) _losses.SaveBeforeCreating(home, topic, partition.Partition);
+        if (!home.Has(partition))
+        {
+            _losses.SaveBeforeCreating(home, topic, partition.Partition);
+            // An outdated entry would make the partition look empty if this directory fails or is replaced.
+            foreach (var other in Healthy.Where(other => other != home)) Write(other, other => other.Superblock.SaveRemoval(partition));
+        }
         return home.OpenLog(partition, topic, config, NowMs);
     }
 
@@ -308,8 +307,8 @@ internal sealed partial class DataDirectories : IDataDirectories
     /// <summary>Writes the checkpoints of a directory, and logs a failure.</summary>
     public void WriteCheckpoints(LogDirectory directory) => Write(directory, static directory => directory.WriteCheckpoints());
 
-    /// <summary>Writes the high watermarks of a directory, and logs a failure.</summary>
-    public void WriteHighWatermarks(LogDirectory directory) => Write(directory, static directory => directory.WriteHighWatermarks());
+    /// <summary>Rewrites the superblock of a directory, which repairs it and finds a failed disk, and logs a failure.</summary>
+    public void Probe(LogDirectory directory) => Write(directory, static directory => directory.Superblock.Rewrite());
 
     /// <summary>Finds out whether a directory is full, and logs a failure.</summary>
     public void CheckRoom(LogDirectory directory)
@@ -327,7 +326,6 @@ internal sealed partial class DataDirectories : IDataDirectories
     /// <summary>Retries the deletions and moves that had to wait for a file in use, and logs a failure.</summary>
     public void RetryDeferred(LogDirectory directory)
     {
-        _losses.RetryDeletion(directory);
         if (!directory.HasDeferred()) return;
         try
         {
@@ -363,9 +361,6 @@ internal sealed partial class DataDirectories : IDataDirectories
     public void Close(bool clean, long brokerEpoch)
     {
         if (FailedCount > 0) brokerEpoch = -1;
-        if (clean)
-            foreach (var directory in Healthy)
-                _losses.RetryDeletion(directory);
         foreach (var directory in _directories)
         {
             try
@@ -401,7 +396,7 @@ internal sealed partial class DataDirectories : IDataDirectories
                 // A deferred deletion must finish first, or a crash would leave the partition in two directories.
                 .MinBy(d => (!d.HasDeferred(partition), !d.Vanished.Contains(partition), d.Reserve.IsFull, d != target, _homes.CountIn(d)))
                 ?? throw AllHaveFailed();
-            if (_failures.Count > 0) home.AddNewerCopy(partition);
+            if (_failures.Count > 0) DuplicatePartitions.AddNewerCopy(home, partition);
             _homes.Set(partition, home);
             return home;
         }

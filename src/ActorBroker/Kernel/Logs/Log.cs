@@ -18,7 +18,7 @@ internal static partial class Log
     [LoggerMessage(6010, LogLevel.Information, "{Directory} was not closed cleanly; recovering {Partitions} partition(s)")]
     public static partial void RecoversDirectory(ILogger log, string directory, int partitions);
 
-    [LoggerMessage(6002, LogLevel.Error, "Failed to write checkpoints in {Directory}; crash recovery will take longer")]
+    [LoggerMessage(6002, LogLevel.Error, "Failed to write the superblock of {Directory}; the broker will retry")]
     public static partial void CheckpointFailed(ILogger log, Exception cause, string directory);
 
     [LoggerMessage(6003, LogLevel.Warning, "The files of deleted partitions in {Directory} could not be removed; the broker will retry")]
@@ -58,7 +58,7 @@ internal static partial class Log
         + "replicas")]
     public static partial void DirectoryRolledBack(ILogger log, string directory);
 
-    [LoggerMessage(6042, LogLevel.Warning, "Failed to read or write the rollback detection files in {Directory}")]
+    [LoggerMessage(6042, LogLevel.Warning, "Failed to save the generation and the lost replicas in {Directory}; the broker will retry")]
     public static partial void IdentityNotUpdated(ILogger log, Exception cause, string directory);
 
     [LoggerMessage(6020, LogLevel.Error,

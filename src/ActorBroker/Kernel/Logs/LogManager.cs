@@ -1,5 +1,4 @@
 using ActorBroker.Configuration;
-using ActorBroker.Core.Configs;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Replicas;
 using ActorBroker.Journal;
@@ -23,7 +22,7 @@ internal sealed class LogManager : ReceiveActor, IWithTimers
     {
         Maintain,
         Checkpoint,
-        HighWatermarks,
+        Probe,
         RemoveDeleted,
         RetryDeferred,
         CheckRoom,
@@ -72,7 +71,11 @@ internal sealed class LogManager : ReceiveActor, IWithTimers
         _time = time;
         _log = log;
         Receive<DirectoryFailed>(On);
-        Receive<MetadataImage>(UpdateCleaners);
+        Receive<MetadataImage>(image =>
+        {
+            directories.Record(image.MetadataVersion);
+            UpdateCleaners(image);
+        });
         Receive<Done>(done =>
         {
             _running.Remove((done.Directory, done.Tick));
@@ -88,8 +91,8 @@ internal sealed class LogManager : ReceiveActor, IWithTimers
                 case Tick.Checkpoint:
                     OnEachDisk(tick, directories.WriteCheckpoints);
                     break;
-                case Tick.HighWatermarks:
-                    OnEachDisk(tick, directories.WriteHighWatermarks);
+                case Tick.Probe:
+                    OnEachDisk(tick, directories.Probe);
                     break;
                 case Tick.RemoveDeleted:
                     OnEachDisk(tick, directories.RemoveDeleted);
@@ -117,8 +120,7 @@ internal sealed class LogManager : ReceiveActor, IWithTimers
         _directories.WhenFailed(failed => self.Tell(failed, ActorRefs.NoSender));
         Timers.StartPeriodicTimer(Tick.Maintain, Tick.Maintain, _options.MaintenanceInterval);
         Timers.StartPeriodicTimer(Tick.Checkpoint, Tick.Checkpoint, _options.CheckpointInterval);
-        Timers.StartPeriodicTimer(
-            Tick.HighWatermarks, Tick.HighWatermarks, BrokerConfigs.ReplicaHighWatermarkCheckpointInterval.Of(_options.Settings));
+        Timers.StartPeriodicTimer(Tick.Probe, Tick.Probe, _options.ProbeInterval);
         Timers.StartPeriodicTimer(Tick.RemoveDeleted, Tick.RemoveDeleted, TimeSpan.FromSeconds(1), _options.DeleteDelay);
         Timers.StartPeriodicTimer(Tick.RetryDeferred, Tick.RetryDeferred, DeferredInterval);
         Timers.StartPeriodicTimer(Tick.CheckRoom, Tick.CheckRoom, TimeSpan.Zero, RoomInterval);

@@ -19,14 +19,14 @@ internal sealed class LogMove(DataDirectories directories, PartitionLog log, Log
 
     public long CopiedBytes => _copy?.CopiedBytes ?? 0;
 
-    /// <inheritdoc cref="LogDirectory.ContinueCopy"/>
+    /// <inheritdoc cref="IncomingLogs.Continue"/>
     public long Continue()
     {
         lock (_gate)
         {
             if (target.Reserve.IsFull || directories.HasFailed(target.Path))
                 throw new LogStorageException(LogStorageFailure.Offline, target.Path, $"{target.Path} is full or has failed.");
-            return target.ContinueCopy(_copy ??= target.StartCopy(log));
+            return target.Incoming.Continue(_copy ??= target.Incoming.Start(log));
         }
     }
 
@@ -34,7 +34,7 @@ internal sealed class LogMove(DataDirectories directories, PartitionLog log, Log
     {
         lock (_gate)
         {
-            if (_hasEnded || !target.CompleteCopy(_copy!)) return false;
+            if (_hasEnded || !target.Incoming.Complete(_copy!)) return false;
             _hasEnded = true; // From now on the copy may be the only folder of the partition.
             directories.Rehome(_copy!, target);
             return true;
@@ -49,7 +49,7 @@ internal sealed class LogMove(DataDirectories directories, PartitionLog log, Log
         {
             if (_hasEnded) return;
             _hasEnded = true;
-            if (_copy is { } copy) target.RemoveCopy(copy);
+            if (_copy is { } copy) target.Incoming.Remove(copy);
         }
     }
 }
