@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Text;
 using ActorBroker.Protocol;
-using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Client.Forwarding;
 
@@ -37,7 +36,7 @@ internal sealed record ForwardingProgress(ForwardedWindow Window, ImmutableSorte
         }
     }
 
-    /// <summary>Encodes the progress as a batch with one record, whose CRC reveals a write that was torn by a power cut.</summary>
+    /// <summary>Encodes the progress as numbers that are separated by spaces.</summary>
     public byte[] Encode()
     {
         var fields = new StringBuilder();
@@ -47,9 +46,7 @@ internal sealed record ForwardingProgress(ForwardedWindow Window, ImmutableSorte
             fields.Append(CultureInfo.InvariantCulture, $" {partition} ");
             Add(window);
         }
-        using var batch = new RecordBatchBuilder();
-        batch.Append(0, OptionalBytes.Null, Encoding.UTF8.GetBytes(fields.ToString()));
-        return batch.Build();
+        return Encoding.UTF8.GetBytes(fields.ToString());
 
         void Add(ForwardedWindow window) => fields.Append(
             CultureInfo.InvariantCulture,
@@ -57,20 +54,13 @@ internal sealed record ForwardingProgress(ForwardedWindow Window, ImmutableSorte
             + $"{window.ProducerId} {window.ProducerEpoch}");
     }
 
-    /// <returns>The progress, or null if the file is new or damaged.</returns>
-    public static ForwardingProgress? Decode(ReadOnlySpan<byte> file)
+    public static ForwardingProgress Decode(ReadOnlySpan<byte> content)
     {
-        if (!RecordBatchValidator.CheckStored(file, out _).IsNone) return null;
-        using var batch = RecordBatchReader.Open(file, int.MaxValue);
-        foreach (var record in batch)
-        {
-            var fields = Array.ConvertAll(
-                Encoding.UTF8.GetString(record.Value).Split(' '), field => long.Parse(field, CultureInfo.InvariantCulture));
-            var behind = ImmutableSortedDictionary.CreateBuilder<int, ForwardedWindow>();
-            for (var i = WindowFields; i < fields.Length; i += WindowFields + 1) behind.Add((int)fields[i], Read(fields.AsSpan(i + 1)));
-            return new(Read(fields), behind.ToImmutable());
-        }
-        return null;
+        var fields = Array.ConvertAll(
+            Encoding.UTF8.GetString(content).Split(' '), field => long.Parse(field, CultureInfo.InvariantCulture));
+        var behind = ImmutableSortedDictionary.CreateBuilder<int, ForwardedWindow>();
+        for (var i = WindowFields; i < fields.Length; i += WindowFields + 1) behind.Add((int)fields[i], Read(fields.AsSpan(i + 1)));
+        return new(Read(fields), behind.ToImmutable());
 
         static ForwardedWindow Read(ReadOnlySpan<long> fields) =>
             new(new(fields[0]), new(fields[1]), (int)fields[2], (int)fields[3], fields[4], (short)fields[5]);

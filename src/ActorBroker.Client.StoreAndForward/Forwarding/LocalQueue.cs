@@ -24,7 +24,7 @@ internal sealed class LocalQueue : IDisposable
     private const int MinDeletedBytes = 1 << 20;
 
     private readonly Func<long, PartitionLog> _open;
-    private readonly ILogFile _windowFile;
+    private readonly ForwardingFile _windowFile;
     private readonly ILogger _logger;
     private PartitionLog _journal;
     private List<PendingBatch> _pending = [];
@@ -43,7 +43,7 @@ internal sealed class LocalQueue : IDisposable
         };
         _journal = _open(nowMs);
         _end = _journal.LogEndOffset.Value;
-        _windowFile = files.Open(Path.Combine(Journal.Directory, "forwarded"), LogFileMode.OpenOrCreate);
+        _windowFile = new(files, Journal.Directory, name);
         Progress = LoadProgress();
     }
 
@@ -119,7 +119,7 @@ internal sealed class LocalQueue : IDisposable
     /// <summary>Saves the progress. It survives a crash of the program.</summary>
     public void Save(ForwardingProgress progress)
     {
-        _windowFile.Write(progress.Encode(), 0);
+        _windowFile.Write(progress.Encode(), flushes: false);
         Progress = progress;
         Volatile.Write(ref _forwarded, progress.Forwarded.Value);
     }
@@ -181,14 +181,10 @@ internal sealed class LocalQueue : IDisposable
     /// cover new records.</summary>
     private ForwardingProgress LoadProgress()
     {
-        var file = new byte[_windowFile.LengthBytes];
-        var saved = ForwardingProgress.Decode(file.AsSpan(0, _windowFile.Read(file, 0))) ?? ForwardingProgress.StartingAt(Offset.Zero);
-        var progress = saved.Within(Journal.LogStartOffset, Journal.LogEndOffset);
-        if (progress.Window != saved.Window || !progress.Behind.SequenceEqual(saved.Behind))
-        {
-            _windowFile.Write(progress.Encode(), 0);
-            _windowFile.Flush();
-        }
+        var saved = _windowFile.Read() is { } content ? ForwardingProgress.Decode(content) : null;
+        var progress = (saved ?? ForwardingProgress.StartingAt(Offset.Zero)).Within(Journal.LogStartOffset, Journal.LogEndOffset);
+        if (saved is not null && (progress.Window != saved.Window || !progress.Behind.SequenceEqual(saved.Behind)))
+            _windowFile.Write(progress.Encode(), flushes: true);
         _forwarded = progress.Forwarded.Value;
         return progress;
     }

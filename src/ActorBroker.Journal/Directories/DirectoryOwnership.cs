@@ -55,6 +55,11 @@ internal static class DirectoryOwnership
         if (open > 0) Log.LogsStayReadable(logger, open, path);
     }
 
+    /// <summary>Returns whether any release has used the directory.</summary>
+    /// <inheritdoc cref="StoredIdentityOf" path="/exception"/>
+    public static bool IsDataDirectory(ILogFileSystem files, string path) =>
+        StoredIdentityOf(files, path) is not null || IsReserved(files, path);
+
     /// <returns>Null if the directory has not joined a cluster.</returns>
     /// <inheritdoc cref="StoredIdentityOf" path="/exception"/>
     public static DirectoryIdentity? IdentityOf(ILogFileSystem files, string path) =>
@@ -76,11 +81,13 @@ internal static class DirectoryOwnership
         LogStorageFailure.Directory, path,
         $"{path} belongs to cluster {found}, but this is cluster {cluster}. Correct log.dirs or the cluster ID.");
 
+    /// <summary>Earlier releases reserved a directory with the temporary file until they knew the cluster's ID.</summary>
+    private static bool IsReserved(ILogFileSystem files, string path) =>
+        files.FileExists(MetaProperties.PathIn(path) + WholeFile.Temporary);
+
     private static void CheckIsNew(ILogFileSystem files, string path)
     {
-        // Earlier releases reserved a directory with the temporary file until they knew the cluster's ID.
-        if (files.FileExists(MetaProperties.PathIn(path) + WholeFile.Temporary)) return;
-        if (files.DirectoryExists(Path.Combine(path, MetadataFolder))) return;
+        if (IsReserved(files, path) || files.DirectoryExists(Path.Combine(path, MetadataFolder))) return;
         if (FindPartition(files, path, includesDeleted: true) is { } name)
             throw new LogStorageException(LogStorageFailure.Directory, path,
                 $"{path} contains partition {name} but no {MetaProperties.FileName} identifying its owner. If the directory "

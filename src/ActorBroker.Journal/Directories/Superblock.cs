@@ -3,6 +3,7 @@ using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Format;
 using ActorBroker.Journal.Recovery;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Journal.Directories;
 

@@ -1,6 +1,7 @@
 using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Format;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Journal.Integrity;
 

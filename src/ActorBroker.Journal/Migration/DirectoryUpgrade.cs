@@ -16,7 +16,7 @@ internal sealed class DirectoryUpgrade(ILogFileSystem files, string directory, I
     /// <exception cref="IOException">The directory is still not converted.</exception>
     public void Run(DirectoryIdentity identity)
     {
-        if (_marks.IsDowngrading && !MetaProperties.HasVersion(files, directory, MetaProperties.OldVersion))
+        if (_marks.IsDowngrading && MetaProperties.HasVersion(files, directory, MetaProperties.Version))
             throw new LogStorageException(LogStorageFailure.Directory, directory,
                 $"The downgrade of {directory} was interrupted. Run 'actorbroker log downgrade' again, then start either release.");
         var superblock = Superblock.FileIn(files, directory);

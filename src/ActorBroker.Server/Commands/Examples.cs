@@ -202,6 +202,7 @@ internal static class Examples
         ["log verify"] = ["log verify", "log verify orders --partition 0 --compare"],
         ["log accept-loss"] = ["log accept-loss --all", "log accept-loss orders --partition 0 --execute"],
         ["log export-quarantine"] = ["log export-quarantine --data data", "log export-quarantine orders --data data --json"],
+        ["log downgrade"] = ["log downgrade --data /var/lib/actorbroker"],
         ["schemas list"] = ["schemas list --details", "schemas list --schema-registry https://registry.example.com"],
         ["schemas describe"] = ["schemas describe orders-value"],
         ["schemas get"] = ["schemas get orders-value", "schemas get orders-value 2", "schemas get --id 17"],

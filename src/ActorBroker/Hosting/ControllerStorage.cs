@@ -92,6 +92,10 @@ internal static class ControllerStorage
     /// <summary>The folder of the voter's journal.</summary>
     public static string JournalIn(string folder, bool isClustered) => Path.Combine(folder, isClustered ? Quorum : Journal);
 
+    /// <summary>The folders of the journals that exist, of either kind of broker.</summary>
+    public static IEnumerable<string> JournalsIn(ILogFileSystem files, string folder) =>
+        new[] { Journal, Quorum }.Select(name => Path.Combine(folder, name)).Where(files.DirectoryExists);
+
     private static void CheckFolder(ILogFileSystem files, string folder, BrokerOptions options)
     {
         CheckKind(files, folder, options);

@@ -1,6 +1,7 @@
 using ActorBroker.Core.Metadata;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Journal;
+using ActorBroker.Journal.Directories;
 using ActorBroker.Journal.Files;
 using ActorBroker.Logs;
 using ActorBroker.MetadataSync;
@@ -50,12 +51,7 @@ public sealed class DataDirectoriesTests
     public void A_partition_whose_folder_has_vanished_returns_to_its_directory_and_notices_the_loss()
     {
         var directories = Open("a");
-        var log = directories.Open(new("t", 0), new TopicId(1), LogConfig.Default);
-        using var builder = new RecordBatchBuilder();
-        builder.Append(0, default, "value"u8);
-        var batch = builder.Build();
-        RecordBatchHeader.TryRead(batch, out var header);
-        log.Append(batch, header, new Epoch(0), nowMs: 0);
+        var log = Write(directories, "t", 1);
         log.Close(clean: true);
         directories.Close(clean: true, brokerEpoch: 1);
         _files.DeleteDirectory(log.Directory);
@@ -72,7 +68,7 @@ public sealed class DataDirectoriesTests
         foreach (var path in new[] { "a", "b" })
         {
             var one = Open(path);
-            one.Open(new("t", 0), new TopicId(1), LogConfig.Default);
+            Write(one, "t", 1);
             one.Close(clean: true, brokerEpoch: 1);
         }
         var refused = Assert.Throws<LogStorageException>(() => Open("a", "b"));
@@ -84,8 +80,8 @@ public sealed class DataDirectoriesTests
     public void The_folder_of_an_earlier_topic_with_the_same_name_is_renamed_as_stray()
     {
         var directories = Open("a");
-        directories.Open(new("t", 0), new TopicId(1), LogConfig.Default);
-        directories.Open(new("u", 0), new TopicId(2), LogConfig.Default);
+        Write(directories, "t", 1);
+        Write(directories, "u", 2);
         directories.Close(clean: true, brokerEpoch: 1);
 
         directories = Open("a");
@@ -102,12 +98,12 @@ public sealed class DataDirectoriesTests
     public void The_folder_of_a_deleted_partition_is_renamed_and_later_deleted()
     {
         var directories = Open("a");
-        var log = directories.Open(new("t", 0), new TopicId(1), LogConfig.Default);
+        var log = Write(directories, "t", 1);
         directories.RemoveDeleted(directories.All[0]);
         log.Close(clean: false);
         directories.Delete(log.Partition, log.TopicId);
         Assert.EndsWith("-delete", Assert.Single(_files.List("a"), f => f.IsDirectory).Name, StringComparison.Ordinal);
-        directories.Open(new("t", 0), new TopicId(2), LogConfig.Default); // The name can be used again at once.
+        Write(directories, "t", 2); // The name can be used again at once.
         directories.RemoveDeleted(directories.All[0]);
         Assert.Equal("t-0", Assert.Single(_files.List("a"), f => f.IsDirectory).Name);
         directories.Close(clean: true, brokerEpoch: 1);
@@ -182,7 +178,7 @@ public sealed class DataDirectoriesTests
     public void A_copy_in_a_repaired_directory_is_replaced_by_the_newer_one(bool isInUseAtFirst)
     {
         var directories = Open("a", "b");
-        var old = directories.Open(new("t", 0), new TopicId(1), LogConfig.Default);
+        var old = Write(directories, "t", 1);
         Assert.True(directories.IsOffline(new("t", 0), Broken));
         old.Close(clean: false);
         directories.Delete(old.Partition, old.TopicId);
@@ -192,7 +188,7 @@ public sealed class DataDirectoriesTests
         if (isInUseAtFirst)
         {
             var windows = new WindowsFileSystem(_files);
-            windows.Hold(Path.Combine(old.Directory, "partition.metadata"));
+            windows.Hold(Path.Combine(old.Directory, "manifest.1"));
             Open(windows, ["a", "b"]).Close(clean: true, brokerEpoch: 1);
             Assert.True(_files.DirectoryExists(old.Directory));
         }
@@ -210,40 +206,101 @@ public sealed class DataDirectoriesTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_loss_file_that_was_in_use_is_deleted_by_the_next_retry_or_a_clean_shutdown(bool isClean)
+    public void A_reported_loss_that_could_not_be_cleared_is_cleared_by_the_next_checkpoint_or_a_clean_shutdown(bool isClean)
     {
-        var path = Path.Combine("a", "lost-replicas-checkpoint");
         var windows = new WindowsFileSystem(_files);
         var directories = Open(windows, ["a"]);
         directories.Identify(WithReplacedDisk(), Broker);
 
-        windows.Hold(path);
+        windows.Hold(Path.Combine("a", "superblock.1"));
         directories.AcknowledgeLoss(new("t", 0), new TopicId(1));
         windows.ReleaseAll();
-        Assert.True(_files.FileExists(path));
+        Assert.Single(SavedIn("a").Losses);
 
-        if (!isClean) directories.RetryDeferred(directories.All[0]);
+        if (!isClean) directories.WriteCheckpoints(directories.All[0]);
         directories.Close(isClean, brokerEpoch: 1);
-        Assert.False(_files.FileExists(path));
+        Assert.Empty(SavedIn("a").Losses);
     }
 
     [Fact]
-    public void A_failed_flush_of_a_loss_file_or_of_its_deletion_fails_the_directory()
+    public void A_loss_that_a_full_directory_could_not_save_does_not_depend_on_another_directory()
+    {
+        var disk = new FaultyFileSystem(_files);
+        var directories = Open(disk, ["a", "b"]);
+        var image = WithReplacedDisk();
+        disk.Fault = path => path.StartsWith('a') && path.Length > 1 ? Full : null;
+        var registered = image.Brokers[Broker] with { Epoch = 2, Directories = directories.Identify(image, Broker) };
+        disk.Fault = null;
+        Assert.StartsWith("a", Write(directories, "t", 1).Directory, StringComparison.Ordinal);
+        directories.Close(clean: false, brokerEpoch: 2);
+
+        _failed = "b";
+        directories = Open("a", "b");
+        directories.Identify(image.Apply(new MetadataEvent.BrokerRegistered(registered)), Broker);
+        Assert.Equal(ReplicaFaultKind.DiskReplaced, directories.LossOf(new("t", 0), new TopicId(1)));
+    }
+
+    [Theory]
+    [InlineData("a", "b")]
+    [InlineData("b", "a")]
+    public void A_folder_in_another_directory_wins_over_an_empty_partition(string first, string second)
+    {
+        var directories = Open("a");
+        directories.Open(new("t", 0), new TopicId(1), LogConfig.Default);
+        directories.Close(clean: true, brokerEpoch: 1);
+        directories = Open("b");
+        Write(directories, "t", 1);
+        directories.Close(clean: true, brokerEpoch: 1);
+
+        directories = Open(first, second);
+        Assert.Equal(1, directories.Open(new("t", 0), new TopicId(1), LogConfig.Default).LogEndOffset.Value);
+        directories.Close(clean: true, brokerEpoch: 1);
+        Assert.Empty(SavedIn("a").Partitions);
+    }
+
+    [Fact]
+    public void Empty_and_vanished_partitions_of_deleted_topics_are_forgotten()
+    {
+        var directories = Open("a");
+        directories.Open(new("empty", 0), new TopicId(1), LogConfig.Default);
+        var vanishing = Write(directories, "vanished", 2);
+        vanishing.Close(clean: true);
+        directories.Close(clean: true, brokerEpoch: 1);
+        _files.DeleteDirectory(vanishing.Directory);
+
+        directories = Open("a");
+        directories.RenameStrays(Plan());
+        directories.Close(clean: true, brokerEpoch: 1);
+        Assert.Empty(SavedIn("a").Partitions);
+        Assert.DoesNotContain(_files.List("a"), entry => entry.IsDirectory);
+    }
+
+    [Fact]
+    public void An_idle_broker_notices_a_failed_disk()
+    {
+        var directories = Open("a", "b");
+        _failed = "a";
+        directories.Probe(directories.All[0]);
+        Assert.Equal(["b"], directories.Healthy.Select(directory => directory.Path));
+    }
+
+    [Fact]
+    public void A_failed_flush_of_the_losses_fails_the_directory()
     {
         var disk = new FaultyFileSystem(_files);
         var directories = Open(disk, ["a", "b", "c"]);
 
-        disk.FailDirectoryFlush = path => path == "a";
+        disk.FailFlush = path => path.StartsWith('a');
         directories.Identify(WithReplacedDisk(), Broker);
         Assert.Equal(["b", "c"], directories.Healthy.Select(directory => directory.Path));
 
-        disk.FailDirectoryFlush = path => path == "b";
+        disk.FailFlush = path => path.StartsWith('b');
         directories.AcknowledgeLoss(new("t", 0), new TopicId(1));
         Assert.Equal(["c"], directories.Healthy.Select(directory => directory.Path));
     }
 
     [Fact]
-    public void A_broker_does_not_register_if_its_only_loss_file_has_failed_to_flush()
+    public void A_broker_does_not_register_if_its_only_superblock_has_failed_to_flush()
     {
         var disk = new FaultyFileSystem(_files);
         var directories = Open(disk, ["a"]);
@@ -273,13 +330,14 @@ public sealed class DataDirectoriesTests
     public void A_lost_replica_gets_a_folder_only_after_its_loss_is_saved(bool recovers)
     {
         var (partition, topic) = (new TopicPartition("t", 0), new TopicId(1));
-        var disk = new FaultyFileSystem(_files) { FailWrite = path => path.Contains("lost-replicas", StringComparison.Ordinal) };
+        var disk = new FaultyFileSystem(_files);
         var directories = Open(disk, ["a"]);
+        disk.FailWrite = _ => true;
         var image = WithReplacedDisk();
         var registered = image.Brokers[Broker] with { Epoch = 2, Directories = directories.Identify(image, Broker) };
 
         if (recovers) disk.FailWrite = null;
-        var failure = Xunit.Record.Exception(() => directories.Open(partition, topic, LogConfig.Default));
+        var failure = Xunit.Record.Exception(() => Write(directories, "t", 1));
         directories.Close(clean: false, brokerEpoch: 2);
 
         directories = Open("a");
@@ -293,19 +351,33 @@ public sealed class DataDirectoriesTests
     {
         var disk = new FaultyFileSystem(_files);
         var directories = OpenWithoutCluster();
-        disk.FailDirectoryFlush = path => path == "b";
+        disk.FailFlush = path => path.StartsWith('b');
         directories.Identify(MetadataImage.Empty, Broker);
         directories.Join("cluster");
         Assert.Equal(["a"], directories.Healthy.Select(directory => directory.Path));
         directories.Close(clean: true, brokerEpoch: 1);
 
-        disk.FailDirectoryFlush = null;
+        disk.FailFlush = null;
         OpenWithoutCluster().Join("cluster");
         Assert.Equal("cluster", DataDirectories.ClusterIdOf(_files, ["b"]));
 
         DataDirectories OpenWithoutCluster() => DataDirectories.Open(
             disk, ["a", "b"], Broker, clusterId: null, () => new TopicId(_nextId++), TimeProvider.System, NullLogger.Instance);
     }
+
+    /// <summary>Opens partition 0 of a topic, and gives it a record and so a folder.</summary>
+    private static PartitionLog Write(DataDirectories directories, string topic, int id)
+    {
+        var log = directories.Open(new(topic, 0), new TopicId((UInt128)id), LogConfig.Default);
+        using var builder = new RecordBatchBuilder();
+        builder.Append(0, default, "value"u8);
+        var batch = builder.Build();
+        RecordBatchHeader.TryRead(batch, out var header);
+        log.Append(batch, header, new Epoch(0), nowMs: 0);
+        return log;
+    }
+
+    private Superblock SavedIn(string path) => Superblock.Read(Superblock.FileIn(_files, path).Read());
 
     /// <summary>The broker's replica of t-0 was in a directory that it no longer has.</summary>
     private static MetadataImage WithReplacedDisk()

@@ -74,8 +74,10 @@ public sealed class LogMoveTests
     }
 
     /// <summary>The log has moved before, so the new directory still has its deleted folder.</summary>
-    [Fact]
-    public void After_a_power_cut_at_any_step_the_log_is_whole_and_in_one_directory()
+    [Theory]
+    [InlineData(8)]
+    [InlineData(0)]
+    public void After_a_power_cut_at_any_step_the_log_is_whole_and_in_one_directory(int batches)
     {
         HashSet<string> homes = [];
         for (var (steps, hasFailed) = (0, true); hasFailed; steps++)
@@ -84,14 +86,15 @@ public sealed class LogMoveTests
             _files.Replace("b");
             var directories = Open();
             var log = directories.Open(Orders, Topic, Config);
-            Append(log, 8, "v");
-            log.AdvanceLogStart(new(1), Now);
+            Append(log, batches, "v");
+            if (batches > 0) log.AdvanceLogStart(new(1), Now);
             Run(Start(directories, log));
             log = directories.Open(Orders, Topic, Config);
             var content = ContentOf(log);
             var left = steps;
             _files.PowerFails = () => left-- == 0;
             Run(Start(directories, log));
+            directories.Open(Orders, Topic, Config);
             hasFailed = left < 0;
             _files.PowerFails = null;
             _files.CutPower(steps % 2 == 0 ? null : new Random(steps));
@@ -99,7 +102,8 @@ public sealed class LogMoveTests
             directories = Open();
             log = directories.Open(Orders, Topic, Config);
             Assert.Equal(content, ContentOf(log));
-            Assert.Equal(["orders-0"], Folders().Where(name => !name.EndsWith("-delete", StringComparison.Ordinal)));
+            Assert.Equal(batches > 0 ? ["orders-0"] : [], Folders().Where(name => !name.EndsWith("-delete", StringComparison.Ordinal)));
+            Assert.Single(directories.All, directory => directory.Has(Orders));
             homes.Add(log.Directory[..1]);
             directories.Close(clean: true, brokerEpoch: 1);
         }
@@ -116,7 +120,7 @@ public sealed class LogMoveTests
         var move = Start(directories, log);
         move.Continue();
         _files.Fault = path =>
-            log.IsClosedCleanly && path == Paths.Native("a/orders-0") && _files.List("b").Any(HasMark) ? Broken(path) : null;
+            path == Paths.Native("a/orders-0") && move.Target.Superblock.Current.Partitions.ContainsKey(Orders) ? Broken(path) : null;
         Assert.Throws<LogStorageException>(() => move.Switch());
         move.End();
         _files.EndProcess();
@@ -128,7 +132,6 @@ public sealed class LogMoveTests
         _files.Fault = null;
         Assert.Equal(content, ContentOf(Open().Open(Orders, Topic, Config)));
 
-        bool HasMark(LogFileInfo folder) => folder.IsDirectory && _files.FileExists($"b/{folder.Name}/copy-complete");
         static IOException Broken(string path) => FaultyFileSystem.InputOutputError(path);
     }
 

@@ -13,6 +13,7 @@ internal static class LogCommand
         LogVerify.Create(io),
         LogAcceptLoss.Create(io),
         LogExportQuarantine.Create(io),
+        LogDowngrade.Create(io),
     };
 
     private static Command Dump(CommandIo io)

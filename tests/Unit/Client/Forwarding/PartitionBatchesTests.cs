@@ -1,6 +1,7 @@
 using System.Text;
 using ActorBroker.Client;
 using ActorBroker.Client.Forwarding;
+using ActorBroker.Journal.Directories;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Partitioning;
 using ActorBroker.Protocol.Records;
@@ -74,13 +75,17 @@ public sealed class PartitionBatchesTests
     {
         var progress = ForwardingProgress.StartingAt(Offset.Zero) with { Window = Window };
         progress = progress.Next([1, 3]) with { Window = Window };
-        var file = progress.Encode();
-        var read = ForwardingProgress.Decode([.. file, 1, 2, 3])!; // A longer one was there before.
+        var files = new FaultyFileSystem(TimeProvider.System);
+        files.CreateDirectory("t-0");
+        using var file = new ForwardingFile(files, "t-0", new("t", 0));
+        Assert.Null(file.Read());
+        file.Write(new byte[1000], flushes: false);
+        file.Write(progress.Encode(), flushes: false);
+        var read = ForwardingProgress.Decode(file.Read());
         Assert.Equal((Window, 2), (read.Window, read.Behind.Count));
         Assert.Equal(progress.Behind, read.Behind);
-        file[^3] ^= 1;
-        Assert.Null(ForwardingProgress.Decode(file));
-        Assert.Null(ForwardingProgress.Decode([]));
+        files.FlipBit(Path.Combine("t-0", ForwardingFile.Name), 100);
+        Assert.Null(file.Read());
     }
 
     private static int PartitionOf(string key) => Murmur2.PartitionOf(Encoding.UTF8.GetBytes(key), Window.Partitions);

@@ -1,5 +1,4 @@
 using ActorBroker.Journal;
-using ActorBroker.Journal.Checkpoints;
 using ActorBroker.Journal.Directories;
 using ActorBroker.Protocol;
 using ActorBroker.Tests.Unit.Journal.Support;
@@ -7,17 +6,17 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActorBroker.Tests.Unit.Journal.Directories;
 
-/// <summary>A full disk delays the checkpoints of a log until its next record, and does not take the log offline.</summary>
+/// <summary>A full disk delays the checkpoints, and takes neither a log nor its directory offline.</summary>
 public sealed class FullDirectoryTests : IDisposable
 {
     private const string Data = "/data";
     private static readonly TopicPartition Orders = new("orders", 0);
+    private static readonly DirectoryOwner Owner = new("cluster-1", new BrokerId(3), new TopicId(77));
 
     private readonly FaultyFileSystem _files = new(TimeProvider.System);
     private readonly LogDirectory _directory;
 
-    public FullDirectoryTests() =>
-        _directory = LogDirectory.Open(_files, Data, new("cluster-1", new BrokerId(3), new TopicId(77)), NullLogger.Instance);
+    public FullDirectoryTests() => _directory = LogDirectory.Open(_files, Data, Owner, NullLogger.Instance);
 
     public void Dispose() => _directory.Dispose();
 
@@ -44,22 +43,17 @@ public sealed class FullDirectoryTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void After_a_truncation_on_a_full_disk_the_checkpoints_are_lowered_before_the_next_record(bool isOpenedAgain)
+    public void A_directory_is_opened_on_a_full_disk(bool wasClosedCleanly)
     {
         var log = OpenWithCheckpoints();
-        _files.Fault = path => path.Contains("-offset-checkpoint", StringComparison.Ordinal) ? new IOException("No space", 28) : null;
-        var end = log.TruncateTo(new(1), TestBatch.Time);
-        if (isOpenedAgain)
-        {
-            log.Close(clean: true);
-            log = OpenLog();
-        }
-        _files.Fault = null;
+        _directory.Close(wasClosedCleanly);
+        _files.FreeBytes = 0;
 
-        log.AppendMany(1);
-
-        Assert.Equal(end, Checkpointed(OffsetCheckpoint.RecoveryPoint));
-        Assert.Equal(end, Checkpointed(OffsetCheckpoint.Replication));
+        using var again = LogDirectory.Open(_files, Data, Owner, NullLogger.Instance);
+        Assert.Equal(log.LogEndOffset, again.OpenLog(Orders, new(42), LogConfig.Default, TestBatch.Time).LogEndOffset);
+        _files.FreeBytes = long.MaxValue;
+        again.WriteCheckpoints();
+        Assert.Null(Superblock.Read(Superblock.FileIn(_files, Data).Read()).ClosedInEpoch);
     }
 
     private PartitionLog OpenLog() => _directory.OpenLog(Orders, new(42), LogConfig.Default, TestBatch.Time);
@@ -73,6 +67,4 @@ public sealed class FullDirectoryTests : IDisposable
         _directory.WriteCheckpoints();
         return log;
     }
-
-    private Offset Checkpointed(string file) => new OffsetCheckpoint(_files, Path.Combine(Data, file)).Read(out _)[Orders];
 }

@@ -1,5 +1,4 @@
 using ActorBroker.Journal;
-using ActorBroker.Journal.Checkpoints;
 using ActorBroker.Journal.Compaction;
 using ActorBroker.Journal.Directories;
 using ActorBroker.Journal.Files;
@@ -25,28 +24,10 @@ public sealed class LogDirectoryTests
     {
         using var directory = Open();
         Assert.Equal(
-            $"#\nversion=1\ncluster.id=cluster-1\nnode.id=3\ndirectory.id={new TopicId(77)}\n",
+            $"#\nversion=2\ncluster.id=cluster-1\nnode.id=3\ndirectory.id={new TopicId(77)}\n",
             System.Text.Encoding.ASCII.GetString(_files.ReadAll("/data/meta.properties")));
         Assert.Equal(new TopicId(77), directory.Identity.DirectoryId);
         Assert.Empty(directory.Found);
-    }
-
-    [Fact]
-    public void Checkpoints_whose_offsets_have_not_changed_are_not_written_again()
-    {
-        using var directory = Open();
-        var log = directory.OpenLog(Orders, Id, new LogConfig(), TestBatch.Time);
-        var file = Path.Combine(Data, OffsetCheckpoint.RecoveryPoint);
-        directory.WriteCheckpoints();
-        _files.DeleteFile(file);
-
-        directory.WriteCheckpoints();
-        Assert.False(_files.FileExists(file));
-
-        log.AppendMany(1);
-        log.Flush();
-        directory.WriteCheckpoints();
-        Assert.True(_files.FileExists(file));
     }
 
     [Fact]
@@ -69,14 +50,6 @@ public sealed class LogDirectoryTests
         Assert.True(again.WasClosedCleanly);
     }
 
-    [Fact]
-    public void A_damaged_meta_properties_is_refused()
-    {
-        Open().Close(clean: true);
-        _files.WriteAll("/data/meta.properties", "version=1\nnode.id=x"u8);
-        Assert.Contains("corrupt", Assert.Throws<LogStorageException>(() => Open()).Message, StringComparison.Ordinal);
-    }
-
     [Theory]
     [InlineData("meta.properties", "#\n#Fri Jan 01 00:00:00 UTC 2021\nbroker.id=3\nversion=0\ncluster.id=cluster-1\n",
         "Apache Kafka files")]
@@ -97,7 +70,8 @@ public sealed class LogDirectoryTests
     [Fact]
     public void A_new_directory_that_got_a_partition_before_the_id_of_its_cluster_is_opened_again()
     {
-        using (var directory = Open(Owner with { ClusterId = null })) directory.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time);
+        using (var directory = Open(Owner with { ClusterId = null }))
+            directory.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time).AppendMany(1);
         using var again = Open();
         Assert.Single(again.Found);
     }
@@ -107,7 +81,7 @@ public sealed class LogDirectoryTests
     {
         string[] foreign =
             ["backup-2026/notes.txt", "to-delete/00000000000000000000.log", "old-1.x-delete/notes.txt", "orders-0/notes.tmp"];
-        using (var directory = Open()) directory.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time);
+        using (var directory = Open()) directory.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time).AppendMany(1);
         foreach (var file in foreign) Put($"{Data}/{file}", "mine");
         using var again = Open();
         Assert.Equal(Orders, Assert.Single(again.Found).Partition);
@@ -136,14 +110,14 @@ public sealed class LogDirectoryTests
     public void Partitions_are_found_again_with_their_topic_ids()
     {
         var directory = Open();
-        directory.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time);
+        directory.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time).AppendMany(1);
         directory.OpenLog(Dashed, new TopicId(43), LogConfig.Default, TestBatch.Time);
         directory.Close(clean: true);
 
         using var again = Open();
         Assert.Equal(
             [
-                new FoundPartition(Dashed, new TopicId(43), Path.Combine(Data, "a-b.c_d-12")),
+                new FoundPartition(Dashed, new TopicId(43), Path.Combine(Data, "a-b.c_d-12")) { HasFolder = false },
                 new FoundPartition(Orders, Id, Path.Combine(Data, "orders-0")),
             ],
             again.Found.OrderBy(found => found.Partition.Topic, StringComparer.Ordinal));
@@ -158,12 +132,11 @@ public sealed class LogDirectoryTests
         log.HighWatermark = new(8);
         log.AdvanceLogStart(new(4), TestBatch.Time);
         directory.Close(clean: true);
-        Assert.True(_files.FileExists("/data/.kafka_cleanshutdown"));
         _files.CutPower();
 
         using var again = Open();
         Assert.True(again.WasClosedCleanly);
-        Assert.False(_files.FileExists("/data/.kafka_cleanshutdown"));
+        Assert.Null(Saved().ClosedInEpoch);
         var reopened = again.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time);
         Offset[] offsets = [reopened.LogStartOffset, reopened.HighWatermark, reopened.LogEndOffset, reopened.RecoveryPoint];
         Assert.Equal([4, 8, 10, 10], offsets.Select(offset => offset.Value));
@@ -181,8 +154,6 @@ public sealed class LogDirectoryTests
             Assert.True(log.Compact());
             directory.Close(clean: true);
         }
-        var text = System.Text.Encoding.ASCII.GetString(_files.ReadAll("/data/cleaner-offset-checkpoint"));
-        Assert.Matches("^0\n2\norders 0 2\n#crc32c 0 [0-9]+\n$", text);
         using (var directory = Open())
         {
             var log = directory.OpenLog(Orders, Id, config, TestBatch.Time);
@@ -227,31 +198,17 @@ public sealed class LogDirectoryTests
     }
 
     [Fact]
-    public void With_damaged_checkpoints_recovery_finds_all_records()
-    {
-        var directory = Open();
-        directory.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time).AppendMany(10);
-        directory.Close(clean: true);
-        foreach (var name in new[] { OffsetCheckpoint.RecoveryPoint, OffsetCheckpoint.Replication, OffsetCheckpoint.LogStart })
-            _files.WriteAll(Path.Combine(Data, name), "0\n7\nrubbish"u8);
-        _files.DeleteFile("/data/.kafka_cleanshutdown");
-
-        using var again = Open();
-        Assert.Equal(10, again.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time).ReadAll().Count);
-    }
-
-    [Fact]
     public void The_mark_of_a_clean_stop_is_not_written_before_all_partitions_are_recovered()
     {
         var directory = Open();
         directory.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time).AppendMany(10);
         directory.Dispose();
         Open().Close(clean: true);
-        Assert.False(_files.FileExists("/data/.kafka_cleanshutdown"));
+        Assert.Null(Saved().ClosedInEpoch);
         using var again = Open();
         again.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time);
         again.Close(clean: true);
-        Assert.True(_files.FileExists("/data/.kafka_cleanshutdown"));
+        Assert.NotNull(Saved().ClosedInEpoch);
     }
 
     [Fact]
@@ -277,7 +234,7 @@ public sealed class LogDirectoryTests
     public void A_closed_directory_leaves_deleted_partitions_to_its_next_owner()
     {
         var directory = Open();
-        directory.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time).Close(clean: false);
+        WriteAndClose(directory, Orders);
         directory.Delete(Orders, Id);
         directory.Close(clean: true);
         directory.RemoveDeleted();
@@ -292,7 +249,7 @@ public sealed class LogDirectoryTests
     public void Closing_waits_for_the_removal_of_a_folder()
     {
         var directory = Open();
-        directory.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time).Close(clean: false);
+        WriteAndClose(directory, Orders);
         directory.Delete(Orders, Id);
         var closing = new Thread(directory.Dispose);
         var calls = 0;
@@ -321,7 +278,7 @@ public sealed class LogDirectoryTests
         directory.WriteCheckpoints();
         _files.FreeBytes = 0;
         directory.Delete(Orders, Id);
-        Assert.Throws<LogStorageException>(directory.RemoveDeleted); // The checkpoints still name the partition.
+        Assert.Throws<LogStorageException>(directory.RemoveDeleted); // The superblock still names the partition.
         Assert.DoesNotContain(_files.List($"/data/orders-0.{Id}-delete"), file => file.Name.EndsWith(".log", StringComparison.Ordinal));
         _files.FreeBytes = long.MaxValue;
         directory.RemoveDeleted();
@@ -345,27 +302,27 @@ public sealed class LogDirectoryTests
     }
 
     [Fact]
-    public void Deleting_many_partitions_writes_each_checkpoint_once()
+    public void Deleting_many_partitions_writes_the_superblock_once()
     {
         using var directory = Open();
         var partitions = Enumerable.Range(0, 50).Select(i => new TopicPartition("t", i)).ToArray();
-        foreach (var partition in partitions) directory.OpenLog(partition, Id, LogConfig.Default, TestBatch.Time).Close(clean: false);
+        foreach (var partition in partitions) WriteAndClose(directory, partition);
         directory.WriteCheckpoints();
         var writes = 0;
         _files.Watch = call =>
-            writes += call.Kind == FileCallKind.Write && call.Path.Contains("-offset-checkpoint", StringComparison.Ordinal) ? 1 : 0;
+            writes += call.Kind == FileCallKind.Write && call.Path.Contains(Superblock.FileName, StringComparison.Ordinal) ? 1 : 0;
         foreach (var partition in partitions) directory.Delete(partition, Id);
         Assert.Equal(0, writes);
         directory.RemoveDeleted();
-        Assert.Equal(3, writes);
-        Assert.Empty(new OffsetCheckpoint(_files, Path.Combine(Data, OffsetCheckpoint.RecoveryPoint)).Read(out _));
+        Assert.Equal(2, writes); // One for each copy.
+        Assert.Empty(Saved().Partitions);
     }
 
     [Fact]
     public void A_partition_that_is_deleted_while_checkpoints_are_written_does_not_return_to_them()
     {
         using var directory = Open();
-        directory.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time).Close(clean: false);
+        WriteAndClose(directory, Orders);
         var next = new Thread(directory.WriteCheckpoints);
         _files.Watch = call =>
         {
@@ -377,7 +334,7 @@ public sealed class LogDirectoryTests
         };
         directory.WriteCheckpoints();
         next.Join();
-        Assert.Empty(new OffsetCheckpoint(_files, Path.Combine(Data, OffsetCheckpoint.RecoveryPoint)).Read(out _));
+        Assert.Empty(Saved().Partitions);
     }
 
     [Fact]
@@ -391,15 +348,16 @@ public sealed class LogDirectoryTests
         log.Close(clean: false);
         directory.Delete(Orders, Id);
         Assert.Null(compaction.Continue());
-        log.SaveRecoveryPoint(); // As if the compaction had begun a moment before.
         directory.WriteCheckpoints();
-        Assert.Empty(new OffsetCheckpoint(_files, Path.Combine(Data, OffsetCheckpoint.RecoveryPoint)).Read(out _));
+        Assert.Empty(Saved().Partitions);
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void A_partition_that_is_created_again_does_not_get_the_offsets_of_the_deleted_one(bool afterCrash)
+    [InlineData(false, 42)]
+    [InlineData(true, 42)]
+    [InlineData(false, 43)]
+    [InlineData(true, 43)]
+    public void A_partition_that_is_created_again_does_not_get_the_offsets_of_the_deleted_one(bool afterCrash, int id)
     {
         var directory = Open();
         var deleted = directory.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time);
@@ -416,7 +374,7 @@ public sealed class LogDirectoryTests
                 directory.Dispose();
                 directory = Open();
             }
-            var log = directory.OpenLog(Orders, new TopicId(43), LogConfig.Default, TestBatch.Time);
+            var log = directory.OpenLog(Orders, new TopicId((UInt128)id), LogConfig.Default, TestBatch.Time);
             Assert.Equal((0, 0, records), (log.LogStartOffset.Value, log.HighWatermark.Value, log.LogEndOffset.Value));
             log.AppendMany(6);
         }
@@ -430,7 +388,7 @@ public sealed class LogDirectoryTests
         using var directory = Open();
         for (var i = 0; i < 3; i++)
         {
-            directory.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time).Close(clean: false);
+            WriteAndClose(directory, Orders);
             directory.Delete(Orders, Id);
         }
         Assert.False(_files.DirectoryExists("/data/orders-0"));
@@ -444,22 +402,39 @@ public sealed class LogDirectoryTests
     {
         using var directory = Open();
         var partition = new TopicPartition(new string('t', 249), 0);
-        directory.OpenLog(partition, Id, LogConfig.Default, TestBatch.Time).Close(clean: true);
+        WriteAndClose(directory, partition);
         directory.Delete(partition, Id);
         Assert.All(_files.List(Data), entry => Assert.InRange(entry.Name.Length, 1, 255));
     }
 
-    [Fact]
-    public void A_truncation_is_checkpointed_at_once()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_checkpoint_from_before_a_truncation_does_not_show_a_loss(bool isOpenedAgain)
     {
-        using var directory = Open();
-        var log = directory.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time);
-        log.AppendMany(10);
-        log.Flush();
-        directory.WriteCheckpoints();
-        log.TruncateTo(new(4), TestBatch.Time);
-        var checkpoint = new OffsetCheckpoint(_files, Path.Combine(Data, OffsetCheckpoint.RecoveryPoint));
-        Assert.Equal(4, checkpoint.Read(out _)[Orders].Value);
+        using (var directory = Open())
+        {
+            var log = directory.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time);
+            log.AppendMany(10);
+            log.Commit();
+            directory.WriteCheckpoints();
+            _files.FailWrite = path => path.Contains(Superblock.FileName, StringComparison.Ordinal);
+            log.TruncateTo(new(4), TestBatch.Time);
+            if (isOpenedAgain)
+            {
+                log.Close(clean: true);
+                log = directory.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time);
+            }
+            log.AppendMany(2);
+            log.Flush();
+            _files.FailWrite = null;
+            _files.CutPower();
+        }
+        using var again = Open();
+        var reopened = again.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time);
+        Assert.Null(reopened.Damage.LostTail);
+        Assert.Equal(6, reopened.LogEndOffset.Value);
+        Assert.InRange(reopened.HighWatermark.Value, 0, 4);
     }
 
     [Fact]
@@ -482,24 +457,13 @@ public sealed class LogDirectoryTests
         Assert.Equal(15, again.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time).LogEndOffset.Value);
     }
 
-    [Fact]
-    public void A_crash_after_a_power_cut_counts_as_a_power_cut_until_all_logs_were_recovered()
+    private static void WriteAndClose(LogDirectory directory, TopicPartition partition)
     {
-        using (var first = Open())
-        {
-            first.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time);
-            first.OpenLog(Dashed, Id, LogConfig.Default, TestBatch.Time);
-        }
-        Assert.True(new BootMark(_files, Data).IsSameBoot);
-        _files.Sync();
-        _files.CutPower();
-
-        using var second = Open();
-        second.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time);
-        Assert.False(new BootMark(_files, Data).IsSameBoot);
-        second.OpenLog(Dashed, Id, LogConfig.Default, TestBatch.Time);
-        Assert.True(new BootMark(_files, Data).IsSameBoot);
+        using var log = directory.OpenLog(partition, Id, LogConfig.Default, TestBatch.Time);
+        log.AppendMany(1);
     }
+
+    private Superblock Saved() => Superblock.Read(Superblock.FileIn(_files, Data).Read());
 
     private LogDirectory Open(DirectoryOwner? owner = null) =>
         LogDirectory.Open(_files, Data, owner ?? Owner, NullLogger.Instance);

@@ -11,8 +11,7 @@ namespace ActorBroker.Tests.Unit.Journal.Directories;
 public sealed class PhysicalDirectoryTests : IDisposable
 {
     private static readonly TopicPartition Orders = new("orders", 0);
-    private static readonly LogConfig Small =
-        new() { SegmentBytes = 5000, IndexIntervalBytes = 500, RetentionMs = 1000, FileDeleteDelayMs = 0 };
+    private static readonly LogConfig Small = new() { SegmentBytes = 5000, RetentionMs = 1000, FileDeleteDelayMs = 0 };
 
     private readonly string _data = Directory.CreateTempSubdirectory("journal-").FullName;
 
@@ -75,7 +74,7 @@ public sealed class PhysicalDirectoryTests : IDisposable
     }
 
     [Fact]
-    public void Idle_logs_have_no_open_files_and_no_preallocated_indexes()
+    public void Idle_logs_have_no_open_files_and_no_preallocated_frames()
     {
         using var directory = Open();
         var log = directory.OpenLog(Orders, new TopicId(42), Small, TestBatch.Time);
@@ -84,8 +83,7 @@ public sealed class PhysicalDirectoryTests : IDisposable
         log.ApplyRetention(TestBatch.Time);
         log.ApplyRetention(TestBatch.Time);
         Assert.Empty(OpenFilesUnder(Path.Combine(_data, "orders-0")));
-        Assert.InRange(Directory.GetFiles(Path.Combine(_data, "orders-0"), "*index").Sum(path => new FileInfo(path).Length), 0,
-            4000);
+        Assert.InRange(Directory.GetFiles(Path.Combine(_data, "orders-0"), "*.frames").Sum(path => new FileInfo(path).Length), 1, 8000);
         Assert.Equal(500, log.ReadAll().Count);
         log.AppendMany(1);
         Assert.Equal(501, log.ReadAll().Count);

@@ -1,5 +1,4 @@
 using ActorBroker.Journal;
-using ActorBroker.Journal.Checkpoints;
 using ActorBroker.Journal.Directories;
 using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Segments;
@@ -23,12 +22,12 @@ public sealed class RetriedWriteTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_recovery_that_failed_after_emptying_the_transaction_index_is_repeated(bool restarts)
+    public void A_recovery_that_failed_to_rebuild_the_aborted_transactions_is_repeated(bool restarts)
     {
         WriteAbortedTransaction();
-        ForceScan(Data);
+        LoseAborts(Data);
         using var failed = Open();
-        FailWritesTo(SegmentName.TransactionIndex, () => OpenLog(failed));
+        FailWritesTo(SegmentName.Aborts, () => OpenLog(failed));
         if (restarts) failed.Close(clean: true);
 
         using var directory = restarts ? Open() : failed;
@@ -41,12 +40,12 @@ public sealed class RetriedWriteTests
         WriteAbortedTransaction();
         using var source = Open();
         using var target = Open(OtherData);
-        var copy = target.StartCopy(OpenLog(source));
-        while (!target.CompleteCopy(copy)) target.ContinueCopy(copy);
+        var copy = target.Incoming.Start(OpenLog(source));
+        while (!target.Incoming.Complete(copy)) target.Incoming.Continue(copy);
         source.DeleteCopied(copy.Source);
-        target.UseCopy(copy);
-        ForceScan(OtherData);
-        FailWritesTo(SegmentName.TransactionIndex, () => OpenLog(target));
+        target.Incoming.Use(copy);
+        LoseAborts(OtherData);
+        FailWritesTo(SegmentName.Aborts, () => OpenLog(target));
 
         AssertHasAbortedTransaction(OpenLog(target));
     }
@@ -54,12 +53,12 @@ public sealed class RetriedWriteTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_repeated_deletion_of_records_writes_the_checkpoint(bool reopensOnFullDisk)
+    public void A_repeated_deletion_of_records_is_durable(bool reopensOnFullDisk)
     {
         using var directory = Open();
         var log = OpenLog(directory);
         log.AppendMany(3);
-        FailWritesTo(OffsetCheckpoint.LogStart, () => log.AdvanceLogStart(new(2), TestBatch.Time));
+        FailWritesTo("manifest", () => log.AdvanceLogStart(new(2), TestBatch.Time));
         if (reopensOnFullDisk)
         {
             log.Close(clean: true);
@@ -70,21 +69,22 @@ public sealed class RetriedWriteTests
 
         Assert.True(log.AdvanceLogStart(new(2), TestBatch.Time));
 
-        var checkpoint = new OffsetCheckpoint(_files, Path.Combine(Data, OffsetCheckpoint.LogStart)).Read(out _);
-        Assert.Equal(2, checkpoint.GetValueOrDefault(Orders).Value);
+        _files.CutPower();
+        using var again = Open();
+        Assert.Equal(2, OpenLog(again).LogStartOffset.Value);
     }
 
     [Fact]
-    public void A_repeated_change_of_the_newer_copies_writes_the_file()
+    public void A_repeated_save_writes_the_superblock()
     {
         using var directory = Open();
-        FailWritesTo("newer-copies", () => directory.AddNewerCopy(Orders));
-        directory.AddNewerCopy(Orders);
-        Assert.True(new NewerCopies(_files, Data).Contains(Orders));
+        directory.Superblock.Edit(state => state with { Generation = 5 });
+        FailWritesTo(Superblock.FileName, directory.Superblock.Save);
+        directory.Superblock.Save();
 
-        FailWritesTo("newer-copies", directory.ClearNewerCopies);
-        directory.ClearNewerCopies();
-        Assert.False(new NewerCopies(_files, Data).Contains(Orders));
+        _files.CutPower();
+        using var again = Open();
+        Assert.Equal(5, again.Superblock.Current.Generation);
     }
 
     private static PartitionLog OpenLog(LogDirectory directory) => directory.OpenLog(Orders, new(42), LogConfig.Default, TestBatch.Time);
@@ -98,9 +98,7 @@ public sealed class RetriedWriteTests
     private LogDirectory Open(string path = Data) =>
         LogDirectory.Open(_files, path, new("cluster-1", new BrokerId(3), new TopicId(77)), NullLogger.Instance);
 
-    /// <summary>Writes an index entry that points into a batch, so that recovery scans the segment even after a clean stop.</summary>
-    private void ForceScan(string data) =>
-        _files.WriteAll($"{data}/{Orders}/{SegmentName.Of(Offset.Zero, SegmentName.OffsetIndex)}", [0, 0, 0, 1, 0, 0, 0, 3]);
+    private void LoseAborts(string data) => _files.DeleteFile($"{data}/{Orders}/{SegmentName.Of(Offset.Zero, SegmentName.Aborts)}");
 
     private void FailWritesTo(string partOfName, Action write)
     {

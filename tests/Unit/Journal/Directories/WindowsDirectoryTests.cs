@@ -1,5 +1,4 @@
 using ActorBroker.Journal;
-using ActorBroker.Journal.Checkpoints;
 using ActorBroker.Journal.Directories;
 using ActorBroker.Journal.Files;
 using ActorBroker.Protocol;
@@ -71,18 +70,18 @@ public sealed class WindowsDirectoryTests
     public void A_directory_with_another_topic_id_is_never_deleted()
     {
         using var directory = Open();
-        Log(directory, Orders, Id).Close(clean: true);
+        using (var log = Log(directory, Orders, Id)) log.AppendMany(1);
         Assert.Throws<LogStorageException>(() => directory.Delete(Orders, OtherId));
         directory.RemoveDeleted();
         Assert.Equal(["orders-0"], Subdirectories());
     }
 
     [Fact]
-    public void A_checkpoint_that_is_in_use_does_not_fail_the_directory()
+    public void A_superblock_that_is_in_use_does_not_fail_the_directory()
     {
         using var directory = Open();
-        directory.WriteCheckpoints();
-        _files.Hold(Path.Combine(Data, OffsetCheckpoint.LogStart));
+        Log(directory, Orders, Id);
+        _files.Hold(Path.Combine(Data, "superblock.2"));
         Assert.False(LogStorageException.IsOfDirectory(Assert.Throws<LogStorageException>(directory.WriteCheckpoints)));
         _files.ReleaseAll();
         directory.WriteCheckpoints();
@@ -93,12 +92,14 @@ public sealed class WindowsDirectoryTests
     {
         using var directory = Open();
         using (var log = Log(directory, Orders, Id)) log.AppendMany(3);
-        _files.Hold(Path.Combine(Data, "orders-0", PartitionMetadata.FileName));
+        _files.Hold(Path.Combine(Data, "orders-0", "manifest.1"));
         directory.Delete(Orders, Id);
         Assert.Equal(LogStorageFailure.InUse, Assert.Throws<LogStorageException>(() => Log(directory, Orders, OtherId)).Failure);
 
         _files.ReleaseAll();
-        Assert.Equal(Offset.Zero, Log(directory, Orders, OtherId).LogEndOffset);
+        var created = Log(directory, Orders, OtherId);
+        Assert.Equal(Offset.Zero, created.LogEndOffset);
+        created.AppendMany(1);
         directory.RetryDeferred();
         directory.RemoveDeleted();
         Assert.Equal(["orders-0"], Subdirectories());
@@ -110,10 +111,8 @@ public sealed class WindowsDirectoryTests
         using var directory = Open();
         var log = Log(directory, Orders, Id);
         log.AppendMany(500);
-        log.Close(clean: true); // This writes the indexes, which recovery must then truncate.
-        log = Log(directory, Orders, Id);
-        log.Close(clean: false);
-        _files.Hold(Path.ChangeExtension(log.Segments.Active.Path, ".timeindex"));
+        log.Close(clean: false); // Recovery must write the last frames.
+        _files.Hold(Path.ChangeExtension(log.Segments.Active.Path, ".frames"));
         Assert.Throws<LogStorageException>(() => Log(directory, Orders, Id));
 
         _files.ReleaseAll();
@@ -150,7 +149,7 @@ public sealed class WindowsDirectoryTests
 
     [Theory]
     [InlineData(".log")]
-    [InlineData(".timeindex")]
+    [InlineData(".frames")]
     public void Retention_deletes_a_segment_once_it_is_no_longer_in_use(string extension)
     {
         using var directory = Open();
