@@ -56,7 +56,8 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         foreach (var (record, next) in new[] { ("a", null), ("b", old), ("c", null) })
         {
             await ChildProcess.RunAsync(Repository.Broker, ["produce", "t", "-b", broker.Bootstrap], [record]);
-            await RestartAsync(broker, next);
+            if (next is null) await RestartAsync(broker, next);
+            else await RunSectionAsync("## Roll back", broker, next, id: null, broker.Bootstrap);
         }
         await FinalizeAsync(broker.Bootstrap);
         await AssertCannotStartAsync(broker, old);
@@ -68,10 +69,11 @@ public sealed class UpgradeTests(ITestOutputHelper output)
 
     private async Task UpgradeAsync(ChaosCluster cluster, Load load, string old)
     {
-        // The controller comes last, so two new brokers register with an old controller. It also goes back once, which an operator may do.
+        // The controller comes last, so two new brokers register with an old controller. Then all go back, which an operator may do.
         int[] order = [.. cluster.Ids.OrderBy(id => id == cluster.Controller())];
-        foreach (var (id, executable) in new[] { (order[0], null), (order[1], null), (order[2], null), (order[2], old) })
-            await ReplaceAsync(id, executable);
+        foreach (var id in order) await ReplaceAsync(id, null);
+        foreach (var id in order) await ReplaceAsync(id, old);
+        foreach (var id in order[..2]) await ReplaceAsync(id, null);
         var (code, text) = await RunAsync("actorbroker cluster upgrade -b $B", cluster[order[0]].Address.ToString());
         Assert.True(code == 1 && text.Contains($"broker {order[2]} supports 7", StringComparison.Ordinal), text);
         await ReplaceAsync(order[2], null);
@@ -86,14 +88,32 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         {
             output.WriteLine(
                 $"Broker {id} gets the {(executable is null ? "new" : "old")} release; the controller is {cluster.Controller()}");
-            foreach (var line in CommandsOf("## Replace the brokers"))
-            {
-                if (line.StartsWith("systemctl restart", StringComparison.Ordinal)) await RestartAsync(cluster[id].Process, executable);
-                else if (line.StartsWith("actorbroker", StringComparison.Ordinal))
-                    await RepeatAsync(line.Replace("$ID", $"{id}", StringComparison.Ordinal), cluster.Bootstrap);
-            }
+            await RunSectionAsync(
+                executable is null ? "## Replace the brokers" : "## Roll back", cluster[id].Process, executable, id, cluster.Bootstrap);
             await load.UntilWrittenAsync();
             Assert.DoesNotContain(cluster.Nodes, node => node.Process.HasExited);
+        }
+    }
+
+    /// <summary>Runs the commands that give a broker another executable.</summary>
+    /// <param name="id">Null for a single broker, which can't wait for other replicas.</param>
+    private static async Task RunSectionAsync(string heading, BrokerProcess broker, string? executable, int? id, string bootstrap)
+    {
+        foreach (var line in CommandsOf(heading))
+        {
+            if (line is "systemctl stop actorbroker" or "systemctl restart actorbroker") Assert.Equal(0, await broker.StopAsync());
+            if (line is "systemctl start actorbroker" or "systemctl restart actorbroker")
+            {
+                broker.Executable = executable;
+                await broker.StartAgainAsync();
+            }
+            else if (line.Contains("$DATA", StringComparison.Ordinal))
+            {
+                var (code, text) = await RunAsync(line.Replace("$DATA", broker.Data, StringComparison.Ordinal), bootstrap);
+                Assert.True(code == 0, text);
+            }
+            else if (id is not null && line.StartsWith("actorbroker", StringComparison.Ordinal))
+                await RepeatAsync(line.Replace("$ID", $"{id}", StringComparison.Ordinal), bootstrap);
         }
     }
 
@@ -105,11 +125,13 @@ public sealed class UpgradeTests(ITestOutputHelper output)
             $"metadata.version: {_level}", await RepeatAsync("actorbroker cluster status -b $B", bootstrap), StringComparison.Ordinal);
     }
 
-    /// <summary>Starts the broker with the old executable, which must exit, and then with the new one again.</summary>
+    /// <summary>Starts the broker with the old executable, which must exit, tries a downgrade, and starts the new one again.</summary>
     private static async Task AssertCannotStartAsync(BrokerProcess broker, string old)
     {
         var failure = await Assert.ThrowsAsync<ProcessFailedException>(() => RestartAsync(broker, old));
-        Assert.Contains($"metadata.version {_level}", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("meta.properties", failure.Message, StringComparison.Ordinal);
+        var (code, text) = await RunAsync($"actorbroker log downgrade --data {broker.Data}", bootstrap: "");
+        Assert.True(code == 1 && text.Contains($"metadata.version {_level}", StringComparison.Ordinal), text);
         broker.Executable = null;
         await broker.StartAgainAsync();
     }

@@ -12,11 +12,11 @@ internal static class MetaProperties
 {
     public const string FileName = "meta.properties";
 
-    /// <summary>The version of a directory with a superblock. Earlier releases and Kafka reject it.</summary>
-    public const int Version = 2;
+    /// <summary>Earlier releases and Kafka reject this version. If an operator lowers it, the comment still makes 0.2.0 reject the
+    /// directory, as one of Kafka's.</summary>
+    private const string Start = "# Don't edit this file. To start an earlier release, run 'actorbroker log downgrade'.\nversion=2\n";
 
-    /// <summary>The version that earlier releases write.</summary>
-    public const int OldVersion = 1;
+    private const string OldStart = "#\nversion=1\n";
 
     /// <summary>Returns whether Kafka has written the directory's file. The keys are the same, but Kafka's file has version 0, a comment
     /// with the date, or another order.</summary>
@@ -47,21 +47,20 @@ internal static class MetaProperties
         return new(cluster, new BrokerId(id), directoryId);
     }
 
-    /// <summary>Returns whether the file begins as <see cref="Write"/> writes this version.</summary>
-    public static bool HasVersion(ILogFileSystem files, string directory, int version) =>
-        BytesOf(files, directory).AsSpan().StartsWith(Encoding.UTF8.GetBytes(StartOf(version)));
+    /// <summary>Returns whether the file has the version of a directory with a superblock.</summary>
+    public static bool IsCurrent(ILogFileSystem files, string directory) =>
+        BytesOf(files, directory).AsSpan().IndexOf("\nversion=2\n"u8) >= 0;
 
     /// <summary>Replaces the file, unless it has exactly this content.</summary>
-    public static void Write(ILogFileSystem files, string directory, DirectoryIdentity identity, int version = Version)
+    /// <param name="isOld">Writes the version of earlier releases.</param>
+    public static void Write(ILogFileSystem files, string directory, DirectoryIdentity identity, bool isOld = false)
     {
         var bytes = Encoding.UTF8.GetBytes(
-            $"{StartOf(version)}cluster.id={identity.ClusterId}\nnode.id={identity.Broker}\ndirectory.id={identity.DirectoryId}\n");
+            $"{(isOld ? OldStart : Start)}cluster.id={identity.ClusterId}\nnode.id={identity.Broker}\ndirectory.id={identity.DirectoryId}\n");
         if (!BytesOf(files, directory).AsSpan().SequenceEqual(bytes)) WholeFile.Write(files, PathIn(directory), bytes, durable: true);
     }
 
     public static string PathIn(string directory) => Path.Combine(directory, FileName);
-
-    private static string StartOf(int version) => string.Create(CultureInfo.InvariantCulture, $"#\nversion={version}\n");
 
     private static byte[] BytesOf(ILogFileSystem files, string directory) =>
         files.FileExists(PathIn(directory)) ? WholeFile.ReadUnlessCorrupt(files, PathIn(directory)) : [];

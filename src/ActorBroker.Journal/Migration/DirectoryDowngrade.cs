@@ -29,7 +29,7 @@ internal sealed class DirectoryDowngrade : IDisposable
         _marks = new(files, directory);
         if (_marks.IsDowngrading) return;
         if (Superblock.FileIn(files, directory).Read() is { } content) _superblock = Superblock.Read(content);
-        else if (!_marks.IsConverting && MetaProperties.HasVersion(files, directory, MetaProperties.Version))
+        else if (!_marks.IsConverting && MetaProperties.IsCurrent(files, directory))
             throw new LogStorageException(LogStorageFailure.Corrupt, directory,
                 $"Both copies of the superblock in {directory} are corrupt or missing. Start this release to rebuild it, then try again.");
     }
@@ -84,7 +84,7 @@ internal sealed class DirectoryDowngrade : IDisposable
         var identity = MetaProperties.Read(_files, Directory);
         // Until a broker has joined a cluster, earlier releases keep the file under its temporary name.
         if (identity is { ClusterId: "" }) _files.Rename(label, label + WholeFile.Temporary);
-        else if (identity is not null) MetaProperties.Write(_files, Directory, identity, MetaProperties.OldVersion);
+        else if (identity is not null) MetaProperties.Write(_files, Directory, identity, isOld: true);
         _marks.End();
     }
 

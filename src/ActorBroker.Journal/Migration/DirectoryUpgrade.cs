@@ -16,7 +16,7 @@ internal sealed class DirectoryUpgrade(ILogFileSystem files, string directory, I
     /// <exception cref="IOException">The directory is still not converted.</exception>
     public void Run(DirectoryIdentity identity)
     {
-        if (_marks.IsDowngrading && MetaProperties.HasVersion(files, directory, MetaProperties.Version))
+        if (_marks.IsDowngrading && MetaProperties.IsCurrent(files, directory))
             throw new LogStorageException(LogStorageFailure.Directory, directory,
                 $"The downgrade of {directory} was interrupted. Run 'actorbroker log downgrade' again, then start either release.");
         var superblock = Superblock.FileIn(files, directory);
@@ -36,7 +36,7 @@ internal sealed class DirectoryUpgrade(ILogFileSystem files, string directory, I
     }
 
     private bool IsOld() => files.FileExists(MetaProperties.PathIn(directory))
-        ? !MetaProperties.HasVersion(files, directory, MetaProperties.Version)
+        ? !MetaProperties.IsCurrent(files, directory)
         : DirectoryOwnership.FindPartition(files, directory, includesDeleted: true) is not null;
 
     private Superblock Convert(DirectoryIdentity identity)

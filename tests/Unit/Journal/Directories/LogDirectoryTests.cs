@@ -23,9 +23,9 @@ public sealed class LogDirectoryTests
     public void A_new_directory_gets_a_meta_properties_with_its_owner()
     {
         using var directory = Open();
-        Assert.Equal(
-            $"#\nversion=2\ncluster.id=cluster-1\nnode.id=3\ndirectory.id={new TopicId(77)}\n",
-            System.Text.Encoding.ASCII.GetString(_files.ReadAll("/data/meta.properties")));
+        Assert.EndsWith(
+            $"\nversion=2\ncluster.id=cluster-1\nnode.id=3\ndirectory.id={new TopicId(77)}\n",
+            System.Text.Encoding.ASCII.GetString(_files.ReadAll("/data/meta.properties")), StringComparison.Ordinal);
         Assert.Equal(new TopicId(77), directory.Identity.DirectoryId);
         Assert.Empty(directory.Found);
     }
