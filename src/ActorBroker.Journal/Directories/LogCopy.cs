@@ -36,7 +36,7 @@ internal sealed class LogCopy
 
     public PartitionLog Source { get; }
 
-    /// <summary>The copied bytes of the segments, without indexes. Any thread may read the number.</summary>
+    /// <summary>The copied bytes of the segments, without their frames. Any thread may read the number.</summary>
     public long CopiedBytes => Volatile.Read(ref _copiedBytes);
 
     internal string Folder { get; }
@@ -101,7 +101,7 @@ internal sealed class LogCopy
         }
     }
 
-    /// <summary>The log's owner has deleted, replaced or truncated the file, or may have rebuilt an index.</summary>
+    /// <summary>The log's owner has deleted, replaced or truncated the file, or may have rebuilt it.</summary>
     private bool HasChanged(Part part) => Source.Truncations != _truncations || !Source.Segments.All.Contains(part.Segment!)
         || part.Segment!.LogFile.IsDeleted || !part.IsBatches || part.Segment.SizeBytes < part.Bytes;
 
@@ -126,21 +126,22 @@ internal sealed class LogCopy
 
     private IEnumerable<Part> PartsOf(SegmentList segments)
     {
-        foreach (var segment in segments.All) yield return new(
-            SegmentName.Of(segment.BaseOffset, SegmentName.Log), segment, segment.SizeBytes);
+        if (!Source.HasFolder) yield break;
+        foreach (var segment in segments.All.Where(segment => segment.HasFiles))
+            yield return new(SegmentName.Of(segment.Id, SegmentName.Log), segment, segment.SizeBytes);
         foreach (var file in _files.List(Source.Directory).Where(DirectoryOwnership.IsOfLog))
         {
-            if (!SegmentName.TryParse(file.Name, out var offset, out var suffix))
+            if (!SegmentName.TryParseId(file.Name, out var id, out var suffix))
             {
-                if (!file.Name.EndsWith(WholeFile.Temporary, StringComparison.Ordinal)) yield return new(file.Name, null, file.LengthBytes);
+                yield return new(file.Name, null, file.LengthBytes);
+                continue;
             }
-            else if (suffix is SegmentName.Reindexing) yield return new(file.Name, null, file.LengthBytes);
-            else if (suffix is SegmentName.OffsetIndex or SegmentName.TimeIndex or SegmentName.TransactionIndex
-                or SegmentName.KeyIndex or SegmentName.ProducerSnapshot)
-            {
-                var segment = segments.All[segments.IndexOf(offset)];
-                yield return new(file.Name, segment.BaseOffset == offset && segment != segments.Active ? segment : null, file.LengthBytes);
-            }
+            var segment = segments.Of(id.BaseOffset);
+            var closed = segment.BaseOffset == id.BaseOffset && segment != segments.Active ? segment : null;
+            // Files with another serial number belong to a compaction that is running, or to a segment that it has replaced.
+            if (suffix is SegmentName.Producers
+                || (suffix is not SegmentName.Log && SegmentName.OfSegment.Contains(suffix) && segment.Id == id))
+                yield return new(file.Name, closed, file.LengthBytes);
         }
     }
 
@@ -168,7 +169,8 @@ internal sealed class LogCopy
         {
             ArrayPool<byte>.Shared.Return(buffer);
         }
-        if (part is { IsBatches: true, Segment: { } segment }) to.SetLastWrite(segment.LastWriteMs); // Retention counts from it.
+        // Retention counts from this time if the frames are lost, and after a downgrade.
+        if (part is { IsBatches: true, Segment: { } segment }) to.SetLastWrite(segment.LastWriteMs);
         _copied[part.Name] = part with { Bytes = end };
         if (part.IsBatches) Volatile.Write(ref _copiedBytes, _copiedBytes + end - start);
         return (end - start, end == part.Bytes);

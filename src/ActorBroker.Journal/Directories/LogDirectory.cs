@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using ActorBroker.Journal.Files;
-using ActorBroker.Journal.Format;
 using ActorBroker.Journal.Integrity;
 using ActorBroker.Journal.Migration;
+using ActorBroker.Journal.Recovery;
 using ActorBroker.Protocol;
 using Microsoft.Extensions.Logging;
 
@@ -155,10 +155,7 @@ internal sealed class LogDirectory : IDisposable
     public void Delete(TopicPartition partition, TopicId topic) => Change(partition, () =>
     {
         var folder = _folders.PathOf(partition);
-        if (ManifestFile.TopicOf(_files, folder, partition) is { IsNone: false } found && found != topic)
-            throw new LogStorageException(LogStorageFailure.Directory, folder,
-                $"{folder} belongs to a different topic with the same name (topic ID {found}, expected {topic}). Move the directory "
-                + "elsewhere if its records are not needed.");
+        ManifestFile.CheckOwner(folder, ManifestFile.TopicOf(_files, folder, partition), topic);
         Release(partition, id => PartitionFolderName.OfDeleted(partition, id), topic.ToString(), "Deleting");
     });
 

@@ -60,9 +60,9 @@ internal sealed class DirectoryDowngrade : IDisposable
 
     /// <summary>Verifies every record, and adds the old files. This release can still use the directory, and then deletes them.</summary>
     /// <exception cref="LogStorageException">A log is corrupt or incomplete, which the old format could not record.</exception>
-    public void Prepare()
+    public void Prepare(long nowMs)
     {
-        if (_superblock is { } superblock) Prepare(superblock);
+        if (_superblock is { } superblock) Prepare(superblock, nowMs);
         _isPrepared = true;
     }
 
@@ -76,7 +76,7 @@ internal sealed class DirectoryDowngrade : IDisposable
             if (TwinFile.IsCopyOf(Superblock.FileName, name) || name.StartsWith(ScrubSchedule.FileName, StringComparison.Ordinal))
                 _files.DeleteFile(Path.Combine(Directory, name));
         var folders = FolderNames().Where(name => PartitionFolderName.TryParse(name, out _) || PartitionFolderName.IsFuture(name))
-            .Select(name => Path.Combine(Directory, name)).ToList();
+            .Select(name => Path.Combine(Directory, name)).Where(folder => OldPartitionFiles.HasLog(_files, folder)).ToList();
         foreach (var folder in folders) PartitionDowngrade.DeleteNewFiles(_files, folder);
         foreach (var folder in folders) _files.FlushDirectory(folder);
         _files.FlushDirectory(Directory);
@@ -90,7 +90,7 @@ internal sealed class DirectoryDowngrade : IDisposable
 
     public void Dispose() => _lock.Dispose();
 
-    private void Prepare(Superblock superblock)
+    private void Prepare(Superblock superblock, long nowMs)
     {
         _marks.Begin();
         MetaProperties.Write(_files, Directory, superblock.Identity);
@@ -102,7 +102,8 @@ internal sealed class DirectoryDowngrade : IDisposable
             if (entry.CopyFolder is { } copy)
                 logs.Add(new(_files, Path.Combine(Directory, copy), partition, entry.TopicId));
         var converted = ConversionProgress.Run(
-            Directory, logs, log => new PartitionDowngrade(log, _logger).Prepare(entries.GetValueOrDefault(log.Partition)), _logger);
+            Directory, logs, log => new PartitionDowngrade(log, _logger).Prepare(entries.GetValueOrDefault(log.Partition), nowMs),
+            _logger);
 
         // The offsets of a partition that has lost its folder are the evidence of that loss.
         var offsets = entries.Where(each => each.Value.WasWritten).ToDictionary(each => each.Key, each => OffsetsOf(each.Value));

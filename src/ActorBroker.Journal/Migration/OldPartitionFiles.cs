@@ -18,9 +18,7 @@ internal static class OldPartitionFiles
     public const string TransactionIndex = ".txnindex";
     public const string Snapshot = ".snapshot";
 
-    /// <summary>The progress of a local store.</summary>
-    public const string Forwarded = "forwarded";
-
+    private const string Forwarded = "forwarded";
     private const string Metadata = "partition.metadata";
     private const string FlushedOffset = "flushed-offset";
     private const string CompleteMark = "copy-complete";
@@ -36,6 +34,17 @@ internal static class OldPartitionFiles
     /// <summary>Returns whether a folder has a log of either format.</summary>
     public static bool HasLog(ILogFileSystem files, string folder) =>
         files.List(folder).Any(file => DirectoryOwnership.IsOfLog(file) || (!file.IsDirectory && IsOld(file.Name)));
+
+    /// <summary>Returns the offsets in the names with a suffix and no serial number, in ascending order.</summary>
+    public static List<Offset> OffsetsOf(ILogFileSystem files, string folder, string suffix)
+    {
+        List<Offset> offsets = [];
+        foreach (var name in files.FileNames(folder))
+            if (SegmentName.TryParse(name, out var offset, out _) && name == SegmentName.Of(offset, suffix))
+                offsets.Add(offset);
+        offsets.Sort();
+        return offsets;
+    }
 
     /// <summary>The caller flushes the folder.</summary>
     public static void Delete(ILogFileSystem files, string folder)
@@ -79,6 +88,24 @@ internal static class OldPartitionFiles
 
     public static void WriteCompleteMark(ILogFileSystem files, string folder, TopicPartition partition) =>
         WriteText(files, Path.Combine(folder, CompleteMark), partition.ToString());
+
+    /// <summary>Reads the progress of a local store, which is the only record of a batch.</summary>
+    /// <returns>Null if the file is missing or corrupt.</returns>
+    public static byte[]? ReadForwarded(ILogFileSystem files, string folder)
+    {
+        var bytes = BytesOf(files, Path.Combine(folder, Forwarded));
+        if (!RecordBatchValidator.CheckStored(bytes, out _).IsNone) return null;
+        using var batch = RecordBatchReader.Open(bytes, int.MaxValue);
+        foreach (var record in batch) return record.Value.ToArray();
+        return null;
+    }
+
+    public static void WriteForwarded(ILogFileSystem files, string folder, byte[] progress)
+    {
+        using var batch = new RecordBatchBuilder();
+        batch.Append(0, OptionalBytes.Null, progress);
+        WriteBytes(files, Path.Combine(folder, Forwarded), batch.Build());
+    }
 
     private static string ChecksumLineOf(TopicId id) =>
         string.Create(CultureInfo.InvariantCulture, $"{ChecksumKey}{Crc32C.Compute(Encoding.UTF8.GetBytes(id.ToString())):x8}");

@@ -25,5 +25,11 @@ internal static class SmallFiles
         file.Flush();
     }
 
+    public static void Flush(ILogFileSystem files, string path)
+    {
+        using var file = files.Open(path, LogFileMode.OpenExisting);
+        file.Flush();
+    }
+
     public static void WriteText(ILogFileSystem files, string path, string text) => WriteBytes(files, path, Encoding.UTF8.GetBytes(text));
 }

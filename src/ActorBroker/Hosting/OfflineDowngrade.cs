@@ -17,7 +17,7 @@ internal static class OfflineDowngrade
     /// <returns>False if all directories already had the old format.</returns>
     /// <exception cref="InvalidDataException">A path is not a data directory, or the upgrade is finalized.</exception>
     /// <exception cref="IOException">A directory is in use, can't be read or written, or has a corrupt log.</exception>
-    public static bool Run(ILogFileSystem files, IReadOnlyList<string> directories, ILogger logger)
+    public static bool Run(ILogFileSystem files, IReadOnlyList<string> directories, TimeProvider time, ILogger logger)
     {
         List<DirectoryDowngrade> all = [];
         try
@@ -30,7 +30,7 @@ internal static class OfflineDowngrade
                 foreach (var journal in ControllerStorage.JournalsIn(files, metadata))
                     all.Insert(0, DirectoryDowngrade.Open(files.MakePrivate(journal), journal, logger));
             if (all.TrueForAll(each => each.IsDone)) return false;
-            foreach (var each in all) each.Prepare();
+            foreach (var each in all) each.Prepare(time.GetUtcNow().ToUnixTimeMilliseconds());
             foreach (var each in all) each.Commit();
             return true;
         }

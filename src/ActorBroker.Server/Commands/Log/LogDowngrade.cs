@@ -18,7 +18,8 @@ internal static class LogDowngrade
         {
             var directories = data.Value.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
             if (directories.Length == 0) throw new UsageException($"Specify the broker's data directories with {data.Name}");
-            new Output(io, json: false).Line(OfflineDowngrade.Run(PhysicalFileSystem.Instance, directories, new Progress(io))
+            var hasChanged = OfflineDowngrade.Run(PhysicalFileSystem.Instance, directories, TimeProvider.System, new Progress(io));
+            new Output(io, json: false).Line(hasChanged
                 ? "Downgraded. Start the earlier release now; this one would convert the data again."
                 : "Nothing was changed, because the data already has the format of 0.2.0.");
             return ExitCode.Ok;

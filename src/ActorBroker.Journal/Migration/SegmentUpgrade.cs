@@ -1,0 +1,102 @@
+using ActorBroker.Journal.Epochs;
+using ActorBroker.Journal.Frames;
+using ActorBroker.Journal.Integrity;
+using ActorBroker.Journal.Producers;
+using ActorBroker.Journal.Segments;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
+using Microsoft.Extensions.Logging;
+
+namespace ActorBroker.Journal.Migration;
+
+/// <summary>Writes the frames and the aborted transactions of an old log's segments, in their order. It only reads their batches.</summary>
+/// <remarks>Corrupt bytes become holes, which stay corrupt until they are repaired. Whether to truncate a log is left to its recovery,
+/// which knows if there are other replicas.</remarks>
+/// <param name="producers">Their state at the start of the first segment.</param>
+/// <param name="knownEnd">An offset at which a batch is known to end.</param>
+internal sealed class SegmentUpgrade(LogPlace place, LeaderEpochs epochs, ProducerStates producers, Offset knownEnd, ILogger logger)
+{
+    /// <summary>The epoch of each transactional producer's last batch, for a marker that is corrupt.</summary>
+    private readonly Dictionary<long, short> _producerEpochs = [];
+
+    /// <summary>The epochs of the old file, and the later ones that the batches have.</summary>
+    public LeaderEpochs Epochs { get; private set; } = epochs;
+
+    /// <summary>The offset after the last frame.</summary>
+    public Offset End { get; private set; } = Offset.None;
+
+    /// <summary>The base offset of the first segment with corrupt or missing batches, or none.</summary>
+    public Offset StaleFrom { get; private set; } = Offset.None;
+
+    /// <param name="nextBase">Null for the active segment.</param>
+    /// <param name="writtenMs">The time of the file, from which retention has counted so far.</param>
+    public void Run(Offset baseOffset, Offset? nextBase, long writtenMs)
+    {
+        using var segment = LogSegment.Empty(place, new(baseOffset), writtenMs);
+        var file = segment.Acquire();
+        try
+        {
+            using var walk = BatchWalk.Unframed(file, segment.Frames.View.Last, nextBase, Epochs, knownEnd);
+            Frame(segment, walk, nextBase, writtenMs);
+        }
+        finally
+        {
+            segment.Release();
+        }
+        End = segment.EndOffset;
+        if (End < nextBase) MarkStale(segment);
+        segment.WriteOut();
+        if (segment.SizeBytes > 0) SmallFiles.Flush(place.Files, segment.Frames.Shared.Path);
+        if (segment.Aborts is { } aborts) SmallFiles.Flush(place.Files, aborts.Entries.Shared.Path);
+    }
+
+    private void Frame(LogSegment segment, BatchWalk walk, Offset? nextBase, long writtenMs)
+    {
+        var indexes = new OldIndexes(place.Files, place.Directory, segment.BaseOffset);
+        var indexed = indexes.ReadOffsets();
+        var framed = (Position: 0L, Offset: segment.BaseOffset);
+        var isContradicted = false;
+        // A bad sector may be readable next time, so recovery gets the rest of the segment.
+        while (walk.MoveNext() && !walk.HasUnreadableBlocks)
+        {
+            var batch = walk.Header;
+            // Between two gaps of a compacted log, only the index can show that an offset is wrong.
+            isContradicted = batch.BaseOffset != framed.Offset
+                && indexed.GetValueOrDefault(walk.Position, batch.LastOffset) != batch.LastOffset;
+            if (isContradicted) continue;
+            if (walk.Position > framed.Position) AddHole(walk.Position, batch.BaseOffset);
+            Add(segment, walk, writtenMs);
+            framed = (walk.EndPosition, batch.NextOffset);
+        }
+        if (walk.HasUnreadableBlocks) MarkStale(segment);
+        else if (walk.Position > framed.Position && (nextBase > framed.Offset || isContradicted))
+            AddHole(walk.Position, nextBase ?? Offset.Max(knownEnd, framed.Offset + 1));
+        segment.Frames.Publish();
+
+        void AddHole(long end, Offset to)
+        {
+            var hole = new OffsetRange(framed.Offset, to);
+            var aborts = indexes.ReadAborts().Where(abort => abort.HasRecords && hole.Contains(abort.LastOffset))
+                .OrderBy(abort => abort.LastOffset.Value)
+                .Select(abort => new Abort(abort, _producerEpochs.GetValueOrDefault(abort.ProducerId)));
+            segment.AddHole(end - framed.Position, to, [.. aborts]);
+            MarkStale(segment);
+            if (!hole.IsEmpty) Log.Corrupt(logger, segment.Path, hole);
+        }
+    }
+
+    private void Add(LogSegment segment, BatchWalk walk, long writtenMs)
+    {
+        var header = walk.Header;
+        var batch = StagedBatch.Of(header, walk.Bytes);
+        var aborted = producers.Update(header, writtenMs, header.Attributes.IsControl ? ControlRecord.Of(walk.Bytes) : null);
+        segment.Add(batch, batch.IsAbort && StaleFrom.IsNone ? Abort.Of(header, aborted) : null, writtenMs);
+        if (header.Attributes.IsTransactional) _producerEpochs[header.ProducerId] = header.ProducerEpoch;
+        if (header.LeaderEpoch > Epochs.Latest) Epochs = Epochs.Assign(header.LeaderEpoch, header.BaseOffset);
+    }
+
+    private void MarkStale(LogSegment segment)
+    {
+        if (StaleFrom.IsNone) StaleFrom = segment.BaseOffset;
+    }
+}
